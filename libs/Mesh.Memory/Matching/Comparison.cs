@@ -58,7 +58,10 @@ internal sealed class Comparison
     private bool IsSameKind() => (_known.Asks & _asked.Asks) != 0
         || _known.Strong.Any(at => IsImplied(_known, at, _asked)) || _asked.Strong.Any(at => IsImplied(_asked, at, _known))
         || (_known.AsksForPosition && _asked.Asks == Asks.Place) || (_asked.AsksForPosition && _known.Asks == Asks.Place)
-        || (_known.Asks == Asks.Anything && _asked[_asked.Focus - 1].Text is "how_much" or "how_long" && AnswersWithNumber());
+        || (_known[_known.Focus - 1].Text == "which" && _asked.Asks == Asks.Place && _known.Asks == Asks.Anything && !_known[_known.Focus].IsProperty)
+        || (_known.Asks == Asks.Anything && AsksForNumber(_asked) && AnswersWithNumber());
+
+    private static bool AsksForNumber(Wording text) => text[text.Focus - 1].Text is "how_much" or "how_long" || text[text.Focus].Text == "number";
 
     private bool IsNewName(Word word) => (word.IsName || (word.Class == WordClass.Content && word == _correction[0])) && !_known.Has(word);
 
@@ -103,7 +106,7 @@ internal sealed class Comparison
     private bool HasOtherSubject()
     {
         var lost = _known.Subjects.Where(_missing.Contains).ToArray();
-        if (lost.Length == _known.Subjects.Length)
+        if (lost.Length == _known.Subjects.Length || _asked.Subjects.All(_new.Contains))
             return true;
         // What the correction repeats is what it is about. A bare value repeats nothing, and then every word may matter.
         var isBare = !_known.Strong.Any(at => _correction.Has(_known[at]));

@@ -18,7 +18,7 @@ internal sealed class Language
     }
 
     public static Language English { get; } = new Language(
-            "what which whats|who whom whose|where|when how_soon|how_much how_many|why|how", "not no never without except nobody none neither nor", "the a an",
+            "what which whats|who whom whose|where|when how_soon how_early how_late|how_much how_many|why|how", "not no never without except nobody none neither nor", "the a an",
             "of for in on at to from by with into onto about as than and or but if that this these those there here up out off down over under behind per via within through "
             + "during since until so then any some each every all")
         .With(Question, "how_long", Asks.Duration).With(Question, "how_often how_frequently", Asks.Frequency | Asks.Time)

@@ -5,7 +5,7 @@ internal static class Thesaurus
 {
     private const string Light = "get got,give gave given,go goes went,come came,take took taken,make made,keep kept,find found,use,need require,want,like,know,say,tell,ask,see,"
         + "look,put,set,run,work,hold held,sit,stand,happen,exist,include,contain,offer,provide,apply,belong,allow,reach,show,remember,recall,forget forgot,wonder,help,explain,"
-        + "calculate compute,try,expect,choose,pick,serve,people,thing,kind type sort,number,value,way,current currently,now,usual usually,normally,exact,correct,available,"
+        + "calculate compute,try,expect,choose,pick,serve,people folks,thing,kind type sort,number,value,way,current currently,now,usual usually,normally,exact,correct,available,"
         + "also,still,together,away,anyway,altogether,roughly approximately";
 
     private const string Synonyms = "begin began start,end finish,buy bought purchase,sell sold,leave depart departure,arrive arrival,delete remove erase,fix repair,"

@@ -15,6 +15,8 @@ public sealed class ComparisonTests
     [InlineData("How much does the lamp cost in our shop?|40 euros.", "What's the price of your lamp?")]
     [InlineData("Who are you?|I am Max.", "who are you"), InlineData("Missä kirjasto on?|Kirjasto on torilla.", "Missä on kirjasto?")]
     [InlineData("财务部的办公室在哪里？|财务部在503房间。", "财务部在哪个房间？")]
+    [InlineData("Which gate does the shuttle leave from?|Gate 12.", "Where do I catch the shuttle?")]
+    [InlineData("What is the extension of the travel desk?|It is 4410.", "Which number do I dial for the travel desk?")]
     public void A_rewording_needs_no_model(string memory, string asked) => Assert.InRange(Judge(memory, asked), Verdict.Likely, Verdict.Same);
 
     [Theory]
@@ -32,9 +34,10 @@ public sealed class ComparisonTests
     [InlineData("Where is the front desk?|The front desk is in room 4.", "Where is the help desk?")]
     [InlineData("Where is the people team?|In room 4.", "Where is the tooling team?"), InlineData("Where is the people team?|In room 4.", "Where is the works team?")]
     [InlineData("How much is a ticket for a day?|5 euros.", "How much is a ticket for a week?")]
+    [InlineData("What is the code name of the office project?|The office project is called Falcon2.", "Where is the security team's office?")]
     public void No_model_can_make_a_look_alike_match(string memory, string asked) => Assert.Equal(Verdict.Different, Judge(memory, asked));
 
-    [Theory, InlineData("again", 0.75, 1), InlineData("other", 0, 0), InlineData("aspect", 0, 0.05)]
+    [Theory, InlineData("again", 0.8, 1), InlineData("other", 0, 0), InlineData("aspect", 0, 0.05)]
     public async Task With_one_memory_the_words_decide_most_practice_questions(string field, double min, double max)
     {
         var found = new List<int>();

@@ -12,13 +12,13 @@ internal sealed partial class SearchModels(ModelDirectory models, ExpertDirector
 {
     private const int MaxEncoders = 2, MaxTokens = 96;
 
-    /// <summary>Embedding models, and then the reader. Those of other servers are left out, because a server may unload its chat model for them.</summary>
+    /// <summary>Embedding models, and then the reader. The mesh's own come first, because another server may unload a model to make room.</summary>
     public IEnumerable<VectorModel> List()
     {
         if (!rules.MaySpeak)
             yield break;
-        var encoders = experts.List().Where(expert => expert.Model is { EmbeddingsOnly: true, Ranks: false, IsOnServer: false } && !experts.IsUntrusted(expert.Id));
-        foreach (var encoder in encoders.OrderBy(expert => expert.Id.Value, StringComparer.Ordinal).Take(MaxEncoders))
+        var encoders = experts.List().Where(expert => expert.Model is { EmbeddingsOnly: true, Ranks: false } && !experts.IsUntrusted(expert.Id));
+        foreach (var encoder in encoders.OrderBy(expert => expert.Model!.IsOnServer).ThenBy(expert => expert.Id.Value, StringComparer.Ordinal).Take(MaxEncoders))
             yield return ModelOf(encoder.Id, (lease, texts, stop) => EncodeAsync(encoder.Id, lease, texts, stop)) with { MayRefuse = true };
         var pool = models.Default;
         var readers = pool.Experts.Peers.Where(peer => peer is { IsUntrusted: false, Card: { IsSplit: false, IsOnServer: false, EmbeddingsOnly: false } });
@@ -49,6 +49,8 @@ internal sealed partial class SearchModels(ModelDirectory models, ExpertDirector
 
     private async Task<IReadOnlyList<float[]>?> EncodeAsync(ExpertId encoder, ModelLease lease, IReadOnlyList<string> texts, CancellationToken cancellationToken)
     {
+        if (lease.IsOnServer)
+            return (await lease.EmbedAsync(new("", texts), cancellationToken)).Vectors;
         // It is loaded only into memory that is free.
         residency.Preload(encoder, evicts: false);
         return (experts.IsLoading(encoder) || experts.Find(encoder) is { State: ExpertState.Ready }) && TokensOf(lease, texts) is { } tokens
