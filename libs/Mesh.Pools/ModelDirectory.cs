@@ -109,8 +109,13 @@ public sealed class ModelDirectory(ExpertDirectory experts, IPoolSource pools, I
     /// <exception cref="ApiException">No model has that name, or its server cannot unload it.</exception>
     public async Task UnloadAsync(string model, CancellationToken cancellationToken)
     {
+        if (ConsensusOf(model) is not null)
+        {
+            await Task.WhenAll(Describe(Find(model)).Members.Select(member => UnloadAsync(member.Id.Value, cancellationToken)));
+            return;
+        }
         Unload(model);
-        if (ConsensusOf(model) is not null || !PoolOf(Describe(Find(model))).IsOnServer)
+        if (!PoolOf(Describe(Find(model))).IsOnServer)
             return;
         using var lease = await LeaseAsync(model, new(ModelUse.Inspect), cancellationToken);
         await lease.UnloadAtServersAsync(cancellationToken);

@@ -75,6 +75,7 @@ internal sealed class ReplicaChoice(EnsembleTokenLoop loop, SessionText text, in
     /// <param name="Samples">Of the same question that the replica has already. Counts between the rank and the time.</param>
     private readonly record struct Bid(ExpertPeer? Peer, int Rank, int Samples, int Cached, double Seconds)
     {
-        public bool Beats(Bid other) => other.Peer is null || Rank > other.Rank || (Rank == other.Rank && (Samples == other.Samples ? Seconds < other.Seconds : Samples < other.Samples));
+        public bool Beats(Bid other) =>
+            other.Peer is null || Rank > other.Rank || (Rank == other.Rank && (Samples == other.Samples ? Seconds < other.Seconds : Samples < other.Samples));
     }
 }

@@ -33,11 +33,12 @@ internal static partial class NumberResults
 
     private static string Spell(BigInteger above, BigInteger below)
     {
-        for (var (scaled, places) = (above, 0); places <= MaxDecimals; scaled *= 10, places++)
+        var common = BigInteger.GreatestCommonDivisor(above, below);
+        if (!BigInteger.ModPow(10, MaxDecimals, below / common).IsZero)
+            return FormattableString.Invariant($"{above / common}/{below / common}");
+        for (var (scaled, places) = (above, 0); ; scaled *= 10, places++)
             if ((scaled % below).IsZero && (scaled / below).ToString(CultureInfo.InvariantCulture).PadLeft(places + 1, '0') is var digits)
                 return places == 0 ? digits : digits.Insert(digits.Length - places, ".");
-        var common = BigInteger.GreatestCommonDivisor(above, below);
-        return FormattableString.Invariant($"{above / common}/{below / common}");
     }
 
     [GeneratedRegex(@"(?<![A-Za-z0-9_.^])(?:(?<!\))-)?\.?[0-9]+(?:[.,:/-][0-9]+)*(?:(?:[eE]| ?[x×*] ?10\^|\^)[-+]?[0-9]+)?(?: (?:thousand|[mb]illion|trillion)\b)?")]

@@ -10,6 +10,8 @@ public sealed partial class ResultReader
     /// <summary>Characters. Only the end of a longer question or answer is read, except for JSON.</summary>
     private const int MaxRead = 8000;
 
+    private const int MaxMarkers = 8;
+
     /// <summary>A short answer has at most so many words, or twice as many behind "The answer is".</summary>
     private const int MaxWords = 5, MaxWordLength = 12;
 
@@ -41,7 +43,7 @@ public sealed partial class ResultReader
         if (JsonResults.OfText(answer) is { } json)
             return json;
         var (text, hasCode) = (Plain(answer), answer.Contains("```", StringComparison.Ordinal));
-        foreach (var marker in Marker.Matches(text).Reverse())
+        foreach (var marker in Marker.Matches(text).Reverse().Take(MaxMarkers))
             if (Stated(text[(marker.Index + marker.Length)..], isCut) is { } stated)
                 return stated;
         if (hasCode || SentenceEnd.Split(text) is not [{ Length: > 0 } first, ..] sentences)
@@ -135,7 +137,7 @@ public sealed partial class ResultReader
     [GeneratedRegex(@"(?<=[.!?])(?<!\b(?:\p{Lu}|Dr|Mrs?|Ms|Mt|St)\.) +\s*|\n\s*|(?<=。)(?=.)|</answer>")]
     private static partial Regex SentenceEnd { get; }
 
-    [GeneratedRegex(@",? (?:because|since)\b|, (?:which|as)\b|(?<=\p{Lu}\w+), (?:the|an?) (?=\p{Ll})| \((?=\p{L}{2})")]
+    [GeneratedRegex(@",? (?:because|since)\b|, (?:which|as)\b|(?<=\p{Lu}\w{1,30}), (?:the|an?) (?=\p{Ll})| \((?=\p{L}{2})")]
     private static partial Regex Reason { get; }
 
     [GeneratedRegex(@" (?:is|are|was|were):? |(?<=^(?:[Ii]t|[Tt]hat))'s ")]
@@ -165,7 +167,7 @@ public sealed partial class ResultReader
     [GeneratedRegex(@"\b(?:how (?:many|much|old|long|far|tall|fast)|(?:what|which) year|number of|calculate|compute|solve|square)|[0-9]-[0-9]", RegexOptions.IgnoreCase)]
     private static partial Regex AsksForNumber { get; }
 
-    [GeneratedRegex(@"(?:^|[.\n]\s*)(?:is|are|was|were|does|did|has)\b|yes or no|true or false", RegexOptions.IgnoreCase)]
+    [GeneratedRegex(@"(?:^|[.\n] ?)(?:is|are|was|were|does|did|has)\b|yes or no|true or false", RegexOptions.IgnoreCase)]
     private static partial Regex AsksYesOrNo { get; }
 
     [GeneratedRegex(@"^(?:please |(?:can|could) you )*(?:write|explain|describe|summari[sz]e|translate|rewrite|compare|list|why|tell me (?:a|about))\b", RegexOptions.IgnoreCase)]
@@ -180,7 +182,7 @@ public sealed partial class ResultReader
     [GeneratedRegex(@"\\boxed\{((?:[^{}]|\{[^{}]{0,200}\}){1,200})\}")]
     private static partial Regex Box { get; }
 
-    [GeneratedRegex(@"(?<![0-9])\*\*|\*\*(?![0-9])|\\[()\[\],!]|\\(?=[%$ ])|[$`""“”\r]|(?<=\^)\{(?=-?[0-9]+\})|(?<=\^\{-?[0-9]+)\}")]
+    [GeneratedRegex(@"(?<![0-9])\*\*|\*\*(?![0-9])|\\[()\[\],!]|\\(?=[%$ ])|[$`""“”\r]|(?<=\^)\{(?=-?[0-9]+\})|(?<=\^\{-?[0-9]{1,9})\}")]
     private static partial Regex Markup { get; }
 
     [GeneratedRegex(@"^(?:the|an?) (?=\w)")]

@@ -8,14 +8,16 @@ public sealed class ResultReaderTests
 
     [Theory]
     [InlineData(Sum, "42", "42", "42.", "**42**", "42.0", "17 + 25 = 42", "The sum of 17 and 25 is 42.", "7 + 5 = 12, carry 1.\nSo it is 42. Anything else?", "#### 42")]
-    [InlineData(Sum, "42", @"So $\boxed{42}$.", "Final answer:\n\n42 apples", "The answer is 41. No, the answer is 42.", "<think>The answer is 7.</think>42", "Die Antwort ist 42.")]
+    [InlineData(Sum, "42", @"So $\boxed{42}$.", "Final answer:\n\n42 apples", "The answer is 41. No, the answer is 42.", "<think>The answer is 7.</think>42")]
+    [InlineData(Sum, "42", "Die Antwort ist 42.")]
     [InlineData(Sum, "42", @"\[ 17 + 25 = 42 \]", "The answer is 42, because 7 + 5 = 12.", "<answer>42</answer>", "答案是42。", "42\n\nI added 17 and 25.")]
     [InlineData("", "42", "42", "It is 42.", "6 * 7 = 42", "I think it is 42.", "The result is 42.", "Adding both gives 42.")]
     [InlineData("", "1000", "1,000", "$1,000.00", "1e3", "1.000,00 €", "1 thousand", @"\boxed{1{,}000}", @"$1 \times 10^{3}$")]
     [InlineData("", "-0.5", "-1/2", "−0.50", "-0,5", "-.5", @"\boxed{-\frac{2}{4}}")]
     [InlineData("What is 2 * 1?", "2", "2 times 1 is 2.")]
     [InlineData(Choose, "B", "B", "b", "(B)", "B. Mars", "**B) Mars**", "Mars", "It is Mars.", "A star is no planet. The answer is (B).", "Answer: B", @"\boxed{\text{B}}")]
-    [InlineData(Choose, "B", "The answer is not (A), but (B).", "A. is a star.\nB. is a planet.\nSo I pick option B.", "The correct option is B because it orbits.", "B\nIt orbits.")]
+    [InlineData(Choose, "B", "The answer is not (A), but (B).", "A. is a star.\nB. is a planet.\nSo I pick option B.")]
+    [InlineData(Choose, "B", "The correct option is B because it orbits.", "B\nIt orbits.")]
     [InlineData(Choose, "A,C", "A and C", "The answer is (C), (A).")]
     [InlineData("Which? (a) red (b) blue", "B", "blue", "b) blue")]
     [InlineData("", "J", "So it is straight. The answer is (J).", "Final Answer: J.", "The answer is J. It fits best.")]
@@ -25,7 +27,8 @@ public sealed class ResultReaderTests
     [InlineData("A: I have 5.\nB: I have 7.\nHow many have both?", "12", "12", "The answer is 12.")]
     [InlineData("Is 7 a prime?", "yes", "Yes", "Yes, it has no divisors but 1 and itself.", "The answer is yes.")]
     [InlineData("Is 9 larger than 4?", "yes", "Yes", "Yes, 9 is larger than 4.")]
-    [InlineData("", """{"a":[1,"é"],"b":null}""", """{ "b": null, "a": [1.0, "\u00e9"] }""", "Here:\n```json\n{\"a\":[1e0,\"é\"],\"b\":null}\n```", """So: {"a":[1,"é"],"b":null}""")]
+    [InlineData("", """{"a":[1,"é"],"b":null}""", """{ "b": null, "a": [1.0, "\u00e9"] }""", "Here:\n```json\n{\"a\":[1e0,\"é\"],\"b\":null}\n```",
+        """So: {"a":[1,"é"],"b":null}""")]
     public void Answers_that_say_the_same_have_one_result(string question, string result, params string[] answers)
     {
         var reader = new ResultReader(question);

@@ -47,7 +47,8 @@ public sealed class RememberCommandTests : IAsyncLifetime
     [InlineData(500, 1900)]
     public async Task More_than_one_request_holds_is_imported_and_listed(int count, int length)
     {
-        var ran = await ImportAsync(string.Join('\n', Enumerable.Range(0, count).Select(i => $$"""{"question": "Who has desk {{i}}?", "answer": "{{new string('ë', length)}}"}""")));
+        var ran = await ImportAsync(string.Join('\n', Enumerable.Range(0, count)
+            .Select(i => $$"""{"question": "Who has desk {{i}}?", "answer": "{{new string('ë', length)}}"}""")));
         Assert.True(ran.Code == 0, ran.Error);
         Assert.Equal(count, (await ListAsync()).Length);
     }

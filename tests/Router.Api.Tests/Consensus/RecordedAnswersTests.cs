@@ -29,7 +29,8 @@ public sealed class RecordedAnswersTests(ITestOutputHelper output) : PanelTest
             Scripts[model] = call => call.AnswerAsync(byPrompt[At([call.Body], "messages.0.content")].First().Replies[model].End);
         var questions = Path.Combine(Data.Path, "questions.jsonl");
         await File.WriteAllLinesAsync(questions, recorded[..Fitted].Select(one => JsonSerializer.Serialize(new { question = one.Prompt, accept = one.Right })));
-        var ran = await new CommandLine($"{Router.Address}", Data.Path).RunAsync("eval", "answers", "--model", "panel", "--questions", questions, "--full", "--save", CataloguePath);
+        var ran = await new CommandLine($"{Router.Address}", Data.Path)
+            .RunAsync("eval", "answers", "--model", "panel", "--questions", questions, "--full", "--save", CataloguePath);
         Assert.True(ran.Code == 0, ran.Error);
         await RestartAsync(CataloguePath);
 

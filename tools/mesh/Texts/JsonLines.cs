@@ -17,7 +17,8 @@ internal static class JsonLines
     /// <param name="example">A good line, shown where a key is missing.</param>
     /// <exception cref="InvalidDataException">The message names the file, the line and what is wrong.</exception>
     /// <exception cref="IOException">The file cannot be read.</exception>
-    public static List<T> Read<T>(string path, int maxBytes, string kind, string example, Func<JsonLine, T> read) => Parse(TextFile.Read(path, maxBytes), path, kind, example, read);
+    public static List<T> Read<T>(string path, int maxBytes, string kind, string example, Func<JsonLine, T> read) =>
+        Parse(TextFile.Read(path, maxBytes), path, kind, example, read);
 
     /// <inheritdoc cref="Read"/>
     public static List<T> Parse<T>(string text, string path, string kind, string example, Func<JsonLine, T> read)

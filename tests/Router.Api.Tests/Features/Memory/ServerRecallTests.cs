@@ -9,20 +9,20 @@ public sealed class ServerRecallTests : ServerTest
     [Fact]
     public async Task The_embedding_model_of_a_server_decides_where_the_words_leave_doubt()
     {
-        First.AsLmStudio().Models = ["model", "embeds"];
-        First.Routes.TryRemove("/v1/models", out _);
+        await using var server = (await StandInServer.StartAsync()).AsLmStudio();
+        server.Models = ["model", "embeds"];
         // The trial's examples come in threes, of which the last asks something else.
         var seen = 0;
-        First.Routes["/v1/embeddings"] = call => call.JsonAsync(new
+        server.Routes["/v1/embeddings"] = call => call.JsonAsync(new
         {
             data = call.Body["input"]!.AsArray().Select((text, index) =>
                 new { index, embedding = new[] { 1f, $"{text}".Contains("billing") || ++seen % 3 != 0 ? 0 : 9 } }).ToArray(),
         });
-        await AddAsync("first", $"{First.Url}");
+        await AddAsync("first", $"{server.Url}");
         var id = await Router.Client.RememberAsync(MemoryCalls.Correction);
         var request = new { model = "model", messages = new[] { MemoryCalls.Turn("user", "What socket should I try for billing?") } };
         await Eventually.HoldsAsync(async () => (await Router.Client.CallAsync(Chat, request)).Used == id);
-        Assert.Contains(First.Calls, call => $"{call.Body["input"]}".Contains("socket"));
+        Assert.Contains(server.Calls, call => $"{call.Body["input"]}".Contains("socket"));
     }
 
     [Theory, InlineData(false), InlineData(true)]
