@@ -12,6 +12,9 @@ internal sealed partial record AskedQuestion(string Text, int Position)
     /// <summary>Only this end of a plain prompt is searched for its question.</summary>
     private const int MaxTail = 8192;
 
+    /// <summary>Characters. A longer correction would take too much of the context twice.</summary>
+    private const int MaxRepeated = 300;
+
     /// <summary>Null where a memory would falsify the result: scores, echoes, token ids, infill, several prompts, and questions about an image.</summary>
     public static AskedQuestion? Of(AnswerRequest request) => request switch
     {
@@ -36,7 +39,7 @@ internal sealed partial record AskedQuestion(string Text, int Position)
     private AnswerInput.Chat AddTo(AnswerInput.Chat chat, IReadOnlyList<StoredMemory> memories)
     {
         var asked = chat.Turns[Position];
-        var added = memories.SelectMany((memory, i) => new ChatTurn[] { new("user", memory.Question) { IsMore = i == 0 && asked.IsMore }, new("assistant", memory.Correction) });
+        var added = memories.SelectMany((memory, i) => new ChatTurn[] { new("user", UserTurnOf(memory)) { IsMore = i == 0 && asked.IsMore }, new("assistant", memory.Correction) });
         return chat with { Turns = [.. chat.Turns.Take(Position), .. added, asked with { IsMore = false }, .. chat.Turns.Skip(Position + 1)] };
     }
 
@@ -49,6 +52,9 @@ internal sealed partial record AskedQuestion(string Text, int Position)
         var added = string.Concat(memories.Select(memory => $"{memory.Question}\n{answers}{memory.Correction}\n\n{asks}"));
         return text with { Texts = [text.Texts[0] with { Parts = [(prompt.Insert(Position, added), 0)] }] };
     }
+
+    /// <summary>A small model follows a correction more often if the user has said it too.</summary>
+    private static string UserTurnOf(StoredMemory memory) => memory.Correction.Length <= MaxRepeated ? $"{memory.Question}\n{memory.Correction}" : memory.Question;
 
     /// <summary>The last user turn. It stays the same through rounds of tool calls. A remark between a call and its result is no question.</summary>
     private static AskedQuestion? Of(IReadOnlyList<ChatTurn> turns)

@@ -23,7 +23,7 @@ public sealed class PrivateCacheTests
         var start = (await SendAsync(bob, "Zebras?")).Cached;
         Assert.InRange(start, 10, first.Prompt - 20);
 
-        var guess = await SendAsync(bob, Question, Correction, Question);
+        var guess = await SendAsync(bob, isChat ? $"{Question}\n{Correction}" : Question, Correction, Question);
         Assert.Equal(first.Prompt, guess.Prompt);
         Assert.InRange(guess.Cached, start, start + 2);
         Assert.Equal(first.Prompt - 1, (await SendAsync(ann, Question)).Cached);

@@ -63,7 +63,7 @@ public sealed class RecallTests
         object[] before = [Turn("user", "Hi"), Turn("assistant", "Ho")], after = [Turn("user", Question), call, new { role = "tool", tool_call_id = "call00001", content = "No" }];
         await router.Client.CallAsync(Chat, new { messages = before.Concat(after) });
         var recalled = router.LastPrompt();
-        object[] messages = [.. before, Turn("user", Question), Turn("assistant", Correction), .. after];
+        object[] messages = [.. before, Turn("user", $"{Question}\n{Correction}"), Turn("assistant", Correction), .. after];
         await router.Client.CallAsync(Chat, new { messages, mesh = new { memory = false } });
         Assert.Equal(router.LastPrompt(), recalled);
 
