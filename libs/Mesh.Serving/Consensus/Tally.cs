@@ -35,11 +35,15 @@ public sealed record Tally(int Winner, AnswerResult? Result, double? Agreement, 
         (decimal Weight, int Rank) StrengthOf(int[] side) => (side.Sum(i => weights[i]), side is [var best, ..] ? -Array.IndexOf(ranked, best) : int.MinValue);
     }
 
-    /// <summary>Whether the result stays whatever the pending members do. They can change most when they all do the same, so only those cases are tried.</summary>
+    /// <summary>
+    /// Whether the result stays whatever the pending members do. They can change most when they all do the same, so only those cases are tried.
+    /// A single answer must not win by a tie, or a consensus of two would often compare nothing.
+    /// </summary>
     /// <param name="pending">The numbers of the members that are still writing.</param>
     public static bool IsCertain(IReadOnlyList<Ballot?> ballots, IReadOnlyList<decimal> weights, IReadOnlyCollection<int> pending) =>
-        Of(ballots, weights) is { } now && ballots.Union(OtherBallots)
-            .Select(late => Of([.. ballots.Select((ballot, i) => pending.Contains(i) ? late : ballot)], weights)!)
+        Of(ballots, weights) is { } now
+        && (ballots.Count(ballot => ballot is not null) > 1 || weights[now.Winner] > pending.Sum(i => weights[i]))
+        && ballots.Union(OtherBallots).Select(late => Of([.. ballots.Select((ballot, i) => pending.Contains(i) ? late : ballot)], weights)!)
             .All(end => end.Result == now.Result && (end.Result is not null || end.Winner == now.Winner));
 
     /// <summary>

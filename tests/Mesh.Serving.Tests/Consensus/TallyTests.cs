@@ -18,6 +18,10 @@ public sealed class TallyTests
         Assert.Equal((winner, agreement), (tally.Winner, tally.Agreement is { } share ? Math.Round(share, 2) : null));
     }
 
+    [Theory, InlineData(1, false), InlineData(2, true)]
+    public void A_single_answer_ends_the_vote_only_if_it_outweighs_the_rest(int weight, bool isCertain) =>
+        Assert.Equal(isCertain, Tally.IsCertain([BallotOf('A'), null], [weight, 1], [1]));
+
     [Fact]
     public void An_outcome_is_certain_exactly_when_no_later_ballots_change_it()
     {
@@ -27,6 +31,8 @@ public sealed class TallyTests
             var signs = random.GetItems<char>(random.GetItems<char>(Signs, 3), random.Next(2, 7));
             var weights = random.GetItems<decimal>([0, 1, 1, 2, 5], signs.Length);
             int[] pending = [.. new[] { random.Next(signs.Length), random.Next(signs.Length) }.Distinct()];
+            if (With('-', '-').Count(ballot => ballot is not null) == 1)
+                continue;
             var ends = from first in Signs + "Z" from second in Signs + "Z" select OutcomeOf(With(first, second));
             var isCertain = Tally.IsCertain(With('-', '-'), weights, pending);
             Assert.True(isCertain == (ends.Distinct().Count() == 1), $"{new string(signs)} {string.Join(',', weights)} without {string.Join(',', pending)}");
