@@ -89,7 +89,7 @@ internal sealed partial class PartRouter(AnswerRun whole, AnswerPlanner planner,
             request = RequestOf(answers.Count, []);
         var run = part.Experts is { } experts ? await HandOverAsync(request, experts, sink, cancellationToken) : null;
         run ??= new(new(request, model, PromptWriter.Write(request, model), whole.Plan.MaxTokens, whole.Plan.Id), model);
-        (run.Part, run.Observers) = (part, _shared);
+        (run.Part, run.Observers, run.Spread) = (part, _shared, whole.Spread);
         return run;
     }
 

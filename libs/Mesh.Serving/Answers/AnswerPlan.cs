@@ -25,7 +25,7 @@ public sealed class AnswerPlan
         if (prompts is not [var prompt])
             return;
         var chat = request.Input as AnswerInput.Chat;
-        var asked = request.Added?.OriginalTokens ?? prompt;
+        var asked = request.Added?.OriginalTokens?.ToArray() ?? prompt;
         Question = chat?.Turns.LastOrDefault(turn => turn.Role == "user")?.Words ?? model.Tokenizer.Decode(asked.AsSpan(Math.Max(0, asked.Length - MaxQuestionTokens)));
         Reasoning = chat is null ? null : ChatPrompt.ThoughtsBehind(prompt, model.Tokenizer, Settings.Form, chat.End);
     }

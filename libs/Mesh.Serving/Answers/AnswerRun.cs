@@ -42,6 +42,9 @@ public sealed class AnswerRun
     /// <summary>The experts that have read the prompt. All choices share them.</summary>
     internal SharedReaders Readers { get; } = new();
 
+    /// <summary>The members of one consensus share it.</summary>
+    internal SampleSpread? Spread { get; set; }
+
     /// <summary>What the observers add to the system fingerprint.</summary>
     internal string Basis { get; private set; } = "";
 

@@ -82,7 +82,7 @@ public sealed class Completion
     public ReadOnlySpan<int> PromptOf(CompletionChoice choice) => Prompts[choice.Index / Settings.Candidates].AsSpan();
 
     /// <summary>The prompt without memories. A client that sent those back would keep them after their deletion.</summary>
-    public int[] OriginalPromptOf(CompletionChoice choice) => _run.Plan.Request.Added is { } added ? added.OriginalTokens ?? [] : PromptOf(choice).ToArray();
+    public IReadOnlyList<int> OriginalPromptOf(CompletionChoice choice) => _run.Plan.Request.Added is { } added ? added.OriginalTokens ?? [] : PromptOf(choice).ToArray();
 
     public int PromptTokensOf(CompletionChoice choice) => PromptOf(choice) is { IsEmpty: false } prompt ? prompt.Length : choice.ServerPromptTokens;
 

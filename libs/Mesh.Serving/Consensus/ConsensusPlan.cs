@@ -1,5 +1,4 @@
 using Mesh.Contracts.Requests;
-using Mesh.Ensemble.Experts;
 using Mesh.Ensemble.Sampling;
 using Mesh.Pools;
 using Mesh.Serving.Requests;
@@ -51,7 +50,7 @@ internal sealed record ConsensusPlan(AnswerRequest Asked, IReadOnlyList<(AnswerR
     /// <summary>The first sample is the answer that the request would get alone. The others must be able to differ from it, or their agreement would mean nothing.</summary>
     private static IEnumerable<(AnswerRequest, decimal)> SamplesOf(AnswerRequest request, int count, ModelDirectory models)
     {
-        var (asked, tag, spread) = (request.Settings.Sampling, models.Find(request.Settings.Model).Tag?.Parameters, new SampleSpread());
+        var (asked, tag) = (request.Settings.Sampling, models.Find(request.Settings.Model).Tag?.Parameters);
         var drawn = asked;
         if ((asked.Unset.HasFlag(SamplingFields.Temperature) ? tag?.Sampling?.Temperature : asked.Temperature) == 0)
             drawn = drawn with { Temperature = SampleTemperature, Unset = drawn.Unset & ~SamplingFields.Temperature };
@@ -61,7 +60,7 @@ internal sealed record ConsensusPlan(AnswerRequest Asked, IReadOnlyList<(AnswerR
         for (var i = 0; i < count; i++)
         {
             var sampling = i == 0 ? asked : seed is null ? drawn : drawn with { Seed = unchecked(seed + i), Unset = drawn.Unset & ~SamplingFields.Seed };
-            yield return (request with { Spread = spread, Settings = request.Settings with { Sampling = sampling } }, 1);
+            yield return (request with { Settings = request.Settings with { Sampling = sampling } }, 1);
         }
     }
 

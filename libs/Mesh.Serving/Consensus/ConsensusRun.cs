@@ -1,5 +1,6 @@
 using System.Runtime.ExceptionServices;
 using Mesh.Contracts.Requests;
+using Mesh.Ensemble.Experts;
 using Mesh.Serving.Answers;
 using Mesh.Serving.Requests;
 using Mesh.Serving.Results;
@@ -12,6 +13,7 @@ namespace Mesh.Serving.Consensus;
 internal sealed partial class ConsensusRun(ConsensusPlan plan, Func<MemberRun, CancellationToken, Task> answer, IAnswerSink sink, ILogger log)
 {
     private readonly ResultReader _reader = new(plan.Question);
+    private readonly SampleSpread _spread = new();
     private readonly List<MemberRun> _started = [];
     private readonly decimal[] _weights = [.. plan.Members.Select(member => member.Weight)];
     private readonly Ballot?[] _ballots = new Ballot?[plan.Members.Count];
@@ -78,7 +80,7 @@ internal sealed partial class ConsensusRun(ConsensusPlan plan, Func<MemberRun, C
     private MemberRun Start(AnswerRequest request, CancellationToken cancellationToken)
     {
         // The label is a header, so it must come before a stream's first keep-alive.
-        var member = new MemberRun(request, _reader, (label, stop) => Interlocked.Exchange(ref _isLabelSent, true) ? default : sink.WriteAsync(label, stop));
+        var member = new MemberRun(request, _reader, _spread, (label, stop) => Interlocked.Exchange(ref _isLabelSent, true) ? default : sink.WriteAsync(label, stop));
         _started.Add(member);
         member.Start(answer, cancellationToken);
         return member;

@@ -12,7 +12,7 @@ namespace Mesh.Serving.Consensus;
 /// One member's request. It passes the filters like any other, but pauses inside them when its answer is written. Only the winner goes on, so only it gets a receipt.
 /// </summary>
 /// <param name="onLabel">Hears the label before the answer is written.</param>
-internal sealed class MemberRun(AnswerRequest request, ResultReader reader, Func<AnswerEvent, CancellationToken, ValueTask> onLabel)
+internal sealed class MemberRun(AnswerRequest request, ResultReader reader, SampleSpread spread, Func<AnswerEvent, CancellationToken, ValueTask> onLabel)
     : IAnswerSink, IAnswerObserver, IChoiceObserver, IDisposable
 {
     private readonly TaskCompletionSource _voted = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -59,6 +59,7 @@ internal sealed class MemberRun(AnswerRequest request, ResultReader reader, Func
     public async Task VoteAsync(AnswerRun run, Func<Task> write, CancellationToken cancellationToken)
     {
         run.AddObserver(this);
+        run.Spread = spread;
         await write();
         // Another member may be waiting for this memory.
         run.Model.Dispose();

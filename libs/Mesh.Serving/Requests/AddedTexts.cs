@@ -5,7 +5,7 @@ namespace Mesh.Serving.Requests;
 public sealed record AddedTexts(AnswerInput Original, IReadOnlyList<string> Texts)
 {
     /// <summary>The tokens of the original. Planning sets them where the client may get its prompt back.</summary>
-    public int[]? OriginalTokens { get; init; }
+    public IReadOnlyList<int>? OriginalTokens { get; init; }
 
     /// <summary>The original, if it is a plain prompt.</summary>
     public string? OriginalText => (Original as AnswerInput.Text)?.Texts[0].ToText();

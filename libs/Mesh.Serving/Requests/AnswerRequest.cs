@@ -1,7 +1,6 @@
 using Mesh.Contracts.Images;
 using Mesh.Contracts.Requests;
 using Mesh.Contracts.Tokens;
-using Mesh.Ensemble.Experts;
 using Mesh.Pools.Servers;
 using Mesh.Templates;
 
@@ -37,9 +36,6 @@ public sealed record AnswerRequest(string IdPrefix, AnswerInput Input, Completio
 
     /// <summary>The files of the input's images, in their order. Empty until the request is planned, and for a model without a projector.</summary>
     public IReadOnlyList<ImageFile> Images { get; init; } = [];
-
-    /// <summary>The samples of one consensus share it.</summary>
-    internal SampleSpread? Spread { get; init; }
 }
 
 /// <summary>The side of a proposal's canary that must answer.</summary>

@@ -78,7 +78,7 @@ internal sealed class TokenLoopSource(TimeProvider time, ILogger log) : IAnswerS
             Answer = plan.Id,
             Observer = observer,
             Readers = run.Readers,
-            Spread = plan.Request.Spread,
+            Spread = run.Spread,
             Scope = PromptScope.Of(run, prompt.AsSpan()),
             // A prompt that is scored first was computed by this very request.
             OnCached = settings is { Echo: true, LogProbabilities: not null } || choice.Parts.Count > 1
