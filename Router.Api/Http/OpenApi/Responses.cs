@@ -29,8 +29,8 @@ public abstract record CompletionHead
     [JsonPropertyName("mesh")] public AnswerMesh? Mesh { get; init; }
 }
 
-/// <param name="Label">Where <c>mesh.labels</c> asks for it.</param>
-public sealed record AnswerMesh([property: JsonPropertyName("label")] string? Label = null, [property: JsonPropertyName("override")] AnswerOverride? Override = null)
+/// <summary>Where <c>mesh.labels</c> asks for it, and with memories or a consensus.</summary>
+public sealed record AnswerMesh([property: JsonPropertyName("label")] string Label, [property: JsonPropertyName("override")] AnswerOverride? Override = null)
 {
     [JsonPropertyName("memories")] public IReadOnlyList<UsedMemory>? Memories { get; init; }
     [JsonPropertyName("consensus")] public ConsensusReport? Consensus { get; init; }

@@ -72,7 +72,8 @@ internal abstract class AnswerFormat
     /// <summary>The <c>mesh</c> of an answer's body: its label where <c>mesh.labels</c> asks for it, its notes, and its receipt once there is one.</summary>
     public void WriteMesh(Utf8JsonWriter json, Completion completion)
     {
-        var label = completion.Settings.Labels.IsShown ? _label : null;
+        // The released schema requires the label, and a client may get a shared memory without asking.
+        var label = completion.Settings.Labels.IsShown || _notes is not null ? _label : null;
         if (label is null && _receipt is null && _notes is null)
             return;
         json.WriteStartObject(Names.Mesh);
