@@ -70,6 +70,15 @@ public sealed class ConsensusTests : PanelTest
     }
 
     [Fact]
+    public async Task JSON_is_compared_by_value()
+    {
+        const string Winning = """{ "days": 2.0, "city": "Paris" }""";
+        await StartAsync();
+        Say("""{"city":"Rome","days":2}""", Winning, """{"city":"Paris","days":2}""");
+        Assert.Equal(Winning, At(await VoteAsync($$""" {{Question}}, "response_format": {"type": "json_object"} """), Content));
+    }
+
+    [Fact]
     public async Task Calls_are_compared_by_value_and_come_with_their_reasoning()
     {
         await StartAsync();

@@ -98,6 +98,23 @@ public sealed class AnyModelTests
         await mesh.ReachesAsync("unloaded");
     }
 
+    [SkippableFact]
+    public async Task Members_of_a_consensus_may_be_of_different_families()
+    {
+        Skip.IfNot(Directory.Exists(Families), "The shared folder with model families is not beside this repository.");
+        using var folder = new TemporaryFolder();
+        var catalogue = Path.Combine(folder.Path, "panel.json");
+        await File.WriteAllTextAsync(catalogue, """{ "ensembles": [ { "name": "panel", "experts": ["arithmetic", "mistral"], "consensus": true } ] }""");
+        await using var mesh = await WholeRouter.StartAsync($"{Checkout.Model("arithmetic")};{Path.Combine(Families, "models", "mistral.gguf")};{catalogue}");
+        await mesh.ReachesAsync("ready unloaded");
+
+        var answer = await mesh.AskAsync("/v1/chat/completions", Chat("panel"));
+
+        Assert.Contains("42", TextOf(answer));
+        var members = answer.GetProperty("mesh").GetProperty("consensus").GetProperty("members");
+        Assert.Equal(["answered", "answered"], members.EnumerateArray().Select(member => $"{member.GetProperty("status")}"));
+    }
+
     [Fact]
     public async Task Members_of_a_consensus_take_turns_where_they_do_not_fit_together()
     {
