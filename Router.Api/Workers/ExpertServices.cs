@@ -20,12 +20,14 @@ internal static class ExpertServices
         var services = builder.Services;
         services.AddOptions<RegistryOptions>().BindConfiguration(RegistryOptions.Section).ValidateDataAnnotations().ValidateOnStart();
         services.TryAddSingleton(TimeProvider.System);
+        services.TryAddSingleton(Random.Shared);
         services.TryAddSingleton<NodeSleep>();
         services.AddDaprClient();
         services.TryAddSingleton<ISpecStore, DaprSpecStore>();
         services.TryAddSingleton<IEmbedder, ActorEmbedder>();
         services.TryAddSingleton<ITokenizerFiles, TokenizerFiles>();
-        services.AddSingleton(provider => OptionsOf(provider.GetRequiredService<IOptions<RegistryOptions>>().Value, provider.GetRequiredService<NodeSleep>()));
+        services.AddSingleton(provider => OptionsOf(
+            provider.GetRequiredService<IOptions<RegistryOptions>>().Value, provider.GetRequiredService<NodeSleep>(), provider.GetRequiredService<Random>()));
         services.AddSingleton<ReplicaTable>().AddSingleton<ExpertDirectory>().AddHostedService<DirectoryService>();
         if (services.All(service => service.ServiceType != typeof(IReplicaHost)))
             AddActorHosts(services, builder.Configuration);
@@ -61,11 +63,12 @@ internal static class ExpertServices
         services.AddHostedService(provider => provider.GetRequiredService<ServerLinks>()).AddSingleton<IReplicaHost, ServerReplicaHost>();
     }
 
-    private static ReplicaOptions OptionsOf(RegistryOptions options, NodeSleep sleep) =>
+    private static ReplicaOptions OptionsOf(RegistryOptions options, NodeSleep sleep, Random random) =>
         new(options.WatchInterval, options.CallTimeout, options.MaxRetryDelay, options.MoveGrace, options.TokenizerGrace)
         {
             OwnWorkers = options.OwnWorkers,
             UntrustedReplicas = options.UntrustedReplicas,
             Awake = () => sleep.Awake,
+            Random = random,
         };
 }

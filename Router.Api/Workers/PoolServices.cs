@@ -42,7 +42,10 @@ internal static class PoolServices
         services.AddSingleton<Residency>().AddSingleton<IPoolSource>(CreatePools);
         services.AddSingleton(provider => new ModelDirectory(
             provider.GetRequiredService<ExpertDirectory>(), provider.GetRequiredService<IPoolSource>(), provider.GetRequiredService<IPoolRules>(),
-            provider.GetRequiredService<Residency>(), Limits(provider).LoadTimeout, provider.GetRequiredService<TimeProvider>()));
+            provider.GetRequiredService<Residency>(), Limits(provider).LoadTimeout, provider.GetRequiredService<TimeProvider>())
+        {
+            Random = provider.GetRequiredService<Random>(),
+        });
     }
 
     private static FamilyPools CreatePools(IServiceProvider provider)

@@ -97,7 +97,8 @@ internal sealed class ModelChooser(ExpertDirectory experts, IPoolSource pools, I
     /// <param name="named">The request's own favourites.</param>
     /// <param name="onUnloaded">Gets the workers' experts that were passed over: to wait for others with every request would push the loaded ones out in turn.</param>
     /// <inheritdoc cref="MemberDraw.Draw"/>
-    public ModelChoice Draw(ModelChoice choice, int[] prompt, IEnumerable<string> named, int readers, ulong? key, Action<ExpertId> onUnloaded)
+    public ModelChoice Draw(
+        ModelChoice choice, int[] prompt, IEnumerable<string> named, int readers, ulong? key, Random random, Action<ExpertId> onUnloaded)
     {
         if (prompt.Length > ContextWindow.Of(choice.Members.Select(e => e.Model!)))
             return choice;
@@ -110,7 +111,7 @@ internal sealed class ModelChooser(ExpertDirectory experts, IPoolSource pools, I
             return choice with { Members = [.. drawn.UnionBy(choice.Members, e => e.Id)] };
         // A stranger's weight is capped only beside an expert that is trusted.
         if (drawn.TrueForAll(e => experts.IsUntrusted(e.Id)) && choice.Members.Where(e => !experts.IsUntrusted(e.Id)).ToList() is { Count: > 0 } trusted)
-            drawn.Add(trusted[(int)((key ?? (ulong)Random.Shared.Next()) % (ulong)trusted.Count)]);
+            drawn.Add(trusted[(int)((key ?? (ulong)random.Next()) % (ulong)trusted.Count)]);
         return choice with { Members = drawn };
 
         ExpertStatus? Fitting(ExpertId name) => AbleOf(choice.Pool, name) is { } member && member.Model!.ContextLength >= prompt.Length ? member : null;

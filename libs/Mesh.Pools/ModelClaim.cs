@@ -8,7 +8,8 @@ namespace Mesh.Pools;
 
 /// <summary>Has the experts of one request loaded, and keeps them so until it is disposed. It waits for one replica of each; the others come along as they can.</summary>
 internal sealed class ModelClaim(
-    ModelChoice choice, ModelChooser chooser, TimeSpan? keepAlive, ExpertDirectory experts, IPoolRules rules, Residency residency, LoadingWait wait) : IDisposable
+    ModelChoice choice, ModelChooser chooser, TimeSpan? keepAlive, ExpertDirectory experts, IPoolRules rules, Residency residency, LoadingWait wait,
+    Random random) : IDisposable
 {
     /// <summary>Further replicas of an expert that one request keeps loaded. Where there are more, requests take turns with them.</summary>
     private const int MaxSpares = 8;
@@ -45,7 +46,7 @@ internal sealed class ModelClaim(
     public void Draw(int[] prompt, IEnumerable<string> named, int readers, ulong? key)
     {
         var unloaded = new List<ExpertId>();
-        Choice = chooser.Draw(Choice, prompt, named, readers, key, unloaded.Add);
+        Choice = chooser.Draw(Choice, prompt, named, readers, key, random, unloaded.Add);
         Members = Residency.Fitting(Choice.Members, 0);
         // They get their turn later, if there is room for them.
         foreach (var expert in unloaded.Take(keepAlive == TimeSpan.Zero ? 0 : readers))
@@ -130,7 +131,7 @@ internal sealed class ModelClaim(
     private void HoldSpares(List<ExpertStatus> best)
     {
         var spares = Members.Select(e => (e.Id, experts.Now.Groups.ServingReplicasOf(e.Id).Count)).Where(expert => expert.Count > 1 && _ofSpares.Count == 0)
-            .SelectMany(expert => _replicas.Of(expert.Id, Random.Shared.Next(expert.Count)).Where(e => !best.Exists(held => held.Id == e.Id)).Take(MaxSpares)).ToList();
+            .SelectMany(expert => _replicas.Of(expert.Id, random.Next(expert.Count)).Where(e => !best.Exists(held => held.Id == e.Id)).Take(MaxSpares)).ToList();
         foreach (var spare in spares)
             if (spare.State == ExpertState.Ready)
                 HoldAtOnce(spare.Id);

@@ -44,6 +44,9 @@ public sealed class ModelDirectory(ExpertDirectory experts, IPoolSource pools, I
     private readonly LoadingWait _loading = new(experts, rules, loadTimeout, time);
     private readonly ConcurrentDictionary<ExpertId, string> _lastTags = [];
 
+    /// <summary>Chooses among experts and replicas that are alike. It must be safe for concurrent use.</summary>
+    public Random Random { get; init; } = Random.Shared;
+
     /// <inheritdoc cref="IPoolSource.All"/>
     public IReadOnlyList<ModelPool> Pools => pools.All;
 
@@ -138,7 +141,7 @@ public sealed class ModelDirectory(ExpertDirectory experts, IPoolSource pools, I
             (chooser, choice) = seeing;
         if (choice.Tag is { } tag && needs.Use != ModelUse.Inspect)
             _lastTags[choice.Members[0].Id] = tag.Names[0];
-        var claim = new ModelClaim(choice, chooser, needs.KeepAlive, experts, rules, residency, _loading);
+        var claim = new ModelClaim(choice, chooser, needs.KeepAlive, experts, rules, residency, _loading, Random);
         try
         {
             if (!needs.Waits && claim.IsLoading)

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net.Http.Json;
 using System.Text;
 using System.Text.Json;
@@ -34,14 +35,21 @@ using ServiceDefaults;
 
 namespace Router.Api.Tests;
 
-/// <summary>The router's own pipeline on a free loopback port, over scripted workers and a token loop of the test's.</summary>
+/// <summary>
+/// The router's own pipeline on a free loopback port, over scripted workers and a token loop of the test's.
+/// It is seeded: the same requests get the same tokens and experts in every run, also where they bring no seed.
+/// </summary>
 internal sealed class RouterHost : IAsyncDisposable
 {
+    private const int Seed = 1;
+    private static readonly ConcurrentStack<RouterHost> Idle = [];
+
     private readonly WebApplication _app;
 
     private readonly List<LlamaExpert> _real = [];
     private readonly HashSet<ExpertId> _registered = [];
     private TemporaryFolder? _catalogue;
+    private bool _isShared;
 
     /// <summary>The loaded experts of <see cref="StartRealAsync(string[], string[])"/>.</summary>
     public IReadOnlyList<LlamaExpert> Real => _real;
@@ -49,7 +57,7 @@ internal sealed class RouterHost : IAsyncDisposable
     private RouterHost(WebApplication app, HttpClient client, ScriptedWorkers experts, ScriptedLoop loop) =>
         (_app, Client, Experts, Loop) = (app, client, experts, loop);
 
-    public HttpClient Client { get; }
+    public HttpClient Client { get; private set; }
     public ScriptedWorkers Experts { get; }
     public ExpertDirectory Directory => Services.GetRequiredService<ExpertDirectory>();
     public FakeNode Node => (FakeNode)Services.GetRequiredService<IMeshNode>();
@@ -63,6 +71,18 @@ internal sealed class RouterHost : IAsyncDisposable
     public IServiceProvider Services => _app.Services;
     public ModelPool Pool => Services.GetRequiredService<ModelDirectory>().Default;
     public MeshSessions Sessions => Services.GetRequiredService<PoolGovernance>().Of(Pool);
+
+    /// <summary>
+    /// A running router with the default script, for a test that changes nothing but <see cref="Client"/> and <see cref="Loop"/>. Both are fresh.
+    /// The test has it alone until it is disposed, so another one is started only for tests that run at the same time.
+    /// </summary>
+    /// <param name="answer">What the loop says. Null: its default.</param>
+    public static async Task<RouterHost> SharedAsync(string? answer = null)
+    {
+        var host = Idle.TryPop(out var idle) ? idle : await StartAsync();
+        (host._isShared, host.Loop.Answer) = (true, answer ?? host.Loop.Answer);
+        return host;
+    }
 
     public static Task<RouterHost> StartAsync(ScriptedWorkers? experts = null, ScriptedLoop? loop = null, params string[] settings) =>
         StartAsync(experts ?? new("alpha", "beta", "gamma"), loop ??= new(), (_, _) => loop, null, settings);
@@ -103,7 +123,7 @@ internal sealed class RouterHost : IAsyncDisposable
         var app = Build(experts, loops, ["--urls=http://127.0.0.1:0", .. settings], configure);
         map?.Invoke(app);
         await app.StartAsync();
-        var host = new RouterHost(app, new() { BaseAddress = new(app.Urls.First()), Timeout = TimeSpan.FromMinutes(3) }, experts, scripted);
+        var host = new RouterHost(app, ClientOf(new(app.Urls.First())), experts, scripted);
         await host.ApplyAsync();
         return host;
     }
@@ -131,7 +151,10 @@ internal sealed class RouterHost : IAsyncDisposable
 
     public static WebApplication Build(ScriptedWorkers experts, ITokenLoop loop, string[] arguments) => Build(experts, (_, _) => loop, arguments, null);
 
-    private static EnsembleTokenLoop RealLoop(IExpertPool pool, EnsembleOptions options) => new(pool, options, TimeProvider.System, NullLogger<EnsembleTokenLoop>.Instance);
+    private static HttpClient ClientOf(Uri address) => new() { BaseAddress = address, Timeout = TimeSpan.FromMinutes(3) };
+
+    private static EnsembleTokenLoop RealLoop(IExpertPool pool, EnsembleOptions options) =>
+        new(pool, options, TimeProvider.System, NullLogger<EnsembleTokenLoop>.Instance) { Seeds = new SeededRandom(Seed) };
 
     private static WebApplication Build(ScriptedWorkers experts, TokenLoopFactory loops, string[] arguments, Action<WebApplicationBuilder>? configure)
     {
@@ -140,6 +163,8 @@ internal sealed class RouterHost : IAsyncDisposable
         builder.AddServiceDefaults();
         experts.AddTo(builder.Services);
         builder.Services.AddSingleton(loops).AddSingleton<ISpecStore>(new MemoryStore());
+        // Each service gets its own sequence, so draws in the background do not shift those of a request.
+        builder.Services.AddTransient<Random>(_ => new SeededRandom(Seed));
         builder.AddExperts();
         builder.Services.AddSingleton<IResponseStore, MemoryResponses>();
         builder.Services.AddSingleton<ILearningStore, MemoryLearningStore>();
@@ -252,14 +277,25 @@ internal sealed class RouterHost : IAsyncDisposable
         }
     }
 
+    private bool IsAsStarted => Node.Configuration is null && Experts.Replicas.Count() == 3 && Directory.Experts.Count == 3
+        && Experts.Replicas.All(replica => !replica.IsUnloaded && Directory.Find(replica.Id)?.State == ExpertState.Ready);
+
     public async ValueTask DisposeAsync()
     {
         Client.Dispose();
+        if (_isShared && IsAsStarted)
+        {
+            Client = ClientOf(Address);
+            Loop.Reset();
+            Idle.Push(this);
+            return;
+        }
         using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(5));
         await _app.StopAsync(limit.Token);
         await _app.DisposeAsync();
         foreach (var expert in _real)
             await expert.DisposeAsync();
         _catalogue?.Dispose();
+        Assert.False(_isShared, "This test has changed the shared router. Give it its own, with StartAsync.");
     }
 }

@@ -7,11 +7,13 @@ namespace Router.Api.Tests;
 /// <summary>A token loop that says what a test wrote down, and remembers what it was asked.</summary>
 internal sealed class ScriptedLoop : ITokenLoop
 {
+    private const string Greeting = "Hello there, dear friend.";
+
     private readonly Lock _lock = new();
     private readonly List<GenerationRequest> _requests = [];
 
     /// <summary>The answer; it ends with Stop unless MaxTokens comes first.</summary>
-    public string Answer { get; set; } = "Hello there, dear friend.";
+    public string Answer { get; set; } = Greeting;
 
     /// <summary>Tokens instead of <see cref="Answer"/>.</summary>
     public int[]? Tokens { get; set; }
@@ -20,7 +22,7 @@ internal sealed class ScriptedLoop : ITokenLoop
     public Func<int, CancellationToken, Task>? Before { get; set; }
 
     /// <summary>Completed when a stream was given up by its reader.</summary>
-    public TaskCompletionSource Abandoned { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    public TaskCompletionSource Abandoned { get; private set; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public IReadOnlyList<GenerationRequest> Requests
     {
@@ -29,6 +31,14 @@ internal sealed class ScriptedLoop : ITokenLoop
             lock (_lock)
                 return [.. _requests];
         }
+    }
+
+    /// <summary>Forgets the script and the requests.</summary>
+    public void Reset()
+    {
+        (Answer, Tokens, Before, Abandoned) = (Greeting, null, null, new(TaskCreationOptions.RunContinuationsAsynchronously));
+        lock (_lock)
+            _requests.Clear();
     }
 
     public async IAsyncEnumerable<TokenEvent> RunAsync(GenerationRequest request, [EnumeratorCancellation] CancellationToken cancellationToken = default)

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Steps;
 using Mesh.Ensemble.Experts;
 using Mesh.Ensemble.Gating;
 using Mesh.Ensemble.Mixing;
@@ -45,6 +46,11 @@ public sealed class EnsembleTokenLoop : ITokenLoop
     /// at once of those among the newest 4096 that have ended, later of others when they end. Called on any thread; must be quick and must not throw.
     /// </summary>
     public Action<ExpertId, IReadOnlyList<string>>? OnDisowned { get; set; }
+
+    /// <summary>Gives the seeds of requests that bring none, and must be safe for concurrent use. Null: they are secret random numbers.</summary>
+    public Random? Seeds { get; init; }
+
+    internal ulong NextSeed() => Seeds is null ? SessionId.New().Value : (ulong)Seeds.NextInt64();
 
     internal ExpertPace PaceOf(ExpertPeer peer) => _paces.GetOrAdd(peer.Replica, static (_, card) => new(card), peer.Card);
 

@@ -45,7 +45,7 @@ internal sealed class Generation : IDisposable
         var evidence = new Evidence(_routing, _text, request.Observer);
         _selection = new(_routing, _text);
         _drafting = new(_routing, _text, isPaced: request.Pace is not null);
-        _choice = new(loop.Lanes, request, _routing, _text, evidence);
+        _choice = new(loop.Lanes, request, _routing, _text, evidence, loop.NextSeed());
         _asking = new(_routing, _roster, _round, _text, evidence, _drafting, _choice, request.MaxTokens, request.Images.Count, request.Scope);
         _collecting = new(_routing, _roster, _round, evidence, new(_routing, _round, evidence), _selection, _asking, _signal, loop.Logger);
         _outbox = new(request.Hold);

@@ -10,9 +10,10 @@ namespace Mesh.Ensemble.TokenLoop;
 /// From the answers of a round to its tokens. A draft is accepted where it is the very token that is drawn; where it is not, the round ends. It also ends
 /// where other experts would be asked. So the text is, token by token, the one that plain steps would have made.
 /// </summary>
-internal sealed class TokenChoice(LanePool buffers, GenerationRequest request, SessionRouting routing, SessionText text, Evidence evidence) : IDisposable
+internal sealed class TokenChoice(LanePool buffers, GenerationRequest request, SessionRouting routing, SessionText text, Evidence evidence, ulong seed)
+    : IDisposable
 {
-    private Sampler _sampler = new(request.Sampling, request.Prompt.Span, SessionId.New().Value, request.Constraint, request.Vocabulary);
+    private Sampler _sampler = new(request.Sampling, request.Prompt.Span, seed, request.Constraint, request.Vocabulary);
     private readonly TokenValues? _biases = BiasesOf(request.Sampling);
     private readonly List<Lane> _voters = [];
     private readonly SparseDistribution[] _distributions = new SparseDistribution[EnsembleOptions.MaxK];

@@ -70,7 +70,7 @@ public sealed class ExpertApiTests
     [InlineData("""{"id":"a","model_path":"x","adapters":[{}]}""", "adapters[0].path")]
     public async Task A_bad_registration_is_refused_by_name(string body, string parameter)
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         Assert.Equal(parameter, (await RouterHost.ErrorAsync(await router.PostAsync("/mesh/experts", body), 400)).GetProperty("param").GetString());
     }
 

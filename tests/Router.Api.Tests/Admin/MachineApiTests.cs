@@ -39,7 +39,7 @@ public sealed class MachineApiTests
         Assert.Contains("Mesh__UntrustedReplicas=true", Assert.Single(Rows(machines[3], "models", "only_by_name")));
     }
 
-    [Fact, Trait("Tier", "CI")]
+    [Fact, Trait("Tier", "Full")]
     public async Task Thousands_are_searched_filtered_sorted_and_paged()
     {
         await using var router = await RouterHost.StartAsync();
@@ -62,7 +62,7 @@ public sealed class MachineApiTests
     [Fact]
     public async Task A_wrong_parameter_is_named_with_its_value()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         foreach (var query in (string[])["machines?limit=1001", "machines?offset=-1", "machines?sort=age", "machines?order=up", "machines?state=gone", "experts?replicas=x"])
         {
             var (error, given) = (await RouterHost.ErrorAsync(await router.Client.GetAsync($"/mesh/{query}"), 400), query.Split('?', '='));

@@ -5,7 +5,7 @@ public sealed class MixingApiTests
     [Fact]
     public async Task Select_names_the_experts_for_a_text_with_their_weights()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         var answer = await router.AskAsync("/mesh/select", new { text = "In the beginning", mesh = new { k = 3 } });
         var experts = answer.GetProperty("experts").EnumerateArray().Select(e => (e.GetProperty("expert").GetString(), e.GetProperty("weight").GetSingle())).ToArray();
         Assert.Equal([("alpha", 0.75f), ("beta", 0.25f), ("gamma", 0f)], experts);
@@ -16,7 +16,7 @@ public sealed class MixingApiTests
     [Fact]
     public async Task Aggregate_mixes_by_weight_and_spreads_the_tail()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         var answer = await router.AskAsync("/mesh/aggregate", new
         {
             mix = "arithmetic", vocabulary_size = 4,
@@ -45,7 +45,7 @@ public sealed class MixingApiTests
     [InlineData("""{"distributions":[{"ids":[1],"logprobs":[0],"weight":-1}]}""", "distributions[0].weight")]
     public async Task A_bad_distribution_is_refused_by_name(string body, string parameter)
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         Assert.Equal(parameter, (await RouterHost.ErrorAsync(await router.PostAsync("/mesh/aggregate", body), 400)).GetProperty("param").GetString());
     }
 }

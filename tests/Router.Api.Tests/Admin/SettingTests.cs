@@ -13,7 +13,7 @@ public sealed class SettingTests
     [Fact]
     public async Task A_description_is_all_that_a_setting_takes()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         var status = (await router.Client.GetFromJsonAsync<JsonElement>("/mesh/status")).GetProperty("ensemble");
         var schemas = (await router.Client.GetFromJsonAsync<JsonElement>("/openapi/v1.json")).GetProperty("components").GetProperty("schemas");
         var (ofRequests, ofStatus) = (schemas.GetProperty("MeshRequest").GetProperty("properties"), schemas.GetProperty("EnsembleOptions").GetProperty("properties"));

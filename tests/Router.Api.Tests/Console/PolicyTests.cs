@@ -7,7 +7,7 @@ public sealed class PolicyTests
     [Fact]
     public async Task The_page_comes_with_a_strict_policy_and_a_tag()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         router.Client.DefaultRequestHeaders.Accept.ParseAdd("text/html");
         using var page = await router.Client.GetAsync("/");
         Assert.Equal("text/html", page.Content.Headers.ContentType?.MediaType);
@@ -26,7 +26,7 @@ public sealed class PolicyTests
     [InlineData("text/html, image/gif, image/jpeg, */*; q=0.2", false), InlineData("text/html,application/xhtml+xml,*/*;q=0.8", true)]
     public async Task A_browser_gets_the_page_and_a_program_what_Ollama_says(string? accept, bool isBrowser)
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         if (accept is not null)
             router.Client.DefaultRequestHeaders.Accept.ParseAdd(accept);
         using var root = await router.Client.GetAsync("/");
@@ -39,7 +39,7 @@ public sealed class PolicyTests
     [Fact]
     public async Task Behind_a_proxy_s_prefix_every_client_gets_the_page()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         router.Client.DefaultRequestHeaders.Add("X-Forwarded-Prefix", "/llm");
         Assert.Contains("\"/llm/console/", await router.Client.GetStringAsync("/"));
     }

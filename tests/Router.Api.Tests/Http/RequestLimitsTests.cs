@@ -32,7 +32,7 @@ public sealed class RequestLimitsTests
     [Theory, InlineData("/v1/chat/completions", 4), InlineData("/api/chat", 16), InlineData("/v1/embeddings", 16)]
     public async Task By_default_documents_and_Ollama_s_histories_may_be_larger_than_other_bodies(string path, int mebibytes)
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         router.Client.DefaultRequestHeaders.ExpectContinue = true;
         using var fitting = await router.PostAsync(path, new string(' ', mebibytes << 20));
         Assert.Equal(400, (int)fitting.StatusCode);
@@ -45,7 +45,7 @@ public sealed class RequestLimitsTests
     [InlineData(9000, 0, 0, 414, "The limit is 8 KiB"), InlineData(0, 70, 1, 431, "The limit is 64."), InlineData(0, 1, 17_000, 431, "The limit is 16 KiB")]
     public async Task A_long_URL_and_too_many_or_too_large_headers_are_told_the_limit(int query, int headers, int length, int status, string limit)
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         using var request = new HttpRequestMessage(HttpMethod.Get, $"/v1/models?{new string('a', query)}");
         for (var i = 0; i < headers; i++)
             request.Headers.Add($"x-{i}", new string('a', length));

@@ -33,7 +33,7 @@ public sealed partial class ReverseProxyTests
     [Fact]
     public async Task A_prefix_that_is_no_plain_path_is_ignored()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         router.Client.DefaultRequestHeaders.Accept.ParseAdd("text/html");
         var plain = await router.Client.GetStringAsync("/");
         string[] prefixes = ["/", "//example.org", "https://example.org", "/a\"><b", "/a/../b", "/%2e%2e", "/%2Fa", "/\\a", "/a?b", "/a,/b", "/a%0A", "/" + new string('a', 256)];
@@ -78,7 +78,7 @@ public sealed partial class ReverseProxyTests
     [Fact]
     public async Task The_page_s_file_name_leads_to_the_page()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         router.Client.DefaultRequestHeaders.Accept.ParseAdd("text/html");
         using var page = await router.Client.GetAsync("/console/index.html");
         Assert.Equal(router.Address, page.RequestMessage?.RequestUri);

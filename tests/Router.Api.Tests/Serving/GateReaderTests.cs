@@ -29,8 +29,7 @@ public sealed class GateReaderTests : IDisposable
         Assert.Equal(QuestionPrompt.Encode(ScriptedWorkers.Tokenizer, "What is 17 + 25?"), Assert.Single(_read));
         Assert.Equal(["beta"], await SelectAsync(router, new { text = "17 + 25 =" }));
         var messages = new[] { Turn("user", "What is 17 + 25?"), Turn("assistant", "42"), Turn("user", "Who are you?") };
-        // Without a seed, one such question in fifty would try delta.
-        await router.AskAsync("/v1/chat/completions", new { model = "mesh", messages, max_tokens = 20, seed = 1 });
+        await router.AskAsync("/v1/chat/completions", new { model = "mesh", messages, max_tokens = 20 });
         Assert.Equal([false, true, true, false], router.Experts.Toys.Select(toy => toy.Steps > 0));
         Assert.Equal("alpha", (await router.Client.GetFromJsonAsync<JsonElement>("/mesh/status")).GetProperty("gate_reader").GetString());
     }

@@ -11,7 +11,7 @@ using Router.Api.Workers;
 namespace Router.Api.Tests.Serving;
 
 /// <summary>What was taken back of an answer is as if it had never been.</summary>
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class RollBackTests
 {
     private const string Chat = "/v1/chat/completions", Text = "/v1/completions";
@@ -63,7 +63,7 @@ public sealed class RollBackTests
     [Fact]
     public async Task Hold_and_events_are_off_unless_asked_for_and_hold_has_bounds()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         await router.StreamAsync(Chat, Ask("{}", stream: true));
         await router.StreamAsync(Text, new { prompt = "x", stream = true, mesh = new { hold = 256 } });
         await router.AskAsync(Chat, Ask("{\"mesh\":{\"hold\":5}}"));

@@ -19,7 +19,7 @@ using Router.Api.Features.Learning.Teaching;
 namespace Router.Api.Features.Learning.Answers;
 
 /// <summary>Asks the learner before an answer, and keeps the decision after it.</summary>
-internal sealed class Guide(Learners learners, Regressions regressions, DecisionLog decisions) : IRoutingFilter
+internal sealed class Guide(Learners learners, Regressions regressions, DecisionLog decisions, Random random) : IRoutingFilter
 {
     private long _answers, _changed;
 
@@ -98,8 +98,8 @@ internal sealed class Guide(Learners learners, Regressions regressions, Decision
     }
 
     /// <summary>A request with a seed, or at temperature 0, gets the same answer as long as the feedback is the same: its noise follows from its prompt.</summary>
-    private static Random NoiseOf(SamplingOptions sampling, ImmutableArray<int> prompt, Candidate expert) => sampling is { Seed: null, Temperature: > 0 }
-        ? Random.Shared
+    private Random NoiseOf(SamplingOptions sampling, ImmutableArray<int> prompt, Candidate expert) => sampling is { Seed: null, Temperature: > 0 }
+        ? random
         : new(BinaryPrimitives.ReadInt32LittleEndian(SHA256.HashData([.. MemoryMarshal.AsBytes(prompt.AsSpan()), .. Encoding.UTF8.GetBytes($"{sampling.Seed}/{expert.Expert}")])));
 
     private sealed class Observer(Guide guide, Guidance guidance) : IAnswerObserver

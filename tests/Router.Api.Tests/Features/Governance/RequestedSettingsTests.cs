@@ -17,7 +17,7 @@ public sealed class RequestedSettingsTests : IDisposable
     [Fact]
     public async Task Every_setting_that_it_names_holds_for_it_and_for_no_other()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         await router.AskAsync("/v1/completions", new
         {
             model = "mesh", prompt = "Hi",

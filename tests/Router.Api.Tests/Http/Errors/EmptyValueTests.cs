@@ -18,7 +18,7 @@ public sealed class EmptyValueTests
     [InlineData("/v1/responses", """{"input":[{"role":"user","content":"Hi"},{"type":"message","role":"assistant","content":[]},{"type":"function_call","call_id":"c","name":"notes","arguments":""},{"type":"function_call_output","call_id":"c","output":[]}]}""")]
     public async Task They_say_nothing(string path, string fields)
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         using var answer = await router.PostAsync(path, $$"""{"model":"mesh",{{fields[1..]}}""");
         var text = await answer.Content.ReadAsStringAsync();
         Assert.True(answer.IsSuccessStatusCode, text);
@@ -33,7 +33,7 @@ public sealed class EmptyValueTests
     [InlineData("/v1/v1/messages", "")]
     public async Task A_wrong_base_address_is_answered_with_the_right_one(string path, string right)
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         var error = await RouterHost.ErrorAsync(await router.PostAsync(path, $$"""{"model":"mesh","messages":[{{Hi}}]}"""), 404);
         Assert.EndsWith($"The base address for clients is {router.Address.GetLeftPart(UriPartial.Authority)}{right}.", error.GetProperty("message").GetString());
     }

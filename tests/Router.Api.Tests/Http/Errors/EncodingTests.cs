@@ -11,7 +11,7 @@ public sealed class EncodingTests
     [Theory, InlineData("gzip"), InlineData("deflate"), InlineData("br"), InlineData("identity"), InlineData("GZip")]
     public async Task A_known_encoding_is_read(string encoding)
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         using var response = await PostAsync(router, encoding, Encode(encoding, Body));
         Assert.True(response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync());
     }
@@ -19,7 +19,7 @@ public sealed class EncodingTests
     [Theory, InlineData("zstd"), InlineData("compress"), InlineData("x"), InlineData("gzip, gzip"), InlineData("aws-chunked")]
     public async Task An_unknown_encoding_is_told_by_name(string encoding)
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         var error = await RouterHost.ErrorAsync(await PostAsync(router, encoding, Body), 415);
         Assert.Equal("unsupported_encoding", error.GetProperty("code").GetString());
         Assert.Contains(encoding, error.GetProperty("message").GetString());
@@ -28,7 +28,7 @@ public sealed class EncodingTests
     [Theory, InlineData("gzip"), InlineData("deflate"), InlineData("br")]
     public async Task A_body_that_is_not_in_its_encoding_is_refused(string encoding)
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         var whole = Encode(encoding, Body);
         await RouterHost.ErrorAsync(await PostAsync(router, encoding, Body), 400);
         await RouterHost.ErrorAsync(await PostAsync(router, encoding, []), 400);

@@ -41,7 +41,7 @@ public sealed class ErrorTests
     [InlineData("\"mesh\":{\"gate\":\"uniform\",\"gate_hash\":\"5f1d3c0f2a6b7c8d9e0f1a2b3c4d5e6f708192a3b4c5d6e7f8091a2b3c4d5e6f\"}", "mesh.gate", "invalid_value")]
     public async Task A_bad_value_is_refused_by_name(string field, string parameter, string code)
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         var error = await RouterHost.ErrorAsync(await router.PostAsync(Chat, $$"""{"model":"mesh",{{Message}},{{field}}}"""), 400);
         Assert.Equal("invalid_request_error", error.GetProperty("type").GetString());
         Assert.Equal(parameter, error.GetProperty("param").GetString());
@@ -63,7 +63,7 @@ public sealed class ErrorTests
     [InlineData("""{"model":5,"messages":[{"role":"user","content":"x"}]}""", "model")]
     public async Task A_bad_conversation_is_refused_by_name(string body, string parameter)
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         var error = await RouterHost.ErrorAsync(await router.PostAsync(Chat, body), 400);
         Assert.Equal(parameter, error.GetProperty("param").GetString());
     }
@@ -72,7 +72,7 @@ public sealed class ErrorTests
     [InlineData(""), InlineData("{"), InlineData("[]"), InlineData("null"), InlineData("\"x\""), InlineData("{\"model\":\"mesh\",}"), InlineData("{'model':'mesh'}"), InlineData("\0")]
     public async Task A_body_that_is_no_JSON_object_is_refused(string body)
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         var error = await RouterHost.ErrorAsync(await router.PostAsync(Chat, body), 400);
         Assert.Contains("JSON", error.GetProperty("message").GetString()!);
     }
@@ -80,7 +80,7 @@ public sealed class ErrorTests
     [Fact]
     public async Task Nesting_without_end_is_refused()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         await RouterHost.ErrorAsync(await router.PostAsync(Chat, string.Concat(Enumerable.Repeat("{\"a\":", 5000)) + "1"), 400);
         await RouterHost.ErrorAsync(await router.PostAsync(Chat, new string('[', 100_000)), 400);
     }
@@ -88,7 +88,7 @@ public sealed class ErrorTests
     [Fact]
     public async Task A_body_without_the_JSON_type_is_refused()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         router.Client.DefaultRequestHeaders.Add("Origin", router.Address.GetLeftPart(UriPartial.Authority));
         var error = await RouterHost.ErrorAsync(await router.Client.PostAsync(Chat, new StringContent("{}", Encoding.UTF8, "text/plain")), 415);
         Assert.Equal("unsupported_media_type", error.GetProperty("code").GetString());
@@ -105,7 +105,7 @@ public sealed class ErrorTests
     [Theory, InlineData("gpt-4"), InlineData("../etc"), InlineData("ALPHA")]
     public async Task An_unknown_model_is_not_found(string model)
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         var error = await RouterHost.ErrorAsync(await router.Client.PostAsJsonAsync(Chat, new { model, messages = new[] { new { role = "user", content = "x" } } }), 404);
         Assert.Equal("model_not_found", error.GetProperty("code").GetString());
         Assert.Equal("model", error.GetProperty("param").GetString());
@@ -154,7 +154,7 @@ public sealed class ErrorTests
     [Theory, InlineData("/"), InlineData("/v1/models"), InlineData("/v1/models/mesh"), InlineData("/mesh/status")]
     public async Task HEAD_answers_what_GET_does_without_the_body(string path)
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         using var head = await router.Client.SendAsync(new(HttpMethod.Head, path));
         using var get = await router.Client.GetAsync(path);
         Assert.Equal((get.StatusCode, get.Content.Headers.ContentType?.MediaType), (head.StatusCode, head.Content.Headers.ContentType?.MediaType));
@@ -182,12 +182,12 @@ public sealed class ErrorTests
     [InlineData("DELETE", "/mesh/experts/unknown", 404, "expert_not_found")]
     public async Task Unknown_paths_and_methods_get_error_objects_too(string method, string path, int status, string code)
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         var error = await RouterHost.ErrorAsync(await router.Client.SendAsync(new(new(method), path)), status);
         Assert.Equal(code, error.GetProperty("code").GetString());
     }
 
-    [Fact, Trait("Tier", "CI")]
+    [Fact, Trait("Tier", "Full")]
     public async Task Ten_thousand_mutilated_bodies_are_refused_or_answered_and_never_break_anything()
     {
         await using var router = await RouterHost.StartAsync(loop: new() { Answer = "ok" });

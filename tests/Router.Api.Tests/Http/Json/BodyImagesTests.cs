@@ -26,7 +26,7 @@ public sealed class BodyImagesTests
     [Fact]
     public async Task A_body_beyond_the_room_for_images_is_told_their_limit()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         router.Client.DefaultRequestHeaders.ExpectContinue = true;
         using var body = new ByteArrayContent(new byte[149 << 20]) { Headers = { ContentType = new("application/json") } };
         var error = await RouterHost.ErrorAsync(await router.Client.PostAsync("/v1/responses", body), 413);

@@ -8,7 +8,7 @@ public sealed class DocumentTests
     [Fact]
     public async Task The_document_names_every_path()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         var document = await router.Client.GetFromJsonAsync<JsonElement>("/openapi/v1.json");
         Assert.StartsWith("3.", document.GetProperty("openapi").GetString());
         var paths = document.GetProperty("paths").EnumerateObject().Select(p => p.Name).ToArray();
@@ -22,7 +22,7 @@ public sealed class DocumentTests
             paths.ToHashSet());
     }
 
-    [Theory, Trait("Tier", "CI")]
+    [Theory, Trait("Tier", "Full")]
     [InlineData("ChatCompletionRequest", "/v1/chat/completions", """{"model":"mesh","messages":[{"role":"user","content":"x"}]}""")]
     [InlineData("CompletionRequest", "/v1/completions", """{"model":"mesh","prompt":"x"}""")]
     [InlineData("ResponsesRequest", "/v1/responses", """{"model":"mesh","input":"x"}""")]
@@ -31,7 +31,7 @@ public sealed class DocumentTests
     [InlineData("RegisterExpertRequest", "/mesh/experts", """{"id":"x","model_path":"x"}""")]
     public async Task Every_documented_field_is_read_and_checked(string schema, string path, string good)
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         var document = await router.Client.GetFromJsonAsync<JsonElement>("/openapi/v1.json");
         var fields = document.GetProperty("components").GetProperty("schemas").GetProperty(schema).GetProperty("properties").EnumerateObject().Select(p => p.Name).ToArray();
         Assert.NotEmpty(fields);
@@ -53,7 +53,7 @@ public sealed class DocumentTests
     [Fact]
     public async Task Every_operation_tells_its_answer_and_its_errors()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         var document = await router.Client.GetFromJsonAsync<JsonElement>("/openapi/v1.json");
         foreach (var path in document.GetProperty("paths").EnumerateObject())
             foreach (var operation in path.Value.EnumerateObject())

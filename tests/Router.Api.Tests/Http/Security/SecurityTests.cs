@@ -173,7 +173,7 @@ public sealed class SecurityTests : IDisposable
     [Fact]
     public async Task A_page_of_another_origin_may_not_act_here()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         using var foreign = new HttpRequestMessage(HttpMethod.Post, "/mesh/experts/alpha/offline");
         foreign.Headers.Add("Origin", "https://evil.example");
         Assert.Equal("foreign_origin", (await RouterHost.ErrorAsync(await router.Client.SendAsync(foreign), 403)).GetProperty("code").GetString());
@@ -185,7 +185,7 @@ public sealed class SecurityTests : IDisposable
     [Fact]
     public async Task A_foreign_name_for_this_machine_is_refused()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         using var request = new HttpRequestMessage(HttpMethod.Get, "/v1/models");
         request.Headers.Host = "rebound.example";
         Assert.Equal("foreign_host", (await RouterHost.ErrorAsync(await router.Client.SendAsync(request), 403)).GetProperty("code").GetString());
@@ -261,7 +261,7 @@ public sealed class SecurityTests : IDisposable
     [Fact]
     public async Task Every_answer_has_an_id()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         using var good = await router.Client.GetAsync("/v1/models");
         using var bad = await router.Client.GetAsync("/v1/none");
         Assert.All([good, bad], r => Assert.StartsWith("req_", Assert.Single(r.Headers.GetValues("x-request-id"))));

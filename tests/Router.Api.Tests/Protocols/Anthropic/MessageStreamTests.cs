@@ -12,7 +12,7 @@ public sealed class MessageStreamTests
     [Fact]
     public async Task Events_come_in_order_and_tell_what_a_whole_message_does()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         var events = await StreamAsync(router, MessageTests.Ask("""{"stream":true}"""));
         Assert.Equal(["message_start", "ping", "content_block_start", "content_block_delta", "content_block_stop", "message_delta", "message_stop"], Types(events));
         var start = events[0].GetProperty("message");
@@ -29,7 +29,7 @@ public sealed class MessageStreamTests
     [InlineData("""{"max_tokens":1}""", """{"stop_reason":"max_tokens","stop_sequence":null}""")]
     public async Task The_reason_to_stop_comes_last_and_only_then(string fields, string delta)
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         var body = MessageTests.Ask(fields);
         body["stream"] = true;
         var events = await StreamAsync(router, body);

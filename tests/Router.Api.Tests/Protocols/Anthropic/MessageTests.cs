@@ -23,7 +23,7 @@ public sealed class MessageTests
     [Fact]
     public async Task A_message_has_Anthropics_shape()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         var answer = await router.AskAsync(Path, Ask());
         Assert.Equal(["id", "type", "role", "model", "content", "stop_reason", "stop_sequence", "usage"], answer.EnumerateObject().Select(p => p.Name));
         Assert.StartsWith("msg_", answer.GetProperty("id").GetString());
@@ -41,7 +41,7 @@ public sealed class MessageTests
     [InlineData("""{"max_tokens":2}""", null, "max_tokens", null)]
     public async Task It_tells_why_it_ended(string fields, string? text, string reason, string? sequence)
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         var answer = await router.AskAsync(Path, Ask(fields));
         Assert.Equal((reason, sequence), (Text(answer, "stop_reason"), Text(answer, "stop_sequence")));
         if (text is not null)
@@ -51,14 +51,14 @@ public sealed class MessageTests
     [Fact]
     public async Task An_answer_that_says_nothing_has_no_content()
     {
-        await using var router = await RouterHost.StartAsync(loop: new() { Answer = "" });
+        await using var router = await RouterHost.SharedAsync("");
         Assert.Equal(0, (await router.AskAsync(Path, Ask())).GetProperty("content").GetArrayLength());
     }
 
     [Fact]
     public async Task System_blocks_and_turns_reach_the_template()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         await router.AskAsync(Path, Ask("""
             {"system":[{"type":"text","text":"Be "},{"type":"text","text":"brief.","cache_control":{"type":"ephemeral"}}],
              "messages":[
@@ -77,7 +77,7 @@ public sealed class MessageTests
     [Fact]
     public async Task A_last_turn_of_the_assistants_is_gone_on_from()
     {
-        await using var router = await RouterHost.StartAsync(loop: new() { Answer = "  42, of course." });
+        await using var router = await RouterHost.SharedAsync("  42, of course.");
         var answer = await router.AskAsync(Path, Ask("""{"messages":[{"role":"user","content":"What is 17 + 25?"},{"role":"assistant","content":"17 + 25 ="}]}"""));
         Assert.Equal("  42, of course.", Text(answer.GetProperty("content")[0], "text"));
         Assert.Equal(ScriptedWorkers.Tokenizer.EncodeChat([new("user", "What is 17 + 25?"), new("assistant", "17 + 25 =")], ChatEnd.Open),
@@ -87,7 +87,7 @@ public sealed class MessageTests
     [Theory, InlineData("""{"type":"auto"}""", false), InlineData("""{"type":"any"}""", true), InlineData("""{"type":"tool","name":"get_weather"}""", true)]
     public async Task A_call_is_a_block_of_its_own(string choice, bool forced)
     {
-        await using var router = await RouterHost.StartAsync(loop: new() { Answer = forced ? $"\n{Call}\n</tool_call>" : $"Let me see. <tool_call>\n{Call}\n</tool_call>" });
+        await using var router = await RouterHost.SharedAsync(forced ? $"\n{Call}\n</tool_call>" : $"Let me see. <tool_call>\n{Call}\n</tool_call>");
         var answer = await router.AskAsync(Path, Ask($$"""{"tool_choice":{{choice}}}""", Tools));
         Assert.Equal("tool_use", Text(answer, "stop_reason"));
         var content = answer.GetProperty("content").EnumerateArray().ToArray();
@@ -100,7 +100,7 @@ public sealed class MessageTests
     [Fact]
     public async Task A_call_that_is_cut_off_has_an_empty_input()
     {
-        await using var router = await RouterHost.StartAsync(loop: new() { Answer = $"\n{Call}\n</tool_call>" });
+        await using var router = await RouterHost.SharedAsync($"\n{Call}\n</tool_call>");
         var half = ScriptedWorkers.Tokenizer.Encode("\n" + Call[..Call.IndexOf("days", StringComparison.Ordinal)]).Length;
         var answer = await router.AskAsync(Path, Ask($$$"""{"tool_choice":{"type":"any"},"max_tokens":{{{half}}}}""", Tools));
         Assert.Equal("max_tokens", Text(answer, "stop_reason"));
@@ -112,7 +112,7 @@ public sealed class MessageTests
     [InlineData("""{"type":"any","disable_parallel_tool_use":true}""", false)]
     public async Task The_grammar_admits_what_the_choice_does(string choice, bool several)
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         await router.AskAsync(Path, Ask($$"""{"max_tokens":400,"tool_choice":{{choice}}}""", Tools));
         var constraint = router.Loop.Requests.Single().Constraint!;
         var tokenizer = ScriptedWorkers.Tokenizer;
@@ -133,7 +133,7 @@ public sealed class MessageTests
     [Fact]
     public async Task Tools_that_may_not_be_called_are_not_told()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         await router.AskAsync(Path, Ask("""{"tool_choice":{"type":"none"}}""", Tools));
         Assert.Null(router.Loop.Requests.Single().Constraint);
         Assert.DoesNotContain("get_weather", ScriptedWorkers.Tokenizer.Decode(router.Loop.Requests[0].Prompt.Span));
@@ -142,7 +142,7 @@ public sealed class MessageTests
     [Fact]
     public async Task Earlier_calls_and_their_results_reach_the_prompt()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         await router.AskAsync(Path, Ask("""
             {"messages":[
               {"role":"user","content":"Weather?"},
@@ -157,7 +157,7 @@ public sealed class MessageTests
     [Fact]
     public async Task Settings_reach_the_loop()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         await router.AskAsync(Path, Ask("""
             {"model":"beta","max_tokens":7,"temperature":0.5,"top_p":0.9,"top_k":40,"metadata":{"user_id":"someone"},"service_tier":"auto","thinking":{"type":"enabled","budget_tokens":1024},"mesh":{"k":2}}
             """));
@@ -170,7 +170,7 @@ public sealed class MessageTests
     [InlineData("{}"), InlineData("""{"tool_choice":{"type":"any"}}"""), InlineData("""{"messages":[{"role":"user","content":"Hi"},{"role":"assistant","content":"Well, "}]}""")]
     public async Task Counted_tokens_are_those_of_the_prompt(string fields)
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         var counted = Ask(fields, Tools);
         counted.Remove("max_tokens");
         var count = await router.AskAsync("/v1/messages/count_tokens", counted);
@@ -198,7 +198,7 @@ public sealed class MessageTests
     [InlineData("""{"output_config":{"format":{"type":"json_schema","schema":{"type":"object"}}},"messages":[{"role":"user","content":"x"},{"role":"assistant","content":"{"}]}""", "output_config.format")]
     public async Task What_cannot_be_is_refused_by_name(string fields, string named)
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         // As it stands: half of a surrogate pair would not survive a serializer.
         var body = Ask("{}").Where(p => !fields.Contains($"\"{p.Key}\":", StringComparison.Ordinal) || p.Key is "model").Select(p => $"\"{p.Key}\":{p.Value!.ToJsonString()}");
         var error = await ErrorAsync(await router.PostAsync(Path, $"{fields[..^1]},{string.Join(',', body)}}}"), 400, "invalid_request_error");

@@ -12,7 +12,7 @@ public sealed class LlamaServerTests
     [Fact]
     public async Task Completion_answers_a_prompt_of_any_form()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         var answer = await router.AskAsync("/completion", new { prompt = "The <|im_end|>", n_predict = 5, temperature = 0, return_tokens = true });
         Assert.Equal("Hello there,", answer.GetProperty("content").GetString());
         Assert.Equal(ScriptedWorkers.Tokenizer.Encode("Hello there, dear friend.")[..5], answer.GetProperty("tokens").EnumerateArray().Select(t => t.GetInt32()));
@@ -35,7 +35,7 @@ public sealed class LlamaServerTests
     [Fact]
     public async Task An_answer_has_only_the_fields_that_the_request_names()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         string[] fields = ["content", "generation_settings/n_predict", "stop/x", "odd"];
         var answer = await router.AskAsync("/completion", new { prompt = "The", n_predict = 5, response_fields = fields });
         Assert.Equal("""{"content":"Hello there,","generation_settings/n_predict":5}""", answer.GetRawText());
@@ -44,7 +44,7 @@ public sealed class LlamaServerTests
     [Fact]
     public async Task A_stream_brings_text_and_tokens_and_ends_with_the_rest()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         var events = (await router.StreamAsync("/completion", new { prompt = "The", stream = true, n_probs = 2 })).Select(e => JsonDocument.Parse(e).RootElement).ToArray();
         Assert.Equal("Hello there, dear friend.", string.Concat(events.Select(e => Text(e, "content"))));
         Assert.Equal(ScriptedWorkers.Tokenizer.Encode("Hello there, dear friend."), events.SelectMany(e => e.GetProperty("tokens").EnumerateArray()).Select(t => t.GetInt32()));
@@ -56,7 +56,7 @@ public sealed class LlamaServerTests
     [Fact]
     public async Task Tokens_go_there_and_back()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         var tokens = (await router.AskAsync("/tokenize", new { content = "Hi 😀<|im_end|>", with_pieces = true })).GetProperty("tokens").EnumerateArray().ToArray();
         Assert.Equal("<|im_end|>", tokens[^1].GetProperty("piece").GetString());
         Assert.Contains(tokens, t => t.GetProperty("piece").ValueKind == JsonValueKind.Array);
@@ -67,7 +67,7 @@ public sealed class LlamaServerTests
     [Fact]
     public async Task Routes_of_OpenAI_answer_without_their_version_too()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         var answer = await router.AskAsync("/chat/completions", new { messages = new[] { new { role = "user", content = "Hi" } } });
         Assert.Equal("chat.completion", answer.GetProperty("object").GetString());
         Assert.Equal(2, (await router.AskAsync("/reranking", new { query = "a", documents = new[] { "b", "c" } })).GetProperty("results").GetArrayLength());
@@ -100,7 +100,7 @@ public sealed class LlamaServerTests
     [Fact]
     public async Task Errors_have_the_status_as_their_code()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         const string Gap = """{"input_prefix":"a","input_suffix":"b"}""";
         foreach (var (path, body, status, word) in new[] { ("/completion", "{}", 400, "prompt"), ("/infill", Gap, 501, "code model") })
         {

@@ -48,7 +48,7 @@ public sealed class OllamaAccessTests
     [Theory, InlineData(""), InlineData(@"a\u0000b"), InlineData("hf:"), InlineData("hf:a/b c"), InlineData("hf.co/a/..")]
     public async Task A_bad_name_registers_no_expert_either(string name)
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         var error = await RouterHost.ErrorAsync(await router.PostAsync("/mesh/experts", $$"""{"id":"new","model_path":"{{name}}"}"""), 400);
         Assert.Equal("model_path", error.GetProperty("param").GetString());
     }
@@ -56,7 +56,7 @@ public sealed class OllamaAccessTests
     [Fact]
     public async Task A_page_cannot_post_a_form()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         foreach (var (origin, status) in new[] { ("https://example.org", 403), (router.Address.GetLeftPart(UriPartial.Authority), 415) })
         {
             router.Client.DefaultRequestHeaders.Remove("Origin");

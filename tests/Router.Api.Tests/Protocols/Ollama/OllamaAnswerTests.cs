@@ -12,7 +12,7 @@ public sealed class OllamaAnswerTests(ThinkingModel thinking) : IClassFixture<Th
     [Fact]
     public async Task A_chat_is_streamed_by_default_and_only_its_last_line_has_the_counts()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         using var response = await router.Client.CurlAsync("chat", $"{{{Hi}}}");
         Assert.Equal("application/x-ndjson", response.Content.Headers.ContentType!.MediaType);
         Assert.Equal(["derived"], response.Headers.GetValues("x-mesh-label"));
@@ -27,7 +27,7 @@ public sealed class OllamaAnswerTests(ThinkingModel thinking) : IClassFixture<Th
     [Fact]
     public async Task Options_are_applied_clamped_or_ignored()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         var cut = await router.Client.OneAsync("chat",
             $"{{{Hi},'stream':false,'logprobs':true,'top_logprobs':2,'options':{{'num_predict':2,'seed':7,'temperature':5,'num_ctx':1e9,'mirostat':2,'odd':[]}}}}");
         Assert.Equal(("length", "2"), (cut.Text("done_reason"), cut.Text("eval_count")));
@@ -76,7 +76,7 @@ public sealed class OllamaAnswerTests(ThinkingModel thinking) : IClassFixture<Th
     [Theory, InlineData("true"), InlineData("false")]
     public async Task Generate_continues_from_its_context_and_raw_has_none(string stream)
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         var first = (await router.Client.LinesAsync("generate", $"{{'model':'mesh','system':'Be brief.','prompt':'One','stream':{stream}}}"))[^1];
         Assert.Equal([.. router.Loop.Requests[0].Prompt.ToArray(), .. ScriptedWorkers.Tokenizer.Encode(router.Loop.Answer)], first.GetProperty("context").Deserialize<int[]>()!);
         Assert.Equal("", first.Text("logprobs"));
@@ -91,7 +91,7 @@ public sealed class OllamaAnswerTests(ThinkingModel thinking) : IClassFixture<Th
     [Fact]
     public async Task The_oldest_turns_are_dropped_and_a_last_answer_is_continued()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         var old = string.Concat(Enumerable.Range(0, 60).Select(i => $"{{'role':'user','content':'Question {i}.'}},{{'role':'assistant','content':'Answer.'}},"));
         var messages = $"'model':'mesh','messages':[{{'role':'system','content':'Be brief.'}},{old}{{'role':'user','content':'Last'}},{{'role':'assistant','content':'Well,'}}]";
         await router.Client.LinesAsync("chat", $"{{{messages}}}");
@@ -117,7 +117,7 @@ public sealed class OllamaAnswerTests(ThinkingModel thinking) : IClassFixture<Th
     [Fact]
     public async Task Wrong_requests_are_refused_in_Ollamas_form()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         (string Route, string Body, int Status, string Message)[] wrong =
         [
             ("chat", "{}", 400, "model is required"), ("chat", "{", 400, "JSON"), ("show", "{'model':'x'}", 404, "model 'x' not found"),

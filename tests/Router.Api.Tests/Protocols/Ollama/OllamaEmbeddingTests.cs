@@ -8,7 +8,7 @@ public sealed class OllamaEmbeddingTests
     [Fact]
     public async Task A_long_text_is_cut_unless_the_request_forbids_it()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         var text = string.Join(' ', Enumerable.Range(0, 600));
         Assert.Equal("512", (await router.Client.OneAsync("embed", $"{{'model':'alpha','input':'{text}'}}")).Text("prompt_eval_count"));
         Assert.Contains("exceeds the context length", await router.Client.CurlAsync("embed", $"{{'model':'alpha','input':'{text}','truncate':false}}").RefusalAsync(400));

@@ -22,7 +22,7 @@ public sealed class LeniencyTests(ThinkingModel thinking) : IClassFixture<Thinki
     [InlineData("'max_tokens':-2,'logprobs':true,'top_logprobs':50")]
     public async Task Values_beyond_the_ranges_of_OpenAI_are_answered(string fields)
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         foreach (var path in Completions)
             await AskAsync(router, path, $"{(path == Chat ? Hi : "'prompt':'x'")},{fields}");
     }
@@ -46,7 +46,7 @@ public sealed class LeniencyTests(ThinkingModel thinking) : IClassFixture<Thinki
     [Fact]
     public async Task High_values_and_the_last_of_many_stops_are_obeyed()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         var stops = string.Concat(Enumerable.Range(0, 100).Select(i => $"'<{i}>',"));
         var answer = await AskAsync(router, Text, $"'prompt':'x','temperature':3,'presence_penalty':5,'stop':['',null,{stops}',']");
         Assert.Equal("Hello there", answer.GetProperty("choices")[0].GetProperty("text").GetString());
@@ -56,7 +56,7 @@ public sealed class LeniencyTests(ThinkingModel thinking) : IClassFixture<Thinki
     [Fact]
     public async Task More_prompts_than_slots_are_all_answered()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         Assert.Equal(40, (await router.AskAsync(Text, new { prompt = Enumerable.Repeat("x", 40), max_tokens = 1 })).GetProperty("choices").GetArrayLength());
     }
 
@@ -101,7 +101,7 @@ public sealed class LeniencyTests(ThinkingModel thinking) : IClassFixture<Thinki
     [InlineData("/v1/responses", "'input':'Hi','json_schema':{'const':7}")]
     public async Task A_schema_under_another_name_is_obeyed(string path, string fields)
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         await AskAsync(router, path, fields);
         Assert.NotNull(router.Loop.Requests.Single().Constraint);
     }
@@ -115,7 +115,7 @@ public sealed class LeniencyTests(ThinkingModel thinking) : IClassFixture<Thinki
     [InlineData(Text, "'prompt':'a','suffix':'c'", "code model")]
     public async Task What_cannot_be_obeyed_is_refused(string path, string fields, string says)
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         using var response = await PostAsync(router, path, fields);
         Assert.Equal(400, (int)response.StatusCode);
         Assert.Contains(says, await response.Content.ReadAsStringAsync());
@@ -124,13 +124,13 @@ public sealed class LeniencyTests(ThinkingModel thinking) : IClassFixture<Thinki
     [Theory, InlineData("Brief.", "S: Brief. U: Hi A:"), InlineData("", "None. U: Hi A:")]
     public async Task A_template_of_the_request_writes_the_prompt_up_to_the_answer(string system, string prompt)
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         const string Template = "{{ if .System }}S: {{ .System }}{{ else }}None.{{ end }} U: {{.Prompt}} A: {{- .Response }} End";
         await AskAsync(router, "/api/generate", $"'model':'mesh','stream':false,'prompt':'Hi','system':'{system}','template':'{Template}'");
         Assert.Equal(prompt, ThinkingModel.Prompt(router));
     }
 
-    [SkippableFact, Trait("Tier", "CI")]
+    [SkippableFact, Trait("Tier", "Full")]
     public async Task A_suffix_makes_a_code_model_fill_the_gap()
     {
         var path = Path.Combine(Mesh.Testing.Checkout.Root, "..", "shared", "families", "models", "qwen3.gguf");

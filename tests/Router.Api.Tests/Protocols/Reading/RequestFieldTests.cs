@@ -29,7 +29,7 @@ public sealed class RequestFieldTests
     [InlineData("\"logit_bias\":[[5,1],[null,1]]", "logit_bias[1]", null)]
     public async Task What_would_change_the_answer_and_does_not_is_refused_by_name(string field, string parameter, string? says)
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         foreach (var (path, asked) in new[] { (Chat, "\"messages\":[{\"role\":\"user\",\"content\":\"x\"}]"), (Text, "\"prompt\":\"x\"") })
         {
             var error = await RouterHost.ErrorAsync(await router.PostAsync(path, $"{{{asked},{field}}}"), 400);
@@ -52,7 +52,7 @@ public sealed class RequestFieldTests
     [InlineData("\"options\":{\"num_ctx\":8192,\"mirostat\":0,\"num_predict\":-2},\"format\":\"\",\"guided_json\":{},\"structured_outputs\":{},\"system\":\"\"")]
     public async Task What_is_off_or_changes_nothing_is_read_past(string fields)
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         using var chat = await router.PostAsync(Chat, $"{{\"messages\":[{{\"role\":\"user\",\"content\":\"x\"}}],{fields}}}");
         Assert.True(chat.IsSuccessStatusCode, await chat.Content.ReadAsStringAsync());
         using var text = await router.PostAsync(Text, $"{{\"prompt\":\"x\",{fields}}}");
@@ -63,7 +63,7 @@ public sealed class RequestFieldTests
     [Fact]
     public async Task A_body_of_very_many_unknown_fields_is_read()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         var fields = Enumerable.Range(0, 50_000).ToDictionary(i => $"temperatures_{i}", object (_) => 1);
         fields["prompt"] = "x";
         await router.AskAsync(Text, fields);
@@ -72,7 +72,7 @@ public sealed class RequestFieldTests
     [Fact]
     public async Task The_names_of_llama_server_are_read()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         await router.AskAsync(Text, new
         {
             prompt = "x",
@@ -95,7 +95,7 @@ public sealed class RequestFieldTests
     [Theory, InlineData(Text, "prompt"), InlineData("/completion", "prompt"), InlineData("/v1/responses", "input")]
     public async Task The_samplers_of_llama_server_are_read_with_its_defaults(string path, string field)
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         await router.AskAsync(path, JsonElement.Parse($$"""{"{{field}}":"x","dry_multiplier":0.8,"xtc_probability":0.5,"dynatemp_range":0.25,"mirostat":2}"""));
         var sampling = router.Loop.Requests.Single().Sampling;
         Assert.Equal((0.8f, 1.75f, 2, 64, 4), (sampling.Dry!.Multiplier, sampling.Dry.Base, sampling.Dry.AllowedLength, sampling.Dry.Window, sampling.Dry.Breakers.Count));
@@ -107,7 +107,7 @@ public sealed class RequestFieldTests
     [Theory, InlineData("""[["dear friend",-3],[5,1]]"""), InlineData("""{"dear friend":-3,"5":1}""")]
     public async Task A_bias_of_a_text_is_that_of_each_of_its_tokens(string biases)
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         await TextAsync(router, $"\"logit_bias\":{biases}");
         var expected = ScriptedWorkers.Tokenizer.Encode("dear friend").Distinct().Select(token => (token, -3f)).Append((5, 1f)).ToDictionary();
         Assert.Equal(expected, router.Loop.Requests.Single().Sampling.LogitBias);
@@ -118,7 +118,7 @@ public sealed class RequestFieldTests
     [InlineData("""  "temperature":0.5,"top_a":0.2,"options":{"num_predict":7,"temperature":2,"typical_p":0.9,"stop":["the"]}  """)]
     public async Task The_names_of_other_servers_are_read(string fields)
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         Assert.Equal("Hello ", await TextAsync(router, fields));
         var asked = router.Loop.Requests.Single();
         Assert.Equal((7, 0.5f, 0.9f, 0.2f), (asked.MaxTokens, asked.Sampling.Temperature, asked.Sampling.TypicalP, asked.Sampling.TopA));
@@ -127,7 +127,7 @@ public sealed class RequestFieldTests
     [Fact]
     public async Task A_stop_string_can_stay_in_the_text_and_tokens_can_end_it()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         Assert.Equal("Hello there,", await TextAsync(router, """  "stop":"re,","include_stop_str_in_output":true,"stop_token_ids":[77]  """));
         Assert.Equal(ScriptedWorkers.Tokenizer.EndTokens.Append(77).Order(), router.Loop.Requests.Single().EndTokens.Order());
     }
@@ -147,7 +147,7 @@ public sealed class RequestFieldTests
     [InlineData("""  "structured_outputs":{"grammar":"root ::= \"ok\"","json_object":false}  """, "^ok$")]
     public async Task The_forms_of_other_servers_are_kept(string field, string pattern)
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         await TextAsync(router, field);
         Assert.Matches(pattern, RandomWalk.Take(router.Loop.Requests.Single().Constraint!, 16, new Random(1), field));
     }
@@ -155,7 +155,7 @@ public sealed class RequestFieldTests
     [Fact]
     public async Task A_system_text_beside_the_messages_is_the_first_of_them()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         await router.AskAsync(Chat, new { system = "Be brief.", messages = new[] { new { role = "user", content = "x" } } });
         Assert.Equal(ScriptedWorkers.Tokenizer.EncodeChat([new("system", "Be brief."), new("user", "x")]), router.Loop.Requests.Single().Prompt.ToArray());
     }
@@ -166,7 +166,7 @@ public sealed class RequestFieldTests
     [Fact]
     public async Task Min_tokens_keeps_the_end_away_until_then()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         await router.AskAsync(Text, new { prompt = "x", min_tokens = 2 });
         var (constraint, end) = (router.Loop.Requests[0].Constraint!, ScriptedWorkers.Tokenizer.EndTokens.First());
         Assert.False(constraint.Allows(end));
@@ -180,7 +180,7 @@ public sealed class RequestFieldTests
     [Fact]
     public async Task N_probs_lists_tokens_with_their_ids_in_the_shape_of_chat()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         foreach (var answer in new[]
         {
             await router.AskAsync(Text, new { prompt = "x", n_probs = 2 }),
@@ -198,7 +198,7 @@ public sealed class RequestFieldTests
     [Fact]
     public async Task A_grammar_is_not_kept_beside_tools()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         var error = await RouterHost.ErrorAsync(await router.PostAsync(Chat, """
             {"messages":[{"role":"user","content":"x"}],"grammar":"root ::= \"a\"","tools":[{"type":"function","function":{"name":"f"}}]}
             """), 400);
@@ -213,7 +213,7 @@ public sealed class RequestFieldTests
     [InlineData("/v1/messages/count_tokens", """{"messages":[{"role":"user","content":"x"}]}""")]
     public async Task Without_a_model_the_mesh_answers(string path, string body)
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         using var response = await router.PostAsync(path, body);
         var text = await response.Content.ReadAsStringAsync();
         Assert.True(response.IsSuccessStatusCode, text);

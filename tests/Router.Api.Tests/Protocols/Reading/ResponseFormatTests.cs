@@ -25,7 +25,7 @@ public sealed class ResponseFormatTests
         """{"type":"array","items":{"type":"boolean"},"minItems":1,"maxItems":3,"x-vendor":1}""",
     };
 
-    [Theory, MemberData(nameof(Kept)), Trait("Tier", "CI")]
+    [Theory, MemberData(nameof(Kept)), Trait("Tier", "Full")]
     public async Task A_schema_is_kept_with_strict_or_without(string schema)
     {
         foreach (var strict in new[] { true, false })
@@ -54,7 +54,7 @@ public sealed class ResponseFormatTests
     [Theory, MemberData(nameof(Refused))]
     public async Task What_is_malformed_or_strict_and_cannot_be_kept_is_refused(string format, string parameter, string code)
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         using var response = await router.PostAsync(Path, Request(format));
         var error = await RouterHost.ErrorAsync(response, 400);
         Assert.Equal((parameter, code), (error.GetProperty("param").GetString(), error.GetProperty("code").GetString()));
@@ -78,7 +78,7 @@ public sealed class ResponseFormatTests
     [InlineData("\\\\bx", ""","strict":false""", 200), InlineData("\\\\bx", "", 400), InlineData("\\\\bx", ""","strict":true""", 400), InlineData("(", ""","strict":false""", 400)]
     public async Task The_schema_of_an_answer_is_loosened_only_where_the_client_allows_it(string pattern, string strict, int status)
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         var format = $$"""  "name":"x","schema":{"type":"string","pattern":"{{pattern}}"}{{strict}}  """;
         using var chat = await router.PostAsync("/v1/chat/completions",
             $$$"""{"messages":[{"role":"user","content":"Hi"}],"response_format":{"type":"json_schema","json_schema":{ {{{format}}} } }}""");

@@ -34,7 +34,7 @@ public sealed class TextPartsTests
 
     private static async Task<string> PromptAsync(string path, string fields)
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         await router.AskAsync(path, JsonElement.Parse($$"""{"model":"mesh","{{(path == Responses ? "max_output_tokens" : "max_tokens")}}":1,{{fields}}}"""));
         return ScriptedWorkers.Tokenizer.Decode(router.Loop.Requests.Single().Prompt.Span);
     }

@@ -85,7 +85,7 @@ public sealed class ChatThoughtTests(ThinkingModel model) : IClassFixture<Thinki
         var choice = (await router.AskAsync(Path, Ask("""{"logprobs":true}"""))).GetProperty("choices")[0];
         Assert.Equal((null, "\n It is <think>42</think>.", "stop"), Said(choice));
         Assert.Equal("\n It is <think>42</think>.", Listed(choice));
-        await using var other = await RouterHost.StartAsync(loop: new() { Answer = Answer });
+        await using var other = await RouterHost.SharedAsync(Answer);
         var answer = await other.AskAsync(Path, Ask());
         Assert.Equal((null, Answer, "stop"), Said(answer.GetProperty("choices")[0]));
         Assert.False(answer.GetProperty("usage").TryGetProperty("completion_tokens_details", out _));
@@ -182,7 +182,7 @@ public sealed class ChatThoughtTests(ThinkingModel model) : IClassFixture<Thinki
     [InlineData("""{"messages":[{"role":"assistant","content":"x","reasoning_content":1}]}""", "messages[0].reasoning_content")]
     public async Task What_is_no_such_thing_is_refused_by_name(string fields, string name)
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         Assert.Equal(name, (await RouterHost.ErrorAsync(await router.PostAsync(Path, Ask(fields).ToJsonString()), 400)).GetProperty("param").GetString());
     }
 

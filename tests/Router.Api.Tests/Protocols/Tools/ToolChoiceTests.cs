@@ -16,7 +16,7 @@ public sealed class ToolChoiceTests
 
     private static string Format(string schema) => $$$"""  "response_format":{"type":"json_schema","json_schema":{"name":"x","schema":{{{schema}}},"strict":true}}  """;
 
-    [Theory, Trait("Tier", "CI")]
+    [Theory, Trait("Tier", "Full")]
     [InlineData("""{"$ref":"#/$defs/d","$defs":{"d":{"type":"object","properties":{"a":{"type":"boolean"}},"required":["a"],"additionalProperties":false}}}""")]
     [InlineData("""{"anyOf":[{"type":"object","properties":{"a":{"type":"boolean"}},"required":["a"],"additionalProperties":false},{"type":"object","properties":{"b":{"type":"boolean"}},"required":["b"],"additionalProperties":false},{"type":"string"}]}""")]
     [InlineData("""{"type":["object","null"],"properties":{"a":{"type":"integer"}},"required":["a"]}""")]
@@ -47,7 +47,7 @@ public sealed class ToolChoiceTests
     [InlineData("5", "invalid_type", "tools[0].function.parameters")]
     public async Task Strict_parameters_that_cannot_be_kept_are_refused(string parameters, string code, string parameter)
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         using var response = await router.PostAsync(Path, Request($"\"tools\":[{Tool("t", parameters + ",\"strict\":true")}]"));
         var error = await RouterHost.ErrorAsync(response, 400);
         Assert.Equal((code, parameter), (error.GetProperty("code").GetString(), error.GetProperty("param").GetString()));
@@ -57,7 +57,7 @@ public sealed class ToolChoiceTests
     [InlineData("\"tool_choice\":\"none\""), InlineData("\"tool_choice\":\"auto\""), InlineData("\"tool_choice\":null"), InlineData("\"tools\":[],\"tool_choice\":\"auto\"")]
     public async Task Asking_for_nothing_needs_no_tools(string fields)
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         await router.AskAsync(Path, JsonDocument.Parse(Request(fields)).RootElement);
         Assert.Null(router.Loop.Requests.Single().Constraint);
     }
@@ -78,7 +78,7 @@ public sealed class ToolChoiceTests
     [InlineData("""{"type":"allowed_tools"}""", "tool_choice.mode")]
     public async Task Allowed_tools_that_are_malformed_are_refused(string choice, string parameter)
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         using var response = await router.PostAsync(Path, Request($"\"tools\":[{Tool("a")}],\"tool_choice\":{choice}"));
         Assert.Equal(parameter, (await RouterHost.ErrorAsync(response, 400)).GetProperty("param").GetString());
     }
@@ -86,7 +86,7 @@ public sealed class ToolChoiceTests
     [Fact]
     public async Task Beside_a_schema_the_answer_is_a_call_or_keeps_it()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         var (calls, texts) = (0, 0);
         for (var seed = 0; seed < 20; seed++)
         {
@@ -105,7 +105,7 @@ public sealed class ToolChoiceTests
     [InlineData("<tool_call>\n{\"name\": \"t\", \"arguments\": {\"city\":\"x\"}}\n</tool_call>", true)]
     public async Task Beside_a_schema_only_what_begins_as_a_call_is_one(string answer, bool isCall)
     {
-        await using var router = await RouterHost.StartAsync(loop: new() { Answer = answer });
+        await using var router = await RouterHost.SharedAsync(answer);
         var message = (await router.AskAsync(Path, JsonDocument.Parse(Request($"\"tools\":[{Tool("t", City)}],{Format(City)}")).RootElement)).GetProperty("choices")[0].GetProperty("message");
         Assert.Equal(isCall, message.TryGetProperty("tool_calls", out var calls));
         if (isCall)

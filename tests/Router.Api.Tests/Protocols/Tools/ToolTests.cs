@@ -34,7 +34,7 @@ public sealed class ToolTests
     [Theory, InlineData("required"), InlineData("auto")]
     public async Task A_call_comes_as_a_call_and_not_as_text(string choice)
     {
-        await using var router = await RouterHost.StartAsync(loop: new() { Answer = choice == "auto" ? $"Let me see. <tool_call>\n{Call}\n</tool_call>" : $"\n{Call}\n</tool_call>" });
+        await using var router = await RouterHost.SharedAsync(choice == "auto" ? $"Let me see. <tool_call>\n{Call}\n</tool_call>" : $"\n{Call}\n</tool_call>");
         var answer = (await router.AskAsync(Path, Ask(choice))).GetProperty("choices")[0];
         Assert.Equal("tool_calls", answer.GetProperty("finish_reason").GetString());
         Assert.Equal(choice == "auto" ? "Let me see. " : null, answer.GetProperty("message").GetProperty("content").GetString());
@@ -49,7 +49,7 @@ public sealed class ToolTests
     [Fact]
     public async Task A_call_that_the_client_named_ends_with_stop()
     {
-        await using var router = await RouterHost.StartAsync(loop: new() { Answer = $"\n{Call}\n</tool_call>" });
+        await using var router = await RouterHost.SharedAsync($"\n{Call}\n</tool_call>");
         var choice = new { type = "function", function = new { name = "get_weather" } };
         var answer = (await router.AskAsync(Path, Ask(choice))).GetProperty("choices")[0];
         Assert.Equal("stop", answer.GetProperty("finish_reason").GetString());
@@ -82,7 +82,7 @@ public sealed class ToolTests
     [Fact]
     public async Task Text_that_only_looks_like_a_call_stays_text()
     {
-        await using var router = await RouterHost.StartAsync(loop: new() { Answer = "a < b <tool_cal" });
+        await using var router = await RouterHost.SharedAsync("a < b <tool_cal");
         var answer = (await router.AskAsync(Path, Ask())).GetProperty("choices")[0];
         Assert.Equal("a < b <tool_cal", answer.GetProperty("message").GetProperty("content").GetString());
         Assert.Equal("stop", answer.GetProperty("finish_reason").GetString());
@@ -92,7 +92,7 @@ public sealed class ToolTests
     [Fact]
     public async Task The_constraint_admits_only_calls_of_the_tools()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         await router.AskAsync(Path, Ask(new { type = "function", function = new { name = "get_weather" } }));
         var constraint = router.Loop.Requests.Single().Constraint!;
         var tokenizer = ScriptedWorkers.Tokenizer;
@@ -109,7 +109,7 @@ public sealed class ToolTests
     [Fact]
     public async Task Without_a_call_the_constraint_lets_any_text_pass()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         await router.AskAsync(Path, Ask());
         var constraint = router.Loop.Requests.Single().Constraint!;
         var tokenizer = ScriptedWorkers.Tokenizer;
@@ -125,7 +125,7 @@ public sealed class ToolTests
     [Fact]
     public async Task Earlier_calls_and_their_results_reach_the_prompt()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         await router.AskAsync(Path, new
         {
             model = "mesh",
@@ -159,7 +159,7 @@ public sealed class ToolTests
     [InlineData("\"response_format\":{\"type\":\"json_schema\",\"json_schema\":{\"name\":\"x\",\"strict\":true,\"schema\":{\"type\":\"thing\"}}}", "response_format.json_schema.schema.type")]
     public async Task A_bad_value_is_refused_by_name(string field, string parameter)
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         using var response = await router.PostAsync(Path, $$"""{"model":"mesh","messages":[{"role":"user","content":"x"}],{{field}}}""");
         Assert.Equal(parameter, (await RouterHost.ErrorAsync(response, 400)).GetProperty("param").GetString());
     }

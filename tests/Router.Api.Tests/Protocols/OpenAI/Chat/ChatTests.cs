@@ -30,7 +30,7 @@ public sealed class ChatTests
     [Fact]
     public async Task An_answer_has_the_shape_that_clients_of_OpenAI_expect()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         var answer = await router.AskAsync(Path, Hello());
         Assert.StartsWith("chatcmpl-", answer.GetProperty("id").GetString());
         Assert.Equal("chat.completion", answer.GetProperty("object").GetString());
@@ -52,7 +52,7 @@ public sealed class ChatTests
     [Fact]
     public async Task A_stream_opens_with_the_role_adds_text_and_closes_with_the_reason_and_DONE()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         var events = await router.StreamAsync(Path, Hello(stream: true));
         Assert.Equal("[DONE]", events[^1]);
         var chunks = events[..^1].Select(e => JsonDocument.Parse(e).RootElement).ToArray();
@@ -70,7 +70,7 @@ public sealed class ChatTests
     [Fact]
     public async Task Usage_comes_in_a_last_chunk_without_choices_when_asked_for()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         var events = await router.StreamAsync(Path, new
         {
             model = "mesh",
@@ -103,7 +103,7 @@ public sealed class ChatTests
     [Fact]
     public async Task The_limit_on_tokens_ends_an_answer_with_length()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         var answer = await router.AskAsync(Path, new { model = "mesh", messages = new[] { new { role = "user", content = "Hi" } }, max_completion_tokens = 2, max_tokens = 5 });
         Assert.Equal("length", answer.GetProperty("choices")[0].GetProperty("finish_reason").GetString());
         Assert.Equal(2, answer.GetProperty("usage").GetProperty("completion_tokens").GetInt32());
@@ -136,7 +136,7 @@ public sealed class ChatTests
     [InlineData("\"quotes\" \\ and \n new lines \t tabs \u0001 </script>")]
     public async Task Text_of_any_kind_arrives_unharmed(string answer)
     {
-        await using var router = await RouterHost.StartAsync(loop: new() { Answer = answer });
+        await using var router = await RouterHost.SharedAsync(answer);
         var events = await router.StreamAsync(Path, Hello(stream: true));
         Assert.Equal(answer, string.Concat(events[..^1].Select(e =>
             JsonDocument.Parse(e).RootElement.GetProperty("choices")[0].GetProperty("delta").TryGetProperty("content", out var t) ? t.GetString() : "")));
@@ -146,7 +146,7 @@ public sealed class ChatTests
     [Fact]
     public async Task Roles_and_content_parts_reach_the_template()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         await router.AskAsync(Path, new
         {
             model = "mesh",
@@ -172,7 +172,7 @@ public sealed class ChatTests
     [InlineData("{}", ChatEnd.NewAnswer)]
     public async Task A_last_message_of_the_assistants_is_gone_on_from_where_that_is_asked_for(string fields, ChatEnd end)
     {
-        await using var router = await RouterHost.StartAsync(loop: new() { Answer = "  42, said with two spaces." });
+        await using var router = await RouterHost.SharedAsync("  42, said with two spaces.");
         var body = JsonNode.Parse("""{"model":"mesh","messages":[{"role":"user","content":"What is 17 + 25?"},{"role":"assistant","content":"17 + 25 ="}]}""")!.AsObject();
         foreach (var (name, value) in JsonNode.Parse(fields)!.AsObject())
             body[name] = value!.DeepClone();
@@ -189,7 +189,7 @@ public sealed class ChatTests
     [InlineData(""" "continue_final_message":true,"response_format":{"type":"json_object"},"messages":[{"role":"user","content":"x"},{"role":"assistant","content":"y"}] """)]
     public async Task What_cannot_be_gone_on_from_is_refused(string fields)
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         var error = await RouterHost.ErrorAsync(await router.PostAsync(Path, $$"""{"model":"mesh",{{fields}}}"""), 400);
         Assert.Equal("continue_final_message", error.GetProperty("param").GetString());
     }
@@ -197,7 +197,7 @@ public sealed class ChatTests
     [Fact]
     public async Task Settings_reach_the_loop()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         await router.AskAsync(Path, new
         {
             model = "beta",
@@ -230,7 +230,7 @@ public sealed class ChatTests
     [InlineData("", 0.05f), InlineData(",\"temperature\":1", 0.05f), InlineData(",\"min_p\":0", 0f), InlineData(",\"top_p\":1", 0f), InlineData(",\"top_k\":50", 0f)]
     public async Task Improbable_tokens_are_left_out_unless_the_request_says_which(string settings, float minP)
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         (await router.PostAsync(Path, $$"""{"model":"mesh","messages":[{"role":"user","content":"Hi"}]{{settings}}}""")).EnsureSuccessStatusCode();
         Assert.Equal(minP, router.Loop.Requests.Single().Sampling.MinP);
     }
@@ -238,7 +238,7 @@ public sealed class ChatTests
     [Fact]
     public async Task Minus_one_is_no_bound()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         await router.AskAsync(Path, new { model = "mesh", messages = new[] { new { role = "user", content = "Hi" } }, max_tokens = -1, top_k = -1 });
         await router.AskAsync("/v1/completions", new { model = "mesh", prompt = "Hi", max_tokens = -1 });
         Assert.All(router.Loop.Requests, request => Assert.Equal((0, new Router.Api.Settings.RouterOptions().MaxTokens), (request.Sampling.TopK, request.MaxTokens)));
@@ -247,7 +247,7 @@ public sealed class ChatTests
     [Fact]
     public async Task Several_answers_come_side_by_side_with_their_own_seeds()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         object Request(bool stream) => new { model = "mesh", messages = new[] { new { role = "user", content = "Hi" } }, n = 3, seed = 5, stream };
         var answer = await router.AskAsync(Path, Request(false));
         Assert.Equal([0, 1, 2], answer.GetProperty("choices").EnumerateArray().Select(c => c.GetProperty("index").GetInt32()));
@@ -260,7 +260,7 @@ public sealed class ChatTests
     [Fact]
     public async Task Log_probabilities_list_each_token_with_its_bytes_and_rivals()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         var answer = await router.AskAsync(Path, new { model = "mesh", messages = new[] { new { role = "user", content = "Hi" } }, logprobs = true, top_logprobs = 2 });
         var content = answer.GetProperty("choices")[0].GetProperty("logprobs").GetProperty("content").EnumerateArray().ToArray();
         Assert.Equal("Hello there, dear friend.", string.Concat(content.Select(t => t.GetProperty("token").GetString())));
@@ -272,7 +272,7 @@ public sealed class ChatTests
     [Fact]
     public async Task A_trace_says_of_every_token_who_voted()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         var events = await router.StreamAsync(Path, new { model = "mesh", messages = new[] { new { role = "user", content = "Hi" } }, stream = true, mesh = new { trace = true } });
         var tokens = events[..^1].Select(e => JsonDocument.Parse(e).RootElement).Where(e => e.TryGetProperty("mesh", out _))
             .SelectMany(e => e.GetProperty("mesh").GetProperty("tokens").EnumerateArray()).ToArray();

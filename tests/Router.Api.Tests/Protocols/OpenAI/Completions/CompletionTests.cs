@@ -11,7 +11,7 @@ public sealed class CompletionTests
     [Fact]
     public async Task An_answer_has_the_shape_of_a_text_completion()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         var answer = await router.AskAsync(Path, new { model = "mesh", prompt = "Say hello", max_tokens = 100, logprobs = 2 });
         Assert.StartsWith("cmpl-", answer.GetProperty("id").GetString());
         Assert.Equal("text_completion", answer.GetProperty("object").GetString());
@@ -30,7 +30,7 @@ public sealed class CompletionTests
     [Fact]
     public async Task A_stream_adds_text_and_ends_with_the_reason()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         var events = await router.StreamAsync(Path, new { model = "mesh", prompt = "Say hello", max_tokens = 100, stream = true });
         Assert.Equal("[DONE]", events[^1]);
         var choices = events[..^1].Select(e => JsonDocument.Parse(e).RootElement.GetProperty("choices")[0]).ToArray();
@@ -44,7 +44,7 @@ public sealed class CompletionTests
     [InlineData("😀 laughs", "never", "😀 laughs")]
     public async Task A_stream_whose_first_tokens_are_held_back_is_a_whole_stream(string answer, string stop, string expected)
     {
-        await using var router = await RouterHost.StartAsync(loop: new() { Answer = answer });
+        await using var router = await RouterHost.SharedAsync(answer);
         var events = await router.StreamAsync(Path, new { model = "mesh", prompt = "Say", max_tokens = 100, stream = true, stop });
         Assert.Equal("[DONE]", events[^1]);
         var choices = events[..^1].Select(e => JsonDocument.Parse(e).RootElement.GetProperty("choices")[0]).ToArray();
@@ -55,7 +55,7 @@ public sealed class CompletionTests
     [Fact]
     public async Task Sixteen_tokens_unless_told_otherwise()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         await router.AskAsync(Path, new { model = "mesh", prompt = "x" });
         Assert.Equal(16, router.Loop.Requests[0].MaxTokens);
     }
@@ -63,7 +63,7 @@ public sealed class CompletionTests
     [Fact]
     public async Task Prompts_may_be_texts_or_tokens_one_or_several()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         await router.AskAsync(Path, new { model = "mesh", prompt = new[] { 5, 6, 7 } });
         Assert.Equal([5, 6, 7], router.Loop.Requests[0].Prompt.ToArray());
         var answer = await router.AskAsync(Path, new { model = "mesh", prompt = new[] { new[] { 5 }, [6, 7] }, n = 2 });
@@ -99,14 +99,14 @@ public sealed class CompletionTests
     [InlineData("{\"model\":\"mesh\",\"prompt\":\"a\",\"best_of\":17}", "best_of")]
     public async Task A_bad_value_is_refused_by_name(string body, string parameter)
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         Assert.Equal(parameter, (await RouterHost.ErrorAsync(await router.PostAsync(Path, body), 400)).GetProperty("param").GetString());
     }
 
     [Fact]
     public async Task Echo_puts_the_prompt_first()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         var answer = await router.AskAsync(Path, new { model = "mesh", prompt = "Hé! ", max_tokens = 100, echo = true, stop = "é" });
         Assert.Equal("Hé! Hello there, dear friend.", answer.GetProperty("choices")[0].GetProperty("text").GetString());
         var events = await router.StreamAsync(Path, new { model = "mesh", prompt = "Hé! ", max_tokens = 0, echo = true, stream = true });

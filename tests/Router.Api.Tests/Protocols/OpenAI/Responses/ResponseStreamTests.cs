@@ -11,7 +11,7 @@ public sealed class ResponseStreamTests
     [Theory, InlineData(null), InlineData(3)]
     public async Task Events_come_in_order_and_end_without_a_mark(int? limit)
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         var events = await StreamAsync(router, new { model = "mesh", input = "Hi", stream = true, max_output_tokens = limit });
         string end = limit is null ? "completed" : "incomplete";
         Assert.Equal(
@@ -71,7 +71,7 @@ public sealed class ResponseStreamTests
     [Fact]
     public async Task An_answer_that_says_nothing_is_an_empty_message()
     {
-        await using var router = await RouterHost.StartAsync(loop: new() { Answer = "" });
+        await using var router = await RouterHost.SharedAsync("");
         var events = await StreamAsync(router, new { model = "mesh", input = "Hi", stream = true });
         Assert.Equal("", events[^1].GetProperty("response").GetProperty("output")[0].GetProperty("content")[0].GetProperty("text").GetString());
     }

@@ -10,7 +10,7 @@ public sealed class ResponseTests
     [Fact]
     public async Task A_text_is_answered_with_a_whole_response_object()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         var response = await router.AskAsync(Path, new { model = "mesh", input = "Hi", instructions = "Be kind.", temperature = 0.5, metadata = new { a = "b" }, user = "ann" });
         Assert.StartsWith("resp_", response.GetProperty("id").GetString());
         Assert.Equal("response", response.GetProperty("object").GetString());
@@ -43,7 +43,7 @@ public sealed class ResponseTests
     [Fact]
     public async Task Items_become_turns()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         await router.AskAsync(Path, new
         {
             model = "mesh",
@@ -67,7 +67,7 @@ public sealed class ResponseTests
     [Fact]
     public async Task An_answer_that_reaches_its_limit_is_incomplete()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         var response = await router.AskAsync(Path, new { model = "mesh", input = "Hi", max_output_tokens = 2 });
         Assert.Equal("incomplete", response.GetProperty("status").GetString());
         Assert.Equal("max_output_tokens", response.GetProperty("incomplete_details").GetProperty("reason").GetString());
@@ -78,7 +78,7 @@ public sealed class ResponseTests
     [Fact]
     public async Task Log_probabilities_are_listed_when_they_are_included()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         var response = await router.AskAsync(Path, new { model = "mesh", input = "Hi", include = new[] { "message.output_text.logprobs" }, top_logprobs = 2 });
         var tokens = response.GetProperty("output")[0].GetProperty("content")[0].GetProperty("logprobs").EnumerateArray().ToArray();
         Assert.Equal("Hello there, dear friend.", string.Concat(tokens.Select(t => t.GetProperty("token").GetString())));
@@ -89,7 +89,7 @@ public sealed class ResponseTests
     public async Task Calls_are_items(string choice)
     {
         const string call = "\n{\"name\": \"get_weather\", \"arguments\": {\"city\": \"Köln\"}}\n</tool_call>";
-        await using var router = await RouterHost.StartAsync(loop: new() { Answer = choice == "auto" ? "I look. <tool_call>" + call : call });
+        await using var router = await RouterHost.SharedAsync(choice == "auto" ? "I look. <tool_call>" + call : call);
         object toolChoice = choice switch
         {
             "function" => new { type = "function", name = "get_weather" },
@@ -127,7 +127,7 @@ public sealed class ResponseTests
     [Fact]
     public async Task Truncation_leaves_out_the_oldest_turns()
     {
-        await using var router = await RouterHost.StartAsync();   // the window is 512 tokens
+        await using var router = await RouterHost.SharedAsync();   // the window is 512 tokens
         var turns = Enumerable.Range(0, 100).Select(i => new { role = i % 2 == 0 ? "user" : "assistant", content = $"This is number {i}." }).Append(new { role = "user", content = "Last." }).ToArray();
         await router.AskAsync(Path, new { model = "mesh", input = turns, instructions = "Be kind.", truncation = "auto" });
         var prompt = ScriptedWorkers.Tokenizer.Decode(router.Loop.Requests[0].Prompt.ToArray());
@@ -173,7 +173,7 @@ public sealed class ResponseTests
     [InlineData("""{"model":"mesh","input":"x","previous_response_id":"resp_x"}""", "previous_response_id")]
     public async Task A_bad_value_is_refused_by_name(string body, string parameter)
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         Assert.Equal(parameter, (await RouterHost.ErrorAsync(await router.PostAsync(Path, body), 400)).GetProperty("param").GetString());
         Assert.Empty(router.Loop.Requests);
     }
@@ -181,7 +181,7 @@ public sealed class ResponseTests
     [Fact]
     public async Task A_forced_tool_that_the_mesh_does_not_have_is_named()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         var body = """{"model":"mesh","input":"x","tools":[{"type":"web_search"}],"tool_choice":{"type":"web_search"}}""";
         var error = await RouterHost.ErrorAsync(await router.PostAsync(Path, body), 400);
         Assert.Equal("unsupported_value", error.GetProperty("code").GetString());

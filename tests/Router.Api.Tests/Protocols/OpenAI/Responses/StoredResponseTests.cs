@@ -12,7 +12,7 @@ public sealed class StoredResponseTests
     [Fact]
     public async Task A_response_is_gone_on_from()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         var first = await router.AskAsync(Path, new { model = "mesh", input = "My name is Ann.", instructions = "Be kind." });
         var second = await router.AskAsync(Path, new { model = "mesh", input = new[] { new { role = "user", content = "Who am I?" } }, previous_response_id = Id(first) });
         Assert.Equal(Id(first), second.GetProperty("previous_response_id").GetString());
@@ -58,7 +58,7 @@ public sealed class StoredResponseTests
     [Fact]
     public async Task Items_can_be_named_instead_of_sent()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.SharedAsync();
         var first = await router.AskAsync(Path, new { model = "mesh", input = "Hi" });
         var said = first.GetProperty("output")[0].GetProperty("id").GetString();
         await router.AskAsync(Path, new { model = "mesh", input = new object[] { new { role = "user", content = "Hi" }, new { type = "item_reference", id = said }, new { role = "user", content = "More." } } });
@@ -134,7 +134,7 @@ public sealed class StoredResponseTests
     [Fact, Trait("Tier", "Full")]
     public async Task A_conversation_has_an_end()
     {
-        await using var router = await RouterHost.StartAsync(loop: new() { Answer = "" });
+        await using var router = await RouterHost.SharedAsync("");
         var last = await router.AskAsync(Path, new { model = "mesh", input = "0" });
         for (var i = 1; i <= 128; i++)
             last = await router.AskAsync(Path, new { model = "mesh", input = $"{i}", previous_response_id = Id(last) });
