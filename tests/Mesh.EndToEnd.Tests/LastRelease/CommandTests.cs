@@ -4,9 +4,8 @@ using Mesh.Testing;
 
 namespace Mesh.EndToEnd.Tests.LastRelease;
 
-/// <summary>The command of the last release, and a machine that joins with it, in today's mesh.</summary>
-[Trait("Tier", "Full")]
-public sealed class CommandTests(MeshForTheRelease mesh) : IClassFixture<MeshForTheRelease>
+/// <summary>The command of a release, and a machine that joins with it, in today's mesh.</summary>
+public abstract class CommandContract(MeshForARelease mesh)
 {
     private const int Stop = 19;
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
@@ -17,7 +16,7 @@ public sealed class CommandTests(MeshForTheRelease mesh) : IClassFixture<MeshFor
         await ReadyAsync();
         Assert.Contains(Receipts.Answer, await RunAsync("chat", "arithmetic", Receipts.Question, "--temperature", "0"));
         Assert.Contains("dev, configuration", await RunAsync("status"));
-        await ReleaseBuild.VoteInAsync(mesh.Data, "rate-limit", "2000");
+        await mesh.Release.VoteInAsync(mesh.Data, "rate-limit", "2000");
         Assert.Equal(2000, (await new People(mesh.Router, mesh.Data).ConfigurationAsync()).Security?.RateLimit);
         Assert.Contains("It is in the ledger", await RunAsync("verify", await Receipts.RecordedAsync(mesh.Router, mesh.Data, "mesh")));
         Assert.Contains("which is active", await RunAsync("ledger", "verify"));
@@ -27,13 +26,13 @@ public sealed class CommandTests(MeshForTheRelease mesh) : IClassFixture<MeshFor
     public async Task Its_machine_serves_an_answer_and_takes_a_new_configuration()
     {
         await ReadyAsync();
-        await using var machine = new JoinedProcess(Path.Combine(mesh.Data, "sam"), await mesh.InviteAsync("sam"), program: ReleaseBuild.Tool);
+        await using var machine = new JoinedProcess(Path.Combine(mesh.Data, "sam"), await mesh.InviteAsync("sam"), program: mesh.Release.Tool);
         await mesh.AnswersAsync("sam", machine);
         Assert.Contains("sam (untrusted)", await RunAsync("verify", await Receipts.RecordedAsync(mesh.Router, mesh.Data, "sam")));
 
         var dry = await RunAsync("propose", "rate-limit", "3000", "--dry-run", "--json");
         Assert.Equal("sam", JsonElement.Parse(dry.Split('\n')[0]).GetProperty("after").GetProperty("machines")[0].GetProperty("name").GetString());
-        var proposal = await ReleaseBuild.VoteInAsync(mesh.Data, "rate-limit", "3000");
+        var proposal = await mesh.Release.VoteInAsync(mesh.Data, "rate-limit", "3000");
         var version = JsonElement.Parse(await mesh.Router.GetStringAsync("/governance/history")).GetProperty("history")[0];
         var stored = JsonElement.Parse(await mesh.Router.GetStringAsync($"/governance/configuration/{version.GetProperty("version")}"));
         Assert.All([version.GetProperty("before"), version.GetProperty("after"), stored], shown => Assert.Equal(1, shown.GetProperty("machines").GetArrayLength()));
@@ -66,18 +65,30 @@ public sealed class CommandTests(MeshForTheRelease mesh) : IClassFixture<MeshFor
         await new People(mesh.Router, mesh.Data).ReadyAsync(Limit);
     }
 
-    private Task<string> RunAsync(params string[] arguments) => ReleaseBuild.RunAsync(mesh.Data, arguments);
+    private Task<string> RunAsync(params string[] arguments) => mesh.Release.RunAsync(mesh.Data, arguments);
 }
 
-public sealed class MeshForTheRelease() : JoinableMesh("embedded", TwoPorts())
+[Trait("Tier", "Full")]
+public sealed class CommandOfTheLastRelease(MeshForTheLastRelease mesh) : CommandContract(mesh), IClassFixture<MeshForTheLastRelease>;
+
+[Trait("Tier", "Full")]
+public sealed class CommandOfFormat6(MeshForFormat6 mesh) : CommandContract(mesh), IClassFixture<MeshForFormat6>;
+
+public sealed class MeshForTheLastRelease() : MeshForARelease(ReleaseBuild.Last);
+
+public sealed class MeshForFormat6() : MeshForARelease(ReleaseBuild.OfFormat6);
+
+public abstract class MeshForARelease(ReleaseBuild release) : JoinableMesh("embedded", TwoPorts())
 {
     private string? _missing;
+
+    public ReleaseBuild Release => release;
 
     public override string? Missing => _missing;
 
     public override async Task InitializeAsync()
     {
-        _missing = await ReleaseBuild.EnsureAsync();
+        _missing = await release.EnsureAsync();
         await base.InitializeAsync();
     }
 }

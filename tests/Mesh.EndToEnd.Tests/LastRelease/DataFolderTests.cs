@@ -6,9 +6,8 @@ using Mesh.Testing;
 
 namespace Mesh.EndToEnd.Tests.LastRelease;
 
-/// <summary>Today's mesh on a whole data folder that the AppHost of the last release has just written.</summary>
-[Trait("Tier", "Full")]
-public sealed class DataFolderTests : IDisposable
+/// <summary>Today's mesh on a whole data folder that the AppHost of a release has just written.</summary>
+public abstract class DataFolderContract(ReleaseBuild release) : IDisposable
 {
     private const int Terminate = 15;
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
@@ -22,7 +21,7 @@ public sealed class DataFolderTests : IDisposable
     [SkippableFact]
     public async Task Votes_ratings_receipts_and_added_experts_are_there_and_it_goes_on()
     {
-        var missing = await ReleaseBuild.EnsureAsync();
+        var missing = await release.EnsureAsync();
         Skip.If(missing is not null, missing);
         var (proposal, receipt, answers) = await WriteAsync();
 
@@ -38,9 +37,9 @@ public sealed class DataFolderTests : IDisposable
             foreach (var file in (string[])[receipt, await Receipts.RecordedAsync(router, _folder.Path)])
                 Assert.Contains("It is in the ledger", await RunAsync("verify", file));
             Assert.DoesNotContain("lost", await RunAsync("ledger", "verify"));
-            await ReleaseBuild.RunAsync(Data, "ledger", "verify");
+            await release.RunAsync(Data, "ledger", "verify");
 
-            // Format 10 follows the release's entries.
+            // Entries of today's format follow the release's.
             var memory = (await RunAsync("remember", "Who is on call?", "Sam is.")).Trim();
             var sharing = (await RunAsync("remember", "share", memory, "--as", "ada"))[..64];
             await people.ApproveAsync(sharing, "ben", "cleo");
@@ -58,13 +57,13 @@ public sealed class DataFolderTests : IDisposable
         // The models of this checkout, because the folder keeps their paths.
         string[] command =
         [
-            .. AppHostProcess.Terminal, "dotnet", ReleaseBuild.AppHost, $"--Mesh:Data={Data}", $"--Mesh:Port={port}", "--Mesh:Sidecar=embedded", $"--Mesh:Models={Models}",
+            .. AppHostProcess.Terminal, "dotnet", release.AppHost, $"--Mesh:Data={Data}", $"--Mesh:Port={port}", "--Mesh:Sidecar=embedded", $"--Mesh:Models={Models}",
             "--Mesh:SelfPrompt:Interval=00:00:00",
         ];
         using var host = AppHostProcess.Start(new ProcessStartInfo(command[0], command[1..]));
         await host.SaysAsync("is up");
         await new People(router, Data).ReadyAsync(Limit);
-        var proposal = await ReleaseBuild.VoteInAsync(Data, "rate-limit", "2000");
+        var proposal = await release.VoteInAsync(Data, "rate-limit", "2000");
         await PostAsync(router, "/mesh/experts", new { id = "sums", model_path = Path.Combine(Models, "arithmetic.gguf") });
         await Eventually.AnswersAsync(() => router.HasReadyAsync(7), "all experts are ready", Limit);
         foreach (var (model, vote) in ((string, string)[])[("generalist", "up"), ("lexicon", "down")])
@@ -101,3 +100,9 @@ public sealed class DataFolderTests : IDisposable
         return answer;
     }
 }
+
+[Trait("Tier", "Full")]
+public sealed class DataFolderOfTheLastRelease() : DataFolderContract(ReleaseBuild.Last);
+
+[Trait("Tier", "Full")]
+public sealed class DataFolderOfFormat6() : DataFolderContract(ReleaseBuild.OfFormat6);

@@ -5,25 +5,36 @@ using Mesh.Testing;
 
 namespace Mesh.EndToEnd.Tests.LastRelease;
 
-/// <summary>The programs of the commit that <c>tests/released/README.md</c> names. They are built from the repository's history, once, in <c>artifacts/released</c>.</summary>
-internal static partial class ReleaseBuild
+/// <summary>The programs of a release. They are built from the repository's history, once, in <c>artifacts/released</c>.</summary>
+public sealed partial class ReleaseBuild
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(40);
-    private static readonly string Commit = NamedCommit().Match(File.ReadAllText(Path.Combine(Checkout.Root, "tests", "released", "README.md"))) is { Success: true } named
-        ? named.Groups[1].Value : throw new InvalidDataException("tests/released/README.md names no commit.");
-    private static readonly string Folder = Path.Combine(Checkout.Root, "artifacts", "released", Commit);
-    private static readonly Lazy<Task<string?>> Built = new(BuildAsync);
+    private readonly Lazy<Task<string?>> _built;
 
-    public static string AppHost => Path.Combine(Folder, "AppHost", "bin", "Debug", "net10.0", "AppHost.dll");
+    private ReleaseBuild(string commit) => (Commit, _built) = (commit, new(BuildAsync));
 
-    public static string Tool => Path.Combine(Folder, "tools", "mesh", "bin", "Debug", "net10.0", "mesh.dll");
+    /// <summary>The commit that <c>tests/released/README.md</c> names.</summary>
+    public static ReleaseBuild Last { get; } = new(
+        NamedCommit().Match(File.ReadAllText(Path.Combine(Checkout.Root, "tests", "released", "README.md"))) is { Success: true } named
+            ? named.Groups[1].Value : throw new InvalidDataException("tests/released/README.md names no commit."));
+
+    /// <summary>The release of format 6. It has no <c>mesh serve</c>, splits or memories, so today's mesh must keep more from it.</summary>
+    public static ReleaseBuild OfFormat6 { get; } = new("452d7ce5");
+
+    public string AppHost => Path.Combine(Folder, "AppHost", "bin", "Debug", "net10.0", "AppHost.dll");
+
+    public string Tool => Path.Combine(Folder, "tools", "mesh", "bin", "Debug", "net10.0", "mesh.dll");
+
+    private string Commit { get; }
+
+    private string Folder => Path.Combine(Checkout.Root, "artifacts", "released", Commit);
 
     /// <returns>Why it cannot be built here; null: it is built.</returns>
-    public static Task<string?> EnsureAsync() => Built.Value;
+    public Task<string?> EnsureAsync() => _built.Value;
 
     /// <summary>Runs the release's command, which must succeed.</summary>
     /// <returns>Its output, and then what it said on standard error.</returns>
-    public static async Task<string> RunAsync(string data, params string[] arguments)
+    public async Task<string> RunAsync(string data, params string[] arguments)
     {
         var (code, said) = await MeshTool.RunProgramAsync(Tool, data, arguments);
         Assert.True(code == 0, $"`mesh {string.Join(' ', arguments)}` of {Commit} ended with {code}: {said}");
@@ -32,24 +43,30 @@ internal static partial class ReleaseBuild
 
     /// <summary>Proposes with the release's command, approves with it, and waits until the change is in force.</summary>
     /// <returns>The proposal's hash.</returns>
-    public static async Task<string> VoteInAsync(string data, params string[] operation)
+    public async Task<string> VoteInAsync(string data, params string[] operation)
     {
         var hash = (await RunAsync(data, ["propose", .. operation, "--as", "ada", "--reason", "a test", "--wait", "false"]))[..64];
-        foreach (var member in (string[])["ben", "cleo"])
-            await RunAsync(data, "approve", hash, "--as", member, "--yes");
-        await RunAsync(data, "show", hash, "--wait");
+        await ApproveAsync(data, hash);
         return hash;
     }
 
-    private static async Task<string?> BuildAsync()
+    /// <summary>Approves a proposal of ada's with the release's command, and waits until the change is in force.</summary>
+    public async Task ApproveAsync(string data, string hash)
+    {
+        foreach (var member in (string[])["ben", "cleo"])
+            await RunAsync(data, "approve", hash, "--as", member, "--yes");
+        await RunAsync(data, "show", hash, "--wait");
+    }
+
+    private async Task<string?> BuildAsync()
     {
         var marker = Path.Combine(Folder, "built");
         if (File.Exists(marker))
             return null;
         if (!OperatingSystem.IsLinux())
-            return "The last release is run on Linux only.";
+            return "Releases are run on Linux only.";
         if ((await StepAsync("git", "cat-file", "-e", $"{Commit}^{{commit}}")).Code != 0)
-            return $"The history of this clone lacks the last release, {Commit}. Run `git fetch --unshallow`.";
+            return $"The history of this clone lacks the release {Commit}. Run `git fetch --unshallow`.";
         var archive = Directory.CreateDirectory(Folder).FullName + ".tar";
         string[][] steps =
         [
