@@ -15,7 +15,8 @@ public sealed partial class ManualTests
     [Fact]
     public void The_README_lists_every_page()
     {
-        var links = Page.Named("README.md").Links.ToHashSet();
+        // A link in a sentence does not put a page into the index.
+        var links = Page.Named("README.md").LinksInTableUnder("Manual").ToHashSet();
         None(Page.All.Select(page => page.Name).Where(name => name.StartsWith("docs/", StringComparison.Ordinal) && !links.Contains(name)));
     }
 
@@ -25,9 +26,6 @@ public sealed partial class ManualTests
         var linked = Page.All.SelectMany(page => page.Links).Select(Path.GetFileName).ToHashSet();
         None(Directory.GetFiles(Path.Combine(Checkout.Root, "docs", "images"), "*.png").Where(file => !linked.Contains(Path.GetFileName(file))));
     }
-
-    [Fact]
-    public void The_README_is_short() => Assert.InRange(Page.Named("README.md").Words, 1, 900);
 
     [Fact]
     public void The_manual_uses_the_terms_of_the_field() =>

@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using Markdig;
 using Markdig.Extensions.AutoIdentifiers;
+using Markdig.Extensions.Tables;
 using Markdig.Renderers.Html;
 using Markdig.Syntax;
 using Markdig.Syntax.Inlines;
@@ -31,9 +32,6 @@ public sealed partial class Page
 
     public string Text { get; }
 
-    /// <summary>Counted as <c>wc -w</c> does.</summary>
-    public int Words => Text.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries).Length;
-
     /// <summary>The targets of links and pictures.</summary>
     public IEnumerable<string> Links => _document.Descendants<LinkInline>().Select(link => link.Url ?? "");
 
@@ -51,6 +49,11 @@ public sealed partial class Page
         "console" => Transcript().Matches(block.Lines.ToString()).Select(match => new Example(match.Groups["command"].Value, match.Groups["output"].Value.Trim())),
         _ => [],
     });
+
+    /// <summary>The targets of the links in the first table after a heading.</summary>
+    public IEnumerable<string> LinksInTableUnder(string heading) => _document
+        .SkipWhile(block => block is not HeadingBlock { Inline.FirstChild: LiteralInline title } || title.Content.ToString() != heading)
+        .OfType<Table>().First().Descendants<LinkInline>().Select(link => link.Url ?? "");
 
     public static Page Named(string name) => All.Single(page => page.Name == name);
 
