@@ -6,13 +6,10 @@ using Mesh.Testing;
 namespace Mesh.EndToEnd.Tests;
 
 /// <summary>The mesh as people have it who have no checkout: installed from a folder of packages, in a home of their own.</summary>
-public sealed class PackageTests : IDisposable
+[Collection(nameof(AllPackages)), Trait("Tier", "Full")]
+public sealed class PackageTests(AllPackages packages) : IDisposable
 {
-    private const string Newer = "999.0.0";
-    private static readonly TimeSpan PackLimit = TimeSpan.FromMinutes(30), Limit = TimeSpan.FromMinutes(6);
-
-    /// <summary>A folder that <c>tests/pack</c> has filled. <c>.ci/run</c> packs while other tests run.</summary>
-    private static readonly string? Packed = Environment.GetEnvironmentVariable("MESH_TEST_PACKAGES");
+    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(6);
 
     private readonly string _folder = Directory.CreateTempSubdirectory("mesh-package-").FullName;
     private readonly int _port = MeshFixture.FreePort(), _gateway = JoinableMesh.TwoPorts();
@@ -21,17 +18,15 @@ public sealed class PackageTests : IDisposable
 
     private string Tools => Path.Combine(_folder, "tools");
 
-    private string Packages => Packed ?? Path.Combine(_folder, "packages");
-
     private string[] Installed => [Path.Combine(Tools, "mesh")];
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    [SkippableFact, Trait("Tier", "CI")]
+    [SkippableFact]
     public async Task Installed_it_answers_is_governed_and_takes_a_machine_in()
     {
         await InstallAsync();
-        using (var package = new ToolPackage(Path.Combine(Packages, "first"), RuntimeInformation.RuntimeIdentifier))
+        using (var package = new ToolPackage(packages.Feed, RuntimeInformation.RuntimeIdentifier))
             package.AssertWhole();
         var programs = Directory.GetFiles(Tools, "*", SearchOption.AllDirectories).Where(file => Path.GetFileName(file) is "dcp" or "Aspire.Dashboard").ToArray();
         Assert.NotEmpty(programs);
@@ -46,15 +41,15 @@ public sealed class PackageTests : IDisposable
         Assert.NotEmpty((await UseAsync(Installed, isFirst: true)).Ledger);
     }
 
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact]
     public async Task A_newer_package_keeps_data_and_settings_installed_or_by_dnx()
     {
         await InstallAsync();
         var (keys, ledger) = await UseAsync(Installed, isFirst: true);
 
-        var newer = Path.Combine(Packages, "newer");
+        var newer = packages.NewerFeed;
         await RunAsync(Limit, "dotnet", "tool", "update", "Mesh.Tool", "--tool-path", Tools, "--source", newer);
-        Assert.Contains(Newer, await RunAsync(Limit, "dotnet", "tool", "list", "--tool-path", Tools));
+        Assert.Contains(AllPackages.Newer, await RunAsync(Limit, "dotnet", "tool", "list", "--tool-path", Tools));
         var (keysAfter, ledgerAfter) = await UseAsync(Installed);
         Assert.NotEmpty(keys);
         Assert.Equal(keys, keysAfter);
@@ -67,9 +62,7 @@ public sealed class PackageTests : IDisposable
     private async Task InstallAsync()
     {
         Skip.IfNot(OperatingSystem.IsLinux(), "The scripts need Linux.");
-        if (Packed is null)
-            await RunAsync(PackLimit, Path.Combine(Checkout.Root, "tests", "pack"), Packages, Newer);
-        await RunAsync(Limit, "dotnet", "tool", "install", "Mesh.Tool", "--tool-path", Tools, "--source", Path.Combine(Packages, "first"));
+        await RunAsync(Limit, "dotnet", "tool", "install", "Mesh.Tool", "--tool-path", Tools, "--source", packages.Feed);
     }
 
     /// <summary>One life of the mesh.</summary>
@@ -145,7 +138,7 @@ public sealed class PackageTests : IDisposable
     private ProcessStartInfo Here(string[] command)
     {
         var start = new ProcessStartInfo(command[0], command[1..]) { WorkingDirectory = Home };
-        if (Path.GetFileName(command[0]) is not ("dotnet" or "pack"))
+        if (Path.GetFileName(command[0]) != "dotnet")
             start.Environment["HOME"] = Home;
         return start;
     }

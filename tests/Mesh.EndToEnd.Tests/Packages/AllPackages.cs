@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Text.Json;
 using System.Xml.Linq;
 using Mesh.Testing;
 
@@ -7,6 +8,9 @@ namespace Mesh.EndToEnd.Tests.Packages;
 /// <summary>The packages of all platforms, packed once. Where the feed lacks Aspire's programs for a platform, stand-ins take their place.</summary>
 public sealed class AllPackages : IAsyncLifetime
 {
+    /// <summary>The version in <see cref="NewerFeed"/>.</summary>
+    public const string Newer = "999.0.0";
+
     public static readonly string[] Platforms = ["linux-x64", "linux-arm64", "osx-x64", "osx-arm64", "win-x64", "win-arm64"];
     private static readonly (string Id, string Program)[] OfAspire = [("Aspire.Hosting.Orchestration", "dcp"), ("Aspire.Dashboard.Sdk", "Aspire.Dashboard")];
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(45);
@@ -17,6 +21,9 @@ public sealed class AllPackages : IAsyncLifetime
     private readonly TemporaryFolder _folder = new();
 
     public string Feed => Path.Combine(_folder.Path, "first");
+
+    /// <summary>It has only this machine's platform.</summary>
+    public string NewerFeed => Path.Combine(_folder.Path, "newer");
 
     /// <summary>The platforms that got stand-ins.</summary>
     public List<string> StoodIn { get; } = [];
@@ -31,11 +38,16 @@ public sealed class AllPackages : IAsyncLifetime
         foreach (var platform in Platforms)
             if (!await RestoresAsync(platform))
                 StandIn(platform);
-        var pack = new ProcessStartInfo(Path.Combine(Checkout.Root, "tests", "pack"), [_folder.Path]);
+        var pack = new ProcessStartInfo(Path.Combine(Checkout.Root, "tests", "pack"), [_folder.Path, Newer]);
         (pack.Environment["PackagePlatform"], pack.Environment["RestoreAdditionalProjectFallbackFolders"]) = ("all", StandIns);
         var (code, output) = await RunAsync(pack);
         Assert.True(code == 0, output);
     }
+
+    /// <summary>The programs in one of Aspire's packages, as the feed gave them. It never finds a stand-in.</summary>
+    public string RestoredTools(string id, string platform) => JsonElement.Parse(File.ReadAllText(Path.Combine(_folder.Path, "obj", "project.assets.json")))
+        .GetProperty("packageFolders").EnumerateObject()
+        .Select(cache => Path.Combine(cache.Name, $"{id}.{platform}".ToLowerInvariant(), AspireVersion, "tools")).First(Directory.Exists);
 
     public Task DisposeAsync()
     {
@@ -81,3 +93,6 @@ public sealed class AllPackages : IAsyncLifetime
         return (process.ExitCode, output);
     }
 }
+
+[CollectionDefinition(nameof(AllPackages))]
+public sealed class WithAllPackages : ICollectionFixture<AllPackages>;

@@ -1,10 +1,11 @@
 using System.IO.Compression;
+using System.Runtime.InteropServices;
 using System.Xml.Linq;
 
 namespace Mesh.EndToEnd.Tests.Packages;
 
-[Trait("Tier", "Full")]
-public sealed class PlatformPackageTests : IClassFixture<AllPackages>
+[Collection(nameof(AllPackages)), Trait("Tier", "Full")]
+public sealed class PlatformPackageTests
 {
     private readonly AllPackages _packages;
 
@@ -33,8 +34,16 @@ public sealed class PlatformPackageTests : IClassFixture<AllPackages>
             XElement.Load(settings).Descendants("RuntimeIdentifierPackage").Select(package => $"{package.Attribute("RuntimeIdentifier")?.Value} {package.Attribute("Id")?.Value}"));
     }
 
-    /// <summary>Its skip shows in the report what the other tests could not check.</summary>
-    [SkippableFact]
-    public void Every_package_was_checked_with_the_real_orchestrator_and_dashboard() =>
-        Skip.If(_packages.StoodIn.Count > 0, $"The package feed lacks Aspire's programs for {string.Join(", ", _packages.StoodIn)}.");
+    /// <summary>The build of the tests has restored Aspire's programs for this machine, so that case is never skipped.</summary>
+    [SkippableTheory, MemberData(nameof(Platforms))]
+    public void A_package_has_the_real_orchestrator_and_dashboard_of_its_platform(string platform)
+    {
+        Skip.If(
+            _packages.StoodIn.Contains(platform) && platform != RuntimeInformation.RuntimeIdentifier,
+            $"The package feed lacks Aspire's programs for {platform}.");
+        using var package = new ToolPackage(_packages.Feed, platform);
+        var orchestrator = platform.StartsWith("win", StringComparison.Ordinal) ? "dcp.exe" : "dcp";
+        package.AssertHasCopyOf(_packages.RestoredTools("Aspire.Hosting.Orchestration", platform), "dcp", orchestrator);
+        package.AssertHasCopyOf(_packages.RestoredTools("Aspire.Dashboard.Sdk", platform), "dashboard", "*");
+    }
 }

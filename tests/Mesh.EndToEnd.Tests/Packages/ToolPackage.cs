@@ -44,6 +44,19 @@ internal sealed partial class ToolPackage : IDisposable
                 Xml(_zip.GetEntry("data/UnixFilePermissions.xml")!).Elements().Select(file => $"{file.Attribute("Path")?.Value} {file.Attribute("Permission")?.Value}"));
     }
 
+    /// <summary>A folder of the package has the files of <paramref name="source"/> that match the pattern, byte for byte.</summary>
+    public void AssertHasCopyOf(string source, string folder, string pattern)
+    {
+        var files = Directory.GetFiles(source, pattern, SearchOption.AllDirectories);
+        Assert.NotEmpty(files);
+        Assert.All(files, file =>
+        {
+            var name = $"{folder}/{Path.GetRelativePath(source, file)}";
+            Has(name);
+            Assert.True(File.ReadAllBytes(file).AsSpan().SequenceEqual(Bytes(_files[name])), $"{name} of {_platform} differs from {file}.");
+        });
+    }
+
     private void AssertNativeFiles()
     {
         var native = _files.Select(file => (Name: file.Key, Platforms: NativeHeader.PlatformsOf(Bytes(file.Value)))).Where(file => file.Platforms.Length > 0).ToArray();
