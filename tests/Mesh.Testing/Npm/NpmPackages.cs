@@ -14,6 +14,9 @@ public sealed record NpmPackages(string Folder, string Node)
     private const string NodeVersion = "22.23.3";   // from npm, where the machine's own is older
     private static readonly string Npm = OperatingSystem.IsWindows() ? "npm.cmd" : "npm";
 
+    /// <summary>With an empty cache, a busy machine needs minutes to unpack Node.js and the packages.</summary>
+    private static readonly TimeSpan InstallLimit = TimeSpan.FromMinutes(15);
+
     /// <param name="wanted">The package.json.</param>
     /// <returns>The packages, or why they cannot be had here.</returns>
     public static async Task<(NpmPackages? Packages, string? Missing)> FindAsync(string wanted)
@@ -48,7 +51,8 @@ public sealed record NpmPackages(string Folder, string Node)
         {
             await File.WriteAllTextAsync(Path.Combine(fresh, "package.json"), wanted);
             string[] added = node is null ? [] : [$"{node}@{NodeVersion}"];
-            var (code, output) = await Programs.RunAsync(Npm, ["install", "--no-audit", "--no-fund", "--ignore-scripts", "--loglevel=error", "--fetch-retries=1", .. added], fresh);
+            var (code, output) = await Programs.RunAsync(
+                InstallLimit, Npm, ["install", "--no-audit", "--no-fund", "--ignore-scripts", "--loglevel=error", "--fetch-retries=1", .. added], fresh);
             if (code != 0)
                 return $"npm could not install the packages{(node is null ? "" : $" and Node.js {NodeVersion}, which is older here or missing")}: {output}";
             if (!Directory.Exists(cache))

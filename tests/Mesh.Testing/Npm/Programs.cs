@@ -8,13 +8,18 @@ public static class Programs
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
 
     /// <returns>The exit code, -1 when it was ended, and all it wrote.</returns>
-    public static async Task<(int Code, string Output)> RunAsync(string program, string[] arguments, string folder, params (string Name, string Value)[] environment)
+    public static Task<(int Code, string Output)> RunAsync(string program, string[] arguments, string folder, params (string Name, string Value)[] environment) =>
+        RunAsync(Limit, program, arguments, folder, environment);
+
+    /// <inheritdoc cref="RunAsync(string, string[], string, ValueTuple{string, string}[])"/>
+    public static async Task<(int Code, string Output)> RunAsync(
+        TimeSpan time, string program, string[] arguments, string folder, params (string Name, string Value)[] environment)
     {
         var start = new ProcessStartInfo(program, arguments) { WorkingDirectory = folder, RedirectStandardOutput = true, RedirectStandardError = true };
         foreach (var (name, value) in environment)
             start.Environment[name] = value;
         using var process = Process.Start(start)!;
-        using var limit = new CancellationTokenSource(Limit);
+        using var limit = new CancellationTokenSource(time);
         var output = process.StandardOutput.ReadToEndAsync(limit.Token);
         var errors = process.StandardError.ReadToEndAsync(limit.Token);
         try
@@ -25,7 +30,7 @@ public static class Programs
         catch (OperationCanceledException)
         {
             process.Kill(entireProcessTree: true);
-            return (-1, $"{program} did not end within {Limit.TotalMinutes} minutes.");
+            return (-1, $"{program} did not end within {time.TotalMinutes} minutes.");
         }
     }
 }
