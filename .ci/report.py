@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Sums up the result files in a folder. The last line is "N passed, N failed".
 
-A skip counts as failed unless .ci/known-skips has its reason, or it needs ../shared and that is absent."""
+A skip counts as failed unless .ci/known-skips has its reason."""
 import sys
 from dataclasses import dataclass
 from pathlib import Path
@@ -25,16 +25,15 @@ class Tests:
             print(f"== {what}: {result.get('testName')}\n{shortened(said(result))}\n{trace}", flush=True)
 
 
-def read(folder: Path) -> Tests:
+def read(folder: Path, allows_skips: bool = False) -> Tests:
     lines = (HERE / "known-skips").read_text().splitlines()
     known = tuple(line for line in lines if line and not line.startswith("#"))
-    has_shared = (HERE.parent.parent / "shared").is_dir()
     tests = Tests([], [], [])
     for file in sorted(folder.glob("*.trx")):
         for result in ElementTree.parse(file).iter(f"{TRX}UnitTestResult"):
             if result.get("outcome") == "Passed":
                 tests.passed.append(result)
-            elif result.get("outcome") == "NotExecuted" and (said(result).startswith(known) or not has_shared and "shared" in said(result)):
+            elif result.get("outcome") == "NotExecuted" and (allows_skips or said(result).startswith(known)):
                 tests.skipped.append(result)
             else:
                 tests.failed.append(result)

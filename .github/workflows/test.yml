@@ -4,12 +4,15 @@ on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: '17 2 * * *'
+  workflow_dispatch:
 
 permissions:
   contents: read
 
 concurrency:
-  group: ${{ github.workflow }}-${{ github.ref }}
+  group: ${{ github.workflow }}-${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: true
 
 jobs:
@@ -33,3 +36,40 @@ jobs:
         with:
           name: test-results-${{ matrix.os }}
           path: artifacts/test-results
+
+  full:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-latest
+    timeout-minutes: 330
+    # .ci/install names Debian's packages. Tests make network namespaces and containers, and leave orphans for an init to reap.
+    container:
+      image: debian:12
+      options: --privileged --init
+    steps:
+      - run: apt-get update -q && apt-get install -y -q --no-install-recommends bzip2 ca-certificates curl git libicu72 procps python3 xz-utils
+      - uses: actions/checkout@v5
+        with:
+          # The releases are built from the history.
+          fetch-depth: 0
+          persist-credentials: false
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/setup-dotnet@v5
+        with:
+          global-json-file: global.json
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 22
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+      # A runner has no ../shared. The table counts the tests that need it as skipped.
+      - run: tests/full --allow-skips
+      - if: always()
+        run: |
+          { echo '```'; tests/full --table || true; echo '```'; } >> "$GITHUB_STEP_SUMMARY"
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: full-results
+          path: artifacts/full

@@ -12,7 +12,7 @@ namespace Mesh.EndToEnd.Tests;
 /// </summary>
 public sealed class FirstFormatTests
 {
-    [SkippableFact, Trait("Tier", "CI")]
+    [SkippableFact, Trait("Tier", "Full")]
     public Task A_data_folder_of_format_1_goes_on_and_is_governed_on_the_embedded_sidecar() => GoesOnAsync("daprd", "embedded");
 
     [SkippableFact, Trait("Tier", "Full")]

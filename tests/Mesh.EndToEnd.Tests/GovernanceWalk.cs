@@ -23,7 +23,7 @@ public abstract class GovernanceWalk<TFixture>(TFixture mesh) where TFixture : M
         }
     }
 
-    [SkippableFact, Trait("Tier", "CI")]
+    [SkippableFact, Trait("Tier", "Full")]
     public async Task A_routing_change_takes_two_votes_and_a_canary_and_then_runs_everywhere()
     {
         var people = await People.ReadyAsync(Limit);
@@ -40,7 +40,7 @@ public abstract class GovernanceWalk<TFixture>(TFixture mesh) where TFixture : M
         await people.VerifyLedgerAsync();
     }
 
-    [SkippableFact, Trait("Tier", "CI")]
+    [SkippableFact, Trait("Tier", "Full")]
     public async Task A_rejected_removal_makes_its_domain_read_only_until_everybody_lifts_it()
     {
         var people = await People.ReadyAsync(Limit);
@@ -102,5 +102,5 @@ public sealed class GovernanceWalkOnTheEmbeddedSidecar(EmbeddedMesh mesh) : Gove
 [Collection(nameof(DaprdMesh)), Trait("Tier", "CI")]
 public sealed class GovernanceWalkOnRealDapr(DaprdMesh mesh) : GovernanceWalk<DaprdMesh>(mesh);
 
-[Collection(nameof(ServedMesh)), Trait("Tier", "CI")]
+[Collection(nameof(ServedMesh)), Trait("Tier", "Full")]
 public sealed class GovernanceWalkUnderServe(ServedMesh mesh) : GovernanceWalk<ServedMesh>(mesh);

@@ -4,7 +4,7 @@ using Mesh.Testing.Sidecars;
 namespace Mesh.EndToEnd.Tests;
 
 /// <summary>Runs the checks of the load program, which starts a mesh of its own.</summary>
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class ManyMachinesTests
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(20);
@@ -13,7 +13,7 @@ public sealed class ManyMachinesTests
     public Task A_mesh_of_280_machines_enters_phase_1_lets_every_expert_vote_and_answers_while_a_third_is_away() =>
         PassesAsync("phase 1 is entered with 280 experts | ok", "--machines", "280");
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact]
     public Task Untrusted_machines_with_the_same_model_share_one_vote() =>
         PassesAsync("ok: 10 of 10", "--machines", "30", "--replicas", "3", "--untrusted");
 

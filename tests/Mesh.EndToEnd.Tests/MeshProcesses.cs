@@ -76,7 +76,7 @@ public abstract partial class MeshProcesses<TFixture>(TFixture mesh) : MeshTests
     }
 }
 
-[Collection(nameof(EmbeddedMesh)), Trait("Tier", "CI")]
+[Collection(nameof(EmbeddedMesh)), Trait("Tier", "Full")]
 public sealed class ProcessesOnTheEmbeddedSidecar(EmbeddedMesh mesh) : MeshProcesses<EmbeddedMesh>(mesh)
 {
     /// <summary>Not on daprd, whose placement hashes: with some ports all six have one home.</summary>

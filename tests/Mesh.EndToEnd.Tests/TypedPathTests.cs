@@ -3,7 +3,7 @@ using System.Diagnostics;
 namespace Mesh.EndToEnd.Tests;
 
 /// <summary>As people type it: <c>dotnet run --project</c>, in a folder of their own.</summary>
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class TypedPathTests : IDisposable
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);

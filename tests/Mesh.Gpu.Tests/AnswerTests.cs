@@ -10,7 +10,7 @@ namespace Mesh.Gpu.Tests;
 
 public sealed class AnswerTests
 {
-    [SkippableFact, Trait("Tier", "CI")]
+    [SkippableFact, Trait("Tier", "Full")]
     public async Task A_model_goes_to_the_GPU_unasked_and_answers_as_on_the_CPU()
     {
         var spec = Spec(Checkout.Model("arithmetic"));
@@ -25,7 +25,7 @@ public sealed class AnswerTests
     }
 
     /// <summary>The middle stage has one of its two layers there.</summary>
-    [SkippableFact, Trait("Tier", "CI")]
+    [SkippableFact, Trait("Tier", "Full")]
     public async Task Stages_go_to_the_GPU_and_answer_as_the_whole_model_on_the_CPU()
     {
         var (spec, loaded) = (Spec(Checkout.Model("unix")), 0);

@@ -85,7 +85,7 @@ public sealed class MachineHostTests
         Assert.True(await after.StepAsync(Steps.Request(1, 5), new(), default));
     }
 
-    [Fact, Trait("Tier", "CI")]
+    [Fact, Trait("Tier", "Full")]
     public async Task A_machine_that_gets_no_lease_computes_nothing()
     {
         await using var mesh = await new StageMesh().StartAsync();

@@ -7,7 +7,7 @@ namespace Governance.Workflows.Tests.Faults;
 [CollectionDefinition(nameof(FaultCollection))]
 public sealed class FaultCollection;
 
-[Collection(nameof(FaultCollection)), Trait("Tier", "CI")]
+[Collection(nameof(FaultCollection)), Trait("Tier", "Full")]
 public sealed class FaultsOnTheEmbeddedSidecarTests(FaultsOnTheEmbeddedSidecarTests.Fixture fixture, ITestOutputHelper output) : FaultFacts<FaultsOnTheEmbeddedSidecarTests.Fixture>(fixture, output)
 {
     public sealed class Fixture() : FaultFixture(() => new EmbeddedProcesses(comesBack: true), null)

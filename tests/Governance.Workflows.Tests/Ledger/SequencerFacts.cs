@@ -123,7 +123,7 @@ public abstract class SequencerFacts(string kind, ITestOutputHelper output)
     }
 }
 
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class SequencerOnTheEmbeddedSidecarTests(ITestOutputHelper output) : SequencerFacts(StoreSidecar.Embedded, output);
 
 [Trait("Tier", "Full")]

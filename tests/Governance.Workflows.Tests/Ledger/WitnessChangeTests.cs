@@ -7,7 +7,7 @@ using Mesh.Testing.Sidecars;
 
 namespace Governance.Workflows.Tests.Ledger;
 
-[Collection(nameof(FaultCollection)), Trait("Tier", "CI")]
+[Collection(nameof(FaultCollection)), Trait("Tier", "Full")]
 public sealed class WitnessChangeTests
 {
     [Fact]

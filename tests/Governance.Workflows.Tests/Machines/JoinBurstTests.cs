@@ -5,7 +5,7 @@ using Mesh.Testing.Sidecars;
 
 namespace Governance.Workflows.Tests.Machines;
 
-[Collection(nameof(FaultCollection)), Trait("Tier", "CI")]
+[Collection(nameof(FaultCollection)), Trait("Tier", "Full")]
 public sealed class JoinBurstTests
 {
     private const int Machines = 300;

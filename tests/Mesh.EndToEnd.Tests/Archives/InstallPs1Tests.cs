@@ -14,7 +14,7 @@ public sealed class InstallPs1Tests : InstallerContract
 
     protected override string UninstallOption => "-Uninstall";
 
-    [SkippableFact, Trait("Tier", "CI")]
+    [SkippableFact, Trait("Tier", "Full")]
     public async Task It_names_the_visual_cpp_redistributable_only_where_it_is_missing()
     {
         var archive = await PublishAsync("echo 1");
@@ -26,7 +26,7 @@ public sealed class InstallPs1Tests : InstallerContract
         Assert.DoesNotContain("Visual C++", await InstallAsync(archive).SucceedsAsync());
     }
 
-    [SkippableFact, Trait("Tier", "CI")]
+    [SkippableFact, Trait("Tier", "Full")]
     public async Task It_puts_back_the_version_that_a_killed_upgrade_had_moved_away()
     {
         await InstallAsync(await PublishAsync("echo 1")).SucceedsAsync();
@@ -36,7 +36,7 @@ public sealed class InstallPs1Tests : InstallerContract
         Assert.Equal("1", await VersionAsync());
     }
 
-    [SkippableFact, Trait("Tier", "CI")]
+    [SkippableFact, Trait("Tier", "Full")]
     public async Task It_changes_nothing_while_a_mesh_runs()
     {
         await InstallAsync(await PublishAsync("echo 1")).SucceedsAsync();

@@ -10,7 +10,7 @@ using Xunit.Abstractions;
 
 namespace Mesh.EndToEnd.Tests.Images;
 
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class ImagesOverStreams(SeeingOverStreams mesh, ITestOutputHelper output) : ImageContract(mesh, output), IClassFixture<SeeingOverStreams>;
 
 [Trait("Tier", "Full")]

@@ -4,7 +4,7 @@ using Mesh.Testing.Manual;
 namespace Mesh.EndToEnd.Tests.Manual;
 
 /// <summary>The commands of the manual work, and print what the page shows.</summary>
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class ExampleTests
 {
     private static readonly string Base = Path.Combine(Checkout.Shared, "models", "smollm2-135m-instruct.Q4_1.gguf");

@@ -8,7 +8,7 @@ using Mesh.Testing;
 namespace Mesh.EndToEnd.Tests.Serve;
 
 /// <summary>How <c>mesh serve</c> starts and ends.</summary>
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class ServeProcessTests : IDisposable
 {
     private const int Terminate = 15;
@@ -40,7 +40,7 @@ public sealed class ServeProcessTests : IDisposable
         Assert.DoesNotContain(serve.Parent.Lines, line => Regex.IsMatch(line, "(?i)warning|error|exception"));
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact]
     public async Task Replicas_get_a_second_process()
     {
         var catalogue = Path.Combine(_folder.Path, "models.json");

@@ -103,7 +103,7 @@ public abstract partial class ServersWalk(MeshWithServers mesh) : IAsyncLifetime
     }
 }
 
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class ServersWalkUnderServe(ServedWithServers mesh) : ServersWalk(mesh), IClassFixture<ServedWithServers>;
 
 [Trait("Tier", "Full")]

@@ -168,7 +168,7 @@ public abstract class SplitWalk(SmallMesh mesh) : IAsyncLifetime
     }
 }
 
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class SplitWalkWithTheWorkersStage(SmallUnderServe mesh) : SplitWalk(mesh), IClassFixture<SmallUnderServe>;
 
 [Trait("Tier", "Full")]

@@ -63,7 +63,7 @@ public sealed class BranchPresetsTests : IAsyncLifetime, IDisposable
         Assert.Equal((Branches.Models, ""), await StartAsync(Entry, ""));
     }
 
-    [SkippableFact, Trait("Tier", "CI")]
+    [SkippableFact, Trait("Tier", "Full")]
     public async Task A_base_that_is_there_needs_no_network()
     {
         var file = Path.Combine(Checkout.Root, "..", "shared", "models", "smollm2-135m-instruct.Q4_1.gguf");

@@ -87,7 +87,7 @@ public sealed class CacheGrowthTests(SharedCacheFixture fixture) : IClassFixture
         }
     }
 
-    [Fact, Trait("Tier", "CI")]
+    [Fact, Trait("Tier", "Full")]
     public async Task A_cache_that_outgrows_what_is_reserved_counts_as_used()
     {
         using var file = new TemporaryFile().Write(new Gguf.GgufBytes(TestModels.Arithmetic).With("llama.context_length", 16_384u));

@@ -49,7 +49,7 @@ public sealed class EmbeddingTests
     }
 
     /// <summary>As LFM2's ColBERT, which ends with a projection to a shorter vector.</summary>
-    [SkippableFact, Trait("Tier", "CI")]
+    [SkippableFact, Trait("Tier", "Full")]
     public async Task An_embedding_has_the_length_of_the_output_and_the_card_says_so()
     {
         const int Length = 8;

@@ -10,7 +10,7 @@ using Mesh.Testing.Models;
 
 namespace Mesh.Inference.Tests.Images;
 
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class ImageEncoderTests
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);

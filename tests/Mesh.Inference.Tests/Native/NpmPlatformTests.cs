@@ -6,7 +6,7 @@ using Mesh.Testing;
 namespace Mesh.Inference.Tests.Native;
 
 /// <summary>npm's pinned builds for Windows and macOS, downloaded and read here.</summary>
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class NpmPlatformTests(NpmPlatformTests.Downloads downloads) : IClassFixture<NpmPlatformTests.Downloads>
 {
     /// <summary>The architectures that the builds of ggml 0.23.0 lack.</summary>

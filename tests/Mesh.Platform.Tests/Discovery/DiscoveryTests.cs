@@ -44,7 +44,7 @@ public sealed class DiscoveryTests
         }
     }
 
-    [Fact, Trait("Tier", "CI")]
+    [Fact, Trait("Tier", "Full")]
     public async Task Two_meshes_of_one_name_are_found_on_an_interface_that_comes_late()
     {
         Assert.Equal(IPAddress.Loopback, LanInterface.All()[0].Address);

@@ -24,7 +24,7 @@ public sealed class PlantedFaultTests
     [InlineData("calm", Planted.RepeatedToken, "does not follow from the text before it")]
     [InlineData("calm", Planted.StuckStream, "has not ended")]
     [InlineData("partition", Planted.SilentSequencer, "the majority does not serve")]
-    [Trait("Tier", "CI")]
+    [Trait("Tier", "Full")]
     internal void Is_caught_and_says_scenario_and_seed(string name, Planted planted, string fault)
     {
         var scenario = Scenario.Find(name)!;

@@ -19,7 +19,7 @@ public sealed class WindowSimulationTests
     }
 
     /// <summary>Nobody is faster than a decode of its own and both ways, no batch has a session twice, and a closed loop has as many tokens as its latencies allow (Little 1961).</summary>
-    [Fact, Trait("Tier", "CI")]
+    [Fact, Trait("Tier", "Full")]
     public void Every_policy_keeps_to_what_is_possible()
     {
         foreach (var row in WindowRow.Design)

@@ -48,7 +48,7 @@ public sealed class TrainScriptTests : IDisposable
         Assert.Equal(Shop.Select(example => example.Answer), replies.Select(reply => reply.Text));
     }
 
-    [SkippableTheory, Trait("Tier", "CI")]
+    [SkippableTheory, Trait("Tier", "Full")]
     [InlineData("""{"question": "Why?"}""", "shop", "line 1 is not a valid example")]
     [InlineData("", "shop", "has no example")]
     [InlineData("""{"question": "Why?", "answer": "So."}""", "unix", "one new name")]

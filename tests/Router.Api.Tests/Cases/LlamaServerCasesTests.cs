@@ -14,7 +14,7 @@ public sealed class LlamaServerCasesTests
     private const string OtherModel = "smollm2-135m-instruct-q4_1";
     private static readonly string OtherPath = Path.Combine(Checkout.Root, "..", "shared", "models", "smollm2-135m-instruct.Q4_1.gguf");
 
-    [SkippableFact, Trait("Tier", "CI")]
+    [SkippableFact, Trait("Tier", "Full")]
     public async Task Every_completion_is_answered_as_expected()
     {
         Skip.IfNot(System.IO.File.Exists(File), "There is no ../shared/cases beside the checkout.");

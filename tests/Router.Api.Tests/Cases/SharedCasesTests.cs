@@ -11,7 +11,7 @@ public sealed class SharedCasesTests
     private const string NotRight = "the answer is not 42";
     private static readonly string File = Path.Combine(Checkout.Root, "..", "shared", "cases", "openai-requests.jsonl");
 
-    [SkippableFact, Trait("Tier", "CI")]
+    [SkippableFact, Trait("Tier", "Full")]
     public async Task Every_case_is_answered_as_expected()
     {
         Skip.IfNot(System.IO.File.Exists(File), "There is no ../shared/cases beside the checkout.");

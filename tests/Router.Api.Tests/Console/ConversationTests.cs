@@ -3,7 +3,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace Router.Api.Tests.Console;
 
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class ConversationTests(Browser browser) : ConsoleTest(browser)
 {
     private static ILocator Titles(IPage page) => page.Locator("#conversations .name");

@@ -5,7 +5,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace Router.Api.Tests.Console;
 
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class ExpertTests(Browser browser) : ConsoleTest(browser)
 {
     [SkippableFact]

@@ -12,7 +12,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace Router.Api.Tests.Console;
 
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class ModelPageTests(Browser browser) : GovernanceTest(browser)
 {
     [SkippableFact]

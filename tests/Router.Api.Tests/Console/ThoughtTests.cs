@@ -3,7 +3,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace Router.Api.Tests.Console;
 
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class ThoughtTests(Browser browser, ThinkingModel model) : ConsoleTest(browser), IClassFixture<ThinkingModel>
 {
     internal override ScriptedWorkers? Experts => model.Experts;

@@ -5,7 +5,7 @@ using Mesh.Testing;
 namespace Router.Api.Tests.Serving;
 
 /// <summary>Real models behind a whole router.</summary>
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class AnyModelTests
 {
     private static readonly string Families = Path.GetFullPath(Path.Combine(Checkout.Root, "..", "shared", "families"));

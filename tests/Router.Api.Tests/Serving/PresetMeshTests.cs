@@ -4,7 +4,7 @@ using Mesh.Testing;
 
 namespace Router.Api.Tests.Serving;
 
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class PresetMeshTests(PresetMesh mesh) : IClassFixture<PresetMesh>
 {
     [SkippableFact]
@@ -52,7 +52,7 @@ public sealed class PresetMeshTests(PresetMesh mesh) : IClassFixture<PresetMesh>
     public async Task Questions_that_are_the_material_of_a_task_stay_with_it(string message) =>
         Assert.Equal([(message, "base")], (await mesh.ReadAsync(message)).Select(part => (part.Text, part.Scores.Leader)));
 
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact]
     public async Task No_message_of_the_benchmark_s_material_is_cut()
     {
         foreach (var line in File.ReadLines(Path.Combine(Checkout.Root, "bench", "answers", "material.txt")))

@@ -13,7 +13,7 @@ using Mesh.Tool.Verbs.Everyday;
 namespace Mesh.Tool.Tests.Verbs.Everyday;
 
 /// <summary>The real program, with the mesh that it starts.</summary>
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class ProgramTests : IAsyncLifetime, IDisposable
 {
     private const string Unix = "hf:ada/Unix-GGUF:Q8_0", Sum = "What is 17 + 25?";

@@ -97,7 +97,7 @@ public sealed class WatchTests : ServedTests
         Assert.Contains($"mesh show {hash[..12]} --wait", stopped.Error);
     }
 
-    [Fact, Trait("Tier", "CI")]
+    [Fact, Trait("Tier", "Full")]
     public async Task A_watch_outlives_a_restart_of_the_mesh()
     {
         var hash = await ProposeAsync();

@@ -32,7 +32,7 @@ public sealed class CompareVerbTests : IDisposable
         Assert.Equal(rows, Rows(await RunAsync(Table(), arguments)));
     }
 
-    [Fact, Trait("Tier", "CI")]
+    [Fact, Trait("Tier", "Full")]
     public async Task A_reader_adds_a_row_and_a_second_run_reads_the_cache()
     {
         string[] arguments = ["--quick", "--noise", "0", "--answers", "12", "--seeds", "5", "--reader", Samples.Model("arithmetic"), "--cache", _folder.Path];

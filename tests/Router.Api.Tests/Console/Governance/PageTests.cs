@@ -7,7 +7,7 @@ using static Microsoft.Playwright.Assertions;
 namespace Router.Api.Tests.Console.Governance;
 
 /// <summary>The page as a whole: reached, kept, in every width and theme without a violation.</summary>
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class PageTests(Browser browser) : GovernanceTest(browser)
 {
     /// <summary>As the tool takes it.</summary>
@@ -61,7 +61,7 @@ public sealed class PageTests(Browser browser) : GovernanceTest(browser)
 
     public static TheoryData<int, int, ColorScheme> Views => AccessibilityTests.Views;
 
-    [SkippableTheory, MemberData(nameof(Views)), Trait("Tier", "Full")]
+    [SkippableTheory, MemberData(nameof(Views))]
     public async Task No_state_of_the_page_has_a_violation(int width, int height, ColorScheme scheme)
     {
         Governance.Apply(Governance.Configuration with { Version = 2, Routing = new() { Ensemble = new() { ["k"] = 2 } } }, "alice");

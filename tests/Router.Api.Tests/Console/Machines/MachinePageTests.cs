@@ -11,7 +11,7 @@ using static Microsoft.Playwright.Assertions;
 namespace Router.Api.Tests.Console.Machines;
 
 /// <summary>The page of machines over a governance of the test's.</summary>
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class MachinePageTests : GovernanceTest
 {
     private readonly FakeMachines _machines;
@@ -255,7 +255,7 @@ public sealed class MachinePageTests : GovernanceTest
 
     public static TheoryData<int, int, ColorScheme> Views => AccessibilityTests.Views;
 
-    [SkippableTheory, MemberData(nameof(Views)), Trait("Tier", "Full")]
+    [SkippableTheory, MemberData(nameof(Views))]
     public async Task No_state_of_the_page_has_a_violation(int width, int height, ColorScheme scheme)
     {
         await Router.JoinAsync(new("sam.small", "alpha"), new("sam.large") { IsAway = true });

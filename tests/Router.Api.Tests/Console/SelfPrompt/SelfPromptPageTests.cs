@@ -7,7 +7,7 @@ using static Microsoft.Playwright.Assertions;
 namespace Router.Api.Tests.Console.SelfPrompt;
 
 /// <summary>The page of self-improvement over an agent and a governance of the test's.</summary>
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class SelfPromptPageTests(Browser browser) : ConsoleTest(browser)
 {
     private readonly FakeAgent _agent = new();
@@ -191,7 +191,7 @@ public sealed class SelfPromptPageTests(Browser browser) : ConsoleTest(browser)
 
     public static TheoryData<int, int, ColorScheme> Views => AccessibilityTests.Views;
 
-    [SkippableTheory, MemberData(nameof(Views)), Trait("Tier", "Full")]
+    [SkippableTheory, MemberData(nameof(Views))]
     public async Task No_state_of_the_page_has_a_violation(int width, int height, ColorScheme scheme)
     {
         var page = await VisitAsync(scheme, width, height);

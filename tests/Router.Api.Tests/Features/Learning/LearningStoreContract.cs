@@ -47,7 +47,7 @@ public abstract class LearningStoreContract : StateStoreTest
 
 public sealed class LearningStoreOnTheEmbeddedSidecarTests() : LearningStoreContract(new EmbeddedProcesses { ApiToken = "token" }, null);
 
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class LearningStoreOnDaprdTests() : LearningStoreContract(DaprdProcesses.Missing is null ? new DaprdProcesses { ApiToken = "token" } : null, DaprdProcesses.Missing);
 
 [Trait("Tier", "Full")]

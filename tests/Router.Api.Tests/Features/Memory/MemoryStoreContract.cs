@@ -29,10 +29,10 @@ public abstract class MemoryStoreContract : StateStoreTest
     }
 }
 
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class MemoryStoreOnTheEmbeddedSidecarTests() : MemoryStoreContract(new EmbeddedProcesses { ApiToken = "token" }, null);
 
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class MemoryStoreOnDaprdTests() : MemoryStoreContract(DaprdProcesses.Missing is null ? new DaprdProcesses { ApiToken = "token" } : null, DaprdProcesses.Missing);
 
 [Trait("Tier", "Full")]

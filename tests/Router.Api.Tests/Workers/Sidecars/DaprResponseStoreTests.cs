@@ -50,7 +50,7 @@ public abstract class ResponseStoreContract : StateStoreTest
         Assert.Contains("'nowhere'", (await Assert.ThrowsAsync<ResponseStoreException>(() => Store("nowhere").LoadAsync("resp_3", default))).Message);
     }
 
-    [SkippableFact, Trait("Tier", "CI")]
+    [SkippableFact, Trait("Tier", "Full")]
     public async Task The_base64_of_a_photo_of_20_MB_is_kept_until_its_response_is_deleted()
     {
         Skip.If(Missing is not null, Missing);

@@ -8,7 +8,7 @@ public sealed class PlacementTests
     private static readonly string[] Cpu = ["Mesh__Gpu=off"], Small = [.. Cpu, "Mesh__Worker__MemoryBudget=100000"];
     private static readonly string[] OnGpu = [.. TestGpu.Variables.Select(variable => $"{variable.Key}={variable.Value}")];
 
-    [Fact, Trait("Tier", "CI")]
+    [Fact, Trait("Tier", "Full")]
     public Task An_expert_goes_where_it_fits_and_moves_when_that_worker_dies() => FitsAsync(onDaprd: false);
 
     [SkippableFact, Trait("Tier", "Full")]

@@ -10,7 +10,7 @@ using Router.Api.Workers;
 
 namespace Router.Api.Tests.Workers.Sidecars;
 
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class WorkerCatalogueTests
 {
     [Fact]

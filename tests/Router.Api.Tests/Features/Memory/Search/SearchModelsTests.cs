@@ -6,7 +6,7 @@ namespace Router.Api.Tests.Features.Memory.Search;
 
 public sealed class SearchModelsTests
 {
-    [Fact, Trait("Tier", "CI")]
+    [Fact, Trait("Tier", "Full")]
     public async Task Only_a_trusted_machine_reads_questions_for_the_search()
     {
         await using var mesh = await ReplicatedMesh.StartAsync();

@@ -4,7 +4,7 @@ using Router.Api.Features.Observations;
 
 namespace Router.Api.Tests.Protocols.Reading.Images;
 
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class ImageRequestTests(SeeingModel model) : IClassFixture<SeeingModel>
 {
     private static readonly object History = new
