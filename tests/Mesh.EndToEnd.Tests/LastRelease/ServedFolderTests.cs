@@ -11,7 +11,7 @@ namespace Mesh.EndToEnd.Tests.LastRelease;
 public sealed class ServedFolderTests : IAsyncLifetime
 {
     private const string Split = "halves", Shared = "Which port does billing use?", Private = "Who has the cellar key?";
-    private static readonly string[] Pulled = ["lexicon", "unix"];
+    private static readonly string[] Bundled = ["lexicon", "unix"], Pulled = [.. Bundled.Select(name => $"hf:ada/{name}-GGUF:Q8_0")];
     private static readonly string[] Released = ["dotnet", ReleaseBuild.Last.Tool];
 
     private readonly TemporaryFolder _folder = new();
@@ -46,6 +46,7 @@ public sealed class ServedFolderTests : IAsyncLifetime
             ReleasedAnswers.Holds(ReleasedAnswers.ArrayOf(released), ReleasedAnswers.ArrayOf(await _router.GetStringAsync(path)), path);
         Assert.Equal(before.Answers, await AskPulledAsync());
         Assert.Equal(downloads, _hub.Store.Requests.Count);
+        Assert.Single((await new People(_router, Data).ConfigurationAsync()).SharedMemories!);
         Assert.Equal((before.SharedMemory, before.PrivateMemory), (await MemoryForAsync(Shared), await MemoryForAsync(Private)));
 
         // People upgrade the mesh first, and its machines later. Neither pairs again.
@@ -59,7 +60,7 @@ public sealed class ServedFolderTests : IAsyncLifetime
         await RunAsync(Running.Tool, "remember", "delete", before.PrivateMemory);
         Assert.Null(await MemoryForAsync(Private));
         await RunAsync(Running.Tool, "rm", Pulled[1]);
-        Assert.DoesNotContain(Pulled[1], await RunAsync(Running.Tool, "list"));
+        Assert.Equal([Pulled[0]], Pulled.Where((await RunAsync(Running.Tool, "list")).Contains));
         await ReleaseBuild.Last.VoteInAsync(Data, "rate-limit", "3000");
         foreach (var program in new[] { Released, Running.Tool })
         {
@@ -72,12 +73,10 @@ public sealed class ServedFolderTests : IAsyncLifetime
     private async Task<Written> WriteAsync()
     {
         await using var mesh = await ServeAsync(Released);
+        foreach (var name in Bundled)
+            _hub.Add($"ada/{name}-GGUF", $"{name}-Q8_0.gguf", await File.ReadAllBytesAsync(Path.Combine(Checkout.Root, "models", $"{name}.gguf")));
         foreach (var name in Pulled)
-        {
-            var file = $"{name}.gguf";
-            _hub.Add($"ada/{name}-GGUF", file, await File.ReadAllBytesAsync(Path.Combine(Checkout.Root, "models", file)));
-            await RunAsync(Released, "pull", $"hf:ada/{name}-GGUF/{file}");
-        }
+            await RunAsync(Released, "pull", name);
 
         await using var machine = Start(Released, Laptop, "join", $"127.0.0.1:{_gateway}", "--name", "sam");
         await RunAsync(Released, "pair", await machine.SaysAsync(Running.Digits), "--own");
@@ -93,7 +92,6 @@ public sealed class ServedFolderTests : IAsyncLifetime
         string[] paths = ["/governance/configuration", "/governance/history", "/mesh/memories"];
         foreach (var path in paths.Concat(Enumerable.Range(0, entries).Select(index => $"/ledger/entry/{index}")))
             written.Pages[path] = await _router.GetStringAsync(path);
-        Assert.Contains("shared_memories", written.Pages["/governance/configuration"]);
 
         await RunAsync(Released, "down");
         await mesh.EndsAsync(0);

@@ -55,7 +55,11 @@ public sealed class PhaseLoopTests
             cancellationToken.ThrowIfCancellationRequested();
             var snapshot = field.Current;
             if (snapshot == last)
+            {
+                // On a busy machine, readers that spin would take the writer's share of the cores.
+                Thread.Sleep(1);
                 continue;
+            }
             Assert.True(last is null || (snapshot.Timestamp >= last.Timestamp && snapshot.Steps >= last.Steps));
             last = snapshot;
             var members = snapshot.Names.Select(name => snapshot.Find(name)!.Value).ToArray();
