@@ -33,6 +33,8 @@ public static class ServerModels
     public static string ModelfileOf(string model, string folder) =>
         $"FROM {(model == "calls" ? WithoutLeadingBreak(FileOf(model), folder) : FileOf(model))}\nPARAMETER num_thread 1\nPARAMETER num_ctx 1024\n" + model switch
         {
+            // As the file's own template does, which Ollama replaces. Without it, the processor's rounding decides the first token of an answer.
+            "chats" => "SYSTEM You are a helpful AI assistant named SmolLM, trained by Hugging Face",
             "sees" => $"FROM {TodayModels.Projector("gemma3")}",
             "reasons" => "RENDERER qwen3.5\nPARSER qwen3.5",
             "calls" => $"TEMPLATE \"\"\"{CallTemplate}\"\"\"",
