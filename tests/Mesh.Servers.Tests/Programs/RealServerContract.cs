@@ -47,7 +47,7 @@ public abstract class RealServerContract(string program) : ServerContract(progra
         var (server, ask) = await OpenAsync("chats");
         foreach (var request in new[] { ask, ask with { Messages = [], Prompt = "JSON:" } })
             Assert.Matches("""^\{"a":"[xy]\d\d\.[\w-]","b":\[7[12],7[12]\],"c":"\d{4}-""",
-                string.Concat((await server.TextAsync(request with { Schema = Schema, MaxTokens = 48 })).Split()));
+                string.Concat((await server.TextAsync(request with { Schema = Schema, MaxTokens = 128 })).Split()));
     }
 
     [SkippableFact]
