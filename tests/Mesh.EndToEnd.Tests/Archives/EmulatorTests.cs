@@ -23,7 +23,7 @@ public sealed class EmulatorTests
         await mesh.StartAsync("serve /model.gguf");
         await mesh.AnswersAsync();
         await mesh.VoteAsync();
-        await mesh.HaltAsync();
+        await mesh.HaltSlowlyAsync();
         await mesh.StopAsync();
     }
 
@@ -44,7 +44,7 @@ public sealed class EmulatorTests
         await mesh.VoteAsync();
         await mesh.StopAsync();
         await mesh.AnswersAsync("Z:/model.gguf");
-        await mesh.HaltAsync();
+        await mesh.HaltSlowlyAsync();
         await mesh.StopAsync();
     }
 }

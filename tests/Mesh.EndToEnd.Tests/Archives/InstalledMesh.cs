@@ -45,6 +45,16 @@ internal sealed class InstalledMesh(Container container, string mesh = "mesh")
         await IsHaltedAsync();
     }
 
+    /// <summary>Under an emulator, a node may confirm later than the command waits. The command then names that node, and ends with 3.</summary>
+    public async Task HaltSlowlyAsync()
+    {
+        var halt = await RunAsync("halt --reason 'a test' --as ben --yes");
+        Assert.True(halt.ExitCode == 0 || halt.ExitCode == 3 && halt.Error.Contains("Not reached yet"), $"{halt}");
+        await Eventually.HoldsAsync(
+            async () => (await RunAsync($"run model {Question}")).Error.Contains("halted", StringComparison.OrdinalIgnoreCase),
+            "the mesh refuses a question", Limit, pause: Pause);
+    }
+
     public async Task IsHaltedAsync() => Assert.Contains("halted", (await RunAsync($"run model {Question}")).Error, StringComparison.OrdinalIgnoreCase);
 
     /// <returns>The log, once the mesh has started or ended.</returns>
