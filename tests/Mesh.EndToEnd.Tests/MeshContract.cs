@@ -31,6 +31,8 @@ public abstract class MeshContract<TFixture>(TFixture mesh) : MeshTests<TFixture
     [SkippableFact, Trait("Tier", "CI")]
     public async Task A_receipt_proves_what_an_answer_was_made_of_until_it_is_changed()
     {
+        // Experts can be ready before governance has written the genesis, which `mesh verify` reads.
+        await new People(Router, Fixture.Data).ReadyAsync(Recovery);
         var add = JsonElement.Parse("""{"type": "object", "properties": {"a": {"type": "integer"}}, "required": ["a"]}""");
         using var response = await Router.PostAsJsonAsync("/v1/chat/completions", new
         {
