@@ -1,6 +1,4 @@
 using System.Collections.Concurrent;
-using System.Net.Http.Json;
-using System.Text;
 using System.Text.Json;
 using Mesh.Contracts.Experts;
 using Mesh.Ensemble;
@@ -39,7 +37,7 @@ namespace Router.Api.Tests;
 /// The router's own pipeline on a free loopback port, over scripted workers and a token loop of the test's.
 /// It is seeded: the same requests get the same tokens and experts in every run, also where they bring no seed.
 /// </summary>
-internal sealed class RouterHost : IAsyncDisposable
+internal sealed partial class RouterHost : IAsyncDisposable
 {
     private const int Seed = 1;
     private static readonly ConcurrentStack<RouterHost> Idle = [];
@@ -234,48 +232,6 @@ internal sealed class RouterHost : IAsyncDisposable
     private bool IsShown(ScriptedReplica replica) => replica.Status is var told && (told.State != ExpertState.Ready || replica.IsConnected)
         && Directory.Find(replica.Id) is { } shown && (shown.State, shown.Reason, shown.Progress) == (told.State, told.Reason, told.Progress)
         && !Directory.Now.Groups.IsUndecided(replica.Id) && (replica.Joined is not { } joined || Directory.ExpertOf(replica.Id).Value == (joined.Of ?? joined.Name));
-
-    public Task<HttpResponseMessage> PostAsync(string path, string json) =>
-        Client.PostAsync(path, new StringContent(json, Encoding.UTF8, "application/json"));
-
-    public async Task<JsonElement> AskAsync(string path, object body)
-    {
-        using var response = await Client.PostAsJsonAsync(path, body);
-        var text = await response.Content.ReadAsStringAsync();
-        Assert.True(response.IsSuccessStatusCode, text);
-        return JsonDocument.Parse(text).RootElement;
-    }
-
-    /// <summary>Every event of a stream as it came, the blank line between them checked; the last is "[DONE]" when it ended well.</summary>
-    public async Task<List<string>> StreamAsync(string path, object body)
-    {
-        using var response = await Client.PostAsJsonAsync(path, body);
-        var text = await response.Content.ReadAsStringAsync();
-        Assert.True(response.IsSuccessStatusCode, text);
-        Assert.Equal("text/event-stream", response.Content.Headers.ContentType?.MediaType);
-        Assert.EndsWith("\n\n", text);
-        return [.. text[..^2].Split("\n\n").Select(e =>
-        {
-            Assert.StartsWith("data: ", e);
-            Assert.DoesNotContain('\n', e);
-            return e["data: ".Length..];
-        })];
-    }
-
-    /// <summary>The error object of a refused request, its status checked.</summary>
-    public static async Task<JsonElement> ErrorAsync(HttpResponseMessage response, int status)
-    {
-        using (response)
-        {
-            var text = await response.Content.ReadAsStringAsync();
-            Assert.True(status == (int)response.StatusCode, $"{(int)response.StatusCode}: {text}");
-            Assert.Equal("application/json", response.Content.Headers.ContentType?.MediaType);
-            var error = JsonDocument.Parse(text).RootElement.GetProperty("error");
-            Assert.Equal(["message", "type", "param", "code"], error.EnumerateObject().Select(p => p.Name));
-            Assert.NotEmpty(error.GetProperty("message").GetString()!);
-            return error;
-        }
-    }
 
     private bool IsAsStarted => Node.Configuration is null && Experts.Replicas.Count() == 3 && Directory.Experts.Count == 3
         && Experts.Replicas.All(replica => !replica.IsUnloaded && Directory.Find(replica.Id)?.State == ExpertState.Ready);
