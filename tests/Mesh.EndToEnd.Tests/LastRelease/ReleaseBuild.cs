@@ -73,7 +73,7 @@ public sealed partial class ReleaseBuild
             ["git", "archive", "--output", archive, Commit],
             ["tar", "-xf", archive, "-C", Folder],
             .. ((string[])["tools/mesh", "AppHost"]).Select(project => (string[])
-                ["dotnet", "build", Path.Combine(Folder, project), "--disable-build-servers", "-p:MeshReadyToRun=false", "-p:RunAnalyzersDuringBuild=false"]),
+                ["dotnet", "build", Path.Combine(Folder, project), "-nodeReuse:false", "-p:MeshReadyToRun=false", "-p:RunAnalyzersDuringBuild=false"]),
         ];
         foreach (var step in steps)
             if (await StepAsync(step) is (not 0, var said))
