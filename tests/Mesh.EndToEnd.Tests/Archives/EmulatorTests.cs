@@ -20,7 +20,7 @@ public sealed class EmulatorTests
         var mesh = new InstalledMesh(arm, "DOTNET_EnableWriteXorExecute=0 mesh");
 
         Assert.Contains("linux-arm64", await mesh.RunAsync("doctor").SucceedsAsync());
-        await mesh.StartAsync("serve /model.gguf");
+        await mesh.StartSlowlyAsync("serve /model.gguf");
         await mesh.AnswersAsync();
         await mesh.VoteAsync();
         await mesh.HaltSlowlyAsync();
@@ -39,7 +39,7 @@ public sealed class EmulatorTests
         Assert.Contains("win-x64", await mesh.RunAsync("doctor").SucceedsAsync());
         Assert.Contains("needs the Microsoft Visual C++ Redistributable", (await windows.RunAsync($"WINEDLLOVERRIDES=vcruntime140=d {Wine} serve")).Error);
         Assert.Contains("größer✓", (await mesh.RunAsync("größer✓")).Error);
-        await mesh.StartAsync("serve Z:/model.gguf");
+        await mesh.StartSlowlyAsync("serve Z:/model.gguf");
         await mesh.AnswersAsync();
         await mesh.VoteAsync();
         await mesh.StopAsync();

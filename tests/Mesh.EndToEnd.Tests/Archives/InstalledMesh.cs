@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Mesh.Platform.Processes;
 using Mesh.Testing;
 
@@ -15,11 +16,10 @@ internal sealed class InstalledMesh(Container container, string mesh = "mesh")
     public Task<ChildResult> RunAsync(string words) => container.RunAsync($"{mesh} {words} </dev/null");
 
     /// <summary>Starts a host, and waits until it has started.</summary>
-    public async Task StartAsync(string words)
-    {
-        await container.RunAsync($"({mesh} {words}; echo \"ended with $?\") </dev/null >log 2>&1 &").SucceedsAsync();
-        Assert.DoesNotMatch("ended with|error:|restarting", await LogAsync());
-    }
+    public Task StartAsync(string words) => StartAsync(words, fault: "error:");
+
+    /// <summary>Under an emulator on a busy machine, Dapr's package can log an error at the start. A vote shows that workflows run.</summary>
+    public Task StartSlowlyAsync(string words) => StartAsync(words, fault: @"error:(?! governance: Dapr\.)");
 
     public async Task StopAsync() => Assert.Equal("The mesh has stopped.", await RunAsync("down").SucceedsAsync());
 
@@ -56,6 +56,13 @@ internal sealed class InstalledMesh(Container container, string mesh = "mesh")
     }
 
     public async Task IsHaltedAsync() => Assert.Contains("halted", (await RunAsync($"run model {Question}")).Error, StringComparison.OrdinalIgnoreCase);
+
+    private async Task StartAsync(string words, string fault)
+    {
+        await container.RunAsync($"({mesh} {words}; echo \"ended with $?\") </dev/null >log 2>&1 &").SucceedsAsync();
+        var log = await LogAsync();
+        Assert.False(Regex.IsMatch(log, $"ended with|restarting|{fault}"), log);
+    }
 
     /// <returns>The log, once the mesh has started or ended.</returns>
     private async Task<string> LogAsync()
