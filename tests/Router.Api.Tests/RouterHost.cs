@@ -48,6 +48,7 @@ internal sealed partial class RouterHost : IAsyncDisposable
     private readonly HashSet<ExpertId> _registered = [];
     private TemporaryFolder? _catalogue;
     private bool _isShared;
+    private StoredExperts? _storedWhenShared;
 
     /// <summary>The loaded experts of <see cref="StartRealAsync(string[], string[])"/>.</summary>
     public IReadOnlyList<LlamaExpert> Real => _real;
@@ -79,6 +80,7 @@ internal sealed partial class RouterHost : IAsyncDisposable
     {
         var host = Idle.TryPop(out var idle) ? idle : await StartAsync();
         (host._isShared, host.Loop.Answer) = (true, answer ?? host.Loop.Answer);
+        host._storedWhenShared = host.Stored;
         return host;
     }
 
@@ -233,7 +235,10 @@ internal sealed partial class RouterHost : IAsyncDisposable
         && Directory.Find(replica.Id) is { } shown && (shown.State, shown.Reason, shown.Progress) == (told.State, told.Reason, told.Progress)
         && !Directory.Now.Groups.IsUndecided(replica.Id) && (replica.Joined is not { } joined || Directory.ExpertOf(replica.Id).Value == (joined.Of ?? joined.Name));
 
+    private StoredExperts Stored => ((MemoryStore)Services.GetRequiredService<ISpecStore>()).Stored;
+
     private bool IsAsStarted => Node.Configuration is null && Experts.Replicas.Count() == 3 && Directory.Experts.Count == 3
+        && ReferenceEquals(Stored, _storedWhenShared)
         && Experts.Replicas.All(replica => !replica.IsUnloaded && Directory.Find(replica.Id)?.State == ExpertState.Ready);
 
     public async ValueTask DisposeAsync()

@@ -44,4 +44,15 @@ public sealed class RouterHostTests
         await router.PutAsync("delta", Mesh.Contracts.Experts.ExpertState.Ready);
         Assert.Contains("its own", (await Assert.ThrowsAnyAsync<Exception>(() => router.DisposeAsync().AsTask())).Message);
     }
+
+    [Fact]
+    public async Task A_test_that_takes_a_shared_expert_offline_fails()
+    {
+        var router = await RouterHost.SharedAsync();
+        using var answer = await router.Client.PostAsync("/mesh/experts/alpha/offline", null);
+        answer.EnsureSuccessStatusCode();
+
+        var failure = await Assert.ThrowsAsync<Xunit.Sdk.FalseException>(async () => await router.DisposeAsync());
+        Assert.Contains("changed the shared router", failure.Message);
+    }
 }

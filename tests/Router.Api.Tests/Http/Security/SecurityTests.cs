@@ -173,7 +173,7 @@ public sealed class SecurityTests : IDisposable
     [Fact]
     public async Task A_page_of_another_origin_may_not_act_here()
     {
-        await using var router = await RouterHost.SharedAsync();
+        await using var router = await RouterHost.StartAsync();
         using var foreign = new HttpRequestMessage(HttpMethod.Post, "/mesh/experts/alpha/offline");
         foreign.Headers.Add("Origin", "https://evil.example");
         Assert.Equal("foreign_origin", (await RouterHost.ErrorAsync(await router.Client.SendAsync(foreign), 403)).GetProperty("code").GetString());
