@@ -22,16 +22,23 @@ internal sealed class LoadingWait(ExpertDirectory experts, IHaltSwitch halt, Tim
     /// <returns>False: the time is up, too many wait, or the router is stopping.</returns>
     /// <exception cref="ApiException">Unavailable: the mesh is halted.</exception>
     public ValueTask<bool> WhileAsync(Func<bool> isPending, ExpertId? expert, GenerationQueue queue, long began, CancellationToken cancellationToken) =>
-        isPending() ? WaitAsync(() => experts.Now.Replaced is var change && isPending() ? change : null, expert, queue, began, cancellationToken) : new(true);
+        isPending() ? WaitAsync(() => NextChange(isPending), expert, queue, Left(began), cancellationToken) : new(true);
+
+    /// <summary>As <see cref="WhileAsync"/>, for <paramref name="limit"/> from now at most.</summary>
+    public ValueTask<bool> AtMostAsync(TimeSpan limit, Func<bool> isPending, ExpertId expert, GenerationQueue queue, long began, CancellationToken cancellationToken) =>
+        WaitAsync(() => NextChange(isPending), expert, queue, limit < Left(began) ? limit : Left(began), cancellationToken);
 
     /// <summary>As <see cref="WhileAsync"/>, until the memory is granted.</summary>
     public ValueTask<bool> ForAsync(Hold hold, ExpertId? expert, GenerationQueue queue, long began, CancellationToken cancellationToken) =>
-        hold.IsGranted ? new(true) : WaitAsync(() => hold.IsGranted ? null : hold.WaitAsync(), expert, queue, began, cancellationToken);
+        hold.IsGranted ? new(true) : WaitAsync(() => hold.IsGranted ? null : hold.WaitAsync(), expert, queue, Left(began), cancellationToken);
+
+    private TimeSpan Left(long began) => timeout - time.GetElapsedTime(began);
+
+    private Task? NextChange(Func<bool> isPending) => experts.Now.Replaced is var change && isPending() ? change : null;
 
     /// <param name="nextChange">Null: the wait is over.</param>
-    private async ValueTask<bool> WaitAsync(Func<Task?> nextChange, ExpertId? expert, GenerationQueue queue, long began, CancellationToken cancellationToken)
+    private async ValueTask<bool> WaitAsync(Func<Task?> nextChange, ExpertId? expert, GenerationQueue queue, TimeSpan left, CancellationToken cancellationToken)
     {
-        var left = timeout - time.GetElapsedTime(began);
         using var deadline = new CancellationTokenSource(left > TimeSpan.Zero ? left : TimeSpan.Zero, time);
         var halted = halt.Halted;
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, halted, queue.Shutdown.Begun, cancellationToken);

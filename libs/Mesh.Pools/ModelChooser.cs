@@ -178,14 +178,15 @@ internal sealed class ModelChooser(ExpertDirectory experts, IPoolSource pools, I
     private ExpertStatus? WriterOf(ExpertId name) => Replicas.Member(name) is { Model.EmbeddingsOnly: false, State: not ExpertState.Refused } member ? member : null;
 
     /// <summary>Null unless it writes in that pool, at once or after a load.</summary>
-    private ExpertStatus? AbleOf(ModelPool pool, ExpertId name) =>
-        !(ownMachines && experts.IsUntrusted(name)) && pools.Of(name) == pool && WriterOf(name) is { } member && Replicas.IsAvailable(member) ? member : null;
+    private ExpertStatus? AbleOf(ModelPool pool, ExpertId name) => WriterIn(pool, name) is { } member && Replicas.IsAvailable(member) ? member : null;
+
+    private ExpertStatus? WriterIn(ModelPool pool, ExpertId name) => !(ownMachines && experts.IsUntrusted(name)) && pools.Of(name) == pool ? WriterOf(name) : null;
 
     /// <returns>It in the state of its best replica.</returns>
     private ExpertStatus Checked(ExpertStatus expert)
     {
         var member = Replicas.Member(expert.Id);
-        if (member?.Model is not null && Replicas.CanAnswer(expert.Id))
+        if (member?.Model is not null && Replicas.IsWorthWaitingFor(expert.Id))
             return member;
         if (member is null && ownMachines && experts.IsUntrusted(expert.Id))
             throw ApiErrors.Invalid("model", $"The expert '{expert.Id}' runs on an untrusted machine, but the request allows only the mesh's own.", "model_not_supported");
@@ -226,14 +227,14 @@ internal sealed class ModelChooser(ExpertDirectory experts, IPoolSource pools, I
         // A model that somebody adds to a server must not change the vectors of a mesh that runs its own.
         var own = experts.ListOwn().Where(e => e.Model is not { IsOnServer: true } || pools.All[0].IsOnServer).Select(e => e.Id).Where(name => experts.ExpertOf(name) == name);
         var encoders = (ensemble?.Experts ?? own).Select(Replicas.Member).OfType<ExpertStatus>().Where(e => e.Model is { EmbeddingsOnly: true });
-        var writers = ensemble is null ? experts.Experts.Prepend(Generalist).Select(name => AbleOf(pools.All[0], name)).OfType<ExpertStatus>() : MembersOf(ensemble);
+        var writers = ensemble is null ? experts.Experts.Prepend(Generalist).Select(name => WriterIn(pools.All[0], name)).OfType<ExpertStatus>() : MembersOf(ensemble);
         var embedder = encoders.Where(CanAnswer).Concat(writers.Where(CanAnswer).Take(ensemble is null ? 1 : int.MaxValue))
             .OrderBy(e => e.Id != Generalist).ThenBy(e => e.Model!.Ranks != ranks).FirstOrDefault();
         if (embedder is null && writers.FirstOrDefault(e => e.Model!.IsSplit) is { } split)
             throw NoEmbeddings(split);
         return embedder is null ? throw new NotReadyException("No expert is ready.", null) : new(PoolOf(embedder.Id), [embedder], IsAlone: true);
 
-        bool CanAnswer(ExpertStatus expert) => !expert.Model!.IsSplit && Replicas.CanAnswer(expert.Id);
+        bool CanAnswer(ExpertStatus expert) => !expert.Model!.IsSplit && Replicas.IsWorthWaitingFor(expert.Id);
     }
 
     private static string Short(string name) => name.Length <= 64 ? name : name[..64] + "...";

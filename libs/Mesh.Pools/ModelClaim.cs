@@ -14,7 +14,7 @@ internal sealed class ModelClaim(
     /// <summary>Further replicas of an expert that one request keeps loaded. Where there are more, requests take turns with them.</summary>
     private const int MaxSpares = 8;
 
-    /// <summary>How often a request claims anew because another replica than the held one became ready first.</summary>
+    /// <summary>How often a request claims anew because another replica than the held one became ready first, or its worker died.</summary>
     private const int MaxClaims = 3;
 
     private readonly long _began = wait.Now;
@@ -76,15 +76,21 @@ internal sealed class ModelClaim(
     {
         Members = Residency.Fitting([.. Members.OrderBy(e => e.Model!.ContextLength <= longest)], DemandOf(tokens));
         var (isLoaded, claims) = (false, 0);
+        List<ExpertStatus> current;
         do
         {
-            await HoldAsync(tokens, cancellationToken);
-            isLoaded = await wait.WhileAsync(() => IsLoading, Only, Choice.Pool.Queue, _began, cancellationToken);
+            isLoaded = await WaitForWorkerAsync(cancellationToken);
+            if (isLoaded)
+            {
+                await HoldAsync(tokens, cancellationToken);
+                isLoaded = await wait.WhileAsync(() => IsLoading, Only, Choice.Pool.Queue, _began, cancellationToken);
+            }
+            current = Current();
         }
-        while (isLoaded && ++claims < MaxClaims && Current().Exists(e => e.State is ExpertState.Ready or ExpertState.Unloaded && !Holds(e.Id)));
-        if (Only is { } only && (Current().FirstOrDefault() ?? throw ApiErrors.ModelNotFound(only.Value)) is { State: not ExpertState.Ready } expert)
+        while (isLoaded && ++claims < MaxClaims && current.Exists(NeedsNewClaim));
+        if (Only is { } only && (current.FirstOrDefault() ?? throw ApiErrors.ModelNotFound(only.Value)) is { State: not ExpertState.Ready } expert)
             throw ModelChooser.NotReady(expert);
-        if (Current() is [var first, ..] all && all.TrueForAll(e => e.MissingBytes > 0))
+        if (current is [var first, ..] && current.TrueForAll(e => e.MissingBytes > 0))
             throw ModelChooser.NotReady(first);
         if (!isLoaded)
             throw ModelChooser.StillLoading();
@@ -98,6 +104,19 @@ internal sealed class ModelClaim(
     }
 
     private Demand DemandOf(long tokens) => new(tokens, HasImages: _replicas.Projector is not null);
+
+    /// <summary>An ensemble waits in its token loop instead, and only if it has no other member.</summary>
+    /// <returns>False: no worker has come in time.</returns>
+    private ValueTask<bool> WaitForWorkerAsync(CancellationToken cancellationToken) => Only is { } only && _replicas.GraceLeft(only) is { } left
+        ? wait.AtMostAsync(left, () => _replicas.GraceLeft(only) is not null, only, Choice.Pool.Queue, _began, cancellationToken)
+        : new(true);
+
+    private bool NeedsNewClaim(ExpertStatus replica) => replica.State switch
+    {
+        ExpertState.Ready or ExpertState.Unloaded => !Holds(replica.Id),
+        ExpertState.Unreachable or ExpertState.Loading => Choice.IsAlone && replica.Model is { IsJoined: false, IsOnServer: false },
+        _ => false,
+    };
 
     private void ReleaseSpares()
     {

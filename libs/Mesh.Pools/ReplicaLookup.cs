@@ -1,4 +1,5 @@
 using Mesh.Contracts.Experts;
+using Mesh.Ensemble.Routing;
 using Mesh.Pools.Experts;
 using Mesh.Pools.Memory;
 using Mesh.Pools.Replicas;
@@ -49,6 +50,15 @@ internal sealed class ReplicaLookup(ExpertDirectory experts, IPoolSource pools, 
 
     /// <summary>Whether a replica answers when the name is asked for, at once or after a load.</summary>
     public bool CanAnswer(ExpertId name) => Best(name) is { } best && IsAvailable(best) && rules.Admits(PoolOf(best.Id), best.Id);
+
+    /// <summary>How much longer a request waits for a worker to take the expert over: as long as an answer that was running when its worker died.</summary>
+    /// <returns>Null: a replica can answer, none has lost its worker, or that time is up.</returns>
+    public TimeSpan? GraceLeft(ExpertId name) => CanAnswer(name) ? null : Of(name).Where(replica => rules.Admits(PoolOf(replica.Id), replica.Id))
+        .Select(replica => rules.RoutingOf(PoolOf(replica.Id), ExpertFilter.All).Current.Options.NoExpertGrace - experts.TimeWithoutWorker(replica.Id))
+        .Where(left => left > TimeSpan.Zero).Max();
+
+    /// <summary>As <see cref="CanAnswer"/>, and also true while it has <see cref="GraceLeft"/>.</summary>
+    public bool IsWorthWaitingFor(ExpertId name) => GraceLeft(name) is not null || CanAnswer(name);
 
     /// <summary>Whether it answers at once or after a load.</summary>
     public bool IsAvailable(ExpertStatus replica) =>

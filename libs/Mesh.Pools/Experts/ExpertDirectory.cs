@@ -78,6 +78,10 @@ public sealed class ExpertDirectory(ReplicaTable table, ISpecStore store, TimePr
     public bool IsLoading(ExpertId? replica) =>
         replica is { } one ? RowOf(one) is { IsLoading: true } && !IsOffline(one) : Now.All.Any(row => row.IsLoading && !IsOffline(row.Id.Name));
 
+    /// <summary>How long it has been without a worker. Null: it has one, or it runs on a joined machine or a server, where no worker can take it over.</summary>
+    internal TimeSpan? TimeWithoutWorker(ExpertId replica) =>
+        RowOf(replica) is { IsJoined: false, IsOnServer: false, AwaySince: { } since } ? time.GetElapsedTime(since) : null;
+
     /// <summary>What clients call it: the name that the catalogue gives it, else its id.</summary>
     public string NameOf(ExpertId id) => _entries.GetValueOrDefault(id)?.GivenName
         ?? (SpecOf(id) is { } spec ? PulledNames.NameOf(spec) ?? _serverNames.NameOf(spec, Now.Groups) : null) ?? id.Value;

@@ -144,6 +144,9 @@ public sealed record Replica(ExpertSpec Spec)
     /// <inheritdoc cref="HeardAt"/>
     internal long ConnectedAt { get; init; }
 
+    /// <summary>A timestamp, set while it is <see cref="ReplicaState.Away"/>.</summary>
+    internal long? AwaySince { get; init; }
+
     internal WorkerHistory History { get; init; } = new();
 
     /// <summary>A second copy that the table brings up on a better worker.</summary>

@@ -229,6 +229,7 @@ internal sealed class Lifecycle(OrderRunner orders, HostChoice hosts, Moves move
         return row with
         {
             State = state == ReplicaState.Ready && row.Peer is null ? ReplicaState.Connecting : state,
+            AwaySince = state == ReplicaState.Away ? row.AwaySince ?? time.GetTimestamp() : null,
             Wanted = resident.Wanted,
             Obstacle = resident.Obstacle,
             // A machine that is away still has its hardware.
