@@ -47,7 +47,6 @@ internal sealed partial class RouterHost : IAsyncDisposable
     private readonly List<LlamaExpert> _real = [];
     private readonly HashSet<ExpertId> _registered = [];
     private TemporaryFolder? _catalogue;
-    private bool _isShared;
     private StoredExperts? _storedWhenShared;
 
     /// <summary>The loaded experts of <see cref="StartRealAsync(string[], string[])"/>.</summary>
@@ -79,8 +78,7 @@ internal sealed partial class RouterHost : IAsyncDisposable
     public static async Task<RouterHost> SharedAsync(string? answer = null)
     {
         var host = Idle.TryPop(out var idle) ? idle : await StartAsync();
-        (host._isShared, host.Loop.Answer) = (true, answer ?? host.Loop.Answer);
-        host._storedWhenShared = host.Stored;
+        (host._storedWhenShared, host.Loop.Answer) = (host.Stored, answer ?? host.Loop.Answer);
         return host;
     }
 
@@ -244,7 +242,7 @@ internal sealed partial class RouterHost : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         Client.Dispose();
-        if (_isShared && IsAsStarted)
+        if (_storedWhenShared is not null && IsAsStarted)
         {
             Client = ClientOf(Address);
             Loop.Reset();
@@ -257,6 +255,6 @@ internal sealed partial class RouterHost : IAsyncDisposable
         foreach (var expert in _real)
             await expert.DisposeAsync();
         _catalogue?.Dispose();
-        Assert.False(_isShared, "This test has changed the shared router. Give it its own, with StartAsync.");
+        Assert.True(_storedWhenShared is null, "This test has changed the shared router. Give it its own, with StartAsync.");
     }
 }

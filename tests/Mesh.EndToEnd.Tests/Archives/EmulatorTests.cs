@@ -39,7 +39,7 @@ public sealed class EmulatorTests
         Assert.Contains("win-x64", await mesh.RunAsync("doctor").SucceedsAsync());
         Assert.Contains("needs the Microsoft Visual C++ Redistributable", (await windows.RunAsync($"WINEDLLOVERRIDES=vcruntime140=d {Wine} serve")).Error);
         Assert.Contains("größer✓", (await mesh.RunAsync("größer✓")).Error);
-        await mesh.StartSlowlyAsync("serve Z:/model.gguf");
+        await mesh.StartAsync("serve Z:/model.gguf");
         await mesh.AnswersAsync();
         await mesh.VoteAsync();
         await mesh.StopAsync();

@@ -18,7 +18,7 @@ internal sealed class InstalledMesh(Container container, string mesh = "mesh")
     /// <summary>Starts a host, and waits until it has started.</summary>
     public Task StartAsync(string words) => StartAsync(words, fault: "error:");
 
-    /// <summary>Under an emulator on a busy machine, Dapr's package can log an error at the start. A vote shows that workflows run.</summary>
+    /// <summary>Accepts an error of Dapr's package. Under qemu a start can log one that begins like it, for no known cause. A vote shows that workflows run.</summary>
     public Task StartSlowlyAsync(string words) => StartAsync(words, fault: @"error:(?! governance: Dapr\.)");
 
     public async Task StopAsync() => Assert.Equal("The mesh has stopped.", await RunAsync("down").SucceedsAsync());
