@@ -255,6 +255,6 @@ internal sealed partial class RouterHost : IAsyncDisposable
         foreach (var expert in _real)
             await expert.DisposeAsync();
         _catalogue?.Dispose();
-        Assert.True(_storedWhenShared is null, "This test has changed the shared router. Give it its own, with StartAsync.");
+        Assert.False(_storedWhenShared is not null, "This test has changed the shared router. Give it its own, with StartAsync.");
     }
 }
