@@ -52,13 +52,14 @@ public static class CanaryJudge
             return check.HasPassed ? new(Verdict.Pass, check.Text) : isLast ? new(Verdict.Fail, $"The canary timed out. {check.Text}") : new(Verdict.Wait, check.Text);
         var (control, candidate) = (report?.Control ?? ArmReport.Empty, report?.Candidate ?? ArmReport.Empty);
         var pairs = report?.Pairs ?? new(default, default);
+        // Pairs give way to users, so on a busy mesh they come after the sessions.
+        var awaitsPairs = pairs.Waiting > 0 && pairs.Own.Count < sessions && !isLast;
         // A candidate that breaks is not kept until enough of it is broken.
-        if (Worse(control, candidate, pairs, Math.Min(sessions, LeastForMeans), mayBeSlower) is { } fault)
+        if (Worse(control, candidate, pairs, Math.Min(sessions, LeastForMeans), mayBeSlower, awaitsPairs) is { } fault)
             return new(Verdict.Fail, fault);
         // Sessions without a token of their own say nothing of the answers, however many they are.
         if (control.Own.Count >= sessions && candidate.Own.Count >= sessions)
-            // Pairs give way to users, so on a busy mesh they come after the sessions.
-            return pairs.Waiting > 0 && pairs.Own.Count < sessions && !isLast
+            return awaitsPairs
                 ? new(Verdict.Wait, Text($"both sides have answered {pairs.Own.Count} of the same questions; {pairs.Waiting} more are waiting"))
                 : new(Verdict.Pass, Summary(control, candidate) + Summary(pairs));
         var seen = Text($"{candidate.Own.Count} sessions of the candidate and {control.Own.Count} of the control have answered; {sessions} of each are needed");
@@ -66,15 +67,17 @@ public static class CanaryJudge
     }
 
     /// <param name="least">Sessions that a mean is judged by.</param>
-    private static string? Worse(ArmReport control, ArmReport candidate, PairReport pairs, int least, bool mayBeSlower)
+    /// <param name="awaitsPairs">A drop that pairs would allow is no fault yet. Otherwise a busy mesh would judge more strictly than an idle one.</param>
+    private static string? Worse(ArmReport control, ArmReport candidate, PairReport pairs, int least, bool mayBeSlower, bool awaitsPairs)
     {
         if (Rise(control.Errors, control.Sessions, candidate.Errors, candidate.Sessions) is > ErrorMargin and var errors)
             return Text($"error rate: {candidate.Errors} of {candidate.Sessions} sessions failed, against {control.Errors} of {control.Sessions} in the control; ")
                 + Text($"at least {100 * errors:0.0} points more");
         if (!mayBeSlower && Slower(control, candidate) is { } latency)
             return latency;
-        return LessLikely("log probability of its own tokens", control.Own, candidate.Own, pairs.Own, PairedOwnMargin, least)
-            ?? LessLikely("log probability of the prompts' tokens", control.Prompt, candidate.Prompt, pairs.Prompt, LogMargin, least)
+        var ownMargin = awaitsPairs ? PairedOwnMargin : LogMargin;
+        return LessLikely("log probability of its own tokens", control.Own, candidate.Own, pairs.Own, ownMargin, PairedOwnMargin, least)
+            ?? LessLikely("log probability of the prompts' tokens", control.Prompt, candidate.Prompt, pairs.Prompt, LogMargin, LogMargin, least)
             ?? Lower("feedback", control.Feedback, candidate.Feedback, FeedbackMargin, "", least: 2);
     }
 
@@ -115,10 +118,10 @@ public static class CanaryJudge
     }
 
     /// <summary>Only one of the two tests counts at a time, or their false alarms would add up.</summary>
-    private static string? LessLikely(string name, Moments control, Moments candidate, Moments differences, double pairedMargin, int least)
+    private static string? LessLikely(string name, Moments control, Moments candidate, Moments differences, double margin, double pairedMargin, int least)
     {
         if (differences.Count < LeastForMeans)
-            return Lower(name, control, candidate, LogMargin, "nats", least);
+            return Lower(name, control, candidate, margin, "nats", least);
         var drop = -differences.Mean - Critical.T(differences.Count - 1, Confidence) * Math.Sqrt(differences.Variance / differences.Count);
         return drop > pairedMargin ? Text($"{name}: {-differences.Mean:0.###} nats lower on the same {differences.Count} questions, at least {drop:0.###}") : null;
     }

@@ -125,6 +125,15 @@ public sealed class CanaryJudgeTests
         Assert.Equal(-1, both.Control.Own.Mean, 9);
     }
 
+    [Theory]
+    [InlineData(-1.2, 5, false, Verdict.Wait), InlineData(-2.0, 5, false, Verdict.Fail)]
+    [InlineData(-1.2, 0, false, Verdict.Fail), InlineData(-1.2, 5, true, Verdict.Fail)]
+    public void A_drop_that_pairs_would_allow_waits_for_those_that_are_late(double own, int waiting, bool isLast, Verdict verdict)
+    {
+        var report = new CanaryReport("p", Arm(Sessions), Arm(Sessions, own: own)) { Pairs = new(Spread(2, -0.1), Spread(2, 0), waiting) };
+        Assert.Equal(verdict, CanaryJudge.Judge(report, Sessions, isLast).Verdict);
+    }
+
     private static Judgement Judge(ArmReport control, ArmReport candidate) => CanaryJudge.Judge(new("p", control, candidate), Sessions, isLast: false);
 
     private static ArmReport Arm(int sessions, int errors = 0, double milliseconds = 1, double own = -1, double prompt = -2)
