@@ -14,6 +14,8 @@ internal sealed class Patience(SessionRouting routing, Round round, Evidence evi
     /// <param name="voters">How many have answered; one at least.</param>
     public bool MayGoWithout(List<Lane> lanes, int voters, long now)
     {
+        if (IsLargerOneMissing(lanes, now))
+            return false;
         if (_scores.Length < lanes.Count)
             _scores = new double[lanes.Capacity];
         var options = routing.Options;
@@ -46,5 +48,20 @@ internal sealed class Patience(SessionRouting routing, Round round, Evidence evi
                 missing += weight;
         }
         return missing <= tolerated * total;
+    }
+
+    /// <summary>
+    /// Smaller models are always faster, and the text that they write earns them more weight. So their answers alone never end the wait
+    /// for a larger voter that is healthy. The size that an untrusted machine claims buys no such patience.
+    /// </summary>
+    private bool IsLargerOneMissing(List<Lane> lanes, long now)
+    {
+        var (answered, missing) = (0L, 0L);
+        foreach (var lane in lanes)
+            if (lane is { IsVoter: true, HasAnswered: true })
+                answered = Math.Max(answered, lane.Peer.Card.Parameters);
+            else if (lane is { IsVoter: true, Peer: { IsUntrusted: false, Load.IsSilent: false } } && round.IsMissing(lane, now) && !lane.IsDoubtful(now))
+                missing = Math.Max(missing, lane.Peer.Card.Parameters);
+        return missing > answered;
     }
 }
