@@ -24,6 +24,7 @@ public static class OperationSamples
         ["release_expert"] = new ReleaseExpert(Unix),
         ["admit_expert"] = new AdmitExpert(new ExpertSpec { Id = Unix, ModelPath = "/models/unix.gguf", Adapters = [new("/models/lora.gguf", 0.3f)] }),
         ["remove_expert"] = new RemoveExpert(Unix),
+        ["set_voters"] = new SetVoters([Unix]),
         ["set_replicas"] = new SetReplicas(Unix, 2),
         ["set_examples"] = new SetExamples(Unix, ["a", "b", "c", "d", "e"]),
         ["set_phase"] = new SetPhase(2),

@@ -43,6 +43,10 @@ public sealed record MeshConfiguration
     [JsonIgnore]
     public IReadOnlyList<string>? SharedMemories => Labels?.Promotions.Where(p => p.IsMemory).Select(p => p.Hash).ToArray() is { Length: > 0 } hashes ? hashes : null;
 
+    /// <summary>The only members of the default ensemble; empty: the routers choose them. They are stored in <see cref="Labels"/> too.</summary>
+    [JsonIgnore]
+    public IReadOnlyList<ExpertId> Voters => [.. StoredVoters.Read(Labels?.Promotions ?? [])];
+
     [JsonRequired]
     public IReadOnlyList<Member> Members { get; init; } = [];
 
@@ -71,6 +75,15 @@ public sealed record MeshConfiguration
     public MeshConfiguration WithSharedMemories(IEnumerable<string> hashes)
     {
         Promotion[] all = [.. Labels?.Promotions.Where(p => !p.IsMemory) ?? [], .. hashes.Select(Promotion.OfMemory)];
+        return this with { Labels = all.Length == 0 ? null : new() { Promotions = all } };
+    }
+
+    /// <summary>Where the promotions are full, those that end first make room, as they do for another promotion.</summary>
+    public MeshConfiguration WithVoters(IEnumerable<ExpertId> voters)
+    {
+        Promotion[] pieces = [.. StoredVoters.Write(voters)], others = [.. Labels?.Promotions.Where(p => !StoredVoters.IsPiece(p)) ?? []];
+        var surplus = others.Where(p => !p.IsMemory).OrderByDescending(p => p.Until).Skip(LabelSettings.MostPromotions - pieces.Length);
+        Promotion[] all = [.. pieces, .. others.Except(surplus)];
         return this with { Labels = all.Length == 0 ? null : new() { Promotions = all } };
     }
 

@@ -12,6 +12,9 @@ public sealed record BlastRadius(IReadOnlyList<string> Experts, double SessionsS
 {
     internal static BlastRadius Of(Change change)
     {
+        if (change.Operation is SetVoters voters)
+            return new([.. voters.Experts.Select(id => id.Value)], 1, change.After.Nodes.Count,
+                $"The model mesh: all sessions at once; {change.After.Nodes.Count} nodes.{MemoryChanges.WarningOf(change.After)}");
         string[] experts = change.Operation switch
         {
             QuarantineExpert o => [o.Expert.Value],

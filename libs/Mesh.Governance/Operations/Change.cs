@@ -51,6 +51,8 @@ public sealed record Change(Operation Operation, MeshConfiguration Before, MeshC
                 return RoutingChanges.Apply(operation, before);
             case SetEnsemble or SetGate or QuarantineExpert or ReleaseExpert or AdmitExpert or RemoveExpert or SetReplicas or SetExamples or SetPhase:
                 return RoutingChanges.Apply(operation, before);
+            case SetVoters voters:
+                return VoterChanges.Apply(voters, before);
             case StartRound:
                 LearningChanges.RequirePooling(before.Routing);
                 return before;

@@ -13,10 +13,12 @@ public sealed record FieldChange(string Path, JsonElement? Before, JsonElement? 
     public static IReadOnlyList<FieldChange> Between(MeshConfiguration before, MeshConfiguration after)
     {
         var changes = new List<FieldChange>();
-        Compare(changes, "", Json(before.WithSharedMemories([]), after), Json(after.WithSharedMemories([]), before));
+        Compare(changes, "", Json(before.WithSharedMemories([]).WithVoters([]), after), Json(after.WithSharedMemories([]).WithVoters([]), before));
         var yes = JsonElement.Parse("true");
         changes.AddRange(MemoryChanges.Added(before, after).Select(hash => new FieldChange($"shared_memories.{hash}", null, yes)));
         changes.AddRange(MemoryChanges.Added(after, before).Select(hash => new FieldChange($"shared_memories.{hash}", yes, null)));
+        changes.AddRange(after.Voters.Except(before.Voters).Select(voter => new FieldChange($"voters.{voter}", null, yes)));
+        changes.AddRange(before.Voters.Except(after.Voters).Select(voter => new FieldChange($"voters.{voter}", yes, null)));
         return changes;
     }
 

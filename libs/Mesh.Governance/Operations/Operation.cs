@@ -32,6 +32,7 @@ public enum Domain
 [JsonDerivedType(typeof(RemoveExpert), "remove_expert")]
 [JsonDerivedType(typeof(SetReplicas), "set_replicas")]
 [JsonDerivedType(typeof(SetExamples), "set_examples")]
+[JsonDerivedType(typeof(SetVoters), "set_voters")]
 [JsonDerivedType(typeof(SetPhase), "set_phase")]
 [JsonDerivedType(typeof(SetLearning), "set_learning")]
 [JsonDerivedType(typeof(IgnoreFeedback), "ignore_feedback")]
@@ -99,6 +100,14 @@ public sealed record SetExamples(ExpertId Expert, IReadOnlyList<string> Examples
     public bool Equals(SetExamples? other) => other is not null && Expert == other.Expert && (Examples ?? []).SequenceEqual(other.Examples ?? []);
 
     public override int GetHashCode() => Expert.GetHashCode();
+}
+
+/// <summary>Makes these experts the only members of the default ensemble. An empty list leaves the choice to the routers again. Format 11.</summary>
+public sealed record SetVoters(IReadOnlyList<ExpertId> Experts) : Operation
+{
+    public bool Equals(SetVoters? other) => other is not null && (Experts ?? []).SequenceEqual(other.Experts ?? []);
+
+    public override int GetHashCode() => Experts?.Count ?? 0;
 }
 
 public sealed record SetPhase(int Phase) : PoolOperation;

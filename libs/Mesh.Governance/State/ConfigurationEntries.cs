@@ -111,7 +111,7 @@ internal static class ConfigurationEntries
     /// <summary>
     /// A halt takes back what changed the answers. It leaves members and policy, or one member could bring a revoked key back by halting, and quarantines, which make the mesh safer.
     /// </summary>
-    public static bool IsUndoable(AppliedChange change) => change.UndoneBy is null && (TierTable.Of(change.Operation).HasCanary || change.Operation is ShareMemories);
+    public static bool IsUndoable(AppliedChange change) => change.UndoneBy is null && (TierTable.Of(change.Operation).HasCanary || change.Operation is ShareMemories or SetVoters);
 
     /// <summary>
     /// The changes that are still in effect are a stack: each was made on top of the one before. Taken back newest first, a field that several of them changed ends as the oldest one found it,
@@ -125,6 +125,8 @@ internal static class ConfigurationEntries
         var routing = Last(state) is [.., var oldest] ? LearningChanges.KeepExpelled(state.History[oldest].Before.Routing, now.Routing) : now.Routing;
         var quarantined = routing.Experts.Quarantined.Union(now.Routing.Experts.Quarantined).ToArray();
         var pools = Last(state) is [.., var first] ? state.History[first].Before.Pools : now.Pools;
+        if (Last(state) is [.., var earliest])
+            now = now.WithVoters(state.History[earliest].Before.Voters);
         // What was unshared since then stays so.
         now = now.WithSharedMemories((now.SharedMemories ?? []).Except(Last(state).SelectMany(at => MemoryChanges.Added(state.History[at].Before, state.History[at].After))));
         return now with { Version = now.Version + 1, Canary = null, Pools = pools, Routing = routing with { Experts = routing.Experts with { Quarantined = quarantined } } };

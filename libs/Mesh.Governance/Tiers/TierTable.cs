@@ -23,6 +23,8 @@ public static class TierTable
         Suggestion = new(Tier.Suggest, Domain.None, false),
         Sandbox = new(Tier.SandboxTest, Domain.None, false),
         Routing = new(Tier.DeployMinor, Domain.Routing, true, Role.Deployer),
+        // A canary judges by likelihood and speed. Neither tells whether more answers are right.
+        Voters = Routing with { HasCanary = false },
         // Tried on a share of the sessions, a bad expert would go on with the others.
         Quarantine = new(Tier.DeployMinor, Domain.Experts, false, Role.Deployer, Role.Oncall),
         Expulsion = Quarantine with { Domain = Domain.Routing },
@@ -77,6 +79,7 @@ public static class TierTable
         SuggestText => Suggestion,
         EvaluateRouting => Sandbox,
         SetEnsemble or SetGate or SetLearning or IgnoreFeedback or CountFeedback or SetPool or ReadmitToPool => Routing,
+        SetVoters => Voters,
         StartRound => Round,
         ExpelFromPool => Expulsion,
         QuarantineExpert => Quarantine,

@@ -1,3 +1,4 @@
+using Mesh.Contracts.Experts;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Configurations;
 using Mesh.Governance.Operations;
@@ -9,6 +10,22 @@ public sealed class LabelChangeTests
     private MeshConfiguration _now = People.Configuration;
 
     private static string Hash(int value) => $"{value:x64}";
+
+    [Fact]
+    public void Voters_are_stored_among_the_promotions_and_no_promotion_changes_them()
+    {
+        ExpertId[] voters = [.. Enumerable.Range(10, 16).Select(i => ExpertId.Parse($"{i}.q4_0-".PadRight(39 + i, 'x')))];
+        var change = Change.Of(new SetVoters(voters), _now);
+        Assert.Equal(voters.Select(voter => $"voters.{voter}"), change.Diff.Select(field => field.Path));
+        var full = Enumerable.Range(1, 70).Aggregate(change.After, (now, i) => Change.Of(new PromoteValue(Hash(i), "mail", 100, "why"), now).After);
+        Assert.Equal(voters, full.Voters);
+        Operation[] wrong =
+        [
+            new PromoteValue(Hash(1), "voters-0", 1, "why"), new SetVoters(voters), new SetVoters([voters[0], voters[0]]),
+            new SetVoters([.. voters, ExpertId.Parse("more")]),
+        ];
+        Assert.All(wrong, operation => Assert.Throws<ActRefusedException>(() => Change.Of(operation, full)));
+    }
 
     [Fact]
     public void A_value_is_promoted_for_one_purpose_until_its_end()

@@ -110,6 +110,17 @@ public sealed class HaltTests
     }
 
     [Fact]
+    public void A_halt_brings_back_the_earlier_voters()
+    {
+        ExpertId[] voters = [ExpertId.Parse("code"), ExpertId.Parse("unix")];
+        foreach (var operation in new Operation[] { new SetVoters(voters), K(2), new SetVoters(voters[..1]), new SetVoters([]) })
+            _ledger.Apply(Dan, operation);
+        Assert.Null(Now.Labels);
+        _ledger.Configure(Stage.HaltUndo, _ledger.Halt(Fay));
+        Assert.Equal(voters, Now.Voters);
+    }
+
+    [Fact]
     public void A_second_halt_undoes_no_more_and_one_after_a_resume_goes_on_below()
     {
         _ledger.Apply(Dan, K(2));

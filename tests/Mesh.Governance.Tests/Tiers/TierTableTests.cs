@@ -48,6 +48,7 @@ public sealed class TierTableTests
     [InlineData("release_expert", Tier.DeployMajor, "ben dan")]
     [InlineData("admit_expert", Tier.DeployMajor, "ben dan")]
     [InlineData("remove_expert", Tier.DeployMajor, "ben dan")]
+    [InlineData("set_voters", Tier.DeployMinor, "ben dan")]
     [InlineData("set_replicas", Tier.DeployMajor, "ben dan")]
     [InlineData("set_examples", Tier.DeployMajor, "ben dan")]
     [InlineData("set_phase", Tier.DeployMajor, "ben dan")]
