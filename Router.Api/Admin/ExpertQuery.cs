@@ -33,7 +33,7 @@ internal sealed class ExpertQuery
             : Only.Split(',').Select(Find).OfType<ExpertStatus>().Where(status => !status.HostsOnlyStages).DistinctBy(status => status.Id);
         var groups = known.Where(status => words.Length == 0 || ListQuery.Matches(words, TextsOf(status))).GroupBy(status => experts.ExpertOf(status.Id)).ToList();
         var page = groups.Skip(offset).Take(limit).SelectMany(group => group.Where(e => e.Id == group.Key).Concat(group.Where(e => e.Id != group.Key).Take(replicas)));
-        return new([.. page.Select(views.Of)]) { Total = groups.Count, Complete = isComplete };
+        return new(views.WithRoles(page)) { Total = groups.Count, Complete = isComplete };
 
         ExpertStatus? Find(string name) => (ExpertId.TryParse(name, out var id) ? experts.Find(id) : null) ?? experts.Named(name)?.Expert;
 

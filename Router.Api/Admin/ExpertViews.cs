@@ -54,6 +54,12 @@ internal sealed class ExpertViews(ExpertDirectory experts, ModelDirectory models
             : (StateNames[status.State], status.Reason);
     }
 
+    public List<ExpertView> WithRoles(IEnumerable<ExpertStatus> page)
+    {
+        var roles = models.ReportRoles();
+        return [.. page.Select(Of).Select(view => view is { ReplicaOf: null, Server: null } ? view with { InMesh = roles.Of(ExpertId.Parse(view.Id)) } : view)];
+    }
+
     public ExpertView Of(ExpertStatus status)
     {
         var (state, reason) = StateOf(status);

@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Text.Json.Serialization;
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Requests;
 using Mesh.Ensemble;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Canaries;
@@ -43,6 +44,9 @@ public sealed record ExpertView(
 
     [Description("How many example questions its expert has. GET /mesh/experts/{id}/examples shows them.")]
     public int ExampleCount { get; init; }
+
+    [Description("What it does in the model mesh, and why. Only the list has it, and not for further replicas or servers.")]
+    public RoleReport? InMesh { get; init; }
 
     [Description("The joined machine that it runs on. Null on the mesh's own workers.")]
     public string? Machine { get; init; }

@@ -42,7 +42,8 @@ internal static class PoolServices
         services.AddSingleton<Residency>().AddSingleton<IPoolSource>(CreatePools);
         services.AddSingleton(provider => new ModelDirectory(
             provider.GetRequiredService<ExpertDirectory>(), provider.GetRequiredService<IPoolSource>(), provider.GetRequiredService<IPoolRules>(),
-            provider.GetRequiredService<Residency>(), Limits(provider).LoadTimeout, provider.GetRequiredService<TimeProvider>())
+            provider.GetRequiredService<Residency>(), Limits(provider).LoadTimeout, provider.GetRequiredService<TimeProvider>(),
+            provider.GetService<IRatings>())
         {
             Random = provider.GetRequiredService<Random>(),
         });

@@ -48,6 +48,10 @@ public sealed record SeenExpert(string Id, string State, string? Description, do
 {
     /// <summary>The hash of its family; null where that is not known.</summary>
     public string? Pool { get; init; }
+
+    /// <summary>It is a fallback or a specialist of <c>mesh</c>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HasNoVote { get; init; }
 }
 
 public sealed record OwnProposal(string Hash, string Status, Operation Operation, string? Outcome)

@@ -90,6 +90,8 @@ internal sealed class Observer(MeshClient mesh, AgentKeys keys, TimeProvider tim
         return new(id, state, words is { Length: > MostDescription } ? words[..MostDescription] : words, model.GetProperty("tokens_per_second").GetDouble())
         {
             Pool = expert.TryGetProperty("pool", out var pool) ? pool.GetString() : null,
+            HasNoVote = expert.TryGetProperty("in_mesh", out var part) && part.ValueKind == JsonValueKind.Object
+                && part.GetProperty("role").GetString() is "fallback" or "specialist",
         };
     }
 

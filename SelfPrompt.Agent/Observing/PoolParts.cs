@@ -21,7 +21,9 @@ internal static class PoolParts
     private static MeshObservation Cut(MeshObservation seen, SeenPool pool)
     {
         SeenExpert[] experts = [.. seen.Experts.Where(expert => IsHere(expert.Pool))];
-        var isWhole = pool.IsDefault && experts.All(expert => expert.State != "unloaded");
+        var isWhole = pool.IsDefault && experts.All(expert => expert is { State: not "unloaded", HasNoVote: false });
+        // Trials go by perplexity, which earns no vote. So they leave out the experts that have none, even if those are loaded.
+        experts = Array.FindAll(experts, expert => !(pool.IsDefault && expert.HasNoVote));
         return seen with
         {
             Scope = new(seen, pool, isWhole ? null : [.. experts.Where(expert => expert.State == "ready").Select(expert => expert.Id)]),

@@ -49,6 +49,8 @@ public sealed partial class GateReader(
             || ReaderName(routing, roll, first.Tokenizer) is not { } name)
             return Reading.None;
         var trained = TrainedOf(routing, first.Tokenizer);
+        if (trained is null && !Array.Exists(writers, peer => peer.Id == name))
+            name = roll.ListedReader ?? name;
         if (!(writers.Length > 1 && trained is not null) && !roll.All.Any(one => one.Expert != name && MayAnswer(one.Expert)))
             return Reading.None;
         if (Array.Find(writers, peer => peer.Id == name) is not { Card: { IsSplit: false, IsOnServer: false } } reader)
@@ -72,7 +74,8 @@ public sealed partial class GateReader(
             asked.Add(pool.Readiest(reader, routing, needsStates: true));
             var parts = await new ConversationReader(
                 texts => _batches.ReadAsync(asked[0], texts, routing.Options.Deterministic, limit, cancellationToken), tokenizers.Of(reader.Id, reader.Card), keeper.Messages,
-                new(keeper.Fields, name, trained, together, MayAnswer) { IsGeneral = conversation.HasMemory }).ReadAsync(conversation);
+                new(keeper.Fields, name, trained, together, MayAnswer) { IsGeneral = conversation.HasMemory, Leader = conversation.LeaderOver(name) })
+                .ReadAsync(conversation);
             return new([.. parts.Select(part => new QuestionPart(part.Text, part.Scores, ExpertsFor(part.Scores.Leader, keeper)))], asked);
         }
         catch (Exception fault) when (!cancellationToken.IsCancellationRequested && fault is TimeoutException or ApiException or TemplateException or ArgumentException)

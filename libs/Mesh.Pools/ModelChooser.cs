@@ -4,6 +4,7 @@ using Mesh.Contracts.Requests;
 using Mesh.Pools.Experts;
 using Mesh.Pools.Memory;
 using Mesh.Pools.Servers;
+using Mesh.Pools.Voting;
 
 namespace Mesh.Pools;
 
@@ -18,18 +19,24 @@ internal sealed record ModelChoice(ModelPool Pool, IReadOnlyList<ExpertStatus> M
 
     /// <inheritdoc cref="ModelLease.Tag"/>
     public ModelTag? Tag { get; init; }
+
+    /// <summary>Set where the request leaves the members of the default ensemble to the mesh.</summary>
+    public Lineup? Lineup { get; init; }
 }
 
 /// <summary>Turns a model's name into a pool and its experts, by their headers and by what people have decided. It loads nothing and waits for nothing.</summary>
 /// <param name="ownMachines">It chooses for requests that keep off untrusted machines.</param>
 /// <param name="projector">It chooses for requests with images, among the replicas with this <see cref="ProjectorCard.Id"/>.</param>
-internal sealed class ModelChooser(ExpertDirectory experts, IPoolSource pools, IPoolRules rules, bool ownMachines, string? projector = null)
+internal sealed class ModelChooser(
+    ExpertDirectory experts, IPoolSource pools, IPoolRules rules, IRatings? ratings, bool ownMachines, string? projector = null)
 {
     private static readonly ExpertId Generalist = ExpertId.Parse("generalist");
 
     private readonly MemberDraw _draw = new();
 
     public ReplicaLookup Replicas { get; } = new(experts, pools, rules, ownMachines, projector);
+
+    public LineupSource Lineups => field ??= new(experts, pools, rules, ratings, Replicas);
 
     public ModelPool PoolOf(ExpertId expert) => Replicas.PoolOf(expert);
 
@@ -61,7 +68,7 @@ internal sealed class ModelChooser(ExpertDirectory experts, IPoolSource pools, I
             return Embedder(ensemble, ranks: needs.Use == ModelUse.Rank);
         if (named is not null)
             return Together(named, "mesh.experts", "The experts in 'mesh.experts'");
-        return ensemble is null ? Mixture()
+        return ensemble is null ? Mixture(needs.ChoosesGate ? null : Lineups.Current())
             : MembersOf(ensemble) is { Count: > 0 } members ? Together(members, "model", $"The experts of '{ensemble.Name}'")
             : throw MemoryWait(ensemble.Experts) ?? new NotReadyException($"No expert of '{ensemble.Name}' is available. GET /mesh/experts says why.", null);
     }
@@ -71,9 +78,13 @@ internal sealed class ModelChooser(ExpertDirectory experts, IPoolSource pools, I
     public (ModelChooser Chooser, ModelChoice Choice)? ForImages(ModelChoice choice, bool keepsFamily)
     {
         var names = choice.IsOpen || choice.IsPartial ? ImageCandidates() : [.. choice.Members.Select(e => e.Id)];
+        // The voters get the image if one of them sees, and otherwise the strongest that does.
+        if (choice.Lineup is { } lineup && FirstThatSees(lineup.Succession.Select(one => one.Id).OrderBy(name => !lineup.Votes(name))) is { } best)
+            names = [.. names.Prepend(experts.ExpertOf(best.Id)).Distinct()
+                .Where((name, i) => i == 0 || lineup.Votes(name) || PoolOf(name) != choice.Pool)];
         if (FirstThatSees(names.Where(name => !keepsFamily || PoolOf(name) == choice.Pool)) is not { } lead)
             return null;
-        var (seeing, pool) = (new ModelChooser(experts, pools, rules, ownMachines, lead.Model!.Projector!.Id), PoolOf(lead.Id));
+        var (seeing, pool) = (new ModelChooser(experts, pools, rules, ratings, ownMachines, lead.Model!.Projector!.Id), PoolOf(lead.Id));
         var members = names.Where(name => PoolOf(name) == pool && seeing.Replicas.CanAnswer(name))
             .Select(seeing.WriterOf).OfType<ExpertStatus>().Take(MemberDraw.MaxWhole).ToList();
         return members.Count == 0 ? null : (seeing, new(pool, members, choice.IsAlone) { Tag = choice.Tag });
@@ -91,7 +102,12 @@ internal sealed class ModelChooser(ExpertDirectory experts, IPoolSource pools, I
     /// <summary>Those that write and may take part, in the order of the catalogue or the ensemble.</summary>
     /// <param name="ensemble">Null for the default one.</param>
     public List<ExpertStatus> MembersOf(EnsembleSpec? ensemble) =>
-        [.. (ExpertsOf(ensemble) ?? experts.Experts.Where(name => pools.Of(name) == pools.All[0])).Select(WriterOf).OfType<ExpertStatus>()];
+        ExpertsOf(ensemble) is { } named ? [.. named.Select(WriterOf).OfType<ExpertStatus>()] : MembersBy(Lineups.Current());
+
+    /// <summary>The members of the default ensemble.</summary>
+    /// <inheritdoc cref="NamesBy"/>
+    public List<ExpertStatus> MembersBy(Lineup? lineup) =>
+        [.. NamesBy(lineup).Where(name => pools.Of(name) == pools.All[0]).Select(WriterOf).OfType<ExpertStatus>()];
 
     /// <summary>The members of a choice that <see cref="ModelChoice.IsPartial"/>, for this prompt.</summary>
     /// <param name="named">The request's own favourites.</param>
@@ -114,7 +130,8 @@ internal sealed class ModelChooser(ExpertDirectory experts, IPoolSource pools, I
             drawn.Add(trusted[(int)((key ?? (ulong)random.Next()) % (ulong)trusted.Count)]);
         return choice with { Members = drawn };
 
-        ExpertStatus? Fitting(ExpertId name) => AbleOf(choice.Pool, name) is { } member && member.Model!.ContextLength >= prompt.Length ? member : null;
+        ExpertStatus? Fitting(ExpertId name) => choice.Lineup?.IsMember(name) != false
+            && AbleOf(choice.Pool, name) is { } member && member.Model!.ContextLength >= prompt.Length ? member : null;
 
         ExpertStatus? Loaded(ExpertId name)
         {
@@ -155,15 +172,23 @@ internal sealed class ModelChooser(ExpertDirectory experts, IPoolSource pools, I
     private NotReadyException? MemoryWait(IEnumerable<ExpertId> names) =>
         names.Select(experts.Find).FirstOrDefault(e => e is { MissingBytes: > 0 }) is { } waiting ? NotReady(waiting) : null;
 
-    private ModelChoice Mixture()
+    /// <summary>The leader comes first, so that it gets the memory where not all fit.</summary>
+    /// <param name="lineup">Null: the whole family takes part.</param>
+    private IEnumerable<ExpertId> NamesBy(Lineup? lineup) => lineup?.Leader is { Id: var leader }
+        ? experts.Experts.Where(name => name != leader && lineup.IsMember(name)).Prepend(leader)
+        : experts.Experts;
+
+    private ModelChoice Mixture(Lineup? lineup)
     {
         var (pool, all) = (pools.All[0], experts.Experts);
-        var members = all.Count <= MemberDraw.MaxWhole ? MembersOf(null) : [.. all.Select(name => AbleOf(pool, name)).OfType<ExpertStatus>().Take(MemberDraw.MaxWhole + 1)];
+        var members = all.Count <= MemberDraw.MaxWhole ? MembersBy(lineup)
+            : [.. NamesBy(lineup).Select(name => AbleOf(pool, name)).OfType<ExpertStatus>().Take(MemberDraw.MaxWhole + 1)];
         if (members.Count == 0 && MemoryWait(all) is { } waiting)
             throw waiting;
         if (ownMachines && members.Count == 0)
             throw ApiErrors.NoExperts("No expert runs on the mesh's own machines, and the request allows no others.");
-        return members.Count <= MemberDraw.MaxWhole ? new(pool, members, IsOpen: true) : new(pool, members) { IsPartial = true };
+        var isWhole = members.Count <= MemberDraw.MaxWhole;
+        return new(pool, members, IsOpen: isWhole) { IsPartial = !isWhole, Lineup = lineup };
     }
 
     private List<ExpertId> ImageCandidates() =>
@@ -227,7 +252,9 @@ internal sealed class ModelChooser(ExpertDirectory experts, IPoolSource pools, I
         // A model that somebody adds to a server must not change the vectors of a mesh that runs its own.
         var own = experts.ListOwn().Where(e => e.Model is not { IsOnServer: true } || pools.All[0].IsOnServer).Select(e => e.Id).Where(name => experts.ExpertOf(name) == name);
         var encoders = (ensemble?.Experts ?? own).Select(Replicas.Member).OfType<ExpertStatus>().Where(e => e.Model is { EmbeddingsOnly: true });
-        var writers = ensemble is null ? experts.Experts.Prepend(Generalist).Select(name => WriterIn(pools.All[0], name)).OfType<ExpertStatus>() : MembersOf(ensemble);
+        // Stored vectors must stay valid when a stronger model comes into a folder.
+        var pool = experts.Now.Families.FirstListed is { } first ? PoolOf(first) : pools.All[0];
+        var writers = ensemble is null ? experts.Experts.Prepend(Generalist).Select(name => WriterIn(pool, name)).OfType<ExpertStatus>() : MembersOf(ensemble);
         var embedder = encoders.Where(CanAnswer).Concat(writers.Where(CanAnswer).Take(ensemble is null ? 1 : int.MaxValue))
             .OrderBy(e => e.Id != Generalist).ThenBy(e => e.Model!.Ranks != ranks).FirstOrDefault();
         if (embedder is null && writers.FirstOrDefault(e => e.Model!.IsSplit) is { } split)

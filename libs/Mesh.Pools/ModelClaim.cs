@@ -3,6 +3,7 @@ using Mesh.Contracts.Requests;
 using Mesh.Ensemble.Routing;
 using Mesh.Pools.Experts;
 using Mesh.Pools.Memory;
+using Mesh.Pools.Voting;
 
 namespace Mesh.Pools;
 
@@ -20,22 +21,32 @@ internal sealed class ModelClaim(
     private readonly long _began = wait.Now;
     private readonly ReplicaLookup _replicas = chooser.Replicas;
     private readonly List<Hold> _ofSpares = [];
+    private readonly Lock _following = new();
     private Hold? _hold, _ofJoined;
+    private Lineup? _newest = choice.Lineup;
+    private ExpertFilter? _wanted;
+    private long _tokens;
+    private bool _isDisposed;
 
     public ModelChoice Choice { get; private set; } = choice;
 
     public TimeSpan? KeepAlive => keepAlive;
 
     /// <summary>The members that fit into memory together.</summary>
-    public IReadOnlyList<ExpertStatus> Members { get; private set; } = Residency.Fitting(choice.Members, 0);
+    public IReadOnlyList<ExpertStatus> Members { get; private set => (field, _wanted) = (value, null); } = Residency.Fitting(choice.Members, 0);
 
-    /// <summary>Admits <see cref="Members"/>, and to the default ensemble also whoever joins it later.</summary>
-    public ExpertFilter Wanted => new(
-        Choice.IsOpen ? null : Members.Select(e => e.Id), Choice.IsOpen && Members.Count < Choice.Members.Count ? Choice.Members.Except(Members).Select(e => e.Id) : null)
+    /// <summary>Admits <see cref="Members"/>, and to the default ensemble also a voter that joins it later. The same object until it changes.</summary>
+    public ExpertFilter Wanted => _wanted ??= new(Choice.IsOpen ? null : Members.Select(e => e.Id), Choice.IsOpen ? Excluded() : null)
     {
         OwnMachines = _replicas.OwnMachines,
         Projector = _replicas.Projector,
     };
+
+    /// <inheritdoc cref="ModelLease.Specialists"/>
+    public IEnumerable<ExpertId> Specialists => Members.Select(e => e.Id).Where(IsSpecialist);
+
+    /// <inheritdoc cref="ModelLease.Fallback"/>
+    public FallbackReport? Fallback { get; private set; } = choice.Lineup is { } lineup ? chooser.Lineups.FallbackOf(lineup) : null;
 
     /// <summary>Whether the request would have to wait for a load that is under way.</summary>
     public bool IsLoading => IsAnyAwaited(Current());
@@ -59,7 +70,8 @@ internal sealed class ModelClaim(
     /// </summary>
     /// <inheritdoc cref="ModelLease.Reaches"/>
     public bool Reaches(ExpertId expert, bool anyFamily) =>
-        (chooser.PoolOf(expert) == Choice.Pool ? Choice.IsPartial : (Choice.IsOpen || Choice.IsPartial) && anyFamily && !experts.IsUntrusted(expert))
+        (chooser.PoolOf(expert) == Choice.Pool ? Choice.IsPartial && Choice.Lineup?.IsMember(expert) != false
+            : (Choice.IsOpen || Choice.IsPartial) && anyFamily && !experts.IsUntrusted(expert))
         && _replicas.CanAnswer(expert) && _replicas.Member(expert) is { Model.EmbeddingsOnly: false } member && Residency.Shortage([.. Members, member], 0) is null;
 
     /// <summary>Starts the load, and waits until llama.cpp has accepted the vocabulary. The router can then read it while the worker reads the weights.</summary>
@@ -75,6 +87,7 @@ internal sealed class ModelClaim(
     public async ValueTask LoadAsync(int longest, long tokens, CancellationToken cancellationToken)
     {
         Members = Residency.Fitting([.. Members.OrderBy(e => e.Model!.ContextLength <= longest)], DemandOf(tokens));
+        _tokens = tokens;
         var (isLoaded, claims) = (false, 0);
         List<ExpertStatus> current;
         do
@@ -87,7 +100,7 @@ internal sealed class ModelClaim(
             }
             current = Current();
         }
-        while (isLoaded && ++claims < MaxClaims && current.Exists(NeedsNewClaim));
+        while (isLoaded && ++claims < MaxClaims && (ChangeLeader(null) || current.Exists(NeedsNewClaim)));
         if (Only is { } only && (current.FirstOrDefault() ?? throw ApiErrors.ModelNotFound(only.Value)) is { State: not ExpertState.Ready } expert)
             throw ModelChooser.NotReady(expert);
         if (current is [var first, ..] && current.TrueForAll(e => e.MissingBytes > 0))
@@ -96,11 +109,56 @@ internal sealed class ModelClaim(
             throw ModelChooser.StillLoading();
     }
 
+    /// <inheritdoc cref="ModelLease.Follow"/>
+    public ExpertFilter Follow(ExpertFilter admitted)
+    {
+        lock (_following)
+        {
+            // The token loop waits for a load that is under way.
+            if (!_isDisposed && _hold is not null && ChangeLeader(admitted))
+                _hold = residency.Hold(Current().Where(_replicas.IsAvailable).Select(e => e.Id), DemandOf(_tokens), keepAlive, _hold);
+            return Wanted;
+        }
+    }
+
     public void Dispose()
     {
+        lock (_following)
+            _isDisposed = true;
         _hold?.Dispose();
         _ofJoined?.Dispose();
         ReleaseSpares();
+    }
+
+    private bool IsSpecialist(ExpertId expert) => Choice.Lineup?.RoleOf(expert) == MemberRole.Specialist;
+
+    /// <summary>Those that do not fit, and those without a vote. A voter keeps its vote to the end, even if a stronger model joins.</summary>
+    private HashSet<ExpertId> Excluded()
+    {
+        var staying = Members.Select(e => e.Id).Where(name => !IsSpecialist(name) || _newest!.IsMember(name));
+        var withoutVote = _newest?.Ranking.All.Select(one => one.Id).Where(name => !_newest.Votes(name)) ?? [];
+        return [.. Choice.Members.Select(e => e.Id).Concat(withoutVote).Except(staying)];
+    }
+
+    /// <summary>Takes over the newest lineup. The members change only if no voter is left, or if the leader that was missed is back.</summary>
+    /// <returns>Whether they have changed.</returns>
+    private bool ChangeLeader(ExpertFilter? admitted)
+    {
+        if (Choice is not { IsOpen: true, Lineup: { } before } || Choice.Pool != chooser.Lineups.Pool)
+            return false;
+        var excluded = Excluded();
+        var now = _newest = chooser.Lineups.Current(admitted);
+        if (!excluded.SetEquals(Excluded()))
+            _wanted = null;
+        if (now.Leader is not { Id: var leader } || leader == before.Leader?.Id || !now.CanAnswer(leader))
+            return false;
+        var isBack = leader.Value == Fallback?.Leader && _replicas.Best(leader) is { State: ExpertState.Ready };
+        Fallback ??= now.FallbackFor(before.Leader);
+        if (!isBack && Members.Any(e => !IsSpecialist(e.Id) && now.CanAnswer(e.Id)))
+            return false;
+        Choice = Choice with { Lineup = now, Members = chooser.MembersBy(now) };
+        Members = Residency.Fitting([.. Choice.Members.Take(MemberDraw.MaxWhole)], DemandOf(_tokens));
+        return true;
     }
 
     private Demand DemandOf(long tokens) => new(tokens, HasImages: _replicas.Projector is not null);

@@ -31,16 +31,23 @@ public readonly record struct ModelNeeds(ModelUse Use, IReadOnlyList<string>? Ex
 
     /// <summary>The request names token ids, so no expert of another family may take its images.</summary>
     public bool KeepsFamily { get; init; }
+
+    /// <summary>The request chooses a gate, so every expert of the default family takes part.</summary>
+    public bool ChoosesGate { get; init; }
 }
 
 /// <summary>All models that clients can name: the default ensemble, the ensembles of the catalogue, and each expert. Safe for concurrent use.</summary>
 /// <param name="loadTimeout">Longest wait for a model that is being loaded.</param>
-public sealed class ModelDirectory(ExpertDirectory experts, IPoolSource pools, IPoolRules rules, Residency residency, TimeSpan loadTimeout, TimeProvider time)
+/// <param name="ratings">Null: ratings earn no vote.</param>
+public sealed class ModelDirectory(
+    ExpertDirectory experts, IPoolSource pools, IPoolRules rules, Residency residency, TimeSpan loadTimeout, TimeProvider time,
+    IRatings? ratings = null)
 {
     /// <inheritdoc cref="ModelLookup.Mixture"/>
     public const string Mixture = ModelLookup.Mixture;
 
-    private readonly ModelChooser _chooser = new(experts, pools, rules, ownMachines: false), _atHome = new(experts, pools, rules, ownMachines: true);
+    private readonly ModelChooser _chooser = new(experts, pools, rules, ratings, ownMachines: false);
+    private readonly ModelChooser _atHome = new(experts, pools, rules, ratings, ownMachines: true);
     private readonly LoadingWait _loading = new(experts, rules, loadTimeout, time);
     private readonly ConcurrentDictionary<ExpertId, string> _lastTags = [];
 
@@ -99,6 +106,9 @@ public sealed class ModelDirectory(ExpertDirectory experts, IPoolSource pools, I
         };
     }
 
+    /// <summary>Who answers for <see cref="Mixture"/> now, and why the others do not.</summary>
+    public RoleReports ReportRoles() => new(experts, _chooser);
+
     /// <summary>The name of the tag that it last worked for, or else its own.</summary>
     public string LastNameOf(ServedModel model) =>
         model.Expert is { } expert && _lastTags.TryGetValue(expert.Id, out var name) && model.Aliases.Contains(name) ? name : model.Name;
@@ -146,8 +156,7 @@ public sealed class ModelDirectory(ExpertDirectory experts, IPoolSource pools, I
         {
             if (!needs.Waits && claim.IsLoading)
                 throw choice.IsAlone ? ModelChooser.NotReady(choice.Members[0]) : ModelChooser.StillLoading();
-            // Named experts are read as the first of them is, whoever leads their family.
-            var (tokenizers, first) = (choice.Pool.Tokenizers, choice is { IsOpen: false, IsPartial: false, Members: [var one, ..] } ? one : null);
+            var (tokenizers, first) = (choice.Pool.Tokenizers, choice.Members is [var one, ..] && !HasCommonTemplate(choice) ? one : null);
             if (!tokenizers.IsPrepared(first?.Model))
             {
                 if (needs.Use != ModelUse.Inspect)
@@ -162,6 +171,10 @@ public sealed class ModelDirectory(ExpertDirectory experts, IPoolSource pools, I
             throw;
         }
     }
+
+    /// <summary>Named experts use the template of the first of them. So does the default ensemble if the family's first expert has no vote.</summary>
+    private bool HasCommonTemplate(ModelChoice choice) => (choice.IsOpen || choice.IsPartial)
+        && (experts.Now.Families.All[0].Leader is not { } first || choice.Lineup?.RoleOf(first.Id) is not (MemberRole.Specialist or MemberRole.Fallback));
 
     /// <summary>The same model on several servers is listed once.</summary>
     private bool IsFurtherServer(ExpertId replica) =>

@@ -35,6 +35,15 @@ public sealed class ModelLease : IDisposable
     /// <summary>The experts that the request allows. <see cref="LoadAsync"/> leaves out those that have no memory for it.</summary>
     public ExpertFilter Wanted { get; private set; }
 
+    /// <summary>Null unless the mesh chooses the members of the default ensemble for this request.</summary>
+    public ExpertId? Leader => _claim.Choice.Lineup?.Leader?.Id;
+
+    /// <summary>The members that may answer only if the gate gives them the question.</summary>
+    public IEnumerable<ExpertId> Specialists => _claim.Specialists;
+
+    /// <summary>Set from the moment at which a weaker expert takes the leader's place.</summary>
+    public FallbackReport? Fallback => _claim.Fallback;
+
     public ITokenizer Tokenizer { get; }
 
     /// <inheritdoc cref="ModelPool.IsOnServer"/>
@@ -92,6 +101,14 @@ public sealed class ModelLease : IDisposable
         await _claim.LoadAsync(longest, tokens, cancellationToken);
         (Wanted, _routing) = (_claim.Wanted, null);
     }
+
+    /// <summary>
+    /// <see cref="Wanted"/> for an answer that runs: it keeps out weak experts that have joined since, and has a fallback loaded if all
+    /// voters are gone. Safe for concurrent use after <see cref="LoadAsync"/>.
+    /// </summary>
+    /// <param name="admitted">The replicas that people allow for this answer.</param>
+    /// <returns>The same object until it changes.</returns>
+    public ExpertFilter Follow(ExpertFilter admitted) => _claim.Follow(admitted);
 
     /// <summary>Waits for places for so many answers. Once for a lease.</summary>
     /// <param name="isBackground">The mesh's own work, which waits for a place in each round instead.</param>

@@ -71,6 +71,9 @@ public interface IPoolRules : IHaltSwitch
     /// <summary>The experts that every request considers, however many the pool has: those that a trained gate knows, one that is being tried, and the best one in phase 0.</summary>
     IEnumerable<string> FavouritesOf(ModelPool pool) => pool.Settings.GateModel?.Experts ?? [];
 
+    /// <summary>Whether the phase lets only one expert write an answer.</summary>
+    bool AnswersAlone(ModelPool pool) => false;
+
     /// <summary>What a request is answered with that is no user's session. It follows later decisions.</summary>
     /// <param name="wanted">The experts that the request allows.</param>
     IRoutingSource RoutingOf(ModelPool pool, ExpertFilter wanted);

@@ -25,6 +25,11 @@ public sealed class GateFilter : IRoutingFilter
             else
                 run.Parts = reading.Parts;
         }
+        // Also where the question could not be read: by the evidence alone, a weak specialist would lead outside of its field.
+        if (run.Model.Leader is not null)
+            run.AmendRouting(routing => run.Model.Specialists.Where(one => routing.Question?.IsFor(one.Value) != true).ToList() is [_, ..] idle
+                ? routing with { Experts = routing.Experts.And(new(null, idle)) }
+                : routing);
     }
 
     public ValueTask<IEnumerable<string>> FavouritesAsync(AnswerRequest request, ModelPool pool, CancellationToken cancellationToken) =>
@@ -49,6 +54,7 @@ public sealed class GateFilter : IRoutingFilter
         {
             MaySplit = isFreeText && !run.Model.Sees && settings.Kind != RequestKind.Background && chat is { End: ChatEnd.NewAnswer, Turns: [.., { Role: "user" }] },
             HasMemory = run.Plan.Request.Added is not null,
+            LeaderOver = expert => run.Model.Specialists.Contains(expert) ? run.Model.Leader : null,
             Reaches = expert => !isAlone && run.Model.Reaches(expert, mayLeave),
         };
     }

@@ -46,10 +46,10 @@ public readonly record struct Interval(double Mean, double Half)
     /// <summary>The difference of two shares of the same trials, -1 to 1, by Agresti and Min (2005): half a trial is added to each of the four outcomes.</summary>
     /// <param name="won">Trials in which only the first succeeded.</param>
     /// <param name="lost">Those in which only the second did.</param>
-    public static Interval OfPairs(int won, int lost, int count)
+    public static Interval OfPairs(int won, int lost, int count, double confidence = Critical.UsualConfidence)
     {
         var (lead, trials) = ((double)(won - lost), count + 2);
-        return new(lead / trials, Critical.Z() * Math.Sqrt(won + lost + 1 - lead * lead / trials) / trials);
+        return new(lead / trials, Critical.Z(confidence) * Math.Sqrt(won + lost + 1 - lead * lead / trials) / trials);
     }
 
     /// <summary>About three digits of each number, and "-" without a mean.</summary>

@@ -47,7 +47,7 @@ internal sealed class PairedQuestions(PoolGovernance governance)
         var pool = governance.Of(run.Model.Pool);
         if (governance.Tried != run.Model.Pool || pool.Meter.Pairs?.Proposal != side.Proposal || _running is not { } measurement)
             throw new ApiException(ErrorKind.Unavailable, "The canary is over, or runs in another pool.");
-        run.RouteBy(new MeshSession(side.IsCandidate ? Arm.Candidate : Arm.Control, null, pool, run.Model.Wanted));
+        run.RouteBy(new MeshSession(side.IsCandidate ? Arm.Candidate : Arm.Control, null, pool, run.Model.Wanted, run.Model));
         run.AddObserver(measurement);
     }
 

@@ -1,4 +1,5 @@
 using Mesh.Governance.Http.Pooling;
+using Mesh.Pools;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Router.Api.Features.Learning.Answers;
 using Router.Api.Features.Learning.Reports;
@@ -17,7 +18,7 @@ internal static class LearningServices
         services.AddOptions<LearningOptions>().BindConfiguration(LearningOptions.Section).ValidateDataAnnotations().ValidateOnStart();
         services.TryAddSingleton<ILearningStore, DaprLearningStore>();
         services.AddSingleton<FeedbackStore>().AddSingleton<IRatingFile>(provider => provider.GetRequiredService<FeedbackStore>());
-        services.AddSingleton<LessonBook>().AddSingleton<DecisionLog>().AddSingleton<Regressions>();
+        services.AddSingleton<LessonBook>().AddSingleton<DecisionLog>().AddSingleton<Regressions>().AddSingleton<IRatings, RatedVotes>();
         services.AddSingleton<Learners>().AddSingleton<Guide>().AddSingleton<Teacher>().AddSingleton<LearningReports>();
         services.AddOptions<SharingOptions>().BindConfiguration(SharingOptions.Section).ValidateDataAnnotations().ValidateOnStart();
         services.AddSingleton<PoolArtifacts>().AddSingleton<IContributor, Contributor>();

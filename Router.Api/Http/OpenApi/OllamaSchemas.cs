@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.ComponentModel.DataAnnotations;
 using System.Text.Json;
+using Mesh.Contracts.Requests;
 
 namespace Router.Api.Http.OpenApi;
 
@@ -96,7 +97,8 @@ public sealed record OllamaModelList(IReadOnlyList<OllamaModel> Models);
 
 public sealed record OllamaShowResponse(
     string Template, DateTime ModifiedAt, OllamaDetails Details, JsonElement ModelInfo, IReadOnlyList<string> Capabilities, string? Parameters = null, string? License = null,
-    string? Modelfile = null, string? System = null, IReadOnlyList<OllamaMessage>? Messages = null);
+    string? Modelfile = null, string? System = null, IReadOnlyList<OllamaMessage>? Messages = null,
+    IReadOnlyList<RoleReport>? Members = null, IReadOnlyList<RoleReport>? LeftOut = null);
 
 public sealed record OllamaProgress(string Status, string? Digest = null, long? Total = null, long? Completed = null);
 

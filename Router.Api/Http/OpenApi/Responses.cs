@@ -29,11 +29,12 @@ public abstract record CompletionHead
     [JsonPropertyName("mesh")] public AnswerMesh? Mesh { get; init; }
 }
 
-/// <summary>Where <c>mesh.labels</c> asks for it, and with memories or a consensus.</summary>
+/// <summary>Where <c>mesh.labels</c> asks for it, and with memories, a consensus or a fallback.</summary>
 public sealed record AnswerMesh([property: JsonPropertyName("label")] string Label, [property: JsonPropertyName("override")] AnswerOverride? Override = null)
 {
     [JsonPropertyName("memories")] public IReadOnlyList<UsedMemory>? Memories { get; init; }
     [JsonPropertyName("consensus")] public ConsensusReport? Consensus { get; init; }
+    [JsonPropertyName("fallback")] public FallbackReport? Fallback { get; init; }
 }
 
 /// <summary>Who allowed the quarantined value that the answer was made of.</summary>
@@ -142,7 +143,9 @@ public sealed record ModelInfo(
     [property: JsonPropertyName("created")] long Created, [property: JsonPropertyName("owned_by")] string OwnedBy,
     [property: JsonPropertyName("context_length")] int? ContextLength, [property: JsonPropertyName("max_model_len")] int? MaxModelLength,
     [property: JsonPropertyName("description")] string? Description, [property: JsonPropertyName("architecture")] ModelModalities Architecture,
-    [property: JsonPropertyName("consensus")] ConsensusSpec? Consensus = null);
+    [property: JsonPropertyName("consensus")] ConsensusSpec? Consensus = null,
+    [property: JsonPropertyName("members")] IReadOnlyList<RoleReport>? Members = null,
+    [property: JsonPropertyName("left_out")] IReadOnlyList<RoleReport>? LeftOut = null);
 
 public sealed record ModelModalities(
     [property: JsonPropertyName("input_modalities")] IReadOnlyList<string> Input, [property: JsonPropertyName("output_modalities")] IReadOnlyList<string> Output);

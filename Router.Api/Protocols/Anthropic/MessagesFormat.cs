@@ -62,6 +62,9 @@ internal sealed class MessagesFormat(HttpContext context) : AnswerFormat
         MessageJson.WriteStop(json, completion.Choices[0]);
         json.WriteEndObject();
         MessageJson.WriteUsage(json, completion);
+        // The leader may have gone after the stream began.
+        if (completion.Fallback is not null)
+            WriteMesh(json, completion);
         End(events);
         Begin(events, "message_stop"u8);
         End(events);

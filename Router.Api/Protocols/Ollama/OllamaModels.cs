@@ -9,6 +9,7 @@ using Mesh.Pools.Memory;
 using Mesh.Serving.Requests;
 using Router.Api.Http;
 using Router.Api.Http.Json;
+using Router.Api.Protocols.Writing;
 
 namespace Router.Api.Protocols.Ollama;
 
@@ -61,6 +62,7 @@ internal sealed class OllamaModels(ModelDirectory models, Residency residency, R
             WriteDetails(json, model, tag);
             WriteInfo(json, model, lease.Tokenizer.VocabularySize);
             WriteTexts(json, "capabilities"u8, capabilities);
+            MemberJson.Write(json, model, models);
             json.WriteEndObject();
         });
     }

@@ -4,6 +4,7 @@ using Mesh.Pools;
 using Router.Api.Http;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
+using Router.Api.Protocols.Writing;
 
 namespace Router.Api.Protocols.OpenAI;
 
@@ -45,10 +46,11 @@ internal static class ModelEndpoints
         var model = models.Describe(models.Find(asked));
         if (model.Expert is { } expert && models.List().All(listed => listed.Expert?.Id != expert.Id))
             throw ApiErrors.ModelNotFound(model.Name);
-        return context.SendJsonAsync(json => WriteModel(json, model.Aliases.Contains(asked) ? asked : model.Name, model, clock));
+        return context.SendJsonAsync(json => WriteModel(json, model.Aliases.Contains(asked) ? asked : model.Name, model, clock, models));
     }
 
-    private static void WriteModel(Utf8JsonWriter json, string name, ServedModel model, RouterClock clock)
+    /// <param name="details">Null in the list, which clients poll.</param>
+    private static void WriteModel(Utf8JsonWriter json, string name, ServedModel model, RouterClock clock, ModelDirectory? details = null)
     {
         json.WriteStartObject();
         json.WriteString(Names.Id, name);
@@ -68,6 +70,8 @@ internal static class ModelEndpoints
             json.WritePropertyName("consensus"u8);
             JsonSerializer.Serialize(json, consensus, JsonSerializerOptions.Web);
         }
+        if (details is not null)
+            MemberJson.Write(json, model, details);
         json.WriteStartObject("architecture"u8);
         WriteTexts(json, "input_modalities"u8, model.Sees ? ["text", "image"] : ["text"]);
         WriteTexts(json, "output_modalities"u8, ["text"]);

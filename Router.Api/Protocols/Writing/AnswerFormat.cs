@@ -73,12 +73,18 @@ internal abstract class AnswerFormat
     public void WriteMesh(Utf8JsonWriter json, Completion completion)
     {
         // The released schema requires the label, and a client may get a shared memory without asking.
-        var label = completion.Settings.Labels.IsShown || _notes is not null ? _label : null;
-        if (label is null && _receipt is null && _notes is null)
+        var hasNotes = _notes is not null || completion.Fallback is not null;
+        var label = completion.Settings.Labels.IsShown || hasNotes ? _label : null;
+        if (label is null && _receipt is null && !hasNotes)
             return;
         json.WriteStartObject(Names.Mesh);
         if (label is not null)
             WriteLabel(json, label);
+        if (completion.Fallback is { } fallback)
+        {
+            json.WritePropertyName("fallback"u8);
+            JsonSerializer.Serialize(json, fallback);
+        }
         foreach (var (name, note) in _notes ?? [])
         {
             json.WritePropertyName(name);

@@ -11,7 +11,7 @@ namespace Router.Api.Protocols.Writing;
 /// <summary>The events of one request as one JSON document, sent when all is there.</summary>
 internal class Reply(HttpContext context, AnswerFormat format, AnswerBuffers buffers) : IAnswerSink
 {
-    private const string LabelHeader = "x-mesh-label", OverrideHeader = "x-mesh-override";
+    private const string LabelHeader = "x-mesh-label", OverrideHeader = "x-mesh-override", FallbackHeader = "x-mesh-fallback";
 
     protected HttpContext Context => context;
     protected AnswerFormat Format => format;
@@ -55,13 +55,21 @@ internal class Reply(HttpContext context, AnswerFormat format, AnswerBuffers buf
                 break;
             case AnswerEvent.Started(var completion):
                 Completion = completion;
+                NameFallback(completion);
                 break;
             case AnswerEvent.Finished(var completion):
+                NameFallback(completion);
                 return format.CompleteAsync(completion, cancellationToken);
             case AnswerEvent.Receipt(var json):
                 format.OnReceipt(json);
                 break;
         }
         return ValueTask.CompletedTask;
+    }
+
+    private void NameFallback(Completion completion)
+    {
+        if (completion.Fallback is { } fallback && !HasSent)
+            context.Response.Headers[FallbackHeader] = fallback.Model;
     }
 }

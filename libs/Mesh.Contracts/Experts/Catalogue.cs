@@ -9,6 +9,9 @@ public sealed record Catalogue(IReadOnlyList<ExpertSpec> Experts, IReadOnlyList<
 
     /// <summary>By expert's id, a text that changes with its files. Only a catalogue from the workers has them.</summary>
     public IReadOnlyDictionary<string, string>? Stamps { get; init; }
+
+    /// <summary>The experts of each entry that names a folder or another program's store. Nobody chose their order.</summary>
+    public IReadOnlyList<IReadOnlyList<ExpertId>> Folders { get; init; } = [];
 }
 
 /// <summary>Experts that answer together under a name. They are of one family, unless they vote.</summary>

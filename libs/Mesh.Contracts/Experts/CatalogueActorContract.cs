@@ -31,11 +31,14 @@ public sealed record SentCatalogue(string Settings, IReadOnlyList<SentExpert> Ex
     /// <inheritdoc cref="Catalogue.Stamps"/>
     public IReadOnlyDictionary<string, string>? Stamps { get; init; }
 
+    /// <inheritdoc cref="Catalogue.Folders"/>
+    public IReadOnlyList<IReadOnlyList<ExpertId>> Folders { get; init; } = [];
+
     /// <summary>Whether only files have changed between two values of <see cref="Settings"/>.</summary>
     public static bool IsSameDeployment(string settings, string other) => settings.Split('\n').Take(2).SequenceEqual(other.Split('\n').Take(2));
 
     public static SentCatalogue Of(string settings, Catalogue catalogue) =>
-        new(settings, [.. catalogue.Experts.Select(SentExpert.Of)], catalogue.Ensembles) { Stamps = catalogue.Stamps };
+        new(settings, [.. catalogue.Experts.Select(SentExpert.Of)], catalogue.Ensembles) { Stamps = catalogue.Stamps, Folders = catalogue.Folders };
 
     /// <exception cref="JsonException">It is something else.</exception>
     public static SentCatalogue Parse(byte[] json) => JsonSerializer.Deserialize<SentCatalogue>(json, JsonSerializerOptions.Web) ?? throw new JsonException("It is empty.");
@@ -43,7 +46,11 @@ public sealed record SentCatalogue(string Settings, IReadOnlyList<SentExpert> Ex
     public byte[] ToJson() => JsonSerializer.SerializeToUtf8Bytes(this, JsonSerializerOptions.Web);
 
     public Catalogue ToCatalogue() =>
-        new([.. Experts.Select(e => e.Spec with { GivenName = e.GivenName, Aliases = e.Aliases, KeepAlive = e.KeepAlive, Tags = e.Tags ?? [] })], Ensembles) { Stamps = Stamps };
+        new([.. Experts.Select(e => e.Spec with { GivenName = e.GivenName, Aliases = e.Aliases, KeepAlive = e.KeepAlive, Tags = e.Tags ?? [] })], Ensembles)
+        {
+            Stamps = Stamps,
+            Folders = Folders,
+        };
 }
 
 /// <summary>A specification with what its own JSON leaves out.</summary>

@@ -37,6 +37,9 @@ public sealed class QuestionScores
     /// <summary>The log-probability that it is the one to answer, in nats above the least that there is. An expert that the gate does not know has the least: 0.</summary>
     public double Of(string expert) => _scores.GetValueOrDefault(expert);
 
+    /// <summary>Whether the question may be of its field: it has at least a tenth of the best expert's chance.</summary>
+    public bool IsFor(string expert) => AskedShare is not null && Of(expert) >= Of(Leader) - Math.Log(10);
+
     /// <summary>False for an expert that the gate has neither training nor examples for.</summary>
     public bool Knows(string expert) => _scores.ContainsKey(expert);
 }

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Mesh.Learning.Lessons;
 using Mesh.Learning.Questions;
+using Mesh.Statistics;
 
 namespace Mesh.Learning.Regression;
 
@@ -39,6 +40,12 @@ public sealed class Sums(IEnumerable<KeyValuePair<string, ExpertSums>> experts) 
         return new(experts);
     }
 
+    /// <summary>
+    /// Whether a larger share of the expert's answers was liked than of the other's. Wilson's 95 % intervals must not overlap. That is
+    /// stricter than one test at 95 %, because it is asked again after every rating. False if either has no ratings.
+    /// </summary>
+    public bool IsRatedAbove(string expert, string other) => LikedShareOf(expert)?.Low > LikedShareOf(other)?.High;
+
     public Sums Plus(Sums other) => With(other, (a, b) => a.Plus(b));
 
     public Sums Minus(Sums other) => With(other, (a, b) => a.Minus(b));
@@ -48,6 +55,10 @@ public sealed class Sums(IEnumerable<KeyValuePair<string, ExpertSums>> experts) 
     public override bool Equals(object? obj) => Equals(obj as Sums);
 
     public override int GetHashCode() => Experts.Count;
+
+    private Interval? LikedShareOf(string expert) => Experts.GetValueOrDefault(expert) is { Weight: > 0 } sums
+        ? Interval.OfShare((1 + sums.B(0) / Features.Constant / sums.Weight) / 2, sums.Weight)
+        : null;
 
     private Sums With(Sums other, Func<ExpertSums, ExpertSums, ExpertSums> join) => new(
         Experts.Keys.Union(other.Experts.Keys).Select(name => KeyValuePair.Create(name, join(Experts.GetValueOrDefault(name, Zero), other.Experts.GetValueOrDefault(name, Zero)))));

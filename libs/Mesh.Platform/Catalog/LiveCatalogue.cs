@@ -80,7 +80,10 @@ public sealed class LiveCatalogue(string models, string baseDirectory, TimeProvi
         var whole = found.Experts.Select(UnderItsId).Where(spec => places.ContainsKey(spec.Id)
             || !FileStamp.FilesOf(spec with { ProjectorPath = ExpertSpec.NoProjector }).Any(watch.IsBeingWritten));
         ExpertSpec[] experts = [.. whole.OrderBy(spec => places.GetValueOrDefault(spec.Id, int.MaxValue))];
-        return new(experts, [.. found.Ensembles.Select(ensemble => ensemble with { Experts = [.. ensemble.Experts.Select(id => ids.GetValueOrDefault(id, id))] })]);
+        return new(experts, [.. found.Ensembles.Select(ensemble => ensemble with { Experts = [.. ensemble.Experts.Select(id => ids.GetValueOrDefault(id, id))] })])
+        {
+            Folders = [.. found.Folders.Select(folder => folder.Select(id => ids.GetValueOrDefault(id, id)).ToArray())],
+        };
 
         // An expert is called after the first of its tags. A new tag before that must not unload it, nor take it out of the votes on its id.
         ExpertSpec UnderItsId(ExpertSpec spec) =>

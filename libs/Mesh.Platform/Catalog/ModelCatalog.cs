@@ -35,6 +35,7 @@ public static class ModelCatalog
         var faults = new List<string>();
         var missing = new List<string>();
         var leftOut = new List<string>();
+        var folders = new List<Range>();
         foreach (var entry in models.Split(';', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries))
         {
             if (ModelName.IsOfWorkers(entry))
@@ -49,9 +50,11 @@ public static class ModelCatalog
             }
             try
             {
+                var first = specs.Count;
                 if (ModelName.IsOfStore(entry))
                 {
                     leftOut.AddRange(ModelStores.AddTo(specs, entry, baseDirectory, variable));
+                    folders.Add(first..specs.Count);
                     continue;
                 }
                 if (ServerAddress.Is(entry))
@@ -64,7 +67,10 @@ public static class ModelCatalog
                 if (ModelName.IsOfHub(path))
                     specs.Add(new(FromFile(SplitFile.First(path))));
                 else if (Directory.Exists(path))
+                {
                     specs.AddRange(ModelFolder.Read(path).Select(spec => new ListedExpert(spec)));
+                    folders.Add(first..specs.Count);
+                }
                 else if (!File.Exists(path) && ModelFiles.IsGguf(path))
                     missing.Add(path);
                 // An editor may remove a catalogue file while it saves it.
@@ -89,7 +95,8 @@ public static class ModelCatalog
         if (faults.Count > 0)
             throw new CatalogException(string.Join(Environment.NewLine, faults));
         PresetExamples.AddTo(specs);
-        return CatalogueNames.Resolve(specs, ensembles);
+        var catalogue = CatalogueNames.Resolve(specs, ensembles);
+        return catalogue with { Folders = [.. folders.Select(range => catalogue.Experts.Take(range).Select(spec => spec.Id).ToArray())] };
     }
 
     /// <summary>

@@ -15,6 +15,9 @@ public sealed record GovernedExperts(IReadOnlyList<ExpertSpec> Admitted, IReadOn
     public IReadOnlyDictionary<ExpertId, int> Replicas { get; init; } = new Dictionary<ExpertId, int>();
 
     public IReadOnlyList<GivenExamples> Examples { get; init; } = [];
+
+    /// <inheritdoc cref="Mesh.Pools.Replicas.WantedReplicas.Voters"/>
+    public IReadOnlyList<ExpertId> Voters { get; init; } = [];
 }
 
 /// <summary>An expert on a machine that joined.</summary>

@@ -17,6 +17,9 @@ public sealed record Conversation(string Message, IEnumerable<string> Earlier)
 
     /// <summary>Whether an expert may answer that is not among the request's own.</summary>
     public Func<ExpertId, bool> Reaches { get; init; } = static _ => false;
+
+    /// <summary>For a specialist of the default ensemble, gives that ensemble's leader. For any other expert it gives null.</summary>
+    public Func<ExpertId, ExpertId?> LeaderOver { get; init; } = _ => null;
 }
 
 /// <summary>One question of a message, and who answers it.</summary>

@@ -12,7 +12,11 @@ internal sealed record Examples(ExpertId Expert, IReadOnlyList<string> Questions
 /// <param name="All">Of all families: those that people trust first, and otherwise in the order in which the experts came. The same list until one of them changes.</param>
 /// <param name="Reader">It reads questions where no trained gate names another, and answers the general ones. Null: the pool has no trusted expert.</param>
 /// <param name="HasOwn">A trusted expert of this pool has examples.</param>
-internal sealed record Roll(IReadOnlyList<Examples> All, ExpertId? Reader, bool HasOwn);
+internal sealed record Roll(IReadOnlyList<Examples> All, ExpertId? Reader, bool HasOwn)
+{
+    /// <summary>The reader by the order of the catalogue alone. It reads for ensembles that lack <see cref="Reader"/>.</summary>
+    public ExpertId? ListedReader { get; init; }
+}
 
 /// <summary>Keeps the <see cref="Roll"/> of one pool. Safe for concurrent use.</summary>
 /// <param name="isMember">Whether an expert is of the pool.</param>
@@ -39,7 +43,10 @@ public sealed class ExampleRoll(ExpertDirectory experts, Func<ExpertId, bool> is
                 .Select(name => new Examples(name, experts.ExamplesOf(name), experts.IsUntrusted(name))).OrderBy(one => one.IsClaim).Take(MaxFields)];
             if (seen is not null && seen.Roll.All.SequenceEqual(all))
                 all = seen.Roll.All;
-            var roll = new Roll(all, all.Count == 0 ? null : ReaderOf(names), all.Any(one => !one.IsClaim && isMember(one.Expert)));
+            // The reader answers general questions, so it should be the strongest voter.
+            var (listed, lineup) = (all.Count == 0 ? null : ReaderOf(names), experts.Now.Families.Lineup);
+            var reader = listed is null ? null : ReaderOf(lineup.Ranking.All.Select(one => one.Id).Where(lineup.Votes)) ?? listed;
+            var roll = new Roll(all, reader, all.Any(one => !one.IsClaim && isMember(one.Expert))) { ListedReader = listed };
             _seen = new(roll, time.GetTimestamp());
             return roll;
         }
@@ -50,7 +57,7 @@ public sealed class ExampleRoll(ExpertDirectory experts, Func<ExpertId, bool> is
         '|', reader.Id, reader.Card.Name, experts.Find(reader.Id)?.Model?.Weights?.Id, reader.Card.PromptFormat, string.Join(',', experts.SpecOf(reader.Id)?.Adapters ?? []));
 
     /// <summary>The first that is no specialist, by its examples or its adapters.</summary>
-    private ExpertId? ReaderOf(IReadOnlyList<ExpertId> names) => names
+    private ExpertId? ReaderOf(IEnumerable<ExpertId> names) => names
         .Where(name => !experts.IsUntrusted(name) && isMember(name) && !experts.IsOffline(name)
             && experts.Find(name) is { Model: { EmbeddingsOnly: false, IsSplit: false, IsOnServer: false }, State: not ExpertState.Refused })
         .Take(SmallMesh)

@@ -21,6 +21,9 @@ internal sealed class Fields(IReadOnlyList<Field> fields, ExpertId reader, GateM
     /// <summary>The question belongs to no field, whatever its state.</summary>
     public bool IsGeneral { get; init; }
 
+    /// <summary>Set where the reader is too weak for general questions. This expert gets them, unless the gate was trained with both.</summary>
+    public ExpertId? Leader { get; init; }
+
     /// <summary>
     /// A trusted field takes its chance from everybody, and the deepest goes first. An untrusted machine's takes it only from the general questions, and the earliest goes
     /// first: so no claim moves a question that has an expert.
@@ -37,6 +40,8 @@ internal sealed class Fields(IReadOnlyList<Field> fields, ExpertId reader, GateM
             chances[expert] = !IsGeneral ? left * chance : expert == reader.Value ? 1 : 0;
         foreach (var (examples, depth) in near.Where(field => field.Examples.IsClaim))
             chances[reader.Value] -= chances[examples.Expert.Value] = chances[reader.Value] * ExampleField.ChanceOf(depth);
+        if (Leader is { Value: var leader } && (IsGeneral || trained?.Experts.Contains(leader) != true))
+            (chances[leader], chances[reader.Value]) = (chances.GetValueOrDefault(leader) + chances[reader.Value], 0);
         if (together is null || chances[reader.Value] < 0.5)
             return new(chances, new(reader.Value, state), trained?.Question!.AskedShare ?? QuestionScores.UsualShare);
         // A claim must not cost a machine its place among the others either.

@@ -2,12 +2,13 @@ using System.Collections.Immutable;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Labels;
 using Mesh.Ensemble.Experts;
+using Mesh.Pools.Voting;
 
 namespace Mesh.Pools.Replicas;
 
 /// <summary>
 /// The rows sorted into families by their headers. The default family is that of the first expert that writes text, in the order of the catalogue, however late it
-/// is loaded. Immutable.
+/// is loaded. Where that expert is one of a folder, the strongest of the folder counts. Immutable.
 /// </summary>
 public sealed class ExpertFamilies
 {
@@ -31,6 +32,7 @@ public sealed class ExpertFamilies
     internal ExpertFamilies(IEnumerable<Replica> rows, WantedReplicas wanted, ReplicaGroups groups, ExpertFamilies before, TimeSpan grace, TimeProvider time)
     {
         (_now, _known, _waitingSince, _hasStandIn) = (before._now, new(before._known), before._waitingSince, before._hasStandIn);
+        FirstListed = before.FirstListed;
         var given = wanted.Tokenizer is { } tokenizer ? FamilyOf(tokenizer) : null;
         var usable = rows.Where(row => row is { State: not ReplicaState.Refused, IsServer: false }).ToList();
         // A replica that brings no tokenizer can only join a family that is there.
@@ -41,7 +43,7 @@ public sealed class ExpertFamilies
         // An expert whose first replica is refused lives on in its others.
         foreach (var (replica, family) in _byReplica.Where(known => !_byReplica.ContainsKey(groups.ExpertOf(known.Key))).ToArray())
             _byReplica.TryAdd(groups.ExpertOf(replica), family);
-        var first = given ?? (wanted.IsComplete ? Elect(usable, grace, time) : null) ?? before.All[0];
+        var first = given ?? (wanted.IsComplete ? Elect(usable, wanted, grace, time) : null) ?? before.All[0];
         foreach (var empty in _known.Values.Where(family => family != first && !members.Contains(family)).SkipLast(MaxEmpty).ToArray())
             _known.Remove((empty.Key, empty.IsOnServer));
         foreach (var family in _known.Values)
@@ -50,10 +52,18 @@ public sealed class ExpertFamilies
             _members[family] = Gather(members[family].Where(row => !wanted.Offline.Contains(row.Id.Name)), leader, groups, before.MembersOf(family));
         }
         All = [first, .. members.Select(group => group.Key).Where(family => family != first)];
+        HashSet<ExpertId> online = [.. _members.GetValueOrDefault(first, Nobody).Online.Select(replica => groups.ExpertOf(replica.Name))];
+        Lineup = new(new(CandidatesOf(rows, wanted, groups), wanted.Voters), online.Contains, () => new());
     }
 
     /// <summary>At least one; the first is the default one.</summary>
     public IReadOnlyList<ExpertFamily> All { get; }
+
+    /// <summary>By the catalogue and people's choice alone. It is loaded at the start; a request adds what was learned, and who is away.</summary>
+    internal Lineup Lineup { get; } = new(new([], []), _ => false, () => new());
+
+    /// <summary>The first expert that writes text. Null until it is known, and where a setting names the default family.</summary>
+    internal ExpertId? FirstListed { get; private set; }
 
     /// <summary>A later expert may stand in for the first when time has passed, even if no row changes.</summary>
     internal bool IsWaiting => _waitingSince is not null && !_hasStandIn;
@@ -74,6 +84,18 @@ public sealed class ExpertFamilies
             peer.Tokenizer = leader?.Model!.TokenizerFingerprint ?? peer.Tokenizer;
         return new(leader, peers.AsSpan().SequenceEqual(before.Peers.AsSpan()) ? before.Peers : peers, [.. online.Select(row => row.Id)]);
     }
+
+    /// <summary>A refused expert stays a candidate, so that answers can say that it is missing. One that has never fitted is not missed.</summary>
+    private IEnumerable<Candidate> CandidatesOf(IEnumerable<Replica> rows, WantedReplicas wanted, ReplicaGroups groups) => rows
+        .Where(row => row.Card is { EmbeddingsOnly: false } card && !groups.IsOnlyByName(row.Id.Name) && (Of(row.Id.Name) == All[0]
+            || (card.Family == All[0].Key && row.State == ReplicaState.Refused && (row.WasReady || row.Observed is { IsTooLarge: false, MissingBytes: 0 }))))
+        .GroupBy(row => groups.ExpertOf(row.Id.Name), (expert, replicas) => (Expert: expert, Row: replicas.MinBy(row => row.Id.Name != expert)!))
+        .Select(one => new Candidate(one.Expert, one.Row.Card!)
+        {
+            IsUntrusted = one.Row.IsUntrusted,
+            HasAdapters = one.Row.Spec.Adapters.Count > 0,
+            HasExamples = (wanted.Examples.GetValueOrDefault(one.Expert) ?? one.Row.Examples) is { Count: > 0 },
+        });
 
     private ExpertFamily FamilyOf(ModelCard card)
     {
@@ -100,15 +122,18 @@ public sealed class ExpertFamilies
     }
 
     /// <returns>Null: the default family stays as it is.</returns>
-    private ExpertFamily? Elect(List<Replica> usable, TimeSpan grace, TimeProvider time)
+    private ExpertFamily? Elect(List<Replica> usable, WantedReplicas wanted, TimeSpan grace, TimeProvider time)
     {
         // Only a model that the mesh runs itself can read questions for the gate, so a server's model leads only where there is none.
         var hasOwn = usable.Exists(row => row is { IsJoined: false, IsOnServer: false, Card: null or { EmbeddingsOnly: false } });
         usable = usable.FindAll(row => !row.IsOnServer || (!hasOwn && row is not { Card: null, State: ReplicaState.Away }));
-        var at = usable.FindIndex(row => row.Card is { EmbeddingsOnly: false } && Of(row.Id.Name) is not null);
+        var at = usable.FindIndex(Writes);
         if (at < 0)
             return null;
-        var unread = usable[..at].FindAll(row => !row.IsJoined && Of(row.Id.Name) is null);
+        // A model that comes into the folder later does not change the family of a running mesh.
+        var folder = wanted.Folders.FirstOrDefault(names => names.Contains(usable[at].Id.Name))?.ToHashSet() ?? [];
+        var rivals = usable[(at + 1)..].FindAll(row => row.IsAwaited && folder.Contains(row.Id.Name));
+        var unread = usable[..at].Concat(rivals).Where(row => !row.IsJoined && Of(row.Id.Name) is null).ToList();
         if (unread.Count == 0)
             (_waitingSince, _hasStandIn) = (null, false);
         // A download ends, but a hub that cannot be reached may stay so. A joined machine never stands in.
@@ -116,7 +141,11 @@ public sealed class ExpertFamilies
             return null;
         else
             _hasStandIn = true;
-        return Of(usable[at].Id.Name);
+        FirstListed = usable[at].Id.Name;
+        // A split model fits only while other machines are there.
+        return Of(rivals.Where(Writes).Prepend(usable[at]).MaxBy(row => (!row.Card!.IsSplit, Candidate.StrengthOf(row.Card)))!.Id.Name);
+
+        bool Writes(Replica row) => row.Card is { EmbeddingsOnly: false } && Of(row.Id.Name) is not null;
     }
 
     /// <param name="Peers">The same array until its replicas change.</param>

@@ -16,6 +16,15 @@ public sealed record WantedReplicas(IReadOnlyList<ExpertSpec> Specs)
     /// <summary>The card of the tokenizer that sets the default family; null: the first expert that writes text sets it.</summary>
     public ModelCard? Tokenizer { get; init; }
 
+    /// <inheritdoc cref="Catalogue.Folders"/>
+    public IReadOnlyList<IReadOnlyList<ExpertId>> Folders { get; init; } = [];
+
+    /// <summary>The only members of the default ensemble, by a vote. Empty: the mesh chooses them.</summary>
+    public IReadOnlyList<ExpertId> Voters { get; init; } = [];
+
+    /// <summary>The example questions that people gave. They go over those of a card.</summary>
+    public IReadOnlyDictionary<ExpertId, ExampleQuestions> Examples { get; init; } = new Dictionary<ExpertId, ExampleQuestions>();
+
     /// <summary>Replicas on untrusted machines.</summary>
     public ImmutableHashSet<ExpertId> Untrusted { get; init; } = [];
 

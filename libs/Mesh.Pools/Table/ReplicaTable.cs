@@ -178,9 +178,9 @@ public sealed class ReplicaTable
         Change(groups.Compared.Select(id => _rows.Find(id)!).Where(row => row.Hashing == Order.None || row.Hashing.File != row.Card!.Weights?.Id),
             row => row with { Hashing = new(OrderKind.Digest) { File = row.Card!.Weights?.Id } });
         Change(_rows.Own.Where(row => row.WholeCopy != WholeCopyOf(row, groups)), row => GiveWay(row, WholeCopyOf(row, groups)));
-        // In order, so that the same ones are loaded at every start where not all fit.
-        Change(_rows.Listed.TakeWhile(row => row is not { IsAwaited: true, Card: null, IsLoading: true, Source.Kind: not SourceKind.Server })
-            .Where(row => IsPreloaded(row, families)), row =>
+        // Any header may be the leader's. That one goes first and the others in order, so the same are loaded at every start where not all fit.
+        var isRead = !_rows.Own.Any(row => row is { IsAwaited: true, Card: null, IsLoading: true, Source.Kind: not SourceKind.Server });
+        Change(_rows.Listed.Where(row => isRead && IsPreloaded(row, groups, families)).OrderBy(row => row.Expert != families.Lineup.Leader?.Id), row =>
         {
             _residency.Preload(row.Id.Name, evicts: row.Preload == Preload.Requested);
             return row with { Preload = Preload.Done };
@@ -207,9 +207,10 @@ public sealed class ReplicaTable
     }
 
     /// <summary>The default ensemble, what it embeds with, and what people have just asked for.</summary>
-    private bool IsPreloaded(Replica row, ExpertFamilies families) => row is { Card: { } card, Preload: not Preload.Done }
+    private bool IsPreloaded(Replica row, ReplicaGroups groups, ExpertFamilies families) => row is { Card: { } card, Preload: not Preload.Done }
         && !(card.IsSplit && row.Observed.Model is null)
-        && (row.Preload == Preload.Requested || families.Of(row.Id.Name) == families.All[0]
+        && (row.Preload == Preload.Requested
+            || (families.Of(row.Id.Name) == families.All[0] && (card.EmbeddingsOnly || families.Lineup.IsMember(groups.ExpertOf(row.Id.Name))))
             || (!row.IsJoined && (card.EmbeddingsOnly || _rows.Wanted.Admitted.Contains(row.Spec))));
 
     private void Publish(ReplicaGroups groups, ExpertFamilies families)

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Security.Cryptography;
 using System.Text;
+using Mesh.Contracts.Requests;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Serving.Requests;
 using Mesh.Templates;
@@ -41,6 +42,9 @@ public sealed class Completion
 
     /// <summary>Another family may answer the next request for this model, so token ids cannot be sent back.</summary>
     public bool IsOfAnyFamily { get; internal set; }
+    /// <inheritdoc cref="Pools.ModelLease.Fallback"/>
+    public FallbackReport? Fallback => _run.Model.Fallback;
+
     public ITokenizer Tokenizer => _run.Model.Tokenizer;
 
     /// <inheritdoc cref="Pools.ModelPool.Family"/>

@@ -47,6 +47,16 @@ public sealed class LiveCatalogueTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task A_router_is_told_which_experts_stand_in_no_typed_order()
+    {
+        Array.ForEach(["typed.gguf", "models/a.gguf", "models/b.gguf"], path => Write(path));
+        Pull("heron", '1');
+        await FollowAsync("typed.gguf;models;ollama:./store");
+        var sent = Contracts.Experts.SentCatalogue.Of("", Changes[^1].Catalogue).ToJson();
+        Assert.Equal(["a b", "heron-latest"], Contracts.Experts.SentCatalogue.Parse(sent).ToCatalogue().Folders.Select(ids => string.Join(' ', ids)));
+    }
+
+    [Fact]
     public async Task Below_a_folder_a_split_model_comes_with_its_last_part_and_a_download_when_its_note_is_gone()
     {
         Write("models/ada/one/one.gguf");

@@ -35,6 +35,13 @@ public sealed class PoolPartsTests
     public void Nothing_is_scored_in_a_pool_that_is_not_loaded() => Assert.Contains("no expert of the pool is loaded", TextTrial.WhyNot(PoolParts.Of(Seen, null)));
 
     [Fact]
+    public void A_loaded_expert_without_a_vote_is_in_no_trial()
+    {
+        var part = PoolParts.Of(Seen with { Experts = [Expert("large", Main), Expert("small", Main) with { HasNoVote = true }] }, null);
+        Assert.Equal(("large", "large"), (Assert.Single(part.Experts).Id, Assert.Single(part.Scope!.Experts!)));
+    }
+
+    [Fact]
     public void A_finding_and_its_rollback_name_their_pool()
     {
         var finding = new Finding("tune", TaskKind.ConfigTuning, "k 2", new SetEnsemble(new() { ["k"] = 2 }), null, 1, 1).In(Busy);

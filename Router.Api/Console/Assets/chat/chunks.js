@@ -13,6 +13,7 @@ export function take(message, chunk, request) {
   message.usage = chunk.usage ?? message.usage;
   if (chunk.mesh?.label) Object.assign(message, { label: chunk.mesh.label, override: chunk.mesh.override });
   if (chunk.mesh?.parts) message.parts = chunk.mesh.parts.map(({ question, expert }) => ({ question, expert }));
+  if (chunk.mesh?.fallback) message.fallback = chunk.mesh.fallback;
   if (chunk.mesh?.consensus) message.consensus = chunk.mesh.consensus;
   if (chunk.mesh?.memories) message.memories = chunk.mesh.memories;
   if (!choice) return tokens;

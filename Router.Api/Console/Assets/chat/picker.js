@@ -60,7 +60,7 @@ function noteOf(name) {
   if (!waiting) return "";
   if (expert) return expert.state === "unloaded" ? `Loading ${name}…` : "";
   // The router does not tell who the members of a named ensemble are.
-  const members = allExperts().filter(({ pool }) => pool && (name !== "mesh" || pool === defaultPool()));
+  const members = allExperts().filter(({ pool, in_mesh }) => pool && (name !== "mesh" || (pool === defaultPool() && in_mesh?.role !== "fallback")));
   const isCold = members.some(({ state }) => state === "unloaded") && !members.some(({ loaded }) => loaded);
   return isCold || members.some(({ state }) => state === "loading") ? `Loading ${name}…` : "";
 }

@@ -60,7 +60,7 @@ export function answerTurn(message, question) {
     answer.hidden = message.finish === "tool_calls" && message.content === "";
     const pieces = piecesOf(message);
     end.replaceChildren(...(pieces.at(-1)?.isEnd ? [markOf(pieces)(pieces.length - 1, "end")] : []));
-    notes.replaceChildren(...consensusOf(message), ...memoriesOf(message));
+    notes.replaceChildren(...fallbackOf(message), ...consensusOf(message), ...memoriesOf(message));
     tools.replaceChildren(
       ...(answer.hidden ? [] : [copyButton("Copy the answer", () => message.content)]),
       iconButton("again", "Answer again", () => answerAgain(message), { className: "quiet again" }),
@@ -88,3 +88,6 @@ function figuresOf({ usage, seconds }) {
   if (!usage) return "";
   return `${usage.prompt_tokens} + ${count(usage.completion_tokens, "token")} · ${(usage.completion_tokens / Math.max(seconds, 1e-3)).toFixed(1)} tokens/s`;
 }
+
+const fallbackOf = ({ fallback }) =>
+  fallback ? [element("p", { className: "hint fallback", textContent: `${fallback.leader} was not available, so ${fallback.model} answered.` })] : [];

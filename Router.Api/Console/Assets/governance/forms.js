@@ -41,6 +41,11 @@ export const forms = {
     fields: [{ id: "expert", ...name }, examples],
     make: ({ expert, examples }) => ({ kind: "set_examples", expert, examples: linesOf(examples) }),
   },
+  set_voters: {
+    label: "Choose the voters of mesh",
+    fields: [{ id: "experts", label: "Experts' ids (one per line; none lets the mesh choose)", type: "lines", maxLength: 1100 }],
+    make: ({ experts }) => ({ kind: "set_voters", experts: linesOf(experts) }),
+  },
   set_replicas: {
     label: "Change the number of replicas",
     fields: [{ id: "expert", ...name }, { ...replicas, required: true }],

@@ -17,6 +17,7 @@ const sayings = {
   quarantine_expert: ({ expert }) => `Quarantine ${expert}`,
   release_expert: ({ expert }) => `Release ${expert}`,
   admit_expert: ({ spec }) => `Admit ${spec?.id ?? spec?.name}${spec?.replicas > 1 ? ` with ${spec.replicas} replicas` : ""}`,
+  set_voters: ({ experts }) => experts?.length ? `Let only ${experts.join(", ")} answer for mesh` : "Let the mesh choose its voters",
   set_replicas: ({ expert, replicas }) => `Set the replicas of ${expert} to ${replicas}`,
   set_examples: ({ expert, examples }) => examples?.length ? `Give ${expert} ${examples.length} example questions` : `Clear the examples of ${expert}`,
   remove_expert: ({ expert }) => `Remove ${expert}`,

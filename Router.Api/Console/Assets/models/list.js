@@ -12,6 +12,7 @@ import { change } from "./change.js";
 import { editExamples } from "./examples.js";
 
 const facts = { family: "Family", size: "Size", memory: "Memory", device: "Device", speed: "Speed" };
+const roles = { leader: "Leads mesh.", voter: "Votes in mesh.", specialist: "Specialist in mesh.", fallback: "Fallback of mesh.", none: "Not in mesh." };
 let shown = [];
 let added = null;   // an id whose row is yet to be seen
 
@@ -38,7 +39,7 @@ function rowOf({ id }) {
   const examples = element("button", { type: "button", className: "small examples", onclick: () => editExamples(id, nameOf(id), examples) });
   const remove = element("button", { type: "button", className: "small remove", textContent: "Remove", onclick: () => change(remove, $("models-told"), () => drop(id)) });
   return element("tr", {},
-    element("th", { scope: "row" }, element("div", { className: "name" }), small("source"), small("chain"), element("a", { className: "hint replicas" })),
+    element("th", { scope: "row" }, element("div", { className: "name" }), small("source"), small("role"), small("chain"), element("a", { className: "hint replicas" })),
     element("td", { className: "condition" }, element("span", { className: "state" }), element("progress", { max: 1 }), small("why")),
     ...Object.entries(facts).map(([className, label]) => element("td", { className, "data-label": label }, element("div"), small("more"))),
     element("td", { className: "acts" }, chat, examples, remove));
@@ -51,6 +52,7 @@ function update(row, expert) {
   set(part(".name"), name);
   row.classList.toggle("replica", Boolean(expert.replica_of));
   set(part(".source"), expert.replica_of ? `replica of ${nameOf(expert.replica_of)} on ${expert.machine ?? expert.worker ?? expert.on_server ?? "a worker"}` : expert.source ?? "");
+  set(part(".role"), expert.in_mesh ? `${roles[expert.in_mesh.role]} ${expert.in_mesh.reason}` : "");
   set(part(".chain"), (expert.chain?.stages ?? []).map(stage => `${layersOf(stage)} on ${stage.host}: ${stageFacts(stage)}`).join("\n"));
   set(part(".replicas"), replicated(expert));
   Object.assign(part(".replicas"), { href: `#machines/${encodeURIComponent(expert.id)}`, hidden: !replicated(expert) || Boolean(expert.on_server) });

@@ -116,7 +116,7 @@ internal sealed partial class ConfigurationFollower(
                 Replicas = control.Replicas,
                 Examples = [.. control.Examples ?? [], .. configuration.Canary?.Routing.Experts.Examples?.Where(e => brought.Exists(b => b.Id == e.Id)) ?? []],
             },
-            node.Configuration?.Machines);
+            node.Configuration?.Machines, string.Join(' ', configuration.Voters));
         ExpertId[] withheld = [.. control.Quarantined, .. brought.Select(spec => spec.Id)];
         if (next == _given)
         {
@@ -130,6 +130,7 @@ internal sealed partial class ConfigurationFollower(
         {
             Joined = [.. joined],
             Withheld = withheld,
+            Voters = configuration.Voters,
             Replicas = (control.Replicas ?? []).ToDictionary(count => count.Id, count => count.Count),
             Examples = next.Experts.Examples!,
         }, cancellationToken);
@@ -154,5 +155,5 @@ internal sealed partial class ConfigurationFollower(
     private partial void LogBehind(string reason);
 
     /// <param name="Machines">Compared by reference: a node keeps its list until a machine changes.</param>
-    private sealed record Given(ExpertSettings Experts, IReadOnlyList<Machine>? Machines);
+    private sealed record Given(ExpertSettings Experts, IReadOnlyList<Machine>? Machines, string Voters);
 }

@@ -3,6 +3,7 @@ using Mesh.Contracts.Experts;
 using Mesh.Ensemble;
 using Mesh.Ensemble.Experts;
 using Mesh.Ensemble.Routing;
+using Mesh.Pools;
 using Mesh.Serving.Answers;
 using Router.Api.Features.Governance.Canary;
 
@@ -12,7 +13,9 @@ namespace Router.Api.Features.Governance.Routing;
 /// One session: which side of a canary it is on, from its beginning to its end, and what it is answered with, which follows the configuration. Safe for
 /// concurrent use: the answers of one request share it.
 /// </summary>
-internal sealed class MeshSession(Arm arm, CanarySession? meter, MeshSessions pool, ExpertFilter wanted) : IRoutingSource, IAnswerObserver, IChoiceObserver
+/// <param name="lease">Null: <paramref name="wanted"/> holds to the end, whoever comes or goes.</param>
+internal sealed class MeshSession(Arm arm, CanarySession? meter, MeshSessions pool, ExpertFilter wanted, ModelLease? lease = null)
+    : IRoutingSource, IAnswerObserver, IChoiceObserver
 {
     private Held? _held;
 
@@ -21,7 +24,8 @@ internal sealed class MeshSession(Arm arm, CanarySession? meter, MeshSessions po
         get
         {
             var (mesh, peers) = (pool.Routing.Current, pool.Experts.Peers);
-            return Volatile.Read(ref _held) is { } held && ReferenceEquals(held.Mesh, mesh) && held.Peers == peers ? held.Snapshot : Renew(mesh, peers);
+            return Volatile.Read(ref _held) is { } held && ReferenceEquals(held.Mesh, mesh) && held.Peers == peers
+                && (held.Awaited is null || held.Awaited == lease!.Follow(mesh.Of(arm).Experts)) ? held.Snapshot : Renew(mesh, peers);
         }
     }
 
@@ -50,7 +54,9 @@ internal sealed class MeshSession(Arm arm, CanarySession? meter, MeshSessions po
     {
         var side = mesh.Of(arm);
         var phase = side.Phase is null ? new(null, null, 0, 0) : pool.PhaseOf(mesh, side);
-        var experts = side.Experts.And(wanted);
+        var members = lease?.Follow(side.Experts) ?? wanted;
+        var experts = side.Experts.And(members);
+        var lacksVoter = lease?.Leader is not null && experts.WritersOf(pool.Experts).All(peer => lease.Specialists.Contains(peer.Id));
         if (phase.Effective == 0 && Alone(experts.WritersOf(pool.Experts)) is { } best)
             experts = experts.And(new([best]));
         var options = phase.Effective switch
@@ -66,7 +72,7 @@ internal sealed class MeshSession(Arm arm, CanarySession? meter, MeshSessions po
             Experts = experts,
             Prior = phase.Effective == 3 ? pool.Standings : null,
         };
-        Volatile.Write(ref _held, new(mesh, peers, snapshot));
+        Volatile.Write(ref _held, new(mesh, peers, snapshot, lacksVoter ? members : null));
         return snapshot;
     }
 
@@ -77,5 +83,6 @@ internal sealed class MeshSession(Arm arm, CanarySession? meter, MeshSessions po
         return _held?.Snapshot is { Phase.Effective: 0 } held && peers.Find(held.Experts.Admits) is { } known ? known.Id : pool.Standings.Best(peers)?.Id;
     }
 
-    private sealed record Held(MeshRouting Mesh, ImmutableArray<ExpertPeer> Peers, SessionSnapshot Snapshot);
+    /// <param name="Awaited">The members, while none of their voters is ready. Time alone can then bring a fallback.</param>
+    private sealed record Held(MeshRouting Mesh, ImmutableArray<ExpertPeer> Peers, SessionSnapshot Snapshot, ExpertFilter? Awaited);
 }

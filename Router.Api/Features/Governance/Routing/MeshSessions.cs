@@ -33,9 +33,9 @@ internal sealed class MeshSessions
     {
         var (mesh, peers) = (Routing.Current, Experts.Peers);
         if (!isTried || mesh.Candidate is null)
-            return Peek(run.Model.Wanted);
+            return new(Arm.Control, null, this, run.Model.Wanted, run.Model);
         var arm = mesh.ArmOf(run.Plan.Request.Session ?? run.Plan.Settings.User ?? run.Plan.Id, id => PeerIndex.Of(peers).ReplicasOf(id).Length > 0);
-        return new(arm, IsMeasured(run, mesh) ? Meter.Begin(run.Plan.Id, mesh.Canary!.Proposal, arm) : null, this, run.Model.Wanted);
+        return new(arm, IsMeasured(run, mesh) ? Meter.Begin(run.Plan.Id, mesh.Canary!.Proposal, arm) : null, this, run.Model.Wanted, run.Model);
     }
 
     /// <summary>What a request would be answered with that is no user's session.</summary>

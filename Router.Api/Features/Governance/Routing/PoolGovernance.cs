@@ -81,6 +81,9 @@ internal sealed class PoolGovernance(IMeshNode node, IPoolSource pools, ExpertDi
         return sides.SelectMany(side => sessions.Routing.GateFor(side, tokenizer)?.Experts ?? []).Concat(single);
     }
 
+    public bool AnswersAlone(ModelPool pool) =>
+        Of(pool) is { Routing.Current: { Control.Phase: not null } mesh } sessions && sessions.PhaseOf(mesh, mesh.Control).Effective == 0;
+
     public IRoutingSource RoutingOf(ModelPool pool, ExpertFilter wanted) => Of(pool).Peek(wanted);
 
     /// <summary>The pool's replicas that write when they are asked, at once or after a load, whatever people decided.</summary>
