@@ -67,6 +67,20 @@ public sealed class ServedFolderTests : IAsyncLifetime
             Assert.Contains("It is in the ledger", await RunAsync(program, "verify", before.Receipt));
             Assert.DoesNotContain("lost", await RunAsync(program, "ledger", "verify"));
         }
+
+        // From here on the ledger has format 11. The release's command and machine still follow the configuration.
+        var voters = await RunAsync(Running.Tool, "propose", "voters", Pulled[0], "--reason", "it is enough", "--as", "ada", "--json");
+        var people = new People(_router, Data);
+        var proposal = System.Text.RegularExpressions.Regex.Match(voters, "[0-9a-f]{64}").Value;
+        await people.ApproveAsync(proposal, "ben", "cleo");
+        await people.PromotedAsync(proposal, Running.Limit);
+        var later = await ReleaseBuild.Last.VoteInAsync(Data, "rate-limit", "4000");
+        await using var old = Start(Released, Laptop, "join");
+        await SplitAnswersAsync(old);
+        await Eventually.HoldsAsync(() =>
+            Directory.GetFiles(Laptop, "configuration.json", SearchOption.AllDirectories).Any(file => File.ReadAllText(file).Contains(later)));
+        Assert.Contains("A vote has chosen it.", await RunAsync(Running.Tool, "list"));
+        await RunAsync(Running.Tool, "ledger", "verify");
     }
 
     /// <summary>Uses the release as people do, and stops it.</summary>

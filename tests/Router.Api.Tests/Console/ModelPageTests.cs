@@ -16,6 +16,19 @@ namespace Router.Api.Tests.Console;
 public sealed class ModelPageTests(Browser browser) : GovernanceTest(browser)
 {
     [SkippableFact]
+    public async Task The_list_says_who_answers_for_mesh_and_a_chat_names_a_fallback()
+    {
+        var page = await OpenModelsAsync();
+        Router.Experts.Change("beta", card => card with { Parameters = 10 * card.Parameters });
+        await Expect(Row(page, "beta").Locator(".role")).ToContainTextAsync("Leads mesh.");
+        await Expect(Row(page, "alpha").Locator(".role")).ToContainTextAsync("Fallback of mesh. It has 10 % of the parameters of beta");
+        await Router.Directory.SetOfflineAsync(ExpertId.Parse("beta"), true, default);
+        await page.EvaluateAsync("location.hash = 'chat'");
+        await AskAsync(page, "Hello");
+        await Expect(page.Locator(".fallback")).ToHaveTextAsync("beta was not available, so alpha answered.");
+    }
+
+    [SkippableFact]
     public async Task A_model_is_added_downloaded_and_chatted_with()
     {
         var page = await OpenModelsAsync();

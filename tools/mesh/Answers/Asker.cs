@@ -19,6 +19,7 @@ internal sealed record Reply(string Text, int Tokens, int Asked, int Mixed, doub
     public bool IsCut { get; init; }
 }
 
+/// <param name="model">A model's name, or the ids of a mix joined by <see cref="MeshMembers.Plus"/>.</param>
 /// <param name="attempt">0 is the answer at temperature 0. Any other is drawn, with this seed.</param>
 /// <param name="isEnough">Stops the reply when its text so far is all that is needed. Null: the whole reply, with its figures.</param>
 internal delegate Task<Reply> Ask(string model, string question, int attempt, Predicate<string>? isEnough, CancellationToken cancellationToken);
@@ -36,7 +37,9 @@ internal sealed class Asker(GovernanceClient router, int mostTokens)
     /// <inheritdoc cref="Ask"/>
     public async Task<Reply> AskAsync(string model, string question, int attempt, Predicate<string>? isEnough, CancellationToken cancellationToken)
     {
-        var request = RequestOf(model, question, attempt, stream: isEnough is not null, new { trace = isEnough is null, learning = false });
+        var (trace, experts) = (isEnough is null, model.Split(MeshMembers.Plus));
+        var request = experts.Length == 1 ? RequestOf(model, question, attempt, stream: !trace, new { trace, learning = false })
+            : RequestOf("mesh", question, attempt, stream: !trace, new { trace, learning = false, experts });
         if (isEnough is not null)
             return await ReadUntilAsync(request, isEnough, cancellationToken);
         var choice = router.Read(await router.PostAsync(Path, request, cancellationToken, Longer), ChatJson.Default.Chat).Choices.Single();

@@ -9,11 +9,17 @@ internal sealed record ContestRules(string[] Experts)
     /// <summary>Whoever writes in an answer of the mesh is asked alone too.</summary>
     public bool AddsWriters { get; init; }
 
+    /// <summary>Other mixes than that of the mesh, as <see cref="Ask"/> names them.</summary>
+    public string[] Mixes { get; init; } = [];
+
     /// <summary>It gets extra tries, as the best expert does.</summary>
     public string? Base { get; init; }
 
     /// <summary>Tries for the base and the best expert. Null: as many as the mesh took passes.</summary>
     public int? Passes { get; init; } = 1;
+
+    /// <summary>Null: the results have no recommendation.</summary>
+    public Adviser? Adviser { get; init; }
 
     /// <summary>Questions that are under way at a time.</summary>
     public int AtOnce { get; init; } = 16;
@@ -47,6 +53,7 @@ internal sealed class Contest(TestQuestion[] questions, ContestRules rules, Ask 
         new Random(Seed).Shuffle(order);
         var (mesh, start, took) = (Unasked("mesh"), clock.GetTimestamp(), TimeSpan.Zero);
         List<Contender> experts = [.. rules.Experts.Select(Unasked)], running = [.. experts];
+        List<Contender> mixes = [.. rules.Mixes.Select(Unasked)], mixing = [.. mixes];
         var isRightInParts = new bool[questions.Length];
         foreach (var round in order.Chunk(rules.IsFull ? order.Length : Math.Max(MinRound, rules.AtOnce)))
         {
@@ -64,12 +71,21 @@ internal sealed class Contest(TestQuestion[] questions, ContestRules rules, Ask 
             // Tries are chosen by the likelihood of whole replies.
             foreach (var expert in running)
                 await FillAsync(expert, [.. mesh.Answered.Except(expert.Answered)], attempt: 0, stopsEarly: rules is { IsFull: false, Passes: 1 }, cancellationToken);
+            foreach (var mix in mixing)
+                await FillAsync(mix, round, attempt: 0, stopsEarly: !rules.IsFull, cancellationToken);
             if (clock.GetElapsedTime(start) >= rules.Time)
                 break;
+            mixing.RemoveAll(mix => mesh.LeadOver(mix, mix.Answered).IsSettled);
             var best = Contender.BestOf(running);
             running.RemoveAll(one => one != best && (rules.Passes == 1 || one.Name != rules.Base) && mesh.LeadOver(one, one.Answered).IsSettled);
         }
-        return new(questions, mesh, experts, took) { Tries = await TriesAsync(mesh, experts, cancellationToken), IsRightInParts = isRightInParts };
+        return new(questions, mesh, experts, took)
+        {
+            Mixes = mixes,
+            Tries = await TriesAsync(mesh, experts, cancellationToken),
+            IsRightInParts = isRightInParts,
+            Recommendation = rules.Adviser is { } adviser ? await adviser.RecommendAsync(mesh, experts, mixes, cancellationToken) : null,
+        };
     }
 
     /// <summary>

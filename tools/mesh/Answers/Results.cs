@@ -28,12 +28,17 @@ internal sealed class Results(TestQuestion[] questions, Contender mesh, IReadOnl
     /// <summary>Experts' best of several tries.</summary>
     public IReadOnlyList<Contender> Tries { get; init; } = [];
 
+    /// <inheritdoc cref="ContestRules.Mixes"/>
+    public IReadOnlyList<Contender> Mixes { get; init; } = [];
+
+    public Recommendation? Recommendation { get; init; }
+
     /// <summary>For each question: it has several parts, and the mesh got each right when it was asked alone.</summary>
     public bool[] IsRightInParts { get; init; } = new bool[questions.Length];
 
     public Verdict Verdict => Verdict.Of(mesh, experts, ExpertsAsked);
 
-    private Contender[] Rivals => [.. experts, .. Tries];
+    private Contender[] Rivals => [.. experts, .. Tries, .. Mixes];
 
     private int Tokens => Math.Max(1, mesh.Replies.Sum(reply => reply?.Tokens ?? 0));
 
@@ -67,6 +72,10 @@ internal sealed class Results(TestQuestion[] questions, Contender mesh, IReadOnl
         foreach (var note in LeftOut())
             terminal.Print(Plain.Of(note));
         terminal.Print(Plain.Of(Verdict.Text));
+        if (Recommendation is not null)
+            terminal.Print(Plain.Of(Recommendation.Text + (Recommendation.Command is null ? "" : " To apply it:")));
+        if (Recommendation?.Command is { } command)
+            terminal.Print(Plain.Of(command));
     }
 
     /// <summary>With every reply.</summary>
@@ -91,6 +100,7 @@ internal sealed class Results(TestQuestion[] questions, Contender mesh, IReadOnl
             Parts,
             LeftOut = LeftOut(),
             Verdict,
+            Recommendation,
             Questions = mesh.Answered.Select(i => new
             {
                 questions[i].Domain,
@@ -108,7 +118,7 @@ internal sealed class Results(TestQuestion[] questions, Contender mesh, IReadOnl
         var asked = mesh.Answered.Length;
         if (asked < questions.Length)
             yield return $"The time ran out after {asked} of {questions.Length} questions, taken in random order. --time allows more, and --full asks all.";
-        if (experts.Where(one => one.Answered.Length < asked).Select(one => $"{one.Name} after {one.Answered.Length}").ToArray() is { Length: > 0 } dropped)
+        if (experts.Concat(Mixes).Where(one => one.Answered.Length < asked).Select(one => $"{one.Name} after {one.Answered.Length}").ToArray() is { Length: > 0 } dropped)
             yield return $"Experts that were clearly behind the mesh, and not the best, got fewer questions: stopped {string.Join(", ", dropped)}.";
     }
 

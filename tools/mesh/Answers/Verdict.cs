@@ -21,7 +21,7 @@ internal sealed record Verdict(Outcome Outcome, string? Expert, Eval.Estimate? P
     private const double SmallLead = 5;
 
     /// <summary>Below it the interval is too narrow: three wins in three questions would count as proof.</summary>
-    private const int MinQuestions = 10;
+    public const int MinQuestions = 10;
 
     /// <param name="lead">In points, over the strongest rival.</param>
     public static Outcome OutcomeOf(Eval.Estimate lead, int questions) =>
@@ -45,11 +45,14 @@ internal sealed record Verdict(Outcome Outcome, string? Expert, Eval.Estimate? P
         };
         return new(outcome, name, lead, string.Create(
             CultureInfo.InvariantCulture,
-            $"{opening} is {Whole(lead.Value)} points (95 % interval {Whole(lead.Low)} to {Whole(lead.High)}) on {count} question{(count == 1 ? "" : "s")}, "
+            $"{opening} is {InWords(lead)} on {count} question{(count == 1 ? "" : "s")}, "
             + $"at a cost of {expertsAsked:f2} experts per token instead of 1."));
 
         Eval.Estimate LeadOver(Contender one) => mesh.LeadOver(one, one.Answered).Points;
-
-        static int Whole(double points) => (int)Math.Round(points, MidpointRounding.AwayFromZero);
     }
+
+    public static string InWords(Eval.Estimate lead) =>
+        string.Create(CultureInfo.InvariantCulture, $"{Whole(lead.Value)} points (95 % interval {Whole(lead.Low)} to {Whole(lead.High)})");
+
+    private static int Whole(double points) => (int)Math.Round(points, MidpointRounding.AwayFromZero);
 }

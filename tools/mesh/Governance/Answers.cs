@@ -81,6 +81,9 @@ internal sealed record LearningAnswer(string? Pool = null);
 
 internal sealed record ArtifactAnswer(string Hash);
 
+/// <summary>What an expert does in <c>mesh</c>.</summary>
+internal sealed record RoleAnswer(string Role, string Reason);
+
 /// <param name="Progress">Share of the model that is downloaded or loaded, 0 to 1.</param>
 /// <param name="Model">Null until its header is read.</param>
 /// <param name="Name">Null from a router of an earlier release, as are <paramref name="Pool"/> and <paramref name="Loaded"/>.</param>
@@ -88,7 +91,8 @@ internal sealed record ExpertAnswer(
     string Id, string State, float Progress = 0, string? Reason = null, string? Worker = null, int ActiveSessions = 0, ModelAnswer? Model = null, string? Source = null,
     string? Name = null, IReadOnlyList<string>? Aliases = null, string? Pool = null, bool? Loaded = null, long UsedBytes = 0, DateTimeOffset? ExpiresAt = null,
     string? Device = null, int? GpuLayers = null, int? Layers = null, string? DeviceReason = null, string? ReplicaOf = null, string? OnlyByName = null, int? CpuExpertLayers = null,
-    string? SourceHash = null, bool? Kept = null, ChainAnswer? Chain = null, long? MissingBytes = null, string? OnServer = null)
+    string? SourceHash = null, bool? Kept = null, ChainAnswer? Chain = null, long? MissingBytes = null, string? OnServer = null,
+    RoleAnswer? InMesh = null)
 {
     public string Called => Name ?? Id;
 
@@ -114,7 +118,7 @@ internal sealed record ExpertAnswer(
 
 internal sealed record ModelAnswer(
     string? TokenizerFingerprint = null, int ContextLength = 0, long MemoryBytes = 0, float TokensPerSecond = 0, bool EmbeddingsOnly = false,
-    ProjectorAnswer? Projector = null, string? ProjectorRefusal = null);
+    ProjectorAnswer? Projector = null, string? ProjectorRefusal = null, long Parameters = 0);
 
 internal sealed record ProjectorAnswer(string? Type = null);
 

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Mesh.Governance.Members;
 using Mesh.Platform.Paths;
 using Mesh.Tool.Answers;
 using Mesh.Tool.Consensus;
@@ -21,7 +22,7 @@ internal static class AnswersVerb
             Description = "JSONL of {\"question\", \"accept\" or \"parts\"}; the default suits preset:smollm2.",
             DefaultValueFactory = _ => Bundled.Questions,
         };
-        var experts = new Option<string?>("--experts") { Description = "Experts to ask alone, or 'none'. Default: those of `mesh`." };
+        var experts = new Option<string?>("--experts") { Description = "Experts to ask alone, or 'none'. Default: the family of `mesh`." };
         var baseName = new Option<string?>("--base") { Description = "Base expert. Default: base." };
         var passes = new Option<int?>("--passes") { Description = "Tries for base and best expert. Default: 1." };
         var time = new Option<TimeSpan?>("--time") { Description = "Start no more questions after this. Default: 3m.", CustomParser = Durations.Parse, HelpName = "time" };
@@ -31,7 +32,7 @@ internal static class AnswersVerb
         Corpus.AtLeast(tokens, 1);
         var consensus = new ConsensusEval(terminal);
         var verb = new Verb(
-            "answers", "Tell whether a mesh or a consensus beats its experts.",
+            "answers", "Tell whether a mix or a consensus beats its experts, and recommend who should answer.",
             "mesh eval answers\nmesh eval answers --questions mine.jsonl --experts base,unix --json\nmesh eval answers --model panel --questions mine.jsonl --save catalog.json")
         {
             questions, experts, baseName, passes, consensus.Model, consensus.Samples, consensus.Save, time, full, tokens, atOnce,
@@ -59,8 +60,11 @@ internal static class AnswersVerb
                 return ExitCode.Ok;
             }
             var (alone, root) = await ExpertsAsync(router, arguments.GetValue(experts), arguments.GetValue(baseName), cancellationToken);
+            var (members, trials) = (MeshMembers.Of(await router.ExpertsAsync(cancellationToken)), new MixTrials(router, asked, terminal));
             var rules = new ContestRules(alone)
             {
+                Mixes = await trials.UsableAsync(members?.MixesOf(alone) ?? [], cancellationToken),
+                Adviser = members is null ? null : new(members, trials.SpeedAsync, await SignerAsync(router, mesh.Keys(arguments), cancellationToken)),
                 AddsWriters = arguments.GetValue(experts) is null,
                 Base = root,
                 Passes = arguments.GetValue(passes) ?? (isFull ? null : 1),
@@ -76,6 +80,20 @@ internal static class AnswersVerb
             return ExitCode.Ok;
         });
         return verb;
+    }
+
+    /// <summary>A member who may propose voters and whose key is here; null if there is none, or governance does not tell.</summary>
+    private static async Task<string?> SignerAsync(GovernanceClient router, string keys, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return !Directory.Exists(keys) ? null : (await router.ConfigurationAsync(cancellationToken)).Members
+                .FirstOrDefault(member => member.Has(Role.Deployer) && File.Exists(Path.Combine(keys, member.Name + ".key")))?.Name;
+        }
+        catch (ToolException)
+        {
+            return null;
+        }
     }
 
     private static TestQuestion[] Questions(string path)

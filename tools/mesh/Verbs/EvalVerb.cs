@@ -13,6 +13,9 @@ namespace Mesh.Tool.Verbs;
 /// <summary><c>mesh eval</c>: perplexity per domain of every expert and of every way to mix them. The table goes to standard output, progress to standard error.</summary>
 internal static class EvalVerb
 {
+    public const string PerplexityNote = "Perplexity alone earns no vote among chat models: a mix can predict texts better and still answer worse. "
+        + "To find out who should answer, run `mesh eval answers --questions FILE`.";
+
     public static Command Create(Terminal terminal)
     {
         var command = new Verb("eval", "Measure the perplexity of each expert and mix.", "mesh eval\nmesh eval --texts mine.jsonl --part all") { AnswersVerb.Create(terminal) };
@@ -65,6 +68,7 @@ internal static class EvalVerb
         foreach (var (name, mixture, other) in rows.Pairs)
             ratios.AddRow([name, .. columns.Select(c => Cell(c.Bootstrap.Ratio(mixture.Sums, other(c.Name).Sums), "f3"))]);
         Consoles.Out.Write(ratios);
+        Consoles.Out.Profile.Out.Writer.WriteLine(PerplexityNote);
     }
 
     private static string Cell(Estimate estimate, string format)

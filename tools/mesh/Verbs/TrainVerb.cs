@@ -68,6 +68,7 @@ internal static class TrainVerb
             var path = Path.GetFullPath(arguments.GetValue(output) ?? Bundled.GateToWrite(corpus.HasOwnTexts(arguments)));
             Directory.CreateDirectory(Path.GetDirectoryName(path)!);
             model.Save(path, line);
+            terminal.Say($"{EvalVerb.PerplexityNote}");
             Consoles.Out.WriteLine($"Written: {path}");
         }));
         return command;

@@ -167,6 +167,8 @@ public sealed class ProposeVerbTests : ServedTests
     [InlineData("propose", "rate-limit", "often")]
     [InlineData("propose", "replicas", "code", "0")]
     [InlineData("propose", "admit-expert", "a", "--model", "/m.gguf", "--replicas", "65")]
+    [InlineData("propose", "voters", "--dry-run")]
+    [InlineData("propose", "voters", "code", "--auto", "--dry-run")]
     [InlineData("propose", "nonsense")]
     public async Task Wrong_arguments_are_usage(params string[] arguments) => Assert.Equal(ExitCode.Usage, (await Cli.RunAsync(arguments)).Code);
 

@@ -48,6 +48,26 @@ internal static class ListVerb
         Columns.Print(rows, print);
         foreach (var waiting in experts.EnumerateArray().Where(expert => Field(expert, "missing_bytes").ValueKind == JsonValueKind.Number))
             print(Plain.Of($"{Text(waiting, "name")} is waiting for memory: {Text(waiting, "reason")}"));
+        PrintMembers(experts, print);
+    }
+
+    /// <summary>Experts with the same role and reason share a line. A router of an earlier release tells no roles.</summary>
+    private static void PrintMembers(JsonElement experts, Action<string> print)
+    {
+        const int Shown = 8;
+        string?[] order = ["leader", "voter", "specialist", "fallback", "none"];
+        var groups = experts.EnumerateArray().Select(expert => Field(expert, "in_mesh")).Where(part => Text(part, "role") is not null)
+            .GroupBy(part => (Role: Text(part, "role"), Reason: Text(part, "reason")), part => Text(part, "model"))
+            .OrderBy(group => Array.IndexOf(order, group.Key.Role)).ToList();
+        if (groups.Count == 0)
+            return;
+        print("");
+        print("Who answers for the model mesh:");
+        foreach (var group in groups)
+        {
+            var names = string.Join(", ", group.Take(Shown)) + (group.Count() > Shown ? $" and {group.Count() - Shown} more" : "");
+            print(Plain.Of($"  {(group.Key.Role == "none" ? "left out" : group.Key.Role),-10}  {names}: {group.Key.Reason}"));
+        }
     }
 
     private static JsonElement Field(JsonElement json, string name) => json.ValueKind == JsonValueKind.Object && json.TryGetProperty(name, out var value) ? value : default;

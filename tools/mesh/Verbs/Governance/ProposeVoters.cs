@@ -1,0 +1,43 @@
+using System.CommandLine;
+using Mesh.Contracts.Experts;
+using Mesh.Governance.Operations;
+using Mesh.Tool.Governance;
+
+namespace Mesh.Tool.Verbs.Governance;
+
+/// <summary><c>mesh propose voters</c>: who answers for the default ensemble.</summary>
+internal static class ProposeVoters
+{
+    public static Command Create(Terminal terminal)
+    {
+        var names = new Argument<string[]>("experts") { Description = "Its only members.", Arity = ArgumentArity.ZeroOrMore };
+        var auto = new Option<bool>("--auto") { Description = "Let the mesh choose them again." };
+        var command = new Verb("voters", "Choose the experts that answer for the model mesh.",
+            "mesh propose voters code unix --reason 'together they get more right'") { names, auto };
+        ProposalFlow.Attach(command, terminal, async context =>
+        {
+            var named = context.Arguments.GetValue(names) ?? [];
+            if (named.Length == 0 != context.Arguments.GetValue(auto))
+                throw ToolException.Usage("Give either the experts' names or --auto.");
+            var experts = named.Length == 0 ? [] : await context.Client.ExpertsAsync(context.Cancellation);
+            return new SetVoters([.. named.Select(name => IdOf(name, experts)).Distinct()]);
+        });
+        return command;
+    }
+
+    private static ExpertId IdOf(string name, IReadOnlyList<ExpertAnswer> experts)
+    {
+        var leader = experts.FirstOrDefault(expert => expert.InMesh?.Role == "leader");
+        return experts.FirstOrDefault(expert => expert.IsCalled(name)) switch
+        {
+            null => throw Refused($"There is no expert '{name}'. `mesh list` lists them."),
+            { ReplicaOf: { } first } => throw Refused($"'{name}' is a replica of the expert '{first}'. Name that expert instead."),
+            { Model.EmbeddingsOnly: true } => throw Refused($"'{name}' is for embeddings only, so it cannot vote."),
+            { Pool: { } pool } when leader is not null && pool != leader.Pool => throw Refused(
+                $"'{name}' is of another family than '{leader.Called}', which leads mesh. To change the family, name it first in Mesh__Models."),
+            var found => ExpertId.Parse(found.Id),
+        };
+
+        static ToolException Refused(string why) => new(ExitCode.Refused, why);
+    }
+}
