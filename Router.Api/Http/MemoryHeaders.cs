@@ -8,6 +8,9 @@ internal static class MemoryHeaders
     /// <summary>In a request it turns memories off. In the response to a correction it has the new memory's id.</summary>
     public const string Memory = "x-mesh-memory";
 
+    /// <summary>In the response to a first correction, the embedding model to pull if the mesh has none.</summary>
+    public const string SuggestedEmbedder = "x-mesh-suggested-embedder";
+
     /// <summary>The field of a response's <c>mesh</c> that lists the memories it used.</summary>
     public const string Note = "memories";
 

@@ -5,11 +5,14 @@ using Mesh.Memory.Words;
 
 namespace Mesh.Memory;
 
-/// <summary>Finds the memories that answer a message. The words choose a few, and a model decides where the words leave doubt. Safe for concurrent use.</summary>
-/// <param name="judge">Null: the words decide alone.</param>
-public sealed class MemoryIndex(VectorJudge? judge = null)
+/// <summary>Finds the memories that answer a message. An embedding model and rare letter groups decide, and rules only veto. Safe for concurrent use.</summary>
+/// <param name="embedders">Null: the letters decide alone.</param>
+public sealed class MemoryIndex(Embedders? embedders = null)
 {
-    private const int MaxHits = 3, MaxDoubtful = 4;
+    private const int MaxHits = 3;
+
+    /// <summary>Further memories are embedded only when a question shares letters with them.</summary>
+    private const long MaxVectorBytes = 128 << 20;
 
     private readonly ConcurrentDictionary<string, ScopeIndex> _scopes = [];
     private readonly Lock _writing = new();
@@ -17,9 +20,8 @@ public sealed class MemoryIndex(VectorJudge? judge = null)
     /// <summary>An id may be in several scopes. Adding it to a scope again overwrites it.</summary>
     public void Add(string scope, string id, string question, string correction)
     {
-        var entry = new Entry(id, question, correction, ScopeIndex.TermsOf(new(question)));
         lock (_writing)
-            _scopes.GetOrAdd(scope, _ => new()).Add(entry);
+            _scopes.GetOrAdd(scope, _ => new()).Add(new(id, question, correction));
     }
 
     public void Remove(string scope, string id)
@@ -40,55 +42,53 @@ public sealed class MemoryIndex(VectorJudge? judge = null)
         if (!_scopes.TryGetValue(scope, out var index))
             return [];
         var asked = new Wording(question);
-        if (index.Alike(ScopeIndex.TermsOf(asked)) is not [_, ..] alike)
-            return [];
-        var answer = new Wording(correction);
-        return [.. alike.Where(old => Replacement.Holds(new(old.Question), new(old.Correction), asked, answer)).Select(old => old.Id).Order(StringComparer.Ordinal)];
+        return [.. index.Alike(asked).Where(old => Replacement.Deletes(new(old.Question), new(old.Correction), asked, new(correction)))
+            .Select(old => old.Id).Order(StringComparer.Ordinal)];
     }
 
     /// <summary>The best memory for each question of a message, and at most three.</summary>
     /// <param name="scopes">Of two memories that both ask the same, that of the earlier scope wins. Within a scope the greater id counts as newer.</param>
     public async ValueTask<IReadOnlyList<MemoryHit>> FindAsync(IReadOnlyList<string> scopes, string message, CancellationToken cancellationToken)
     {
-        if (!scopes.Any(_scopes.ContainsKey))
+        (string, ScopeIndex)[] indexes = [.. from scope in scopes let index = _scopes.GetValueOrDefault(scope) where index is not null select (scope, index)];
+        if (indexes.Length == 0)
             return [];
-        var questions = new List<Candidate[]>();
+        var searches = new List<QuestionSearch>();
         foreach (var question in Sentences.Of(message))
         {
-            questions.Add(CandidatesFor(scopes, question));
-            if (questions is [[{ Hit.Score: 1 }, ..]])
+            searches.Add(new(indexes, question));
+            if (searches is [{ HasSame: true }] && question.Text == message)
                 break;
         }
-        var doubtful = questions.SelectMany(all => all.TakeWhile(one => one.Verdict != Verdict.Same)).OrderByDescending(one => one.Verdict).Take(MaxDoubtful).ToList();
-        var distances = judge is null || doubtful.Count == 0 ? []
-            : await judge.CompareAsync(doubtful.ConvertAll(one => (one.Entry.Question, one.Asked)), doubtful[^1].Verdict == Verdict.Possible, cancellationToken);
-        return [.. questions.Select(all => Newest(Array.FindAll(all, IsUsed))).OfType<Candidate>().Select(one => one.Hit)
-            .OrderByDescending(hit => hit.Score).DistinctBy(hit => hit.Id).Take(MaxHits)];
-
-        // It may have been deleted while the model worked.
-        bool IsUsed(Candidate one) => distances.ElementAtOrDefault(doubtful.IndexOf(one)) is var distance
-            && (one.Verdict == Verdict.Possible ? distance == Distance.Near : distance != Distance.Far) && _scopes.GetValueOrDefault(one.Hit.Scope)?.Has(one.Entry) == true;
+        var meanings = await ReadAsync(scopes[0], searches.FindAll(search => search.NeedsModel), cancellationToken);
+        return [.. searches.Select(search => search.Choose(meanings)).OfType<MemoryHit>().OrderByDescending(hit => hit.Score).DistinctBy(hit => hit.Id).Take(MaxHits)];
     }
 
-    /// <summary>The first, unless a newer one says the same sentence with another value. That one was worded too freely to delete the first.</summary>
-    private static Candidate? Newest(Candidate[] used) => used is not [var best, ..] ? null : used
-        .Where(one => one == best || (one.ScopeRank == best.ScopeRank && one.Entry.Subjects == best.Entry.Subjects
-            && Replacement.DiffersInValue(new(best.Entry.Correction), new(one.Entry.Correction), new(best.Entry.Question), new(one.Entry.Question))
-            && Comparison.Of(new(best.Entry.Question), new(best.Entry.Correction), new(one.Entry.Question)).Verdict >= Verdict.Likely))
-        .MaxBy(one => one.Hit.Id, StringComparer.Ordinal);
-
-    private Candidate[] CandidatesFor(IReadOnlyList<string> scopes, Wording asked)
+    /// <summary>Embeds a few memories that have no vector of the current model. A search does not wait for this: it embeds those that share most letters with it.</summary>
+    /// <returns>False if there is nothing to do now.</returns>
+    public async Task<bool> EmbedSomeAsync(CancellationToken cancellationToken)
     {
-        var terms = ScopeIndex.TermsOf(asked);
-        var all =
-            from scope in scopes.Index()
-            from entry in _scopes.GetValueOrDefault(scope.Item)?.Nearest(terms) ?? []
-            let result = Comparison.Of(new(entry.Question), new(entry.Correction), asked)
-            where result.Verdict != Verdict.Different
-            select new Candidate(new(scope.Item, entry.Id, result.Score), entry, asked.Text, result.Verdict, scope.Index);
-        return [.. all.OrderByDescending(one => one.Verdict).ThenBy(one => one.ScopeRank).ThenByDescending(one => one.Hit.Score)
-            .ThenByDescending(one => one.Hit.Id, StringComparer.Ordinal)];
+        if (embedders is null || _scopes.IsEmpty || await embedders.ChooseAsync(cancellationToken) is not var (embedder, model))
+            return false;
+        var scopes = _scopes.Values.Select(index => index.Unembedded(model)).ToList();
+        // Small scopes come first, so that one owner's import delays nobody else.
+        if (scopes.Sum(scope => (long)scope.Done) * model.Width >= MaxVectorBytes
+            || scopes.OrderBy(scope => scope.Done).FirstOrDefault(scope => scope.Next.Length > 0).Next is not { } entries
+            || await embedder.EmbedAsync([.. entries.Select(entry => entry.Question)], Embedder.BatchTimeout, cancellationToken) is not { } vectors)
+            return false;
+        foreach (var (entry, vector) in entries.Zip(vectors))
+            entry.SetVector(model, vector);
+        return true;
     }
 
-    private sealed record Candidate(MemoryHit Hit, Entry Entry, string Asked, Verdict Verdict, int ScopeRank);
+    private async Task<Meanings?> ReadAsync(string owner, List<QuestionSearch> searches, CancellationToken cancellationToken)
+    {
+        if (embedders is null || searches.Count == 0 || await embedders.ChooseAsync(cancellationToken) is not var (embedder, model))
+            return null;
+        var meanings = new Meanings(embedder, model, owner);
+        if (!await meanings.AddAsync(searches.Select(search => search.Asked.Text), cancellationToken))
+            return null;
+        searches.ForEach(search => search.AddNearest(meanings));
+        return await meanings.AddAsync(searches.SelectMany(search => search.Texts), cancellationToken) ? meanings : null;
+    }
 }

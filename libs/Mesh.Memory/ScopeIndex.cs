@@ -1,54 +1,47 @@
 using System.Buffers;
 using System.Runtime.InteropServices;
-using Mesh.Memory.Matching;
+using Mesh.Memory.Vectors;
 using Mesh.Memory.Words;
 
 namespace Mesh.Memory;
 
-/// <param name="Terms">The hashes under which it is listed.</param>
-internal sealed record Entry(string Id, string Question, string Correction, long[] Terms)
-{
-    public long Subjects => Terms[1];
-}
-
-/// <summary>The inverted index of one scope. Its results do not depend on the order in which memories came. Safe for concurrent use.</summary>
+/// <summary>The memories of one scope, by their letter groups and by their vectors. Safe for concurrent use.</summary>
 internal sealed class ScopeIndex
 {
-    private const int MaxCandidates = 24;
+    private const int MaxByLetters = 16, MaxByVector = 8, MaxAlike = 64;
+
+    /// <summary>A search reads the rarest groups first, and stops after so many listed memories.</summary>
+    private const int MaxRead = 400_000;
+
+    /// <summary>Added to the number of memories, so that a group does not count as common among three.</summary>
+    private const double Smoothing = 10;
 
     private readonly Lock _lock = new();
     private readonly Dictionary<string, int> _slots = [];
-    private readonly Dictionary<long, List<int>> _lists = [];
-    private readonly List<Entry?> _entries = [];
-    private readonly Stack<int> _free = [];
 
-    /// <summary>Of each slot. A shorter question wins a tie, and then the hash of the id decides.</summary>
-    private readonly List<uint> _tieBreaks = [];
+    /// <summary>A list keeps the slots of removed memories until <see cref="Compact"/>. Its count leaves them out.</summary>
+    private readonly Dictionary<long, (List<int> Slots, int Count)> _lists = [];
+    private readonly List<(Entry? Entry, float Scale)> _entries = [];
+
+    /// <summary>All slots before this one have a vector of this model.</summary>
+    private (Calibration? Model, int Slot) _embedded;
 
     public bool IsEmpty => _slots.Count == 0;
 
-    /// <summary>The whole question, its subjects together, and then its words.</summary>
-    public static long[] TermsOf(Wording question) =>
-    [
-        Hash($"={question.Plain}"),
-        Hash($"@{string.Join(' ', question.Subjects.Select(at => question[at].Key).Order(StringComparer.Ordinal))}"),
-        .. question.Strong.Length > Comparison.MaxWords ? [] : question.Strong.Select(at => Hash($" {question[at].Key}")).Distinct(),
-    ];
-
     public void Add(Entry entry)
     {
+        var terms = TermsOf(entry);
         lock (_lock)
         {
             Remove(entry.Id);
-            if (!_free.TryPop(out var slot))
+            var slot = _slots[entry.Id] = _entries.Count;
+            _entries.Add((entry, 1 / MathF.Sqrt(terms.Length)));
+            foreach (var term in terms)
             {
-                slot = _entries.Count;
-                _entries.Add(null);
-                _tieBreaks.Add(0);
+                ref var list = ref CollectionsMarshal.GetValueRefOrAddDefault(_lists, term, out _);
+                (list.Slots ??= new(1)).Add(slot);
+                list.Count++;
             }
-            (_slots[entry.Id], _entries[slot], _tieBreaks[slot]) = (slot, entry, (uint)(byte.MaxValue - entry.Terms.Length) << 24 | (uint)Hash(entry.Id) & 0xFFFFFF);
-            foreach (var term in entry.Terms)
-                (CollectionsMarshal.GetValueRefOrAddDefault(_lists, term, out _) ??= new(1)).Add(slot);
         }
     }
 
@@ -58,75 +51,119 @@ internal sealed class ScopeIndex
         {
             if (!_slots.Remove(id, out var slot))
                 return;
-            foreach (var term in _entries[slot]!.Terms)
-            {
-                var list = _lists[term];
-                list[list.IndexOf(slot)] = list[^1];
-                list.RemoveAt(list.Count - 1);
-                if (list.Count == 0)
+            foreach (var term in TermsOf(_entries[slot].Entry!))
+                if (--CollectionsMarshal.GetValueRefOrNullRef(_lists, term).Count == 0)
                     _lists.Remove(term);
-            }
-            _entries[slot] = null;
-            _free.Push(slot);
+            _entries[slot] = default;
+            if (_entries.Count > 2 * _slots.Count)
+                Compact();
         }
     }
 
     public bool Has(Entry entry)
     {
         lock (_lock)
-            return _slots.TryGetValue(entry.Id, out var slot) && _entries[slot] is { } now && (now.Question, now.Correction) == (entry.Question, entry.Correction);
+            return _slots.TryGetValue(entry.Id, out var slot) && _entries[slot].Entry is { } now && (now.Question, now.Correction) == (entry.Question, entry.Correction);
     }
 
-    /// <summary>Those with the same question, and those with the same subjects unless they are too many to compare in an import.</summary>
-    public Entry[] Alike(long[] terms)
+    /// <summary>Those with the same <see cref="Wording.Plain"/>.</summary>
+    public Entry[] Same(Wording question) => Array.FindAll(Listed(PlainTermOf(question)), entry => new Wording(entry.Question).Plain == question.Plain);
+
+    /// <summary>Also those with the same content words, unless they are too many to compare in an import.</summary>
+    public IEnumerable<Entry> Alike(Wording question) => Listed(PlainTermOf(question)).Union(Listed(ContentTermOf(question)));
+
+    /// <summary>From 0 to 1. A rare group counts more, and one that the correction has is not held against the question.</summary>
+    public double SharedLetters(Wording known, Wording answer, Wording asked)
     {
         lock (_lock)
-            return [.. ListOf(terms[0]).Union(ListOf(terms[1]) is { Count: <= MaxCandidates } few ? few : []).Select(slot => _entries[slot]!)];
+            return known.Groups.Length == 0 || asked.Groups.Length == 0 ? 0
+                : Math.Sqrt(ShareOf(known.Groups, asked.Groups) * ShareOf(asked.Groups, known.Groups.Concat(answer.Groups)));
+
+        double ShareOf(long[] groups, IEnumerable<long> others) => groups.Intersect(others).Sum(WeightOf) / groups.Sum(WeightOf);
     }
 
-    /// <summary>Those that share the most terms. A rare term counts more.</summary>
-    public Entry[] Nearest(long[] terms)
+    public Entry[] Nearest(Wording question)
     {
+        var groups = question.Groups;
         lock (_lock)
         {
-            if (!Array.Exists(terms, _lists.ContainsKey))
-                return [];
-            var rented = ArrayPool<int>.Shared.Rent(_entries.Count);
-            var sums = rented.AsSpan(0, _entries.Count);
-            sums.Clear();
-            foreach (var list in terms.Select(ListOf).Where(list => list.Count > 0))
+            var (sums, read) = (ArrayPool<float>.Shared.Rent(_entries.Count), 0);
+            Array.Clear(sums, 0, _entries.Count);
+            foreach (var group in groups.Where(_lists.ContainsKey).OrderByDescending(WeightOf).TakeWhile(_ => read < MaxRead))
             {
-                var weight = 1 + int.Log2(_slots.Count / list.Count);
-                foreach (var slot in CollectionsMarshal.AsSpan(list))
+                var (weight, list) = ((float)WeightOf(group), _lists[group]);
+                foreach (var slot in CollectionsMarshal.AsSpan(list.Slots))
                     sums[slot] += weight;
+                read += list.Count;
             }
-            var best = Best(sums);
-            ArrayPool<int>.Shared.Return(rented);
+            var best = Best(MaxByLetters, slot => sums[slot] * _entries[slot].Scale);
+            ArrayPool<float>.Shared.Return(sums);
             return best;
         }
     }
 
-    /// <summary>FNV-1a, which is the same in every process. A collision only adds a candidate.</summary>
-    private static long Hash(string text)
+    public Entry[] Nearest(Calibration model, Embedding vector)
     {
-        var hash = 0xCBF29CE484222325;
-        foreach (var letter in text)
-            hash = (hash ^ letter) * 0x100000001B3;
-        return (long)hash;
+        lock (_lock)
+            return Best(MaxByVector, slot => _entries[slot].Entry?.VectorOf(model)?.Cosine(vector) ?? 0);
     }
 
-    private List<int> ListOf(long term) => _lists.GetValueOrDefault(term) ?? [];
-
-    private Entry[] Best(ReadOnlySpan<int> sums)
+    /// <summary>The next memories without a vector of this model, and about how many have one.</summary>
+    public (Entry[] Next, int Done) Unembedded(Calibration model)
     {
-        var (best, floor) = (new PriorityQueue<int, long>(), (long)uint.MaxValue);
-        for (var slot = 0; slot < sums.Length; slot++)
-            if (((long)sums[slot] << 32 | _tieBreaks[slot]) is var rank && rank > floor)
+        lock (_lock)
+        {
+            var slot = _embedded.Model == model ? _embedded.Slot : 0;
+            while (slot < _entries.Count && (_entries[slot].Entry is not { } entry || entry.VectorOf(model) is not null))
+                slot++;
+            _embedded = (model, slot);
+            return ([.. _entries.Skip(slot).Take(Embedder.BatchSize).Select(one => one.Entry).OfType<Entry>()], slot);
+        }
+    }
+
+    private static long PlainTermOf(Wording question) => Wording.Hash($"\0={question.Plain}");
+
+    private static long ContentTermOf(Wording question) => question.Groups.Aggregate(1L, (all, group) => all ^ group);
+
+    private static long[] TermsOf(Entry entry)
+    {
+        var question = new Wording(entry.Question);
+        return [PlainTermOf(question), ContentTermOf(question), .. question.Groups];
+    }
+
+    private Entry[] Listed(long term)
+    {
+        lock (_lock)
+            return _lists.TryGetValue(term, out var list) && list.Count <= MaxAlike ? [.. list.Slots.Select(slot => _entries[slot].Entry).OfType<Entry>()] : [];
+    }
+
+    private double WeightOf(long group) => Math.Log(1 + (_slots.Count + Smoothing) / Math.Max(1, _lists.GetValueOrDefault(group).Count));
+
+    /// <summary>Of those with a score above 0.</summary>
+    private Entry[] Best(int count, Func<int, float> scoreOf)
+    {
+        var (best, floor) = (new PriorityQueue<int, float>(), 0f);
+        for (var slot = _entries.Count - 1; slot >= 0; slot--)
+            if (scoreOf(slot) is var score && score > floor)
             {
-                best.Enqueue(slot, rank);
-                if (best.Count > MaxCandidates)
+                best.Enqueue(slot, score);
+                if (best.Count > count)
                     best.TryDequeue(out _, out floor);
             }
-        return [.. best.UnorderedItems.Select(item => _entries[item.Element]!)];
+        return [.. best.UnorderedItems.Select(item => _entries[item.Element].Entry!)];
+    }
+
+    private void Compact()
+    {
+        var next = 0;
+        var moved = _entries.ConvertAll(one => one.Entry is null ? -1 : _slots[one.Entry.Id] = next++);
+        _entries.RemoveAll(one => one.Entry is null);
+        foreach (var (slots, _) in _lists.Values)
+        {
+            slots.RemoveAll(slot => moved[slot] < 0);
+            foreach (ref var slot in CollectionsMarshal.AsSpan(slots))
+                slot = moved[slot];
+        }
+        _embedded = default;
     }
 }

@@ -24,6 +24,10 @@ public sealed record MemoryView(string Id, string Question, string Correction, l
 {
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull), Description("The ids of the older memories that a new one has replaced.")]
     public IReadOnlyList<string>? Replaced { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    [Description("With your first correction, if the mesh has no embedding model: one to pull. Without it, only close wordings find a memory.")]
+    public string? SuggestedEmbedder { get; init; }
 }
 
 public sealed record MemoryList(IReadOnlyList<MemoryView> Data, bool HasMore, int Total);

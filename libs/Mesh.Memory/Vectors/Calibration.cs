@@ -1,41 +1,55 @@
-using System.Numerics.Tensors;
+using Mesh.Memory.Words;
 
 namespace Mesh.Memory.Vectors;
 
-/// <summary>What a model's similarities mean. Each model has its own scale, and some know nothing, so each is tried on the same few questions.</summary>
-internal sealed record Calibration(bool IsUseful, float Near, float Far)
+/// <summary>What a model's cosines mean. Each model has its own scale, and some know nothing, so each is tried on sample.txt.</summary>
+internal sealed class Calibration
 {
-    /// <summary>The share of pairs in which a rewording must be nearer than another question.</summary>
-    private const double MinOrdered = 0.8;
+    /// <summary>The meaning that the sample's other questions and its rewordings have on average. The same text has 1.</summary>
+    private const double OtherMeaning = 0.56, SameMeaning = 0.82;
 
-    /// <summary>A question, a rewording, and another question about the same thing. The last shares no fewer words, so a model that only counts words fails.</summary>
-    public static string[][] Probes { get; } =
-    [
-        ["Who repairs the lift?", "Which mechanic services the lift?", "Which music plays in the lift?"],
-        ["What does a nurse earn?", "How high is a nurse's salary?", "What shoes are good for a nurse?"],
-        ["How many people live in Tarvik?", "What is Tarvik's population?", "What grows in Tarvik?"],
-        ["What does the parrot eat?", "Which food should I give the parrot?", "Which words should I teach the parrot?"],
-        ["When was Helena born?", "What is Helena's birthday?", "What was Helena's hobby?"],
-        ["What is the jacket made of?", "Which material does the jacket have?", "Which shop has the jacket?"],
-        ["How do I cancel my subscription?", "What must I do to end the subscription?", "Which films come with my subscription?"],
-        ["What is Oskar's profession?", "What does Oskar do for a living?", "What is Oskar having for lunch?"],
-        ["Where can guests leave their cars?", "Is there parking for guests?", "Is there breakfast for guests?"],
-        ["Who won the chess cup?", "Which player became champion in the chess cup?", "What are the rules of the chess cup?"],
-        ["Why is the pool shut?", "What caused the closure of the pool?", "What is the shape of the pool?"],
-        ["How long does the drone's battery last?", "What flight time has the drone on one charge?", "Which camera does the drone carry?"],
-    ];
+    /// <summary>The share of rows in which the rewording must be nearer than the other question.</summary>
+    private const double MinOrdered = 0.75;
 
-    /// <param name="vectors">Of each row of <see cref="Probes"/>.</param>
-    public static Calibration Of(IReadOnlyList<IReadOnlyList<float[]>> vectors)
+    /// <summary>A difference is one of time if it follows the sample's direction nearly as well as the sample does, and better than chance can.</summary>
+    private const double TimeShare = 0.85, MinTimeCosine = 0.45;
+
+    private static readonly Dictionary<string, string[][]> Sample =
+        BuiltInText.SectionsOf("sample").ToDictionary(section => section.Name, section => Array.ConvertAll(section.Lines, line => line.Split('|')));
+
+    private readonly double _same, _other, _minTime;
+    private readonly Embedding _time;
+
+    /// <param name="vectors">Of <see cref="Texts"/>.</param>
+    public Calibration(Dictionary<string, Embedding> vectors)
     {
-        var (same, other) = (Sorted(1), Sorted(2));
-        var ordered = same.Sum(one => other.Count(value => one > value)) / (double)(same.Length * other.Length);
-        return new(ordered >= MinOrdered, Near: other[other.Length * 3 / 4], Far: Math.Min(same[0], other[other.Length / 2]));
+        var (same, other) = (Cosines("questions", 1), Cosines("questions", 2));
+        (_same, _other) = (Math.Min(same.Average(), 0.999), other.Average());
+        IsUseful = _same > _other && same.Zip(other).Count(pair => pair.First > pair.Second) >= MinOrdered * same.Length;
+        (Synonyms, OtherWords) = (Cosines("words", 1).Average(), Cosines("words", 2).Average());
+        var steps = Array.ConvertAll(Sample["times"], row => vectors[row[0]].Minus(vectors[row[1]]));
+        _time = new([.. Enumerable.Range(0, steps[0].Length).Select(at => steps.Sum(step => step[at]))]);
+        _minTime = Math.Max(MinTimeCosine, TimeShare * steps.Average(step => _time.Cosine(new(step))));
 
-        float[] Sorted(int column) => [.. vectors.Select(row => Similarity(row[0], row[column])).Order()];
+        float[] Cosines(string section, int column) => Array.ConvertAll(Sample[section], row => vectors[row[0]].Cosine(vectors[row[column]]));
     }
 
-    public Distance Between(float[] one, float[] other) => Similarity(one, other) is var value && value > Near ? Distance.Near : value < Far ? Distance.Far : Distance.Unknown;
+    public static IEnumerable<string> Texts => Sample.Values.SelectMany(rows => rows).SelectMany(row => row);
 
-    private static float Similarity(float[] one, float[] other) => one.Length > 0 && one.Length == other.Length ? TensorPrimitives.CosineSimilarity(one, other) : float.NaN;
+    public bool IsUseful { get; }
+
+    public int Width => _time.Width;
+
+    /// <summary>The usual cosine of two words that mean the same.</summary>
+    public double Synonyms { get; }
+
+    /// <summary>The usual cosine of two different things of one kind.</summary>
+    public double OtherWords { get; }
+
+    public double MeaningOf(double cosine) => cosine > _same
+        ? Math.Min(1, double.Lerp(SameMeaning, 1, (cosine - _same) / (1 - _same)))
+        : double.Lerp(OtherMeaning, SameMeaning, (cosine - _other) / (_same - _other));
+
+    /// <summary>Another tense moves a vector only a little, but in much the same direction for all verbs and languages.</summary>
+    public bool DifferInTime(Embedding one, Embedding other) => Math.Abs(_time.Cosine(new(one.Minus(other)))) >= _minTime;
 }

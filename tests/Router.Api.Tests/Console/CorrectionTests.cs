@@ -34,7 +34,11 @@ public sealed class CorrectionTests(Browser browser) : ConsoleTest(browser)
         await page.GetByLabel("The right answer").FillAsync(Right);
         await CheckAsync(page, "a vote and a correction");
         await Button(page, "Remember").ClickAsync();
-        await Expect(page.Locator(".memory span")).ToHaveTextAsync($"Remembered: {Right}");
+        await Expect(page.Locator(".memory span").First).ToHaveTextAsync($"Remembered: {Right}");
+        await Expect(page.Locator(".memory.offer")).ToContainTextAsync("embeddinggemma");
+        await page.RouteAsync("**/api/pull", route => route.FulfillAsync(new() { Body = "{\"status\":\"pulling manifest\"}\n{\"status\":\"success\"}\n" }));
+        await Button(page, "Download it").ClickAsync();
+        await Expect(page.Locator(".memory.offer")).ToContainTextAsync("by meaning");
 
         await Button(page, "Answer again").ClickAsync();
         await Expect(page.Locator(".consensus summary")).ToContainTextAsync("Agreement 100%");

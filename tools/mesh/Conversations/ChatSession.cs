@@ -13,6 +13,9 @@ internal sealed class ChatSession(Terminal terminal, ChatModel model, ChatReques
 
     private UsedMemory[] _used = [];
 
+    /// <summary>Gets the embedding model that the router suggests after a correction, or null.</summary>
+    public required Func<string?, CancellationToken, Task> OfferEmbedderAsync { get; init; }
+
     /// <summary>An answer that was stopped or broke off is remembered as far as it came.</summary>
     /// <exception cref="ToolException">There is no answer, or not all of it.</exception>
     public async Task AskAsync(Message question, CancellationToken cancellationToken)
@@ -50,6 +53,7 @@ internal sealed class ChatSession(Terminal terminal, ChatModel model, ChatReques
         var memory = await model.Memories.AddAsync(new(question.Content, correction), cancellationToken);
         conversation.Correct(correction);
         Note($"Remembered as {memory.Id}.");
+        await OfferEmbedderAsync(memory.SuggestedEmbedder, cancellationToken);
     }
 
     private void MakeRoomForImages(Message question)

@@ -12,17 +12,19 @@ internal sealed class MemoryClient(GovernanceClient router)
     /// <summary>A model may have to load and read the questions.</summary>
     private static readonly TimeSpan WriteTimeout = TimeSpan.FromMinutes(5);
 
+    public GovernanceClient Router => router;
+
     public async Task<StoredMemory> AddAsync(NewMemory memory, CancellationToken cancellationToken) =>
         Read(await router.PostAsync(Route, Json(memory), cancellationToken, WriteTimeout));
 
     /// <summary>Stores the memories from <paramref name="first"/> on that fit into one request.</summary>
-    /// <returns>Their number, at least 1.</returns>
-    public async Task<int> AddBatchAsync(List<NewMemory> memories, int first, CancellationToken cancellationToken)
+    /// <returns>Their number, at least 1, and the embedding model that the router suggests.</returns>
+    public async Task<(int Count, string? Embedder)> AddBatchAsync(List<NewMemory> memories, int first, CancellationToken cancellationToken)
     {
         var bytes = 0;   // the JSON is ASCII
         string[] batch = [.. memories.Skip(first).Take(MaxBatch).Select(Json).TakeWhile((json, i) => (bytes += json.Length + 1) <= MaxBatchBytes || i == 0)];
-        router.Read(await router.PostAsync(Route, $$"""{"memories":[{{string.Join(',', batch)}}]}""", cancellationToken, WriteTimeout), MemoryWire.Default.MemoryPage);
-        return batch.Length;
+        var added = await router.PostAsync(Route, $$"""{"memories":[{{string.Join(',', batch)}}]}""", cancellationToken, WriteTimeout);
+        return (batch.Length, router.Read(added, MemoryWire.Default.MemoryPage).Data.FirstOrDefault()?.SuggestedEmbedder);
     }
 
     /// <summary>Oldest first, so that an import of the list keeps which one is newer.</summary>

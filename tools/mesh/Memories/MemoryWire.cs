@@ -5,7 +5,8 @@ namespace Mesh.Tool.Memories;
 internal sealed record NewMemory(string Question, string Correction, bool UntrustedMachines = false, string? Label = null);
 
 internal sealed record StoredMemory(
-    string Id, string Question, string Correction, long Created, string Label, string Hash, bool Shared, bool Own, bool UntrustedMachines, string[]? Replaced = null);
+    string Id, string Question, string Correction, long Created, string Label, string Hash, bool Shared, bool Own, bool UntrustedMachines, string[]? Replaced = null,
+    string? SuggestedEmbedder = null);
 
 internal sealed record MemoryPage(StoredMemory[] Data, bool HasMore = false);
 

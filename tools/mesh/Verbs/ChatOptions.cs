@@ -4,6 +4,7 @@ using Mesh.Contracts.Experts;
 using Mesh.Platform.Files;
 using Mesh.Tool.Conversations;
 using Mesh.Tool.Governance;
+using Mesh.Tool.Pulling;
 
 namespace Mesh.Tool.Verbs;
 
@@ -56,7 +57,10 @@ internal sealed class ChatOptions
         using (_terminal.Streams.OnInterrupt(stop.Cancel))
         {
             var model = await ChatModel.FindAsync(router, settings.Model, stop.Token);
-            session = new(_terminal, model, settings, conversation, showsReasoning: pipe is null && _terminal.Streams.IsOutputTerminal);
+            session = new(_terminal, model, settings, conversation, showsReasoning: pipe is null && _terminal.Streams.IsOutputTerminal)
+            {
+                OfferEmbedderAsync = (name, step) => EmbedderOffer.MakeAsync(name, router, _terminal, _terminal.IsInteractive, step),
+            };
             if (pipe is not null || given.Length > 0)
             {
                 await session.AskAsync(new("user", await PromptAsync(given, pipe, stop.Token)) { Images = images.Take() }, stop.Token);

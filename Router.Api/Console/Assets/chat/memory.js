@@ -30,6 +30,8 @@ export function correctButton(message, question, notes) {
       try {
         const response = await post("/mesh/feedback", { completion_id: message.id, model: message.model, prompt: asked.value.trim(), correction: right.value.trim() });
         notes.append(lineOf(`Remembered: ${right.value.trim()}`, response.headers.get("x-mesh-memory")));
+        const embedder = response.headers.get("x-mesh-suggested-embedder");
+        if (embedder) notes.append(offerOf(embedder));
         announce("Remembered.");
         close();
       } catch (error) {
@@ -48,6 +50,22 @@ export function correctButton(message, question, notes) {
       button.hidden = false;
       button.focus();
     }
+  }
+}
+
+function offerOf(model) {
+  const said = element("span", { textContent: `Without an embedding model, only close wordings find a memory. ${model} knows many languages.` });
+  const button = element("button", { type: "button", className: "small", textContent: "Download it", onclick: pull });
+  return element("p", { className: "memory offer" }, said, " ", button);
+
+  async function pull() {
+    button.hidden = true;
+    announce(said.textContent = `Downloading ${model}. Keep this page open.`);
+    // As a stream, so that no proxy gives up on it. Its last line has the outcome.
+    const last = await post("/api/pull", { model }).then(async response => JSON.parse((await response.text()).trim().split("\n").pop()))
+      .catch(error => ({ error: error.message }));
+    button.hidden = last.status === "success";
+    announce(said.textContent = button.hidden ? "The mesh now finds memories by meaning." : `Failed to download it: ${last.error ?? "The stream was interrupted."}`);
   }
 }
 

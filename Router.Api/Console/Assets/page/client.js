@@ -23,7 +23,8 @@ export function setKey(value) {
 
 export class ApiError extends Error {
   constructor(status, body) {
-    super(body?.error?.message ?? body?.detail ?? body?.title ?? `The router answered with status ${status}.`);   // OpenAI's error, or governance's problem
+    // OpenAI's error, Ollama's, or governance's problem.
+    super(body?.error?.message ?? (typeof body?.error === "string" ? body.error : null) ?? body?.detail ?? body?.title ?? `The router answered with status ${status}.`);
     this.status = status;
     this.code = body?.error?.code ?? body?.code;
     this.param = body?.error?.param;

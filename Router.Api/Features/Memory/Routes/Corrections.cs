@@ -20,6 +20,7 @@ internal sealed class Corrections(MemoryFields fields, MemoryWriter writer, Memo
         var draft = fields.Read(rating, caller, question, labels.IsTainted(completion) ? Label.External : Label.Trusted);
         var added = await MemoryEndpoints.WithStoreAsync(() => writer.AddAsync([draft], context.RequestAborted));
         context.Response.Headers[MemoryHeaders.Memory] = added[0].Memory.Id;
+        context.Response.Headers[MemoryHeaders.SuggestedEmbedder] = added[0].SuggestedEmbedder;
     }
 
     public bool MayRepeatMemory(Caller caller, string completion) => recent.Find(caller, completion)?.IsPrivate ?? table.MayHaveAnyFor(caller);

@@ -43,7 +43,8 @@ internal static class MemoryEndpoints
     {
         var caller = Caller.Of(context);
         var (drafts, isList) = await RequestBody.ReadAsync(context, body => (fields.ReadAll(body, caller), body.Has("memories")));
-        var views = (await writer.AddAsync(drafts, context.RequestAborted)).ConvertAll(added => ViewOf(added.Memory, caller, table) with { Replaced = added.Replaced });
+        var views = (await writer.AddAsync(drafts, context.RequestAborted))
+            .ConvertAll(added => ViewOf(added.Memory, caller, table) with { Replaced = added.Replaced, SuggestedEmbedder = added.SuggestedEmbedder });
         return isList ? Results.Ok(new { data = views }) : Results.Ok(views[0]);
     }
 

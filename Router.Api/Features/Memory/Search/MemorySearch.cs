@@ -1,23 +1,20 @@
 using Mesh.Memory;
-using Mesh.Memory.Vectors;
 
 namespace Router.Api.Features.Memory.Search;
 
 /// <summary>Finds the memories that answer a question. A scope is an owner, or all shared memories. It is a singleton, and safe for concurrent use.</summary>
-internal sealed class MemorySearch(VectorJudge? judge = null)
+internal sealed class MemorySearch(MemoryIndex index)
 {
-    private readonly MemoryIndex _index = new(judge);
-
     /// <summary>An id may be in several scopes. Adding it to a scope again overwrites it.</summary>
-    public void Add(string scope, string id, string question, string correction) => _index.Add(scope, id, question, correction);
+    public void Add(string scope, string id, string question, string correction) => index.Add(scope, id, question, correction);
 
-    public void Remove(string scope, string id) => _index.Remove(scope, id);
+    public void Remove(string scope, string id) => index.Remove(scope, id);
 
     /// <summary>The ids of the memories that ask the same as a new one. Nothing is removed.</summary>
-    public IReadOnlyList<string> Replaces(string scope, string question, string correction) => _index.Replaces(scope, question, correction);
+    public IReadOnlyList<string> Replaces(string scope, string question, string correction) => index.Replaces(scope, question, correction);
 
     /// <summary>The best memory for each question of a message, and at most three. Call it before the request takes its place in a queue.</summary>
     /// <inheritdoc cref="MemoryIndex.FindAsync"/>
     public ValueTask<IReadOnlyList<MemoryHit>> FindAsync(IReadOnlyList<string> scopes, string question, CancellationToken cancellationToken) =>
-        _index.FindAsync(scopes, question, cancellationToken);
+        index.FindAsync(scopes, question, cancellationToken);
 }

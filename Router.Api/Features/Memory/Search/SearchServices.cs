@@ -1,3 +1,4 @@
+using Mesh.Memory;
 using Mesh.Memory.Vectors;
 
 namespace Router.Api.Features.Memory.Search;
@@ -5,5 +6,6 @@ namespace Router.Api.Features.Memory.Search;
 internal static class SearchServices
 {
     public static IServiceCollection AddMemorySearch(this IServiceCollection services) => services.AddSingleton<MemorySearch>().AddSingleton<SearchModels>()
-        .AddSingleton(provider => new VectorJudge(provider.GetRequiredService<SearchModels>().List, provider.GetRequiredService<TimeProvider>()));
+        .AddSingleton<MemoryIndex>().AddSingleton<EmbedderSuggestion>().AddHostedService<BackgroundEmbedding>()
+        .AddSingleton(provider => new Embedders(provider.GetRequiredService<SearchModels>().List, provider.GetRequiredService<TimeProvider>()));
 }

@@ -7,10 +7,12 @@ using Router.Api.Features.Memory.Search;
 namespace Router.Api.Features.Memory.Storage;
 
 /// <param name="Replaced">The ids of the owner's older memories that asked the same.</param>
-internal sealed record AddedMemory(StoredMemory Memory, string[] Replaced);
+/// <param name="SuggestedEmbedder">See <see cref="EmbedderSuggestion"/>.</param>
+internal sealed record AddedMemory(StoredMemory Memory, string[] Replaced, string? SuggestedEmbedder = null);
 
 /// <summary>Adds, offers and deletes memories. A halted mesh learns nothing, but it still deletes.</summary>
-internal sealed class MemoryWriter(MemoryPages pages, MemoryTable table, MemorySearch search, MemoryLimits limits, IMeshNode node, TimeProvider time)
+internal sealed class MemoryWriter(
+    MemoryPages pages, MemoryTable table, MemorySearch search, EmbedderSuggestion suggestion, MemoryLimits limits, IMeshNode node, TimeProvider time)
 {
     /// <param name="drafts">Of one owner, oldest first.</param>
     public async Task<List<AddedMemory>> AddAsync(StoredMemory[] drafts, CancellationToken cancellationToken)
@@ -29,6 +31,7 @@ internal sealed class MemoryWriter(MemoryPages pages, MemoryTable table, MemoryS
             }, cancellationToken);
             all.AddRange(added);
         }
+        all[0] = all[0] with { SuggestedEmbedder = suggestion.For(drafts[0].Owner) };
         return all;
     }
 

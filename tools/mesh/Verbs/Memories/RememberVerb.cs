@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Mesh.Tool.Governance;
 using Mesh.Tool.Memories;
+using Mesh.Tool.Pulling;
 
 namespace Mesh.Tool.Verbs.Memories;
 
@@ -43,6 +44,7 @@ internal static class RememberVerb
             terminal.Print(mesh.IsJson(arguments) ? MemoryView.Json(memory) : memory.Id);
             if (memory.Replaced is [_, ..] replaced)
                 terminal.Say($"It replaces {Plain.Some(replaced)}.");
+            await EmbedderOffer.MakeAsync(memory.SuggestedEmbedder, client.Router, terminal, mesh.IsInteractive(arguments), cancellationToken);
         });
     }
 
@@ -54,11 +56,17 @@ internal static class RememberVerb
         return Does(command, terminal, async (client, mesh, arguments, cancellationToken) =>
         {
             var (memories, stored) = (MemoryFile.Read(arguments.GetValue(file)!, terminal.Streams, arguments.GetValue(leave)), 0);
+            string? embedder = null;
             try
             {
-                while ((stored += await client.AddBatchAsync(memories, stored, cancellationToken)) < memories.Count)
-                    if (mesh.IsInteractive(arguments))
+                do
+                {
+                    var batch = await client.AddBatchAsync(memories, stored, cancellationToken);
+                    (stored, embedder) = (stored + batch.Count, embedder ?? batch.Embedder);
+                    if (stored < memories.Count && mesh.IsInteractive(arguments))
                         terminal.Say($"Stored {stored} of {memories.Count}.");
+                }
+                while (stored < memories.Count);
             }
             catch (Exception fault) when (stored > 0 && fault is ToolException or OperationCanceledException)
             {
@@ -66,6 +74,7 @@ internal static class RememberVerb
                 throw;
             }
             terminal.Print(mesh.IsJson(arguments) ? $$"""{"imported":{{stored}}}""" : $"Imported {MemoryView.Count(stored)}.");
+            await EmbedderOffer.MakeAsync(embedder, client.Router, terminal, mesh.IsInteractive(arguments), cancellationToken);
         });
     }
 
