@@ -128,14 +128,16 @@ internal sealed partial class ConsensusRun(ConsensusPlan plan, Func<MemberRun, C
     {
         var outcome = winner == larger ? "escalated" : tally.Agreement is null ? "not_compared" : tally.IsSplit ? "disagreed" : "agreed";
         var (agreement, result) = (tally.Agreement is { } share ? Math.Round(share, 3) : (double?)null, winner.Ballot!.Result);
-        return new(outcome, agreement, result?.Shown, winner.Request.Settings.Model, [.. _members.Select((member, i) => Row(member, _ballots[i], _weights[i]))])
+        return new(outcome, agreement, Shown(result), winner.Request.Settings.Model, [.. _members.Select((member, i) => Row(member, _ballots[i], _weights[i]))])
         {
             Escalation = larger is null ? null : Row(larger, larger.Ballot, 0),
         };
 
+        string? Shown(AnswerResult? one) => one?.ShownAmong(_ballots.Append(larger?.Ballot).Select(ballot => ballot?.Result));
+
         MemberReport Row(MemberRun member, Ballot? ballot, decimal weight) => new(
             member.Request.Settings.Model, weight, ballot is not null ? "answered" : member.Fault is null ? "stopped" : "failed",
-            ballot?.Result?.Shown, member.Completion?.CompletionTokens ?? 0, Chosen: member == winner)
+            Shown(ballot?.Result), member.Completion?.CompletionTokens ?? 0, Chosen: member == winner)
         {
             Error = member.Fault is null ? null : (member.Fault as ApiException ?? ApiErrors.Internal()).Message,
         };

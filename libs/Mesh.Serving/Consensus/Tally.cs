@@ -25,7 +25,8 @@ public sealed record Tally(int Winner, AnswerResult? Result, double? Agreement, 
         int[] ranked = [.. Enumerable.Range(0, ballots.Count).Where(i => ballots[i] is not null).OrderByDescending(i => weights[i])];
         if (ranked.Length == 0)
             return null;
-        var sides = ranked.GroupBy(i => ballots[i]!.Result).ToList();
+        var sideOf = Sides.Of(ranked.Select(i => ballots[i]!.Result).OfType<AnswerResult>());
+        var sides = ranked.GroupBy(i => sideOf(ballots[i]!.Result)).ToList();
         var leader = sides.Where(side => side.Key is not null).MaxBy(side => StrengthOf([.. side]));
         if (leader?.Key is { } result && StrengthOf([.. leader]).CompareTo(StrengthOf([.. ranked.Where(i => Opposes(ballots[i]!, result))])) > 0)
             return new(leader.MinBy(i => ballots[i]!.IsCut), result, ranked.Length > 1 ? (double)leader.Count() / ranked.Length : null, sides.Count > 1);
@@ -43,8 +44,20 @@ public sealed record Tally(int Winner, AnswerResult? Result, double? Agreement, 
     public static bool IsCertain(IReadOnlyList<Ballot?> ballots, IReadOnlyList<decimal> weights, IReadOnlyCollection<int> pending) =>
         Of(ballots, weights) is { } now
         && (ballots.Count(ballot => ballot is not null) > 1 || weights[now.Winner] > pending.Sum(i => weights[i]))
+        && (pending.Count == 0 || !CanRegroup(ballots) || HasMajority(ballots, weights, pending))
         && ballots.Union(OtherBallots).Select(late => Of([.. ballots.Select((ballot, i) => pending.Contains(i) ? late : ballot)], weights)!)
-            .All(end => end.Result == now.Result && (end.Result is not null || end.Winner == now.Winner));
+            .All(end => now.Result?.AgreesWith(end.Result) ?? (end.Result is null && end.Winner == now.Winner));
+
+    /// <summary>A late "5 miles" parts 5 from 5 km, and a late "5000 m" joins 5000 to it. See <see cref="Sides"/>.</summary>
+    private static bool CanRegroup(IReadOnlyList<Ballot?> ballots) =>
+        ballots.Select(ballot => ballot?.Result).OfType<AnswerResult>().DistinctBy(result => result.Unit).Count() > 1;
+
+    /// <summary>Whether equal results have more than half of the weight that can still count.</summary>
+    private static bool HasMajority(IReadOnlyList<Ballot?> ballots, IReadOnlyList<decimal> weights, IReadOnlyCollection<int> pending)
+    {
+        decimal[] groups = [.. ballots.Zip(weights).Where(one => one.First is not null).GroupBy(one => one.First!.Result, one => one.Second).Select(Enumerable.Sum)];
+        return 2 * groups.Max() > groups.Sum() + pending.Sum(i => weights[i]);
+    }
 
     /// <summary>
     /// An answer without a result says that the question has none. So one member's "Sure!" does not beat the poems of the others.

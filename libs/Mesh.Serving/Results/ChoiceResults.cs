@@ -40,7 +40,8 @@ internal static partial class ChoiceResults
 
     /// <summary>A weak ending also fits "E. coli" and "B vitamins", so it counts only where the question has options.</summary>
     [GeneratedRegex(@"^(?i:(?:option|choice|letter)s? )?(?:[(\[]?(?<letter>[A-Z])[)\]]?(?:,? and |,? or |, ?))*"
-        + @"(?:[(\[]?(?<letter>[A-Za-z])(?:[)\]]|[.!]?(?=\n|$))|(?<letter>[A-Z])(?:,? (?:because|since)\b|\. (?=(?:It|The|This|That)\b)|(?<weak>[.,:;]\s| [-–—(]| is\b)))")]
+        + @"(?:[(\[]?(?<letter>[A-Za-z])(?:[)\]]|[.!]?(?=\n|$)|\.(?=<))|(?<letter>[A-Z])(?:,? (?:because|since)\b"
+        + @"|\. (?=(?:It|The|This|That)\b)|(?<weak>[.,:;]\s| [-–—(]| is\b)))")]
     private static partial Regex Letters { get; }
 
     [GeneratedRegex(@"(?<!\w)\((?<letter>[A-Z])\)|\b(?i:option|choice|choose|pick|is|be|with|say):? (?<letter>[A-Z])(?:[.,:)]|$| is\b)")]

@@ -47,7 +47,7 @@ internal static class JsonResults
             $"{{{string.Join(',', value.EnumerateObject().OrderBy(one => one.Name, StringComparer.Ordinal).Select(one => $"{Quoted(one.Name)}:{Canonical(one.Value)}"))}}}",
         JsonValueKind.Array => $"[{string.Join(',', value.EnumerateArray().Select(Canonical))}]",
         JsonValueKind.String => Quoted(value.GetString()!),
-        JsonValueKind.Number => NumberResults.Canonical(value.GetRawText()) ?? value.GetRawText(),
+        JsonValueKind.Number => Numerals.Canonical(value.GetRawText()) ?? value.GetRawText(),
         _ => value.GetRawText(),
     };
 

@@ -7,9 +7,6 @@ namespace Mesh.Serving.Results;
 /// </summary>
 public sealed partial class ResultReader
 {
-    /// <summary>Characters. Only the end of a longer question or answer is read, except for JSON.</summary>
-    private const int MaxRead = 8000;
-
     private const int MaxMarkers = 8;
 
     /// <summary>A short answer has at most so many words, or twice as many behind "The answer is".</summary>
@@ -18,16 +15,17 @@ public sealed partial class ResultReader
     private static readonly string[] FillerWords = ["the", "a", "an", "of", "it", "that", "s", "city", "state", "name"];
 
     private readonly HashSet<string> _words;
-    private readonly AnswerResult[] _numbers;
+    private readonly AmountReader _amounts;
     private readonly string[] _options;
     private readonly bool _wantsNumber, _wantsText, _wantsYesOrNo;
 
     public ResultReader(string question)
     {
-        question = Plain(question);
-        (_words, _numbers, _options) = ([.. WordsOf(question), .. FillerWords], NumberResults.In(question), ChoiceResults.OptionsOf(question));
+        question = PlainText.Of(question);
+        (_words, _amounts, _options) = ([.. WordsOf(question), .. FillerWords], new(question), ChoiceResults.OptionsOf(question));
         (_wantsText, _wantsYesOrNo) = (AsksForText.IsMatch(question), AsksYesOrNo.IsMatch(question));
-        _wantsNumber = !_wantsText && (AsksForNumber.IsMatch(question) || (_numbers.Length > 1 && !_wantsYesOrNo && !_words.Overlaps(["who", "where"])));
+        _wantsNumber = !_wantsText && (AsksForNumber.IsMatch(question) || ((_amounts.GivenCount > 1 || AsksForMeasure.IsMatch(question))
+            && !_wantsYesOrNo && !AsksForName.IsMatch(question)));
     }
 
     /// <summary>Whether it is a multiple-choice question.</summary>
@@ -37,12 +35,24 @@ public sealed partial class ResultReader
     /// <returns>Null: it has nothing that can be compared.</returns>
     public AnswerResult? Read(string answer, bool isCut = false)
     {
+        try
+        {
+            return Find(answer, isCut);
+        }
+        catch (OverflowException)
+        {
+            return null;
+        }
+    }
+
+    private AnswerResult? Find(string answer, bool isCut)
+    {
         answer = answer.Split("</think>")[^1].Trim();
         if (answer.StartsWith("<think>", StringComparison.Ordinal))
             return null;
         if (JsonResults.OfText(answer) is { } json)
             return json;
-        var (text, hasCode) = (Plain(answer), answer.Contains("```", StringComparison.Ordinal));
+        var (text, hasCode) = (PlainText.Of(answer), answer.Contains("```", StringComparison.Ordinal));
         foreach (var marker in Marker.Matches(text).Reverse().Take(MaxMarkers))
             if (Stated(text[(marker.Index + marker.Length)..], isCut) is { } stated)
                 return stated;
@@ -57,24 +67,24 @@ public sealed partial class ResultReader
             return isCut ? null : OptionIn(sentences[^1]) ?? OptionIn(first);
         if (!_wantsText && (!_wantsNumber || _wantsYesOrNo) && YesOrNo.Match(text) is { Success: true } word)
             return new(ResultKind.Text, word.Value.ToLowerInvariant());
+        HashSet<string> bold = [.. PlainText.BoldParts(answer).Where(part => !part.StartsWith("Step", StringComparison.Ordinal))
+            .SelectMany(_amounts.In).Select(amount => amount.Magnitude)];
         if (sentences.Length == 1)
-            return isCut ? null : ValueOf(Unwrapped(first) ?? first, MaxWords);
+            return isCut ? null : (_wantsNumber || (!_wantsText && Sum.IsMatch(first)) ? _amounts.ResultOf(first, bold) : null)
+                ?? ValueOf(Unwrapped(first) ?? first, MaxWords);
         if (_wantsNumber)
-            return !isCut && sentences.LastOrDefault(one => one.Contains('=') || NumberResults.In(one).Except(_numbers).Any()) is { } last ? NumberIn(last) : null;
-        return !_wantsText && (Unwrapped(first) ?? (isCut ? null : Unwrapped(sentences[^1]))) is { } core ? ValueOf(core, MaxWords) : null;
-    }
-
-    /// <summary>Without Markdown and LaTeX. A box becomes a line "Answer: ...".</summary>
-    private static string Plain(string text)
-    {
-        text = TextCommand.Replace(text[Math.Max(0, text.Length - MaxRead)..], "$1").Replace("{,}", ",").Replace('−', '-').Replace('’', '\'').Replace(@"\times", "×");
-        return Markup.Replace(Box.Replace(Fraction.Replace(text, "$1/$2"), "\nAnswer: $1\n\n"), "").Trim();
+            return isCut ? null : Working.ResultOf(sentences, _amounts, bold, one => WordsOf(one).Count(word => word.Length > 3 && _words.Contains(word)));
+        if (_wantsText)
+            return null;
+        return (Unwrapped(first) ?? (isCut ? null : Unwrapped(sentences[^1]))) is { } core ? ValueOf(core, MaxWords)
+            : !isCut && Sum.IsMatch(sentences[^1]) ? _amounts.ResultOf(sentences[^1], bold) : null;
     }
 
     private static string[] WordsOf(string text) => [.. Word.Matches(text).Select(word => word.Value.ToLowerInvariant())];
 
     /// <summary>Signs such as those of "C++" and "x > 2" stay.</summary>
-    private static string Normal(string text) => Article.Replace(Spaces.Replace(text.ToLowerInvariant(), " ").TrimEnd('.', '!', '。', ',', ' ').TrimStart(), "");
+    private static string Normal(string text) =>
+        Article.Replace(Spaces.Replace(text.ToLowerInvariant().Replace("$", ""), " ").TrimEnd('.', '!', '。', ',', ' ').TrimStart(), "");
 
     /// <param name="rest">All that follows a marker such as "The answer is".</param>
     private AnswerResult? Stated(string rest, bool isCut)
@@ -84,10 +94,17 @@ public sealed partial class ResultReader
         var sentences = SentenceEnd.Split(rest, 2);
         if (isCut && sentences.Length == 1)
             return null;
+        // "Answer:" may only introduce the working.
+        if (_wantsNumber && !HasOptions && sentences is [var step, [_, ..] more] && Calculation.IsMatch(step) && more.Contains('='))
+            return isCut ? null : Working.ResultOf(SentenceEnd.Split(rest), _amounts, [], _ => 0);
         var claim = Reason.Split(sentences[0], 2)[0];
         var value = ValueOf(Unwrapped(claim) ?? claim, 2 * MaxWords);
-        return HasOptions ? OptionIn(sentences[0]) ?? OptionIn(claim) ?? (value?.Kind == ResultKind.Number ? value : null) : value;
+        return HasOptions ? OptionIn(sentences[0]) ?? OptionIn(claim) ?? (value?.Kind == ResultKind.Number ? OptionWith(value) ?? value : null) : value;
     }
+
+    private AnswerResult? OptionWith(AnswerResult amount) =>
+        _options.Index().Where(option => _amounts.IsAmount(option.Item) && amount.AgreesWith(_amounts.ResultOf(option.Item))).ToArray() is [var only]
+            ? ChoiceResults.Of(only.Index) : null;
 
     /// <summary>By its letter or by its text.</summary>
     private AnswerResult? OptionIn(string sentence)
@@ -100,22 +117,11 @@ public sealed partial class ResultReader
 
     private AnswerResult? ValueOf(string phrase, int maxWords)
     {
-        var normal = Normal(phrase);
-        if ((_wantsNumber || NumberResults.IsQuantity(Equation.Split(normal)[^1].Trim())) && NumberIn(normal) is { } number)
-            return number;
-        return normal is [.., not (':' or '?')] && normal.Length <= maxWords * MaxWordLength && normal.Count(' ') < maxWords ? new(ResultKind.Text, normal) : null;
-    }
-
-    /// <summary>The number behind the last equals sign, or the only one that the question does not have.</summary>
-    private AnswerResult? NumberIn(string sentence)
-    {
-        var end = sentence.Split('=')[^1];
-        if (Denial.IsMatch(sentence) || NoPlainNumber.IsMatch(end) || SeveralEquations.IsMatch(sentence))
-            return null;
-        var numbers = NumberResults.In(end).ToList();
-        foreach (var given in numbers.Count > 1 ? _numbers : [])
-            numbers.Remove(given);
-        return numbers is [var only] ? only : null;
+        var (normal, claim) = (Normal(phrase), phrase.TrimEnd('.', '!', '。', ',', ' ').TrimStart());
+        if ((_wantsNumber || _amounts.IsAmount(Equation.Split(claim)[^1].Trim())) && _amounts.ResultOf(claim) is { } amount)
+            return amount;
+        return normal is [.., not (':' or '?')] && normal.Length <= maxWords * MaxWordLength && normal.Count(' ') < maxWords
+            ? new(ResultKind.Text, normal) { Key = SpacedSign.Replace(normal, "$1") } : null;
     }
 
     /// <summary>
@@ -129,12 +135,13 @@ public sealed partial class ResultReader
             _ => null,
         };
 
-    [GeneratedRegex(@"(?:\b(?:answer|final result|correct (?:option|choice))(?: is\b:?| would be\b:?| ?:|\n)|^result:|^####(?= ?-?[0-9][0-9,.]*$)|<answer>"
+    [GeneratedRegex(@"(?:\b(?:answer|final result|correct (?:option|choice))(?: is\b:?| would be\b:?| ?:|\n)|^result:"
+        + @"|(?<!\S)####(?= ?-?\p{Sc}?[0-9][0-9,./]*(?:(?<!\.) ?(?-i:[a-z%€/]{1,12}))? ?$)|<answer>"
         + @"|\b(?:antwort|réponse|respuesta|risposta|resposta|ответ)(?: ?:| (?:ist|lautet|est|es|è|é)\b:?)|答案[是为：:]+)\s*", RegexOptions.IgnoreCase | RegexOptions.Multiline)]
     private static partial Regex Marker { get; }
 
     /// <summary>Not behind an initial or a title.</summary>
-    [GeneratedRegex(@"(?<=[.!?])(?<!\b(?:\p{Lu}|Dr|Mrs?|Ms|Mt|St)\.) +\s*|\n\s*|(?<=。)(?=.)|</answer>")]
+    [GeneratedRegex(@"(?<=[.!?])(?<!\b(?:\p{Lu}|Dr|Mrs?|Ms|Mt|St|Rs|Mio|Mrd|[Aa]pprox|ca|sq|cu|i\.e)\.)(?!(?<=[0-9]!) [a-z]) +\s*|\n\s*|(?<=。)(?=.)|</answer>")]
     private static partial Regex SentenceEnd { get; }
 
     [GeneratedRegex(@",? (?:because|since)\b|, (?:which|as)\b|(?<=\p{Lu}\w{1,30}), (?:the|an?) (?=\p{Ll})| \((?=\p{L}{2})")]
@@ -147,8 +154,17 @@ public sealed partial class ResultReader
     [GeneratedRegex("^[Tt]he [a-z]+ of ")]
     private static partial Regex Subject { get; }
 
-    [GeneratedRegex(@"=|\b(?:(?:it|that|result|total|sum)(?: is|'s)|equals|gives|get) ")]
+    [GeneratedRegex(@"=|\b(?:(?:it|that|result|total|sum)(?: is|'s|(?:'ll|'d| will| would) be)|equals|gives|get|(?<=^(?:it"
+        + @"|that|the (?-i:[a-z]+)) )(?:costs|comes to|takes|weighs)) ", RegexOptions.IgnoreCase)]
     private static partial Regex Equation { get; }
+
+    /// <summary>Such a sentence states an amount, however the question asked for it.</summary>
+    [GeneratedRegex(@"^(?:so,? )?(?:(?:the|your) (?:total|sum|result|price|cost) (?:is|comes to)|you (?:pay|owe)|(?:it"
+        + @"|that) (?:costs|comes to)|(?-i:[A-Z]{1,2}) =) ", RegexOptions.IgnoreCase)]
+    private static partial Regex Sum { get; }
+
+    [GeneratedRegex("[0-9] ?=")]
+    private static partial Regex Calculation { get; }
 
     [GeneratedRegex(@"^(?:yes|no|true|false)(?=[,.!\n]|$)", RegexOptions.IgnoreCase)]
     private static partial Regex YesOrNo { get; }
@@ -156,16 +172,24 @@ public sealed partial class ResultReader
     [GeneratedRegex(@"\b(?:not|cannot|incorrect|wrong)\b|n't\b", RegexOptions.IgnoreCase)]
     private static partial Regex Denial { get; }
 
-    /// <summary>Terms, bounds, times of day and dates: their number alone is not their value.</summary>
-    [GeneratedRegex(@"[<>≤≥√π±]|\b(?:sqrt|pi|than|negative)\b|[0-9][xyzi]\b|\b[a-z] ?[-+/] ?[0-9]|[0-9] ?(?:[ap]\.?m|bce?)\b"
-        + @"|\b(?:january|february|march|april|may|june|july|august|september|october|november|december)\b", RegexOptions.IgnoreCase)]
-    private static partial Regex NoPlainNumber { get; }
-
-    [GeneratedRegex(@"=[^=]{1,40}(?:,| and| or) \w ?=")]
-    private static partial Regex SeveralEquations { get; }
-
-    [GeneratedRegex(@"\b(?:how (?:many|much|old|long|far|tall|fast)|(?:what|which) year|number of|calculate|compute|solve|square)|[0-9]-[0-9]", RegexOptions.IgnoreCase)]
+    [GeneratedRegex(@"\b(?:how (?:many|much|old|long|far|tall|fast|high|deep|wide|heavy|big|large|hot|cold|warm|likely)|(?:what|which) year|number of"
+        + @"|calculate|compute|solve|square|wie ?(?:viel|weit|lang|hoch)|was kostet|combien|cu[aá]nt[oa]|quant[oi]s?\b"
+        + @"|сколько)|多少|[0-9]-[0-9]", RegexOptions.IgnoreCase)]
     private static partial Regex AsksForNumber { get; }
+
+    /// <summary>"What is the area?" does, and "What country has the largest area?" does not.</summary>
+    [GeneratedRegex(@"\b(?:(?:what(?:'s| is| was| are| were| will| would)|find|determine|estimate|give)(?: (?!(?:with|by|of|in|for)\b)[\w']{1,20}){0,4}|what)"
+        + @" (?:price|cost|total|sum|amount|value|budget|revenue|profit|salary|balance|bill|fee|discount|rate|percent(?:age)?|fraction|share|probability|chance"
+        + @"|average|distance|length|height|width|depth|area|volume|perimeter|circumference|radius|diameter|angle|mass|weight|speed|velocity|acceleration"
+        + @"|temperature|(?:boiling|melting|freezing) point|duration|size|population|derivative|integral)(?=[?.,]|$| (?:of"
+        + @"|in|for|from|to|at|on|that|between|after|is|do|does)\b)"
+        + @"|\bwhat (?:do|does|did|will|would) [^.?]{1,80}\b(?:cost|weigh|pay|owe|come to)\b|\b(?:convert|simplify|expand"
+        + @"|factor|differentiate|integrate|evaluate) \S{0,20} ?[0-9(^+]"
+        + @"|\bwhat(?:'s| is) \p{Sc}?[0-9][0-9.,]{0,20}[ °%]", RegexOptions.IgnoreCase)]
+    private static partial Regex AsksForMeasure { get; }
+
+    [GeneratedRegex(@"(?:^|[.,:?\n] ?)(?:who|where(?= (?:is|are|was|were|d[oi]))|which (?:of them|person|team|country|city))\b", RegexOptions.IgnoreCase)]
+    private static partial Regex AsksForName { get; }
 
     [GeneratedRegex(@"(?:^|[.\n] ?)(?:is|are|was|were|does|did|has)\b|yes or no|true or false", RegexOptions.IgnoreCase)]
     private static partial Regex AsksYesOrNo { get; }
@@ -173,17 +197,8 @@ public sealed partial class ResultReader
     [GeneratedRegex(@"^(?:please |(?:can|could) you )*(?:write|explain|describe|summari[sz]e|translate|rewrite|compare|list|why|tell me (?:a|about))\b", RegexOptions.IgnoreCase)]
     private static partial Regex AsksForText { get; }
 
-    [GeneratedRegex(@"\\(?:text|math)[a-z]{0,4}\{([^{}]{0,200})\}")]
-    private static partial Regex TextCommand { get; }
-
-    [GeneratedRegex(@"\\[dt]?frac\{(-?[0-9]+)\}\{([0-9]+)\}")]
-    private static partial Regex Fraction { get; }
-
-    [GeneratedRegex(@"\\boxed\{((?:[^{}]|\{[^{}]{0,200}\}){1,200})\}")]
-    private static partial Regex Box { get; }
-
-    [GeneratedRegex(@"(?<![0-9])\*\*|\*\*(?![0-9])|\\[()\[\],!]|\\(?=[%$ ])|[$`""“”\r]|(?<=\^)\{(?=-?[0-9]+\})|(?<=\^\{-?[0-9]{1,9})\}")]
-    private static partial Regex Markup { get; }
+    [GeneratedRegex(@" ?([-+=<>≤≥,()]) ?")]
+    private static partial Regex SpacedSign { get; }
 
     [GeneratedRegex(@"^(?:the|an?) (?=\w)")]
     private static partial Regex Article { get; }

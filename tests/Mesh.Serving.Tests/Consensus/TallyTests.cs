@@ -43,6 +43,35 @@ public sealed class TallyTests
         }
     }
 
+    [Theory]
+    [InlineData(1, 2, "5 miles", "5 km", "5000 m"), InlineData(1, 2, "6", "5", "5 km"), InlineData(0, 1, "5 km", "5", "5 miles")]
+    [InlineData(2, 2, "5", "5000", "5 km", "5000 m"), InlineData(1, 2, "50", "50%", "0.5"), InlineData(0, 3, "5", "$5", "$5 a day")]
+    public void A_bare_number_joins_an_amount_only_where_that_is_unambiguous(int winner, int votes, params string[] answers)
+    {
+        var tally = Tally.Of([.. answers.Select(Read)], [.. answers.Select(_ => 1m)])!;
+        Assert.Equal((winner, (double)votes / answers.Length), (tally.Winner, tally.Agreement));
+    }
+
+    [Fact]
+    public void No_late_unit_changes_a_certain_outcome()
+    {
+        Ballot?[] all = [null, .. "5|5000|6|5 km|5000 m|5 miles|5%|0.05|$5|$5 a day|".Split('|').Select(Read)];
+        var random = new Random(1);
+        Assert.True(Tally.IsCertain([Read("5 km"), Read("5000 m"), null], [1, 1, 1], [2]));
+        for (var run = 0; run < 1000; run++)
+        {
+            var (early, weights) = (random.GetItems(random.GetItems(all, 3), 4), random.GetItems<decimal>([1, 1, 2, 3], 6));
+            if (Tally.IsCertain([null, .. early, null], weights, [0, 5]) && Tally.Of([null, .. early, null], weights)!.Result is { } result)
+                Assert.All(from first in all from last in all select new[] { first }.Concat(early).Append(last).ToArray(), late =>
+                {
+                    var end = Tally.Of(late, weights)!.Result;
+                    Assert.Contains(late, one => one?.Result is { } won && won == end && early.Any(was => won.AgreesWith(was?.Result) && result == was!.Result));
+                });
+        }
+    }
+
+    private static Ballot Read(string answer) => new(new ResultReader("").Read(answer));
+
     private static Ballot? BallotOf(char sign) => sign switch
     {
         '-' => null,

@@ -33,7 +33,7 @@ public sealed class ResultReaderTests
     {
         var reader = new ResultReader(question);
         Assert.All(answers, answer => Assert.Equal(result, reader.Read(answer)?.Value));
-        Assert.Single(answers.Select(answer => reader.Read(answer)).Distinct());
+        Assert.All(answers, answer => Assert.True(reader.Read(answers[0])!.AgreesWith(reader.Read(answer)), answer));
     }
 
     [Theory]
@@ -49,7 +49,7 @@ public sealed class ResultReaderTests
     public void Answers_that_differ_do_not_agree(string question, string first, string second)
     {
         var reader = new ResultReader(question);
-        Assert.False(reader.Read(first) is { } result && result == reader.Read(second));
+        Assert.False(reader.Read(first) is { } result && result.AgreesWith(reader.Read(second)));
     }
 
     [Theory]
@@ -68,9 +68,10 @@ public sealed class ResultReaderTests
     [Fact]
     public void Any_text_is_read_without_an_error()
     {
-        string[] pieces = [.. "0|9|1e99|-|.|,|/|:|=| |\n|A|B|(|)|{|}|[|]|\"|\\ud800|\ud83d|```|\\boxed{|answer is | is |^|million".Split('|')];
+        string[] pieces = [.. "0|9|1e99|-|.|,|/|:|=| |\n|A|B|(|)|{|}|[|]|\"|\\ud800|\ud83d|```|\\boxed{|answer is | is |^|million".Split('|'),
+            .. @"x|i|$|€| km|°F|%|√|π|²|½|±|+|*|**|\frac|\sqrt|sin| or | and a half|one |How much |9^600|. So ".Split('|')];
         var random = new Random(1);
-        for (var i = 0; i < 5000; i++)
+        for (var i = 0; i < 20_000; i++)
             Assert.NotEqual("", new ResultReader(Text()).Read(Text(), isCut: i % 4 == 0)?.Shown);
 
         string Text() => string.Concat(random.GetItems(pieces, random.Next(12)));
