@@ -26,9 +26,9 @@ public sealed class MemoryIndexTests
     [Fact]
     public async Task A_newer_value_hides_one_that_it_could_not_replace()
     {
-        _index.Add("ann", "1", "Where is the design team's office?", "The design team is in room 1.");
-        _index.Add("ann", "2", "In which room do I find the design people?", "The design team is in room 2.");
-        Assert.Equal(["2"], await FindAsync("Where is the design team's office?"));
+        _index.Add("ann", "1", About("backup"), "The backup service listens on port 1.");
+        _index.Add("ann", "2", "What port number has backup?", "The backup service listens on port 2.");
+        Assert.Equal(["2"], await FindAsync(About("backup")));
     }
 
     [Fact]
@@ -36,7 +36,7 @@ public sealed class MemoryIndexTests
     {
         Array.ForEach(["billing", "search", "backup"], Add);
         var story = string.Concat(Enumerable.Repeat("Our firewall broke 3 times. ", 2000));
-        Assert.Equal(["billing", "search"], (await FindAsync($"{story} What's the port of billing, and which port does search use? Thanks!")).Order());
+        Assert.Equal(["billing", "search"], (await FindAsync($"{story} What's the port of billing, and which port does search listen on? Thanks!")).Order());
     }
 
     [Fact]

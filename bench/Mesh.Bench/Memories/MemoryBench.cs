@@ -28,7 +28,10 @@ internal sealed class MemoryBench(HttpClient router, Results results)
             throw new BenchException($"'{unknown}' is no part. Give {string.Join(", ", Parts)}.");
         var (parts, results) = (arguments is [] ? Parts : arguments, new Results("memories") { Section = "100,000 in the index" });
         if (parts.Contains("index"))
+        {
             await SearchTimes.MeasureAsync(results);
+            await SearchTimes.MeasureVectorsAsync(results);
+        }
         if (parts is ["index"])
             return results.Print();
         await Commands.RunAsync([Commands.Mesh, "models", "pull", "preset:smollm2", "--from", Models.Larger]);

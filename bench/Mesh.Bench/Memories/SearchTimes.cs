@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Mesh.Bench.Running;
 using Mesh.Memory;
+using Mesh.Memory.Vectors;
 
 namespace Mesh.Bench.Memories;
 
@@ -44,6 +45,35 @@ internal static class SearchTimes
             Target.AtMost($"{what}, ms", 10, results.Add($"{what}, ms, median", times.Median(), "0.00"));
             results.Add($"{what}, ms, 99th percentile", times.Order().ElementAt(times.Count * 99 / 100), "0.00");
             results.Check($"{what} has the right result", wrong == 0, $"{wrong} of {times.Count} wrong");
+        }
+    }
+
+    /// <summary>With made-up vectors as wide as EmbeddingGemma's, so that the model's own time is left out.</summary>
+    public static async Task MeasureVectorsAsync(Results results)
+    {
+        const int Memories = 10_000, Width = 768;
+        var (read, times) = (0, new List<double>());
+        var model = new VectorModel("made up", (texts, _) => Task.FromResult<IReadOnlyList<float[]>?>([.. texts.Select(_ => Next())]));
+        var index = new MemoryIndex(new(() => [model], TimeProvider.System));
+        for (var i = 0; i < Memories; i++)
+            index.Add("own", $"{i}", MemoryOf(i).Question, MemoryOf(i).Correction);
+        for (var hasMore = true; hasMore;)
+            hasMore = await index.EmbedSomeAsync(default);
+        results.Section = "10,000 with vectors";
+        results.Check("all are embedded", read >= Memories, $"{read} texts");
+        for (var i = 0; i < Memories; i += 10)
+        {
+            var clock = Stopwatch.StartNew();
+            await index.FindAsync(["own"], Reworded(i), default);
+            times.Add(clock.Elapsed.TotalMilliseconds);
+        }
+        Target.AtMost("a rewording with vectors, ms", 20, results.Add("a rewording, ms, median", times.Median(), "0.00"));
+
+        // The first two of every three are the same, which passes the calibration.
+        float[] Next()
+        {
+            var random = new Random(read++ * 2 / 3);
+            return [.. Enumerable.Range(0, Width).Select(_ => random.NextSingle() - 0.5f)];
         }
     }
 

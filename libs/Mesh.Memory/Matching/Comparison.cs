@@ -7,16 +7,19 @@ namespace Mesh.Memory.Matching;
 /// <param name="Letters">The weighted share of letter groups that they have in common, from 0 to 1.</param>
 internal sealed record Comparison(Wording Known, Wording Answer, Wording Asked, Difference Difference, double Letters)
 {
-    private const double LetterWeight = 0.25, MinScore = 0.65;
+    private const double LetterWeight = 0.25, MinScore = 0.64;
 
     /// <summary>What two long questions share hides what differs, so the bar rises with each word in this range.</summary>
-    private const double ShortWords = 6, LongWords = 11, BarPerWord = 0.04;
+    private const double ShortWords = 6, LongWords = 11, BarPerWord = 0.042;
 
     /// <summary>It also rises if one question says more than the other, or a word of the correction is replaced.</summary>
     private const double BarForDoubt = 0.08;
 
+    /// <summary>It falls if both have the same full name or title, which leaves no doubt about the subject.</summary>
+    private const double TitleBonus = 0.05;
+
     /// <summary>Sentences that differ in one place share their letters anyway, so the meaning alone must reach these.</summary>
-    private const double MinLookAlike = 0.89, MinPhrase = 0.85;
+    private const double MinLookAlike = 0.89, MinLongLookAlike = 0.93, MinPhrase = 0.85;
 
     /// <summary>Where <see cref="AsksForAnswer"/>.</summary>
     private const double MinAnswered = 0.5, MinAnsweredLetters = 0.45;
@@ -31,6 +34,9 @@ internal sealed record Comparison(Wording Known, Wording Answer, Wording Asked, 
 
     private double BarForLength => BarPerWord * (Math.Clamp(Math.Max(LengthOf(Known), LengthOf(Asked)), ShortWords, LongWords) - ShortWords);
 
+    private bool SharesTitle => Difference.Names == NameMatch.Same && Known.Words.Where(word => word is { IsInTitle: true, IsContent: true }).ToList() is [_, ..] title
+        && title.TrueForAll(Asked.Has);
+
     /// <summary>It names the subject, and asks for the kind of thing that the correction gives: "Which shelf ...?" and "... on shelf 4".</summary>
     private bool AsksForAnswer => Difference is { ReplacesSubject: false, Narrows: false } && Letters >= MinAnsweredLetters
         && Known.Words.Where(word => word.IsContent && Answer.Has(word)).Take(1).Any(Asked.Has)
@@ -40,20 +46,21 @@ internal sealed record Comparison(Wording Known, Wording Answer, Wording Asked, 
     /// <param name="meanings">Null: the letters decide alone.</param>
     public double? ScoreBy(Meanings? meanings) => IsSame ? 1 : meanings is null ? ScoreByLetters() : ScoreByMeaning(meanings);
 
-    /// <summary>Names are checked exactly, and a Chinese character is only a part of a word.</summary>
-    private static double LengthOf(Wording text) => text.Words.Sum(word => word.Kind == WordKind.Name ? 0 : word.IsUnspaced ? 0.4 : 1);
+    /// <summary>A name or a title is one thing however long it is, and a Chinese character is only a part of a word.</summary>
+    private static double LengthOf(Wording text) => text.Words.Sum(word => word.Kind == WordKind.Name || word.IsInTitle ? 0 : word.IsUnspaced ? 0.4 : 1);
 
     private double? ScoreByLetters()
     {
         var bar = Difference switch
         {
             { Edit: Edit.Typo } => 0,
-            { Edit: Edit.Ending or Edit.Insertion or Edit.Swap } or { Edit: Edit.Free, ReplacesSubject: true } or { Names: NameMatch.Unsure } => double.PositiveInfinity,
+            { Edit: Edit.Ending or Edit.Insertion or Edit.Swap } or { Edit: Edit.Free, ReplacesSubject: true }
+                or { Edit: Edit.Phrase, Narrows: true } or { Names: NameMatch.Unsure } => double.PositiveInfinity,
             _ when AsksForAnswer => 0,
             { Edit: Edit.Phrase } or { Replaces: true } or { Narrows: true } => MinLettersInDoubt,
             _ => MinLetters + BarForLength / 2,
         };
-        return Letters >= bar ? Letters : null;
+        return Letters >= bar && !Vetoes.HasOtherTense(Known, Asked) ? Letters : null;
     }
 
     private double? ScoreByMeaning(Meanings meanings)
@@ -62,16 +69,17 @@ internal sealed record Comparison(Wording Known, Wording Answer, Wording Asked, 
         var meaning = scale.MeaningOf(known.Cosine(asked));
         var minMeaning = Difference.Edit switch
         {
+            Edit.Insertion or Edit.Swap when BarForLength > 2 * BarPerWord => MinLongLookAlike,
             Edit.Ending or Edit.Insertion or Edit.Swap => MinLookAlike,
             Edit.Phrase => MinPhrase,
             _ => Difference.Names == NameMatch.Unsure ? MinPhrase : 0,
         };
-        if (meaning < minMeaning || scale.DifferInTime(known, asked)
+        if (meaning < minMeaning || scale.DifferInTime(known, asked, Vetoes.HasOtherTense(Known, Asked))
             || (Difference.Swapped is [var old, var next] && meanings[old].Cosine(meanings[next]) < (Difference.ReplacesSubject ? scale.Synonyms : scale.OtherWords)))
             return null;
         var score = (1 - LetterWeight) * meaning + LetterWeight * Letters;
         var doubt = Difference.ReplacesSubject || Difference.Adds != Difference.Drops ? BarForDoubt : 0;
-        var bar = Difference.Edit == Edit.Typo || AsksForAnswer ? MinAnswered : MinScore + BarForLength + doubt;
+        var bar = Difference.Edit == Edit.Typo || AsksForAnswer ? MinAnswered : MinScore + BarForLength + doubt - (SharesTitle ? TitleBonus : 0);
         return score >= bar ? score : null;
     }
 }

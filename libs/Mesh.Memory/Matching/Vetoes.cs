@@ -35,6 +35,13 @@ internal static class Vetoes
         return Roles.Differ(known, asked) ? Veto.Roles : Veto.None;
     }
 
+    /// <summary>By their auxiliary verbs. Russian and Chinese have none for the present.</summary>
+    public static bool HasOtherTense(Wording known, Wording asked)
+    {
+        var (one, other) = (MeaningsOf(known, WordKind.Tense), MeaningsOf(asked, WordKind.Tense));
+        return ((one ^ other) & ~(1 << Word.Present)) != 0 && ((one != 0 && other != 0) || !known.Words.All(word => word.IsLatin));
+    }
+
     /// <summary>Their order counts in a formula. Elsewhere <see cref="Roles"/> looks at it.</summary>
     private static IEnumerable<string> NumbersOf(Wording text) => text.Of(WordKind.Number).Select(word => word.Text).ToList() is var all
         && all.TrueForAll(number => char.IsLetterOrDigit(number[0])) ? all.Order(StringComparer.Ordinal) : all;
@@ -44,15 +51,15 @@ internal static class Vetoes
         asked.Of(WordKind.Content).Any(next => Math.Max(Math.Max(old.Text.Length, next.Text.Length) - MaxPrefix, MinRoot) is var root
             && root <= old.Text.Length && next.Text.AsSpan().EndsWith(old.Text.AsSpan(^root)) && !known.Has(next)));
 
-    /// <summary>A free rewording may change the tense, as in "When was she born?" and "What is her birthday?". So the tense counts only among the same words.</summary>
-    private static bool HasOtherTime(Wording known, Wording asked, bool hasSameContent)
-    {
-        if (((MeaningsOf(known, WordKind.Time) ^ MeaningsOf(asked, WordKind.Time)) & ~(1 << Word.Today)) != 0)
-            return true;
-        var (one, other) = (MeaningsOf(known, WordKind.Tense), MeaningsOf(asked, WordKind.Tense));
-        // Russian and Chinese have no word for the present.
-        return hasSameContent && ((one ^ other) & ~(1 << Word.Present)) != 0 && ((one != 0 && other != 0) || !known.Words[0].IsLatin || !known.Words[^1].IsLatin);
-    }
+    /// <summary>
+    /// A rewording may change the tense, as in "What was her date of birth?" and "What is her birth date?". The model judges that.
+    /// The tense vetoes by itself only where nothing else has changed, or the same words ask who, where or the like.
+    /// </summary>
+    private static bool HasOtherTime(Wording known, Wording asked, bool hasSameContent) =>
+        ((MeaningsOf(known, WordKind.Time) ^ MeaningsOf(asked, WordKind.Time)) & ~(1 << Word.Today)) != 0
+        || (hasSameContent && HasOtherTense(known, asked) && (MeaningsOf(asked, WordKind.Asks) != 0 || Difference.Middles(Timeless(known), Timeless(asked)) is ([], [])));
+
+    private static Word[] Timeless(Wording text) => Array.FindAll(text.Words, word => word.Kind != WordKind.Tense);
 
     /// <summary>"How" also begins "how early" and "how large".</summary>
     private static bool AsksOtherwise(Wording known, Wording asked, bool isClose) => Contrast(known, asked, WordKind.Asks) && (isClose

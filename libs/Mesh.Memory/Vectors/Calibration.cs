@@ -12,12 +12,12 @@ internal sealed class Calibration
     private const double MinOrdered = 0.75;
 
     /// <summary>A difference is one of time if it follows the sample's direction nearly as well as the sample does, and better than chance can.</summary>
-    private const double TimeShare = 0.85, MinTimeCosine = 0.45;
+    private const double TimeShare = 0.85, SuspectedTimeShare = 0.7, MinTimeCosine = 0.45;
 
     private static readonly Dictionary<string, string[][]> Sample =
         BuiltInText.SectionsOf("sample").ToDictionary(section => section.Name, section => Array.ConvertAll(section.Lines, line => line.Split('|')));
 
-    private readonly double _same, _other, _minTime;
+    private readonly double _same, _other, _timeCosine;
     private readonly Embedding _time;
 
     /// <param name="vectors">Of <see cref="Texts"/>.</param>
@@ -29,7 +29,7 @@ internal sealed class Calibration
         (Synonyms, OtherWords) = (Cosines("words", 1).Average(), Cosines("words", 2).Average());
         var steps = Array.ConvertAll(Sample["times"], row => vectors[row[0]].Minus(vectors[row[1]]));
         _time = new([.. Enumerable.Range(0, steps[0].Length).Select(at => steps.Sum(step => step[at]))]);
-        _minTime = Math.Max(MinTimeCosine, TimeShare * steps.Average(step => _time.Cosine(new(step))));
+        _timeCosine = steps.Average(step => _time.Cosine(new(step)));
 
         float[] Cosines(string section, int column) => Array.ConvertAll(Sample[section], row => vectors[row[0]].Cosine(vectors[row[column]]));
     }
@@ -51,5 +51,6 @@ internal sealed class Calibration
         : double.Lerp(OtherMeaning, SameMeaning, (cosine - _other) / (_same - _other));
 
     /// <summary>Another tense moves a vector only a little, but in much the same direction for all verbs and languages.</summary>
-    public bool DifferInTime(Embedding one, Embedding other) => Math.Abs(_time.Cosine(new(one.Minus(other)))) >= _minTime;
+    public bool DifferInTime(Embedding one, Embedding other, bool isSuspected) =>
+        Math.Abs(_time.Cosine(new(one.Minus(other)))) >= Math.Max(MinTimeCosine, _timeCosine * (isSuspected ? SuspectedTimeShare : TimeShare));
 }

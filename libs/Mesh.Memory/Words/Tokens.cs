@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 namespace Mesh.Memory.Words;
 
 /// <param name="IsCapital">It has a capital letter that no start of a sentence explains.</param>
-internal readonly record struct Token(string Text, bool IsCapital);
+internal readonly record struct Token(string Text, bool IsCapital, bool IsQuoted);
 
 /// <summary>Cuts a text of any script into tokens.</summary>
 internal static partial class Tokens
@@ -11,22 +11,24 @@ internal static partial class Tokens
     public static List<Token> Of(string text)
     {
         text = new(Array.ConvertAll(text.ToCharArray(), Fold));
-        var (tokens, end) = (new List<Token>(), 0);
+        var (tokens, end, quotes) = (new List<Token>(), 0, 0);
         foreach (var match in Pattern().EnumerateMatches(text))
         {
             var token = text.Substring(match.Index, match.Length);
             var isFirst = end == 0 || text.AsSpan(end..match.Index).ContainsAny(".?!:\n¿");
+            quotes += text.AsSpan(end..match.Index).Count('"');
             // The options -r and -R differ.
-            tokens.Add(new(token[0] == '-' ? token : token.ToLowerInvariant(), token.Skip(isFirst ? 1 : 0).Any(char.IsUpper)));
+            tokens.Add(new(token[0] == '-' ? token : token.ToLowerInvariant(), token.Skip(isFirst ? 1 : 0).Any(char.IsUpper), quotes % 2 == 1));
             end = match.Index + match.Length;
         }
         return tokens;
     }
 
-    /// <summary>Full-width forms and the digits of all scripts become ASCII.</summary>
+    /// <summary>Quotes, full-width forms and the digits of all scripts become ASCII.</summary>
     private static char Fold(char letter) => letter switch
     {
         '’' => '\'',
+        '“' or '”' or '„' or '«' or '»' or '《' or '》' or '「' or '」' => '"',
         '×' => '*',
         >= '！' and <= '～' => (char)(letter - '！' + '!'),
         _ => char.IsDigit(letter) ? (char)('0' + char.GetNumericValue(letter)) : letter,

@@ -34,6 +34,9 @@ internal readonly record struct Word(string Text, WordKind Kind, int Meaning = 0
 
     public bool FollowsFiller { get; init; }
 
+    /// <summary>It is quoted, or continues a run of capitalized words.</summary>
+    public bool IsInTitle { get; init; }
+
     public bool IsContent => Kind >= WordKind.Number;
 
     public bool IsQuestion => Kind is WordKind.What or WordKind.Asks;

@@ -72,7 +72,8 @@ internal sealed class Wording
             else
                 word = new(text, text.Any(char.IsDigit) || !(char.IsLetter(text[0]) || text[0] == '\'') ? WordKind.Number
                     : isCapital && (!Language.CapitalizesNouns || text.Length == 1 || !MayBeNoun(at)) ? WordKind.Name : WordKind.Content);
-            words.Add(word with { FollowsFiller = words is [.., { Kind: WordKind.Filler }] });
+            var isInTitle = tokens[at].IsQuoted || (isCapital && at > 0 && tokens[at - 1].IsCapital);
+            words.Add(word with { FollowsFiller = words is [.., { Kind: WordKind.Filler }], IsInTitle = isInTitle });
         }
         // In "Translate hello into French", it is no greeting.
         var (first, last) = (words.FindIndex(word => word.IsContent), words.FindLastIndex(word => word.IsContent));

@@ -7,7 +7,7 @@ namespace Router.Api.Tests.Features.Memory;
 public sealed class ServerRecallTests : ServerTest
 {
     [Fact]
-    public async Task The_embedding_model_of_a_server_decides_where_the_words_leave_doubt()
+    public async Task The_embedding_model_of_a_server_finds_a_free_rewording()
     {
         await using var server = (await StandInServer.StartAsync()).AsLmStudio();
         server.Models = ["model", "embeds"];
