@@ -16,6 +16,9 @@ internal sealed class ScopeIndex
     /// <summary>Added to the number of memories, so that a group does not count as common among three.</summary>
     private const double Smoothing = 10;
 
+    /// <summary>That of a group in one of about 250 memories. In a large store, one new word would otherwise outweigh the subject.</summary>
+    private const double MaxWeight = 5.5;
+
     private readonly Lock _lock = new();
     private readonly Dictionary<string, int> _slots = [];
 
@@ -79,7 +82,9 @@ internal sealed class ScopeIndex
             return known.Groups.Length == 0 || asked.Groups.Length == 0 ? 0
                 : Math.Sqrt(ShareOf(known.Groups, asked.Groups) * ShareOf(asked.Groups, known.Groups.Concat(answer.Groups)));
 
-        double ShareOf(long[] groups, IEnumerable<long> others) => groups.Intersect(others).Sum(WeightOf) / groups.Sum(WeightOf);
+        double ShareOf(long[] groups, IEnumerable<long> others) => groups.Intersect(others).Sum(Capped) / groups.Sum(Capped);
+
+        double Capped(long group) => Math.Min(MaxWeight, WeightOf(group));
     }
 
     public Entry[] Nearest(Wording question)

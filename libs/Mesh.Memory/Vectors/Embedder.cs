@@ -9,7 +9,7 @@ internal sealed class Embedder(VectorModel model, TimeProvider time)
     public static readonly TimeSpan BatchTimeout = TimeSpan.FromMinutes(1), RetryDelay = TimeSpan.FromSeconds(10);
 
     /// <summary>Questions wait for a calibration only while it is this young.</summary>
-    private static readonly TimeSpan CalibrationWait = TimeSpan.FromSeconds(15);
+    public static readonly TimeSpan CalibrationWait = TimeSpan.FromSeconds(10);
 
     private readonly Lock _gate = new();
     private Task<Calibration?>? _calibration;

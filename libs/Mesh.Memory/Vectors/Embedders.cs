@@ -18,7 +18,7 @@ public sealed class Embedders(Func<IEnumerable<VectorModel>> models, TimeProvide
         try
         {
             foreach (var embedder in models().Select(Of))
-                if (await embedder.CalibrateAsync().WaitAsync(SearchTimeout, time, cancellationToken) is { IsUseful: true } calibration)
+                if (await embedder.CalibrateAsync().WaitAsync(Embedder.CalibrationWait, time, cancellationToken) is { IsUseful: true } calibration)
                     return (embedder, calibration);
         }
         catch (TimeoutException)

@@ -55,7 +55,7 @@ public sealed class EmbeddersTests
         var finding = FindsAsync(Close);
         if (isDeleted)
             _index.Remove("ann", "1");
-        _time.Advance(Embedders.SearchTimeout);
+        _time.Advance(Embedder.CalibrationWait);
         Assert.Equal(!isDeleted, await finding);
     }
 

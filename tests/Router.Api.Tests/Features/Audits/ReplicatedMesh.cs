@@ -99,7 +99,7 @@ internal sealed class ReplicatedMesh : HttpMessageHandler, ILogger<Auditor>, IAs
         var host = await WorkerHost.StartAsync(loader, $"--Mesh:Worker:Name=gateway-of-{name}");
         host.Unsigned = "";
         _machines[name] = (host, model);
-        await host.LoadAsync(WorkerHost.Spec(model) with { Id = ExpertId.Parse(name) });
+        await host.LoadAsync(WorkerHost.Spec(name) with { ModelPath = Checkout.Model(model) });
         // An audit asks a machine only once, and skips the session while the machine still reads its files.
         await Eventually.HoldsAsync(
             async () => await host.CallAsync(ExpertActorContract.ActorType, new(ExpertId.Parse(name)), ExpertActorContract.Identify, null) is string { Length: > 0 },

@@ -1,8 +1,10 @@
 using Mesh.Contracts.Experts;
 using Mesh.Inference.Experts;
 using Mesh.Testing;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 using Router.Api.Features.Memory.Search;
+using Router.Api.Tests.Features.Audits;
 
 namespace Router.Api.Tests.Features.Memory.Search;
 
@@ -27,9 +29,7 @@ public sealed class SearchModelsTests
     [SkippableFact, Trait("Tier", "Full")]
     public async Task The_first_correction_suggests_a_model_and_one_that_arrives_finds_rewordings_in_any_language()
     {
-        var path = Path.GetFullPath(Path.Combine(Checkout.Root, "..", "shared", "models", "minilm-multilingual.gguf"));
-        Skip.IfNot(File.Exists(path), "../shared lacks the embedding model.");
-        await using var model = await LlamaExpert.LoadAsync(new() { Id = ExpertId.Parse("minilm"), ModelPath = path, Threads = 1 }, new(), NullLogger.Instance);
+        await using var model = await LlamaExpert.LoadAsync(new() { Id = ExpertId.Parse("minilm"), ModelPath = Checkout.Model(MiniLm()), Threads = 1 }, new(), NullLogger.Instance);
         await using var router = await MemoryCalls.StartAsync(new FakeMemoryStore());
         var ids = new List<string>();
         foreach (var (question, _, _) in Cases)
@@ -39,9 +39,26 @@ public sealed class SearchModelsTests
             ids.Add(added.Id);
         }
         router.Experts.Put(model);
+        await router.ApplyAsync();
         // The last shares no letters with its memory, so it needs the vectors from the background.
         await Eventually.HoldsAsync(async () => (await router.Client.ChatAsync(Cases[^1].Again)).Used == ids[^1]);
         foreach (var ((_, again, other), id) in Cases.Zip(ids))
             Assert.Equal((again, id, null), (again, (await router.Client.ChatAsync(again)).Used, (await router.Client.ChatAsync(other)).Used));
+    }
+
+    [SkippableFact, Trait("Tier", "Full")]
+    public async Task Only_a_trusted_machine_reads_questions_for_the_search()
+    {
+        var model = MiniLm();
+        await using var mesh = await ReplicatedMesh.StartAsync();
+        await mesh.JoinAsync("abe", model: model);
+        Assert.Empty(mesh.Services.GetRequiredService<SearchModels>().List());
+    }
+
+    private static string MiniLm()
+    {
+        var model = Path.GetFullPath(Path.Combine(Checkout.Root, "..", "shared", "models", "minilm-multilingual"));
+        Skip.IfNot(File.Exists(Checkout.Model(model)), "The shared folder with models is not beside this repository.");
+        return model;
     }
 }
