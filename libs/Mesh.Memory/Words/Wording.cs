@@ -50,8 +50,9 @@ internal sealed class Wording
             yield break;
         var padded = $" {word.Text} ";
         yield return Hash(padded);
+        // A group that a word repeats counts again.
         for (var i = 0; i + GroupLength <= padded.Length; i++)
-            yield return Hash(padded.AsSpan(i, GroupLength));
+            yield return Hash(padded.AsSpan(i, GroupLength)) + i - padded.AsSpan().IndexOf(padded.AsSpan(i, GroupLength));
         if (word.IsUnspaced && at > 0 && Words[at - 1] is { IsContent: true, IsUnspaced: true } before)
             yield return Hash(before.Text + word.Text);
     }

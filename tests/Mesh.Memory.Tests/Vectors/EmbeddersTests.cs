@@ -62,8 +62,10 @@ public sealed class EmbeddersTests
     [Fact]
     public async Task A_model_that_failed_is_tried_again_later()
     {
-        var works = false;
+        var works = true;
         _models = [new("unsteady", async (texts, stop) => works ? await Good().EmbedAsync(texts, stop) : null)];
+        await _index.EmbedSomeAsync(default);
+        works = false;
         Assert.False(await FindsAsync(Free));
         works = true;
         Assert.False(await FindsAsync(Free));

@@ -96,7 +96,7 @@ internal sealed class ReplicatedMesh : HttpMessageHandler, ILogger<Auditor>, IAs
     /// <param name="model">What it declares.</param>
     public async Task<WorkerHost> JoinAsync(string name, IExpertLoader? loader = null, bool isOwn = false, string model = "code")
     {
-        var host = await WorkerHost.StartAsync(loader, $"--Mesh:Worker:Name=gateway-of-{name}");
+        var host = await WorkerHost.StartAsync(loader, $"--Mesh:Worker:Name=gateway-of-{name}", $"--Mesh:Models={Path.GetDirectoryName(Checkout.Model(model))}");
         host.Unsigned = "";
         _machines[name] = (host, model);
         await host.LoadAsync(WorkerHost.Spec(name) with { ModelPath = Checkout.Model(model) });
