@@ -77,7 +77,8 @@ public static class TextFile
         }
     }
 
-    private static byte[] ReadBytes(Stream stream, string name, int most)
+    /// <inheritdoc cref="Read(Stream, string, int)"/>
+    public static byte[] ReadBytes(Stream stream, string name, int most)
     {
         using var bytes = new MemoryStream();
         var buffer = new byte[81920];

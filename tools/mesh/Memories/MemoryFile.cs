@@ -5,7 +5,7 @@ using Mesh.Tool.Texts;
 
 namespace Mesh.Tool.Memories;
 
-/// <summary>A file of corrections. All of it is checked here, because the router gets it in several requests.</summary>
+/// <summary>A file of corrections, in JSON Lines or CSV. All of it is checked here, because the router gets it in several requests.</summary>
 internal static class MemoryFile
 {
     /// <summary>The router's limits, in characters.</summary>
@@ -19,15 +19,31 @@ internal static class MemoryFile
     public static List<NewMemory> Read(string path, IStandardStreams streams, bool untrustedMachines) => Files.Read(() =>
     {
         var name = path == "-" ? "standard input" : path;
-        var text = path != "-" ? TextFile.Read(path, MaxBytes)
-            : TextFile.Read(streams.Pipe ?? throw ToolException.Usage("Standard input is a terminal. Pipe the corrections in, or name a file."), name, MaxBytes);
-        if (IsTable(text))
-            throw ToolException.Usage($"'{name}' looks like CSV. It must be JSON Lines, with lines such as {Example}.");
-        var memories = JsonLines.Parse(text, name, "correction", Example, line => new NewMemory(
+        var text = Decode(name, path != "-" ? TextFile.ReadBytes(path, MaxBytes)
+            : TextFile.ReadBytes(streams.Pipe ?? throw ToolException.Usage("Standard input is a terminal. Pipe the corrections in, or name a file."), name, MaxBytes));
+        var isTable = MemoryCsv.IsTable(text);
+        var memories = isTable ? [.. MemoryCsv.Read(text, name).Select(MemoryOf)] : JsonLines.Parse(text, name, "correction", Example, MemoryOf);
+        return memories.Count > 0 ? memories
+            : throw ToolException.Usage($"'{name}' has no corrections. Write {(isTable ? "them below the header" : $"lines such as {Example}")}.");
+
+        NewMemory MemoryOf(JsonLine line) => new(
             TextOf(line, "question", MaxQuestion), TextOf(line, line.Has("answer") && !line.Has("correction") ? "answer" : "correction", MaxCorrection),
-            untrustedMachines, LabelOf(line)));
-        return memories.Count > 0 ? memories : throw ToolException.Usage($"'{name}' has no corrections. Write lines such as {Example}.");
+            untrustedMachines, LabelOf(line));
     });
+
+    private static string Decode(string name, byte[] bytes)
+    {
+        if (bytes is [(byte)'P', (byte)'K', 3, 4, ..] or [0xD0, 0xCF, 0x11, 0xE0, ..])
+            throw ToolException.Usage($"'{name}' is a workbook or an archive. Save the sheet as CSV.");
+        try
+        {
+            return TextFile.Decode(bytes, name);
+        }
+        catch (InvalidDataException) when (MemoryCsv.FromWindows1252(bytes) is { } table)
+        {
+            return table;
+        }
+    }
 
     private static string TextOf(JsonLine line, string key, int maxLength) => line.TextOrNumber(key) switch
     {
@@ -39,11 +55,4 @@ internal static class MemoryFile
     /// <summary>An exported memory keeps its label. Data sets use the same field for other things.</summary>
     private static string? LabelOf(JsonLine line) => line.Is("label", Label.Quarantined.Name()) ? throw line.Refusal("a quarantined text cannot be remembered.")
         : Enum.GetValues<Label>().Select(label => label.Name()).FirstOrDefault(name => line.Is("label", name));
-
-    private static bool IsTable(string text)
-    {
-        var start = text.AsSpan().TrimStart();
-        var first = start.IndexOf('\n') is >= 0 and var end ? start[..end] : start;
-        return first is [not ('[' or '#' or '/'), ..] && !first.Contains('{') && first.ContainsAny(',', ';', '\t');
-    }
 }
