@@ -53,8 +53,8 @@ public sealed class GateFilter : IRoutingFilter
         return new(run.Plan.Question!, earlier)
         {
             MaySplit = isFreeText && !run.Model.Sees && settings.Kind != RequestKind.Background && chat is { End: ChatEnd.NewAnswer, Turns: [.., { Role: "user" }] },
-            HasMemory = run.Plan.Request.Added is not null,
             LeaderOver = expert => run.Model.Specialists.Contains(expert) ? run.Model.Leader : null,
+            HasMemory = run.Plan.Request.Added is { AreEarlier: false },
             Reaches = expert => !isAlone && run.Model.Reaches(expert, mayLeave),
         };
     }

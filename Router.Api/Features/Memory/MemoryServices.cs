@@ -14,7 +14,7 @@ internal static class MemoryServices
         services.AddMemorySearch().TryAddSingleton<IMemoryStore, DaprMemoryStore>();
         services.AddSingleton(new MemoryLimits()).AddSingleton<MemoryTable>().AddSingleton<MemoryPages>().AddSingleton<MemoryWriter>();
         services.AddSingleton<MemoryFollower>().AddHostedService(provider => provider.GetRequiredService<MemoryFollower>());
-        services.AddSingleton<RecentAnswers>().AddSingleton<MemoryFinder>().AddSingleton<IAnswerServer, RecallingServer>();
+        services.AddSingleton<RecentAnswers>().AddSingleton<MemoryFinder>().AddSingleton<KeptMemories>().AddSingleton<IAnswerServer, RecallingServer>();
         services.AddSingleton<MemoryFields>().AddSingleton<ICorrections, Corrections>();
     }
 }

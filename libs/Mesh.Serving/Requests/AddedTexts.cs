@@ -4,6 +4,9 @@ namespace Mesh.Serving.Requests;
 /// <param name="Original">The input as the client sent it.</param>
 public sealed record AddedTexts(AnswerInput Original, IReadOnlyList<string> Texts)
 {
+    /// <summary>They all belong to earlier questions of the conversation, so they do not decide who answers.</summary>
+    public bool AreEarlier { get; init; }
+
     /// <summary>The tokens of the original. Planning sets them where the client may get its prompt back.</summary>
     public IReadOnlyList<int>? OriginalTokens { get; init; }
 

@@ -56,7 +56,7 @@ public sealed class RememberCommandTests : IAsyncLifetime
     [Theory]
     [InlineData(Line + "\n{\"question\": \"Why?\"}", "line 2 is not a valid correction: \"correction\" is missing")]
     [InlineData(Line + "\n\n{\"question\": \"Why?\", \"answer\": \"LONG\"}", "line 3 is not a valid correction: \"answer\" has 100000 characters")]
-    [InlineData("\"question\";\"correction\"\nWhy?;So.", "looks like CSV")]
+    [InlineData("\"question\";\"correction\"\nWhy?;So.\nHow?", "line 3 is not a valid correction: \"correction\" is empty")]
     [InlineData("\n", "has no corrections")]
     public async Task A_bad_file_is_explained_and_nothing_is_stored(string text, string words)
     {
@@ -92,6 +92,13 @@ public sealed class RememberCommandTests : IAsyncLifetime
         var ran = await Cli(new($"/correct Ann is.\r{Question}\r/correct Sam is.\r/clear\r{Question}\r/bye\r")).RunAsync("chat");
         Assert.Contains("After a wrong answer", ran.Error);
         Assert.Contains($"From memory: {Assert.Single(await ListAsync()).GetProperty("id")}", ran.Error);
+    }
+
+    [Fact]
+    public async Task A_chat_stores_a_follow_up_with_its_subject()
+    {
+        await Cli(new("Describe the blue van.\rWho drives it?\r/correct Sam does.\r/bye\r")).RunAsync("chat");
+        Assert.Equal("Who drives the blue van?", Assert.Single(await ListAsync()).GetProperty("question").GetString());
     }
 
     private async Task<JsonElement[]> ListAsync() => [.. JsonElement.Parse((await RunAsync("list", "--json")).Output).EnumerateArray()];

@@ -1,3 +1,4 @@
+using Mesh.Memory.Subjects;
 using Mesh.Tool.Governance;
 
 namespace Mesh.Tool.Conversations;
@@ -50,9 +51,12 @@ internal sealed class ChatSession(Terminal terminal, ChatModel model, ChatReques
             throw ToolException.Usage("After a wrong answer, type the right one: /correct TEXT.");
         if (question.Images.Count > 0)
             throw ToolException.Usage("A question with images cannot be remembered.");
-        var memory = await model.Memories.AddAsync(new(question.Content, correction), cancellationToken);
+        var earlier = conversation.With(question).TakeWhile(message => !ReferenceEquals(message, question)).Where(message => message.Role != "system");
+        var standalone = new StandaloneQuestion(question.Content, earlier.Select(message => (message.Role == "user", message.Content)))
+            .ToStore(correction, _used.FirstOrDefault()?.Question);
+        var memory = await model.Memories.AddAsync(new(standalone, correction), cancellationToken);
         conversation.Correct(correction);
-        Note($"Remembered as {memory.Id}.");
+        Note($"Remembered as {memory.Id}{(standalone == question.Content ? "." : $", for the question: {standalone}")}");
         await OfferEmbedderAsync(memory.SuggestedEmbedder, cancellationToken);
     }
 

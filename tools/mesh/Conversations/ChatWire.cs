@@ -15,7 +15,7 @@ internal sealed record ChatChunk(ChunkChoice[]? Choices = null, JsonElement? Err
 
 internal sealed record ChunkMesh(UsedMemory[]? Memories = null);
 
-internal sealed record UsedMemory(string Id);
+internal sealed record UsedMemory(string Id, string? Question = null);
 
 internal sealed record ChunkChoice(ChunkDelta? Delta = null, string? FinishReason = null);
 

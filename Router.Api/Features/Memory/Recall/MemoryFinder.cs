@@ -1,25 +1,35 @@
 using Mesh.Contracts.Labels;
+using Mesh.Memory.Subjects;
 using Router.Api.Features.Memory.Search;
 using Router.Api.Features.Memory.Storage;
 using Router.Api.Http.Security;
 
 namespace Router.Api.Features.Memory.Recall;
 
-/// <summary>Finds the memories that a caller's question may use.</summary>
-internal sealed class MemoryFinder(MemoryFollower follower, MemoryTable table, MemorySearch search, IKnownLabels labels)
+/// <summary>Finds the memories that a caller's question may use. The store must have confirmed the table.</summary>
+internal sealed class MemoryFinder(MemoryTable table, MemorySearch search, IKnownLabels labels)
 {
-    /// <summary>Finds none if the store cannot confirm them. A memory whose text is quarantined by now is left out.</summary>
-    public async ValueTask<StoredMemory[]> FindAsync(Caller caller, string question, CancellationToken cancellationToken)
+    public async ValueTask<StoredMemory[]> FindAsync(Caller caller, AskedQuestion question, CancellationToken cancellationToken)
     {
-        if (!await follower.ConfirmAsync(caller, cancellationToken))
-            return [];
-        var hits = await search.FindAsync(table.Shared().Count > 0 ? [caller.Id, MemoryTable.SharedScope] : [caller.Id], question, cancellationToken);
-        return
-        [
-            .. hits.Select(hit => table.Find(caller, hit.Id)).OfType<StoredMemory>().Select(memory => PreferOwn(caller, memory)).DistinctBy(memory => memory.Id)
-                .Where(memory => labels.OfExchange(memory.Question, memory.Correction) != Label.Quarantined),
-        ];
+        string[] scopes = table.Shared().Count > 0 ? [caller.Id, MemoryTable.SharedScope] : [caller.Id];
+        var queries = question.Standalone.Queries(() => table.List(caller).Select(memory => memory.Question));
+        // Somebody may have stored a question with a part that only looks like an envelope.
+        if (question.Text.Trim() is { Length: <= MemoryLimits.MaxQuestion } whole && whole != question.Standalone.Typed)
+            queries = queries.Append(new SubjectQuery(whole, whole.Equals));
+        foreach (var query in queries)
+        {
+            var hits = await search.FindAsync(scopes, query.Text, cancellationToken);
+            var ids = hits.Select(hit => table.Find(caller, hit.Id)).OfType<StoredMemory>().Where(memory => query.Accepts(memory.Question))
+                .Select(memory => PreferOwn(caller, memory).Id).Distinct();
+            if (Find(caller, ids) is [_, ..] found)
+                return found;
+        }
+        return [];
     }
+
+    /// <summary>Leaves out what is deleted, no longer shared, or quarantined by now.</summary>
+    public StoredMemory[] Find(Caller caller, IEnumerable<string> ids) =>
+        [.. ids.Select(id => table.Find(caller, id)).OfType<StoredMemory>().Where(memory => labels.OfExchange(memory.Question, memory.Correction) != Label.Quarantined)];
 
     /// <summary>The caller's own correction wins, even if the shared one is closer to the question's words.</summary>
     private StoredMemory PreferOwn(Caller caller, StoredMemory memory) =>

@@ -14,7 +14,7 @@ namespace Router.Api.Features.Memory.Recall;
 /// Adds the caller's memories to a request before it is planned. If the request is refused with them, it is answered without: they may not fit the context,
 /// or only untrusted machines may have the model.
 /// </summary>
-internal sealed class RecallingServer(ModelServer server, MemoryFinder finder, MemoryTable table, RecentAnswers recent, IHttpContextAccessor http) : IAnswerServer
+internal sealed class RecallingServer(ModelServer server, KeptMemories kept, MemoryTable table, RecentAnswers recent, IHttpContextAccessor http) : IAnswerServer
 {
     public async Task AnswerAsync(AnswerRequest request, IAnswerSink sink, CancellationToken cancellationToken)
     {
@@ -27,22 +27,33 @@ internal sealed class RecallingServer(ModelServer server, MemoryFinder finder, M
             return;
         }
         var (caller, question) = (Caller.Of(context), AskedQuestion.Of(request));
-        var memories = isOff || question is null ? [] : await finder.FindAsync(caller, question.Text, cancellationToken);
+        var placements = isOff || !AskedQuestion.AllowsMemories(request) || (question is null && request.Input is not AnswerInput.Chat) ? []
+            : await kept.PlaceAsync(caller, request.Input, question, cancellationToken);
+        Placement[] all = [.. placements.Where(one => one.Memories.Length > 0)], earlier = Array.FindAll(all, one => one.Question != question);
         var (isPrivate, staysHome) = recent.HistoryOf(caller, request);
+        (isPrivate, staysHome) = (isPrivate || earlier.Length > 0, staysHome || StaysHome(earlier));
         // A turn without a memory has the owner too, so that it shares its history with the private turns around it.
-        if (isPrivate || memories.Length > 0 || table.MayHaveAnyFor(caller))
+        if (isPrivate || all.Length > 0 || table.MayHaveAnyFor(caller))
             request = request with { IsPrivate = isPrivate, CacheOwner = PrivateCache.OwnerOf(caller), PublicStart = isPrivate ? PrivateCache.BeforeHistory(request.Input) : null };
-        if (memories.Length > 0 && await TryAsync(memories, staysHome || memories.Any(memory => !memory.UntrustedMachines), isLast: false))
-            return;
+        // Where not all fit, those of the last question matter most.
+        Placement[][] choices = all.Length == 0 ? [] : earlier.Length == 0 || earlier.Length == all.Length ? [all] : [all, [.. all.Except(earlier)], earlier];
+        foreach (var choice in choices)
+            if (await TryAsync(choice, staysHome || StaysHome(choice), isLast: false))
+                return;
         if (!staysHome || !await TryAsync([], ownMachines: true, isLast: false))
             await TryAsync([], ownMachines: false, isLast: true);
 
-        async Task<bool> TryAsync(StoredMemory[] used, bool ownMachines, bool isLast)
+        async Task<bool> TryAsync(Placement[] used, bool ownMachines, bool isLast)
         {
-            var asked = used.Length > 0 ? question!.AddTo(request, used) : request;
+            var named = Array.Find(used, one => one.Question == question)?.Memories ?? [];
+            var asked = used.Length > 0 ? Add(request, used, areEarlier: named.Length == 0) : request;
             if (ownMachines)
                 asked = asked with { Settings = asked.Settings with { Ensemble = (asked.Settings.Ensemble ?? new()) with { OwnMachines = true } } };
-            var attempt = new Attempt(sink, NoteOf(used), id => recent.Add(caller, id, question?.Text, asked.IsPrivate, used));
+            var attempt = new Attempt(sink, NoteOf(named), mayBeRefused: used.Length > 0, id =>
+            {
+                recent.Add(caller, id, question, asked.IsPrivate, [.. earlier.Union(used)]);
+                kept.Record(placements.Select(one => used.Contains(one) ? one : one with { Memories = [] }));
+            });
             try
             {
                 await server.AnswerAsync(asked, attempt, cancellationToken);
@@ -55,11 +66,24 @@ internal sealed class RecallingServer(ModelServer server, MemoryFinder finder, M
         }
     }
 
+    private static bool StaysHome(Placement[] placements) => placements.Any(one => one.Memories.Any(memory => !memory.UntrustedMachines));
+
+    private static AnswerRequest Add(AnswerRequest request, Placement[] placements, bool areEarlier)
+    {
+        var added = Enumerable.Reverse(placements).Aggregate(request, (later, one) => one.Question.AddTo(later, one.Memories));
+        return added with
+        {
+            Added = added.Added! with { AreEarlier = areEarlier },
+            IsPrivate = true,
+            PublicStart = request.IsPrivate ? request.PublicStart : PrivateCache.Before(request.Input, placements[0].Question.Position),
+        };
+    }
+
     private AnswerEvent.Noted? NoteOf(StoredMemory[] used) => used.Length == 0 ? null : new(MemoryHeaders.Note, JsonSerializer.SerializeToUtf8Bytes(
         used.Select(memory => new UsedMemory(memory.Id, memory.Question, memory.Correction, table.Shared().Contains(memory.Id))), JsonSerializerOptions.Web));
 
     /// <summary>Names the memories once it is certain that the answer uses them.</summary>
-    private sealed class Attempt(IAnswerSink sink, AnswerEvent.Noted? note, Action<string> onStart) : IAnswerSink
+    private sealed class Attempt(IAnswerSink sink, AnswerEvent.Noted? note, bool mayBeRefused, Action<string> onStart) : IAnswerSink
     {
         private AnswerEvent.Started? _held;
 
@@ -71,7 +95,7 @@ internal sealed class RecallingServer(ModelServer server, MemoryFinder finder, M
         private async ValueTask BeginAsync(AnswerEvent next, CancellationToken cancellationToken)
         {
             // Another server refuses a long prompt only after the start. Until it answers, the stream is just kept alive.
-            if (note is not null && next is AnswerEvent.Started { Completion.IsFromServer: true } early)
+            if (mayBeRefused && next is AnswerEvent.Started { Completion.IsFromServer: true } early)
                 (_held, next) = (early, new AnswerEvent.Loading());
             else if ((_held ?? next) is AnswerEvent.Started started)
             {

@@ -1,4 +1,5 @@
 using Mesh.Contracts.Labels;
+using Mesh.Memory.Subjects;
 using Mesh.Serving.Requests;
 using Router.Api.Features.Memory.Storage;
 using Router.Api.Http.Security;
@@ -7,7 +8,8 @@ namespace Router.Api.Features.Memory.Recall;
 
 /// <param name="Question">Null if it cannot be a memory's question.</param>
 /// <param name="IsPrivate">The answer may repeat a memory.</param>
-internal sealed record RecentAnswer(string Owner, string? Question, bool IsPrivate);
+/// <param name="Used">The id of the first memory that its question got.</param>
+internal sealed record RecentAnswer(string Owner, StandaloneQuestion? Question, bool IsPrivate, string? Used);
 
 /// <summary>What this router answered lately. Nothing of it is stored. Safe for concurrent use.</summary>
 internal sealed class RecentAnswers
@@ -20,13 +22,15 @@ internal sealed class RecentAnswers
     /// <summary>By owner and hash, the questions that got memories, and whether untrusted machines may read those.</summary>
     private readonly BoundedMap<bool> _recalled = new(MaxAnswers);
 
-    public void Add(Caller caller, string id, string? question, bool isPrivate, IReadOnlyList<StoredMemory> used)
+    /// <param name="used">Each has memories.</param>
+    public void Add(Caller caller, string id, AskedQuestion? question, bool isPrivate, Placement[] used)
     {
+        var standalone = question?.Standalone is { Typed.Length: <= MemoryLimits.MaxQuestion, Text.Length: <= MemoryLimits.MaxQuestion } fits ? fits : null;
         lock (_gate)
         {
-            _answers.Set(id, new(caller.Id, question?.Length <= MemoryLimits.MaxQuestion ? question : null, isPrivate));
-            if (used.Count > 0)
-                _recalled.Set(caller.Id + ValueHash.Of(question!), used.All(memory => memory.UntrustedMachines));
+            _answers.Set(id, new(caller.Id, standalone, isPrivate, Array.Find(used, one => one.Question == question)?.Memories[0].Id));
+            foreach (var (asked, memories, _) in used)
+                _recalled.Set(caller.Id + ValueHash.Of(asked.Text), memories.All(memory => memory.UntrustedMachines));
         }
     }
 

@@ -1,0 +1,88 @@
+using System.Runtime.InteropServices;
+using System.Security.Cryptography;
+using Mesh.Serving.Requests;
+using Router.Api.Features.Memory.Storage;
+using Router.Api.Http.Security;
+
+namespace Router.Api.Features.Memory.Recall;
+
+/// <summary>A question of a request, and the memories that stand before it.</summary>
+/// <param name="Key">A hash of the caller and of the conversation up to the question. A plain prompt has none.</param>
+internal sealed record Placement(AskedQuestion Question, StoredMemory[] Memories, string? Key);
+
+/// <summary>
+/// Gives each question of a conversation the memories that it had before, so the prompt cache holds. It keeps only hashes and ids, in RAM. Safe for concurrent use.
+/// </summary>
+internal sealed class KeptMemories(MemoryFollower follower, MemoryFinder finder)
+{
+    private const int MaxRecorded = 65_536, MaxKept = 32;
+
+    /// <summary>So many of the last questions are searched if this router has not seen them: after a restart, or where the client has shortened the history.</summary>
+    private const int MaxSearched = 5;
+
+    private readonly Lock _gate = new();
+    private readonly BoundedMap<string[]> _ids = new(MaxRecorded);
+
+    /// <summary>The last questions, and the earlier ones that have memories, in their order. They get none if the store cannot confirm them.</summary>
+    public async ValueTask<List<Placement>> PlaceAsync(Caller caller, AnswerInput input, AskedQuestion? asked, CancellationToken cancellationToken)
+    {
+        var isConfirmed = await follower.ConfirmAsync(caller, cancellationToken);
+        if (input is not AnswerInput.Chat chat)
+            return isConfirmed && asked is not null ? [new(asked, await finder.FindAsync(caller, asked, cancellationToken), null)] : [];
+        var (placements, keys) = (new List<Placement>(), KeysOf(caller, chat));
+        foreach (var (i, (position, key)) in keys.Index())
+        {
+            var (ids, isAsked) = (IdsOf(key), position == asked?.Position);
+            if (!isConfirmed)
+            {
+                // A caller's first memory must not slip into the turns before it.
+                if (isAsked && ids is null)
+                    placements.Add(new(asked!, [], key));
+                continue;
+            }
+            var isDue = placements.Count < MaxKept && (ids is null ? i >= keys.Count - MaxSearched : ids.Length > 0);
+            if ((isAsked ? asked : isDue ? AskedQuestion.At(chat.Turns, position) : null) is not { } question)
+                continue;
+            var kept = finder.Find(caller, ids ?? []);
+            var isSettled = !isAsked || (kept.Length > 0 && kept.Length == ids!.Length && chat.Turns.Skip(position).Any(turn => turn.Role == "tool"));
+            placements.Add(new(question, ids is not null && isSettled ? kept : await finder.FindAsync(caller, question, cancellationToken), key));
+        }
+        return placements;
+    }
+
+    /// <summary>Notes what a model has read.</summary>
+    public void Record(IEnumerable<Placement> placements)
+    {
+        lock (_gate)
+            foreach (var (_, memories, key) in placements)
+                if (key is not null)
+                    _ids.Set(key, [.. memories.Select(memory => memory.Id)]);
+    }
+
+    private string[]? IdsOf(string key)
+    {
+        lock (_gate)
+            return _ids.Values.GetValueOrDefault(key);
+    }
+
+    /// <summary>One for each user turn. System prompts and the results of tools do not count, because clients rewrite them.</summary>
+    private static List<(int Position, string Key)> KeysOf(Caller caller, AnswerInput.Chat chat)
+    {
+        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        var keys = new List<(int, string)>();
+        Append(caller.Id);
+        foreach (var (i, turn) in chat.Turns.Index().Where(one => one.Item.Role is "user" or "assistant"))
+        {
+            Append(turn.Content);
+            if (turn.Role == "user")
+                keys.Add((i, Convert.ToBase64String(hash.GetCurrentHash())));
+        }
+        return keys;
+
+        void Append(string text)
+        {
+            hash.AppendData(BitConverter.GetBytes(text.Length));
+            hash.AppendData(MemoryMarshal.AsBytes(text.AsSpan()));
+        }
+    }
+}
