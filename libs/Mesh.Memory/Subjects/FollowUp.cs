@@ -14,7 +14,7 @@ internal enum Dependence
 internal static class FollowUp
 {
     /// <summary>Content words. A message with more says what it is about, unless it has a pronoun.</summary>
-    private const int MaxShort = 2, MaxInUnknownLanguage = 6;
+    public const int MaxShort = 2, MaxInUnknownLanguage = 6;
 
     private const string Marks = "?？؟.。!！ ";
 
@@ -40,13 +40,15 @@ internal static class FollowUp
         return IsShort(message, topic) ? (Dependence.Possible, Append(message.Text, topic.Subject)) : (Dependence.None, message.Text);
     }
 
-    /// <summary>Writes "Who is the owner [the blue van]?". It stays one sentence, because the search reads sentences singly too.</summary>
+    /// <summary>
+    /// Writes "Who is the owner ‹the blue van›?". People hardly type these marks. It stays one sentence, because the search reads sentences singly too.
+    /// </summary>
     public static string Append(string question, string subject) => subject is "" ? question
-        : question.Insert(question.AsSpan().TrimEnd(Marks).Length, $" [{string.Concat(subject.Where(c => !"[]?？¿".Contains(c))).Trim()}]");
+        : question.Insert(question.AsSpan().TrimEnd(Marks).Length, $" ‹{string.Concat(subject.Where(c => !"‹›?？¿".Contains(c))).Trim()}›");
 
     /// <summary>The reverse of <see cref="Append"/>.</summary>
     public static (string Question, string Subject)? Split(string text) =>
-        text.AsSpan().TrimEnd(Marks) is [.., ']'] body && body.LastIndexOf(" [") is > 0 and var start
+        text.AsSpan().TrimEnd(Marks) is [.., '›'] body && body.LastIndexOf(" ‹") is > 0 and var start
             ? (text[..start] + text[body.Length..], text[(start + 2)..(body.Length - 1)])
             : null;
 

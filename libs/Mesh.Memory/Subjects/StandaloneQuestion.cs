@@ -75,16 +75,17 @@ public sealed class StandaloneQuestion
             yield break;
         }
         var asked = new Utterance(_bare);
+        var maySuffice = asked.HasName || Utterance.SizeOf(asked.Content) > FollowUp.MaxShort;
         if (Text != _bare)
         {
             yield return new(Text, found => found == Text || HasSubject(asked, found, _topic, Text));
             if (_topic.Newest is { } newest && FollowUp.Resolve(asked, newest).Text is var narrow && narrow != _bare)
                 yield return new(narrow, found => HasSubject(asked, found, newest, narrow) && Read(found).Content.All(Read(narrow).Has));
-            if (_dependence == Dependence.Possible || asked.HasName || Utterance.SizeOf(asked.Content) > 2)
+            if (_dependence == Dependence.Possible || maySuffice)
                 yield return new(_bare, found => AddsNoSubject(asked, found));
             yield break;
         }
-        yield return new(_bare, found => found == _bare || (_dependence == Dependence.Certain ? AddsNoSubject(asked, found)
+        yield return new(_bare, found => found == _bare || (_dependence == Dependence.Certain && !maySuffice ? AddsNoSubject(asked, found)
             : FollowUp.Split(found) is not var (_, subject) || Read(subject).Content.Any(asked.Has)));
         // It may have been complete when it was corrected in a conversation. Here no other subject contradicts it.
         if (_dependence == Dependence.Possible && asked.Content.Length > 0 && SubjectsOf(asked, stored()) is [var only])

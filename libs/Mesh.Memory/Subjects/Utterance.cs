@@ -102,6 +102,6 @@ internal sealed partial class Utterance
     [GeneratedRegex(@"[\u3040-\u9fff]|[\p{L}\p{M}\p{N}-[\u3040-\u9fff]]+[+#]{0,2}")]
     private static partial Regex Word();
 
-    [GeneratedRegex(@"[.,:;?!]\s|[\n，。？！：；\[\]]")]
+    [GeneratedRegex(@"[.,:;?!]\s|[\n，。？！：；‹›]")]
     private static partial Regex Pause();
 }

@@ -30,7 +30,7 @@ public sealed class EnvelopeTests
     [Fact]
     public void Any_mix_of_markup_and_words_can_be_read()
     {
-        string[] pieces = ["<", ">", "</", "task", "<meta>", "</meta>", "[", "]", " [", "it", "And ", "the ", "this", "of", " ", " ", "\n", "?", ". ", ": ", "Ann", "van", "它", "车", "9:15", "\ud83d", "İ"];
+        string[] pieces = ["<", ">", "</", "task", "<meta>", "</meta>", "[", "]", " ‹", "›", "it", "And ", "the ", "this", "of", " ", " ", "\n", "?", ". ", ": ", "Ann", "van", "它", "车", "9:15", "\ud83d", "İ"];
         var random = new Random(1);
         for (var i = 0; i < 500; i++)
         {

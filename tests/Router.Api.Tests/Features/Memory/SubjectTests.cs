@@ -32,7 +32,7 @@ public sealed class SubjectTests(SubjectTests.Host host) : IClassFixture<Subject
     {
         var id = await CorrectAsync($"{same}|{followUp}");
         Assert.Null(await UsedAsync($"{other}|{followUp}"));
-        Assert.Null(await UsedAsync(same));
+        Assert.Null(await UsedAsync($"{same}|{followUp}|Ok"));
         Assert.Equal(await CorrectAsync($"{other}|{followUp}"), await UsedAsync($"{other}|{followUp}"));
         Assert.Equal(id, await UsedAsync($"{same}|{followUp}"));
         if (spelled is null)
