@@ -62,6 +62,8 @@ public sealed class EarnedVoteTests : IAsyncLifetime
             Assert.Contains("""fallback":{"leader":"large","model":"middle"}""", await response.Content.ReadAsStringAsync());
             Assert.Equal(["middle"], response.Headers.GetValues("x-mesh-fallback"));
         }
+        var ran = await new CommandLine($"{_router.Address}", _data.Path).RunAsync("chat", "mesh", "Hi", "--max-tokens", "2");
+        Assert.Contains("large was not available, so middle answered.", ran.Error);
         await _router.Directory.SetOfflineAsync(ExpertId.Parse("large"), false, default);
         Assert.False((await AskAsync("mesh", "Hi", null)).TryGetProperty("mesh", out _));
     }

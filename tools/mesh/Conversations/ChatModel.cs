@@ -76,7 +76,7 @@ internal sealed class ChatModel(GovernanceClient router, string name)
     }
 
     /// <exception cref="ToolException">It was refused, or broke off.</exception>
-    public async IAsyncEnumerable<ChunkChoice> AnswerAsync(ChatRequest request, Action<UsedMemory[]> onMemories, [EnumeratorCancellation] CancellationToken cancellationToken)
+    public async IAsyncEnumerable<ChunkChoice> AnswerAsync(ChatRequest request, Action<ChunkMesh> onNotes, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         await foreach (var data in router.StreamAsync("v1/chat/completions", JsonSerializer.Serialize(request, ChatWire.Default.ChatRequest), cancellationToken))
         {
@@ -85,8 +85,8 @@ internal sealed class ChatModel(GovernanceClient router, string name)
             var chunk = router.Read(router.Json(data), ChatWire.Default.ChatChunk);
             if (chunk.Error is not null)
                 throw Problem.Of(HttpStatusCode.OK, data, router.Url, router.Service);
-            if (chunk.Mesh?.Memories is { } memories)
-                onMemories(memories);
+            if (chunk.Mesh is { } notes)
+                onNotes(notes);
             if (chunk.Choices is [{ } choice, ..])
                 yield return choice;
         }

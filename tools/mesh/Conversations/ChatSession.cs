@@ -1,3 +1,4 @@
+using Mesh.Contracts.Requests;
 using Mesh.Memory.Subjects;
 using Mesh.Tool.Governance;
 
@@ -13,6 +14,7 @@ internal sealed class ChatSession(Terminal terminal, ChatModel model, ChatReques
     private static readonly TimeSpan LoadingInterval = TimeSpan.FromMilliseconds(500);
 
     private UsedMemory[] _used = [];
+    private FallbackReport? _fallback;
 
     /// <summary>Gets the embedding model that the router suggests after a correction, or null.</summary>
     public required Func<string?, CancellationToken, Task> OfferEmbedderAsync { get; init; }
@@ -23,7 +25,7 @@ internal sealed class ChatSession(Terminal terminal, ChatModel model, ChatReques
     {
         var writer = new AnswerWriter(terminal.Out.Profile.Out.Writer, showsReasoning, terminal.Out.Profile.Capabilities.Ansi);
         string? finish = null;
-        _used = [];
+        (_used, _fallback) = ([], null);
         conversation.LastQuestion = question;
         try
         {
@@ -38,6 +40,8 @@ internal sealed class ChatSession(Terminal terminal, ChatModel model, ChatReques
             if (writer.Answer is { Length: > 0 } answer)
                 conversation.Add(question, answer);
         }
+        if (_fallback is { } fallback)
+            Note($"{fallback.Leader} was not available, so {fallback.Model} answered.");
         if (_used.Length > 0)
             terminal.Say($"[dim]From memory: {string.Join(", ", _used.Select(memory => memory.Id))}[/]");
         if (finish == "length")
@@ -59,6 +63,8 @@ internal sealed class ChatSession(Terminal terminal, ChatModel model, ChatReques
         Note($"Remembered as {memory.Id}{(standalone == question.Content ? "." : $", for the question: {standalone}")}");
         await OfferEmbedderAsync(memory.SuggestedEmbedder, cancellationToken);
     }
+
+    private void TakeNotes(ChunkMesh notes) => (_used, _fallback) = (notes.Memories ?? _used, notes.Fallback ?? _fallback);
 
     private void MakeRoomForImages(Message question)
     {
@@ -96,7 +102,7 @@ internal sealed class ChatSession(Terminal terminal, ChatModel model, ChatReques
         try
         {
             var finish = "stop";
-            await foreach (var choice in model.AnswerAsync(settings with { Messages = conversation.With(question) }, used => _used = used, cancellationToken))
+            await foreach (var choice in model.AnswerAsync(settings with { Messages = conversation.With(question) }, TakeNotes, cancellationToken))
             {
                 if (choice.Delta is { Content.Length: > 0 } or { ReasoningContent.Length: > 0 })
                 {

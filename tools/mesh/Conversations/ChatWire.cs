@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Mesh.Contracts.Requests;
 
 namespace Mesh.Tool.Conversations;
 
@@ -13,7 +14,7 @@ internal sealed record ChatRequest(string Model, double? Temperature = null, int
 
 internal sealed record ChatChunk(ChunkChoice[]? Choices = null, JsonElement? Error = null, ChunkMesh? Mesh = null);
 
-internal sealed record ChunkMesh(UsedMemory[]? Memories = null);
+internal sealed record ChunkMesh(UsedMemory[]? Memories = null, FallbackReport? Fallback = null);
 
 internal sealed record UsedMemory(string Id, string? Question = null);
 

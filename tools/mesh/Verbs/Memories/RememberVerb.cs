@@ -50,7 +50,7 @@ internal static class RememberVerb
 
     private static Verb Import(Terminal terminal)
     {
-        var file = new Argument<string>("file") { Description = "JSON Lines with `question` and `correction` (or `answer`); - is standard input." };
+        var file = new Argument<string>("file") { Description = "JSON Lines or CSV with `question` and `correction` (or `answer`); - is standard input." };
         var leave = LeaveOption();
         var command = new Verb("import", "Remember the corrections of a file.", "mesh remember import corrections.jsonl") { file, leave };
         return Does(command, terminal, async (client, mesh, arguments, cancellationToken) =>
