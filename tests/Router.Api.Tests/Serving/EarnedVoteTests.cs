@@ -44,6 +44,7 @@ public sealed class EarnedVoteTests : IAsyncLifetime
         var questions = _data.Write("mine.jsonl", string.Join('\n', Enumerable.Range(0, 10).Select(i => $$"""{"question": "{{i}}?", "accept": "Lima"}""")));
         var shown = (await tool.RunAsync("eval", "answers", "--questions", questions, "--tokens", "1", "--parallel", "1")).Output;
         Assert.Contains("large + middle + small", shown);
+        Assert.Contains("The mesh is large alone.", shown);
         Assert.Contains("Recommendation: keep large alone. No mix is ahead", shown);
     }
 
@@ -109,8 +110,8 @@ public sealed class EarnedVoteTests : IAsyncLifetime
         await StartAsync();
         await RateAsync("small", "up");
         Assert.Equal("large", await WritersAsync());
-        await RateAsync("mesh", "down");
-        await Eventually.HoldsAsync(async () => await WritersAsync() == "large small");
+        await RateAsync("large", "down");
+        Assert.Equal("large small", await WritersAsync());
 
         async Task RateAsync(string model, string vote)
         {

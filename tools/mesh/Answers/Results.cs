@@ -71,7 +71,10 @@ internal sealed class Results(TestQuestion[] questions, Contender mesh, IReadOnl
                 + (parts.BestExpert is { } best ? $"; {Plain.Of(best)} did in {parts.BestExpertAllRight}." : "."));
         foreach (var note in LeftOut())
             terminal.Print(Plain.Of(note));
-        terminal.Print(Plain.Of(Verdict.Text));
+        var verdict = Verdict;
+        // No number of questions would tell a model from itself.
+        var isAlone = Recommendation is not null && mesh.Replies.OfType<Reply>().All(reply => reply.Writers is [var only] && only == verdict.Expert);
+        terminal.Print(Plain.Of(isAlone ? $"The mesh is {verdict.Expert} alone. Their replies differ only by rounding in batches." : verdict.Text));
         if (Recommendation is not null)
             terminal.Print(Plain.Of(Recommendation.Text + (Recommendation.Command is null ? "" : " To apply it:")));
         if (Recommendation?.Command is { } command)
