@@ -40,7 +40,7 @@ public abstract class DataFolderContract(ReleaseBuild release) : IDisposable
             await release.RunAsync(Data, "ledger", "verify");
 
             // Entries of today's format follow the release's.
-            var memory = (await RunAsync("remember", "Who is on call?", "Sam is.")).Trim();
+            var memory = (await RunAsync("remember", "Who is on call?", "Sam is.")).Split('\n')[0];
             var sharing = (await RunAsync("remember", "share", memory, "--as", "ada"))[..64];
             await people.ApproveAsync(sharing, "ben", "cleo");
             await people.PromotedAsync(sharing, Limit);

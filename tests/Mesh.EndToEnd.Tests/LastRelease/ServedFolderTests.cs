@@ -1,5 +1,6 @@
 using System.Net.Http.Json;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using Mesh.EndToEnd.Tests.Pairing;
 using Mesh.Testing;
 using Mesh.Testing.Hub;
@@ -69,9 +70,9 @@ public sealed class ServedFolderTests : IAsyncLifetime
         }
 
         // From here on the ledger has format 11. The release's command and machine still follow the configuration.
-        var voters = await RunAsync(Running.Tool, "propose", "voters", Pulled[0], "--reason", "it is enough", "--as", "ada", "--json");
+        var voters = await RunAsync(Running.Tool, "propose", "voters", Pulled[0], Split, "--reason", "it is enough", "--as", "ada", "--json");
         var people = new People(_router, Data);
-        var proposal = System.Text.RegularExpressions.Regex.Match(voters, "[0-9a-f]{64}").Value;
+        var proposal = Regex.Match(voters, "[0-9a-f]{64}").Value;
         await people.ApproveAsync(proposal, "ben", "cleo");
         await people.PromotedAsync(proposal, Running.Limit);
         var later = await ReleaseBuild.Last.VoteInAsync(Data, "rate-limit", "4000");
@@ -79,7 +80,7 @@ public sealed class ServedFolderTests : IAsyncLifetime
         await SplitAnswersAsync(old);
         await Eventually.HoldsAsync(() =>
             Directory.GetFiles(Laptop, "configuration.json", SearchOption.AllDirectories).Any(file => File.ReadAllText(file).Contains(later)));
-        Assert.Contains("A vote has chosen it.", await RunAsync(Running.Tool, "list"));
+        Assert.Contains("A vote has chosen others.", await RunAsync(Running.Tool, "list"));
         await RunAsync(Running.Tool, "ledger", "verify");
     }
 

@@ -40,7 +40,7 @@ public sealed class EarnedVoteTests : IAsyncLifetime
             Assert.Equal(["small", "middle"], details.GetProperty("left_out").EnumerateArray().Select(one => one.GetProperty("model").GetString()));
         }
         var tool = new CommandLine($"{_router.Address}", _data.Path);
-        Assert.Contains("fallback    middle: It has 21 % of the parameters of large", (await tool.RunAsync("list")).Output);
+        Assert.Matches("(?m)^middle .* fallback: It has 21 % of the parameters of large", (await tool.RunAsync("list")).Output);
         var questions = _data.Write("mine.jsonl", string.Join('\n', Enumerable.Range(0, 10).Select(i => $$"""{"question": "{{i}}?", "accept": "Lima"}""")));
         var shown = (await tool.RunAsync("eval", "answers", "--questions", questions, "--tokens", "1", "--parallel", "1")).Output;
         Assert.Contains("large + middle + small", shown);

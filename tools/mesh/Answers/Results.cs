@@ -71,10 +71,10 @@ internal sealed class Results(TestQuestion[] questions, Contender mesh, IReadOnl
                 + (parts.BestExpert is { } best ? $"; {Plain.Of(best)} did in {parts.BestExpertAllRight}." : "."));
         foreach (var note in LeftOut())
             terminal.Print(Plain.Of(note));
-        var verdict = Verdict;
         // No number of questions would tell a model from itself.
-        var isAlone = Recommendation is not null && mesh.Replies.OfType<Reply>().All(reply => reply.Writers is [var only] && only == verdict.Expert);
-        terminal.Print(Plain.Of(isAlone ? $"The mesh is {verdict.Expert} alone. Their replies differ only by rounding in batches." : verdict.Text));
+        terminal.Print(Plain.Of(Recommendation?.Voters is [var only] && mesh.Replies.All(reply => reply?.Writers.SequenceEqual([only]) != false)
+            ? $"The mesh is {only} alone. Their replies differ only by rounding in batches."
+            : Verdict.Text));
         if (Recommendation is not null)
             terminal.Print(Plain.Of(Recommendation.Text + (Recommendation.Command is null ? "" : " To apply it:")));
         if (Recommendation?.Command is { } command)

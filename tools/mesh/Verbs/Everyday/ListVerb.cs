@@ -34,7 +34,7 @@ internal static class ListVerb
 
     public static void Print(JsonElement experts, Action<string> print)
     {
-        List<string[]> rows = [["NAME", "SIZE", "STATE", "SOURCE", ""]];
+        List<string[]> rows = [["NAME", "SIZE", "STATE", "SOURCE", "", ""]];
         foreach (var expert in experts.EnumerateArray())
         {
             var size = Field(Field(expert, "model"), "file_bytes") is { ValueKind: JsonValueKind.Number } number && number.TryGetInt64(out var bytes) ? Sizes.Of(bytes) : "-";
@@ -42,33 +42,24 @@ internal static class ListVerb
                 : Text(Field(expert, "model"), "projector_refusal") is null ? "" : "refused";
             // The column shows only where a model has a projector.
             if (images.Length > 0)
-                rows[0][^1] = "IMAGES";
-            rows.Add([Text(expert, "name") ?? Text(expert, "id") ?? "-", size, Text(expert, "state") ?? "-", Text(expert, "source") ?? "-", images]);
+                rows[0][^2] = "IMAGES";
+            var role = RoleOf(Field(expert, "in_mesh"));
+            if (role.Length > 0)
+                rows[0][^1] = "IN MESH";
+            rows.Add([Text(expert, "name") ?? Text(expert, "id") ?? "-", size, Text(expert, "state") ?? "-", Text(expert, "source") ?? "-", images, role]);
         }
         Columns.Print(rows, print);
         foreach (var waiting in experts.EnumerateArray().Where(expert => Field(expert, "missing_bytes").ValueKind == JsonValueKind.Number))
             print(Plain.Of($"{Text(waiting, "name")} is waiting for memory: {Text(waiting, "reason")}"));
-        PrintMembers(experts, print);
     }
 
-    /// <summary>Experts with the same role and reason share a line. A router of an earlier release tells no roles.</summary>
-    private static void PrintMembers(JsonElement experts, Action<string> print)
+    /// <summary>Empty for a server, and from a router of an earlier release.</summary>
+    private static string RoleOf(JsonElement report) => Text(report, "role") switch
     {
-        const int Shown = 8;
-        string?[] order = ["leader", "voter", "specialist", "fallback", "none"];
-        var groups = experts.EnumerateArray().Select(expert => Field(expert, "in_mesh")).Where(part => Text(part, "role") is not null)
-            .GroupBy(part => (Role: Text(part, "role"), Reason: Text(part, "reason")), part => Text(part, "model"))
-            .OrderBy(group => Array.IndexOf(order, group.Key.Role)).ToList();
-        if (groups.Count == 0)
-            return;
-        print("");
-        print("Who answers for the model mesh:");
-        foreach (var group in groups)
-        {
-            var names = string.Join(", ", group.Take(Shown)) + (group.Count() > Shown ? $" and {group.Count() - Shown} more" : "");
-            print(Plain.Of($"  {(group.Key.Role == "none" ? "left out" : group.Key.Role),-10}  {names}: {group.Key.Reason}"));
-        }
-    }
+        null => "",
+        ("leader" or "voter") and var role => role,
+        var role => $"{(role == "none" ? "no" : role)}: {Text(report, "reason")}",
+    };
 
     private static JsonElement Field(JsonElement json, string name) => json.ValueKind == JsonValueKind.Object && json.TryGetProperty(name, out var value) ? value : default;
 
