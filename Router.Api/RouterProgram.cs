@@ -13,6 +13,13 @@ public static class RouterProgram
 
     public static Service Service => new(Add, RouterApi.MapRouterApi);
 
+    /// <summary>The router of <c>mesh serve</c>, whose models run in child processes that listen on these ports.</summary>
+    public static Service WithChildren(IReadOnlyList<int> ports) => new(builder =>
+    {
+        builder.AddChildren(ports);
+        Add(builder);
+    }, RouterApi.MapRouterApi);
+
     /// <returns>The exit code.</returns>
     public static int TryTokenizer(string file) => TokenizerTrial.Run(file);
 

@@ -12,7 +12,7 @@ namespace ServiceDefaults;
 public sealed record Embedding(IReadOnlyDictionary<string, string?> Settings, ServiceOutput Output, bool IsMain)
 {
     /// <summary>Gives a host these settings and this output, and takes its signals away.</summary>
-    public void Apply(WebApplicationBuilder builder)
+    public void Apply(IHostApplicationBuilder builder)
     {
         builder.Configuration.AddInMemoryCollection(Settings);
         builder.Logging.ClearProviders();

@@ -4,8 +4,10 @@ using Mesh.Platform.Network;
 using Mesh.Platform.Paths;
 using Mesh.Platform.Status;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 
 namespace ServiceDefaults;
 
@@ -37,29 +39,54 @@ public sealed class Service(Action<WebApplicationBuilder> add, Action<WebApplica
         life.StopApplication();
     }
 
-    private async Task<int> RunAsync(string[] args, Embedding? embedding, ServiceOutput output, CancellationToken stop)
+    /// <summary>Runs a host that has a service's settings and log, but no web server.</summary>
+    /// <inheritdoc cref="RunAsync(string[])" path="/returns"/>
+    public static Task<int> RunPlainAsync(Embedding embedding, Action<IHostApplicationBuilder> add, Func<IHost, Task<int>> run) =>
+        GuardAsync(embedding.Output, async () =>
+        {
+            var builder = Host.CreateEmptyApplicationBuilder(new() { ContentRootPath = AppContext.BaseDirectory });
+            builder.Configuration.AddJsonFile("appsettings.json", optional: true).AddEnvironmentVariables();
+            builder.Logging.AddConfiguration(builder.Configuration.GetSection("Logging"));
+            ReadSettings(builder, embedding);
+            add(builder);
+            using var host = builder.Build();
+            return await run(host);
+        });
+
+    private static void ReadSettings(IHostApplicationBuilder builder, Embedding? embedding)
+    {
+        embedding?.Apply(builder);
+        foreach (var (setting, value) in RenamedSettings.Resolve(setting => builder.Configuration[setting]))
+            builder.Configuration[setting] = value;
+        foreach (var (setting, path) in PathSettings.Resolve(GivenPath.Here, setting => builder.Configuration[setting]))
+            builder.Configuration[setting] = path;
+        MeshProxy.Install(PartAddresses.Read(builder.Configuration));
+    }
+
+    private Task<int> RunAsync(string[] args, Embedding? embedding, ServiceOutput output, CancellationToken stop) => GuardAsync(output, async () =>
+    {
+        var builder = WebApplication.CreateBuilder([OwnFolder, .. args]);
+        ReadSettings(builder, embedding);
+        builder.Services.AddSingleton(output);
+        builder.AddServiceDefaults(embedding);
+        add(builder);
+        await using var app = builder.Build();
+        map(app);
+        app.MapDefaultEndpoints();
+        await app.StartAsync(CancellationToken.None);
+        var background = app.Services.GetServices<IHostedService>().OfType<BackgroundService>().ToArray();
+        await app.WaitForShutdownAsync(stop);
+        // The host only logs why a background service ended it, and LogLines leaves these faults out.
+        var said = background.Select(service => service.ExecuteTask?.Exception).OfType<Exception>()
+            .SelectMany(fault => SettingFault.Lines(fault) ?? []).ToArray();
+        return said.Length > 0 ? Fail(output, said) : output.ExitCode;
+    });
+
+    private static async Task<int> GuardAsync(ServiceOutput output, Func<Task<int>> run)
     {
         try
         {
-            var builder = WebApplication.CreateBuilder([OwnFolder, .. args]);
-            embedding?.Apply(builder);
-            foreach (var (setting, value) in RenamedSettings.Resolve(setting => builder.Configuration[setting]))
-                builder.Configuration[setting] = value;
-            foreach (var (setting, path) in PathSettings.Resolve(GivenPath.Here, setting => builder.Configuration[setting]))
-                builder.Configuration[setting] = path;
-            MeshProxy.Install(PartAddresses.Read(builder.Configuration));
-            builder.Services.AddSingleton(output);
-            builder.AddServiceDefaults(embedding);
-            add(builder);
-            await using var app = builder.Build();
-            map(app);
-            app.MapDefaultEndpoints();
-            await app.StartAsync(CancellationToken.None);
-            var background = app.Services.GetServices<IHostedService>().OfType<BackgroundService>().ToArray();
-            await app.WaitForShutdownAsync(stop);
-            // The host only logs why a background service ended it, and LogLines leaves these faults out.
-            var said = background.Select(service => service.ExecuteTask?.Exception).OfType<Exception>().SelectMany(fault => SettingFault.Lines(fault) ?? []).ToArray();
-            return said.Length > 0 ? Fail(output, said) : output.ExitCode;
+            return await run();
         }
         catch (Exception fault) when (SettingFault.Lines(fault) is { } lines)
         {

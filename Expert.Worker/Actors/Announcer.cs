@@ -1,7 +1,8 @@
 using System.Text.Json;
-using Expert.Worker.Experts;
 using Mesh.Contracts.Experts;
 using Mesh.Governance.Http;
+using Mesh.Runner;
+using Mesh.Runner.Experts;
 using Microsoft.Extensions.Options;
 using ServiceDefaults;
 
@@ -9,7 +10,7 @@ namespace Expert.Worker.Actors;
 
 /// <summary>Keeps this worker in the list of workers: often at first, when the list moves with every worker that comes up, and whenever its experts change.</summary>
 internal sealed partial class Announcer(
-    OwnProfile profile, ExpertHost experts, SidecarHttp sidecar, IConfiguration configuration, IOptions<WorkerOptions> options, NodeSleep sleep, TimeProvider time,
+    OwnProfile profile, ModelRunner experts, SidecarHttp sidecar, IConfiguration configuration, IOptions<WorkerOptions> options, NodeSleep sleep, TimeProvider time,
     ILogger<Announcer> log) : BackgroundService
 {
     private const string Path = $"actors/{WorkerActorContract.ActorType}/{WorkerActorContract.Id}/method/{WorkerActorContract.Announce}";

@@ -1,10 +1,10 @@
 using System.Security.Cryptography;
 using Dapr.Actors;
 using Dapr.Actors.Runtime;
-using Expert.Worker.Experts;
 using Mesh.Contracts.Experts;
 using Mesh.Platform.Catalog;
 using Mesh.Platform.Files;
+using Mesh.Runner.Experts;
 using Microsoft.Extensions.Options;
 
 namespace Expert.Worker.Actors;

@@ -1,27 +1,33 @@
 using System.Buffers.Binary;
-using Expert.Worker.Experts;
+using System.Security.Cryptography;
 using Expert.Worker.Streams;
+using Expert.Worker.Tunnels;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
-using Mesh.Governance.Http;
+using Mesh.Runner;
+using Mesh.Runner.Experts;
 using Microsoft.Extensions.Options;
 
 namespace Expert.Worker.Actors;
 
-/// <summary>
-/// What a worker does for the calls of one replica's actor: the methods of <see cref="ExpertActorContract"/>. Its state is the specification alone, so it can come up on
-/// any worker; what is loaded belongs to the process (<see cref="ExpertHost"/>). For one call at a time.
-/// </summary>
+/// <summary>Turns the calls of <see cref="ExpertActorContract"/> for one replica into those of its runner. For one call at a time.</summary>
+/// <param name="machines">Null where no machine can dial in.</param>
 internal sealed class ExpertHandler(
-    ExpertOwners.Owner owner, Func<ExpertSpec?, Task> store, ExpertHost experts, StreamTickets tickets, WorkerIdentity identity, ModelIdentities identities, IMeshNode node,
-    IOptions<WorkerOptions> options, TokenizerSender tokenizers, ExpertOwners owners, DownloadJobs downloads, TimeProvider time)
+    ExpertOwners.Owner owner, Func<ExpertSpec?, Task> store, ModelRunner experts, StreamAdmitter admit, WorkerIdentity identity, HaltCheck checkHalt,
+    IOptions<WorkerOptions> options, ExpertOwners owners, DownloadJobs downloads, TimeProvider time, MachineRelay? machines = null)
 {
     private readonly StepBatch _steps = new(options.Value.StepTurn, options.Value.StepLinger, time);
-    private readonly PendingEmbeddings _embeddings = new(options.Value.StepTurn, time);
+    private readonly PendingWork _pending = new(options.Value.StepTurn, time);
     private ExpertSpec? _spec = owner.IsShared ? null : experts.Find(owner.Expert)?.Spec;
     private bool _wasUnloaded;
 
     public ExpertSpec? Spec => _spec;
+
+    private ExpertSpec Known => _spec ?? throw new InvalidOperationException($"Expert '{owner.Expert}' has no specification: configure it first.");
+
+    private MachineRelay? Relay => _spec?.Source.Machine is null ? null : machines;
+
+    private IRunner Runner => Relay ?? (IRunner)experts;
 
     /// <summary>The first call brings up the replica. That call may bring another model: then the stored one is of an earlier start, and must not be fetched or refused.</summary>
     /// <param name="stored">What <paramref name="store"/> got last.</param>
@@ -33,72 +39,50 @@ internal sealed class ExpertHandler(
         return handler;
     }
 
-    public async Task<ExpertStatus> ConfigureAsync(ExpertSpec spec)
-    {
-        await StoreAsync(spec);
-        _wasUnloaded = false;
-        return await DescribeAsync(experts.Ensure(spec, again: true));
-    }
+    public Task<ExpertStatus> ConfigureAsync(ExpertSpec spec) => WantAsync(Wanted.Loaded, spec);
 
-    public async Task<ExpertStatus> InspectAsync(ExpertSpec spec)
-    {
-        await StoreAsync(spec);
-        return await DescribeAsync(experts.Inspect(spec));
-    }
+    public Task<ExpertStatus> InspectAsync(ExpertSpec spec) => WantAsync(Wanted.Inspected, spec);
 
-    public async Task<ExpertStatus> UnloadAsync()
-    {
-        _wasUnloaded = true;
-        return _spec is not null && await experts.UnloadAsync(_spec.Id) is { } expert ? Describe(expert) : await DescribeAsync();
-    }
+    public Task<ExpertStatus> UnloadAsync() => WantAsync(Wanted.Unloaded, _spec);
 
-    public Task<ExpertStatus> DescribeAsync() => _spec is null
-        ? Task.FromResult(new ExpertStatus { Id = owner.Expert, State = ExpertState.Unknown, Worker = identity.Name })
-        : DescribeAsync(experts.Inspect(_spec, again: false));
+    public Task<ExpertStatus> DescribeAsync() => WantAsync(Wanted.Unchanged, _spec);
 
-    public Task<StreamAdmission> AdmitAsync(string router)
-    {
-        node.RequireSpeech();
-        var expert = Hosted();
-        if (identity.StreamUrlOf(expert.Spec.Id) is not { } url)
-            throw new InvalidOperationException("This worker serves no direct stream (Mesh:StreamPort).");
-        var (ticket, expires) = tickets.Issue(expert.Spec.Id, router);
-        return Task.FromResult(new StreamAdmission(url, ticket, expires));
-    }
+    public Task<StreamAdmission> AdmitAsync(string router) => SpeakAsync(() => Task.FromResult(admit(owner.Expert, router)));
 
-    public Task<byte[]> StepAsync(byte[] batch) => SpeakAsync(() => _steps.RunAsync(Hosted(), batch));
+    public Task<byte[]> StepAsync(byte[] batch) => SpeakAsync(() => _steps.RunAsync(
+        experts.Find(owner.Expert) ?? throw new InvalidOperationException("Only direct streams reach a joined machine."), batch));
 
     public Task ReleaseAsync(byte[] sessions)
     {
-        var expert = Hosted(loads: false);
         for (var rest = sessions.AsSpan(); rest.Length >= 8; rest = rest[8..])
         {
             var session = new SessionId(BinaryPrimitives.ReadUInt64LittleEndian(rest));
             _steps.Forget(session);
-            expert.Release(session);
+            experts.Find(owner.Expert)?.Release(session);
         }
         return Task.CompletedTask;
     }
 
-    public Task<byte[]> EmbedAsync(byte[] texts) => SpeakAsync(() => _embeddings.RunAsync(Hosted(), texts));
+    public async Task<byte[]> EmbedAsync(byte[] texts) =>
+        await SpeakAsync(() => _pending.RunAsync(Convert.ToHexString(SHA256.HashData(texts)), () => Runner.EmbedAsync(Known, texts))) ?? [];
 
-    public Task<string> IdentifyAsync() => WithinTurnAsync(identities.OfAsync(Hosted(loads: false)));
+    public async Task<string> IdentifyAsync() => await _pending.RunAsync("identity", () => Runner.IdentifyAsync(Known)) ?? "";
 
-    public Task<string> DigestAsync() => WithinTurnAsync(identities.DigestAsync(Hosted(loads: false)));
+    public async Task<string> DigestAsync() => await _pending.RunAsync("digest", () => Runner.DigestAsync(Known)) ?? "";
+
+    public async Task<byte[]> TokenizerAsync(int offset) =>
+        await _pending.RunAsync($"tokenizer {offset}", () => Runner.TokenizerAsync(Known, offset)) ?? [];
 
     public Task<DownloadReport> DownloadAsync(DownloadOrder order)
     {
         if (order.Action != DownloadAction.Cancel)
-            node.RequireSpeech();
+            checkHalt();
         return downloads.FollowAsync(order);
     }
 
-    public Task<byte[]> TokenizerAsync(int offset) => tokenizers.TurnAsync(Hosted(loads: false), offset);
-
     public async Task RejectAsync(string reason)
     {
-        if (_spec is not null && experts.Find(_spec.Id)?.Machine is { } machine)
-            await machine.RejectAsync(reason);
+        await (Relay?.RejectAsync(Known, reason) ?? Task.CompletedTask);
         await RetireAsync();
     }
 
@@ -106,7 +90,7 @@ internal sealed class ExpertHandler(
     {
         _wasUnloaded = true;
         if (_spec is not null && owners.Release(owner))
-            await experts.LeaveAsync(_spec.Id);
+            await Runner.WantAsync(Wanted.Elsewhere, _spec);
     }
 
     public async Task RetireAsync()
@@ -114,48 +98,41 @@ internal sealed class ExpertHandler(
         await store(null);
         owners.Release(owner);
         if (_spec is not null)
-            await experts.RemoveAsync(_spec.Id);
+            await Runner.WantAsync(Wanted.Gone, _spec);
         _spec = null;
     }
 
-    /// <summary>Hashing a large file takes longer than a turn may.</summary>
-    private async Task<string> WithinTurnAsync(Task<string> hash)
+    private async Task<ExpertStatus> WantAsync(Wanted wanted, ExpertSpec? spec)
     {
-        await Task.WhenAny(hash, Task.Delay(options.Value.StepTurn, time, CancellationToken.None));
-        return hash.IsCompleted ? await hash : "";
+        if (spec is null)
+            return new() { Id = owner.Expert, State = ExpertState.Unknown, Worker = identity.Name };
+        if (spec.Id != owner.Expert)
+            throw new ArgumentException($"Actor '{owner.Expert}' was given the specification of '{spec.Id}'.");
+        if (spec != _spec)
+        {
+            checkHalt();
+            await store(spec);
+            _spec = spec;
+        }
+        _wasUnloaded = wanted == Wanted.Unloaded || (_wasUnloaded && wanted != Wanted.Loaded);
+        owners.Take(owner);
+        var status = await Runner.WantAsync(wanted, spec);
+        if (wanted != Wanted.Unchanged || status.Model is null)
+            _pending.Clear();
+        return identity.Stamp(status);
     }
 
     /// <summary>What was computed while the mesh was being halted is not told.</summary>
-    private async Task<byte[]> SpeakAsync(Func<Task<byte[]>> work)
+    private async Task<T> SpeakAsync<T>(Func<Task<T>> work)
     {
-        node.RequireSpeech();
+        checkHalt();
+        // An actor that has just moved here loads its expert for an answer that is under way. Otherwise only the router decides that.
+        if (Relay is null)
+            experts.Want(!_wasUnloaded && experts.Find(owner.Expert) is null ? Wanted.Loaded : Wanted.Unchanged, Known);
+        else
+            Relay.Reach(Known);
         var answer = await work();
-        node.RequireSpeech();
+        checkHalt();
         return answer;
     }
-
-    private async Task StoreAsync(ExpertSpec spec)
-    {
-        if (spec.Id != owner.Expert)
-            throw new ArgumentException($"Actor '{owner.Expert}' was given the specification of '{spec.Id}'.");
-        if (spec == _spec)
-            return;
-        node.RequireSpeech();
-        await store(spec);
-        _spec = spec;
-    }
-
-    /// <param name="loads">An actor that has just moved here loads its expert for an answer that is under way. Otherwise only the router decides that.</param>
-    private HostedExpert Hosted(bool loads = true) => _spec is null
-        ? throw new InvalidOperationException($"Expert '{owner.Expert}' has no specification: configure it first.")
-        : loads && !_wasUnloaded && experts.Find(_spec.Id) is null ? experts.Ensure(_spec) : experts.Inspect(_spec, again: false);
-
-    private async Task<ExpertStatus> DescribeAsync(HostedExpert expert)
-    {
-        owners.Take(owner);
-        await expert.SettleAsync(options.Value.StepTurn);
-        return Describe(expert);
-    }
-
-    private ExpertStatus Describe(HostedExpert expert) => expert.Describe(identity.Name, identity.StreamUrlOf(expert.Spec.Id));
 }

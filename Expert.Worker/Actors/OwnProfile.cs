@@ -1,17 +1,24 @@
-using Expert.Worker.Experts;
 using Expert.Worker.Streams;
 using Mesh.Contracts.Experts;
+using Mesh.Runner;
+using Mesh.Runner.Experts;
 
 namespace Expert.Worker.Actors;
 
 /// <summary>What this worker tells routers of itself.</summary>
 internal sealed class OwnProfile(
-    WorkerIdentity identity, MemoryBudget budget, ExpertHost experts, ExpertOwners owners, IHardwareSource hardware, IHostApplicationLifetime lifetime, TimeProvider time)
+    WorkerIdentity identity, MemoryBudget budget, ModelRunner experts, ExpertOwners owners, IHardwareSource hardware, IHostApplicationLifetime lifetime, TimeProvider time)
 {
     private const int MaxExperts = 256;
     private readonly DateTimeOffset _started = time.GetUtcNow();
 
     public Task<Hardware> Found => hardware.Found;
+
+    public async Task<RunnerNews> FollowAsync(NewsQuery query, CancellationToken cancellationToken)
+    {
+        var news = await experts.FollowAsync(query, cancellationToken);
+        return news with { Changed = [.. news.Changed.Select(identity.Stamp)] };
+    }
 
     public async Task<WorkerProfile> ReadAsync()
     {

@@ -1,5 +1,5 @@
-using Expert.Worker.Experts;
 using Mesh.Contracts.Steps;
+using Mesh.Runner.Experts;
 
 namespace Expert.Worker.Actors;
 

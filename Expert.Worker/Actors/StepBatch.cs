@@ -1,6 +1,6 @@
 using System.Buffers;
-using Expert.Worker.Experts;
 using Mesh.Contracts.Steps;
+using Mesh.Runner.Experts;
 
 namespace Expert.Worker.Actors;
 

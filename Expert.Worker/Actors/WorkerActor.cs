@@ -16,6 +16,9 @@ public interface IWorkerActor : IActor
 
     /// <inheritdoc cref="WorkerActorContract.Profile"/>
     Task<WorkerProfile> ProfileAsync();
+
+    /// <inheritdoc cref="WorkerActorContract.Follow"/>
+    Task<RunnerNews> FollowAsync(NewsQuery query);
 }
 
 [Actor(TypeName = WorkerActorContract.ActorType)]
@@ -38,6 +41,9 @@ internal sealed class WorkerActor(ActorHost host, OwnProfile profile, NodeSleep 
     }
 
     public Task<WorkerProfile> ProfileAsync() => profile.ReadAsync();
+
+    public Task<RunnerNews> FollowAsync(NewsQuery query) => profile.FollowAsync(
+        query.Wait < GatewayActorContract.MaxWait ? query : query with { Wait = GatewayActorContract.MaxWait }, CancellationToken.None);
 
     private void Expire()
     {

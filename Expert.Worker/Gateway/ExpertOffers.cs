@@ -1,7 +1,7 @@
-using Expert.Worker.Experts;
 using Mesh.Contracts.Experts;
 using Mesh.Hub;
 using Mesh.Platform.Catalog;
+using Mesh.Runner.Experts;
 
 namespace Expert.Worker.Gateway;
 

@@ -1,9 +1,9 @@
-using Expert.Worker.Experts;
 using Mesh.Contracts.Experts;
 using Mesh.Hub;
 using Mesh.Inference;
 using Mesh.Inference.Loading;
 using Mesh.Inference.Splitting;
+using Mesh.Runner.Experts;
 
 namespace Expert.Worker.Gateway;
 

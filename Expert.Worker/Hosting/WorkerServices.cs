@@ -1,5 +1,4 @@
 using Expert.Worker.Actors;
-using Expert.Worker.Experts;
 using Expert.Worker.Gateway;
 using Expert.Worker.Splitting;
 using Expert.Worker.StageFiles;
@@ -9,6 +8,7 @@ using Expert.Worker.Streams;
 using Expert.Worker.Tunnels;
 using Mesh.Contracts.Experts;
 using Mesh.Experiments.Phases;
+using Mesh.Governance.Http;
 using Mesh.Governance.Http.Certificates;
 using Mesh.Governance.Http.Hosting;
 using Mesh.Governance.Members;
@@ -16,6 +16,8 @@ using Mesh.Inference.Gpus;
 using Mesh.Inference.Windows;
 using Mesh.Platform.Catalog;
 using Mesh.Platform.Paths;
+using Mesh.Runner;
+using Mesh.Runner.Experts;
 using Mesh.Swarm.Dapr.Hosted;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
@@ -26,16 +28,34 @@ namespace Expert.Worker.Hosting;
 /// <summary>What a worker is made of.</summary>
 internal static partial class WorkerServices
 {
-    public static void AddExpertWorker(this WebApplicationBuilder builder)
+    private static Type[] RunnerParts =>
+    [
+        typeof(ModelRunner), typeof(IOptions<WorkerOptions>), typeof(IExpertLoader), typeof(GpuSettings), typeof(IHardwareSource),
+        typeof(HardwareSearch), typeof(MemoryBudget), typeof(FileHashes), typeof(ModelRoots), typeof(HubModels), typeof(DownloadJobs),
+    ];
+
+    /// <param name="runner">The services of a runner that runs already, and that its router reaches without actors.</param>
+    public static void AddExpertWorker(this WebApplicationBuilder builder, IServiceProvider? runner = null)
     {
         var listener = new StreamListener();
         listener.Configure(builder);
         builder.AddMeshNode(NodeKind.Worker);
         builder.AddGateway();
-        builder.AddExperts();
-        var identity = new WorkerIdentity(builder.Configuration, listener);
+        if (runner is null)
+            builder.AddRunner();
+        else
+            foreach (var part in RunnerParts)
+                builder.Services.AddSingleton(part, runner.GetRequiredService(part));
+        builder.Services.AddSingleton<MachineTunnels>().AddSingleton<MachineRelay>()
+            .AddSingleton<HaltCheck>(services => services.GetRequiredService<IMeshNode>().RequireSpeech);
+        var identity = new WorkerIdentity(builder.Configuration, () => listener.Address);
         builder.Services.AddSingleton(listener).AddSingleton(identity).AddSingleton<StreamTickets>()
             .AddSingleton<IStreamGuard>(services => services.GetRequiredService<StreamTickets>());
+        builder.Services.AddSingleton<StreamAdmitter>(services => (expert, router) =>
+        {
+            var (ticket, expires) = services.GetRequiredService<StreamTickets>().Issue(expert, router);
+            return new(identity.StreamUrlOf(expert) ?? throw new InvalidOperationException("This worker serves no stream yet."), ticket, expires);
+        });
         builder.AddStages(services =>
         {
             var logger = services.GetRequiredService<ILogger<StageRunner>>();
@@ -43,12 +63,14 @@ internal static partial class WorkerServices
         });
         builder.Services.AddSingleton<StageHosts>().AddSingleton<IStageHosts>(services => services.GetRequiredService<StageHosts>())
             .AddHostedService(services => services.GetRequiredService<StageHosts>());
-        builder.Services.AddSingleton<ISplitter, Splitter>().AddHostedService<Standby>();
+        builder.Services.AddSingleton<ISplitter, Splitter>();
         builder.Services.Configure<HostOptions>(options => options.ShutdownTimeout = TimeSpan.FromSeconds(30));
-        builder.Services.AddSingleton<SidecarHttp>().AddSingleton<ExpertOwners>().AddSingleton<OwnProfile>().AddHostedService<Announcer>();
+        builder.Services.AddSingleton<SidecarHttp>().AddSingleton<ExpertOwners>().AddSingleton<OwnProfile>();
+        if (runner is null)
+            builder.Services.AddHostedService<Standby>().AddHostedService<Announcer>();
         builder.Services.AddActors(options =>
         {
-            if (builder.Configuration.GetValue($"{WorkerOptions.Section}:{nameof(WorkerOptions.HostsExperts)}", true))
+            if (runner is null && builder.Configuration.GetValue($"{WorkerOptions.Section}:{nameof(WorkerOptions.HostsExperts)}", true))
             {
                 options.Actors.RegisterActor<ExpertActor>();
                 options.Actors.RegisterActor<CatalogueActor>();
@@ -72,8 +94,8 @@ internal static partial class WorkerServices
         });
     }
 
-    /// <summary>Models, and what hosts them: also on a machine that joins.</summary>
-    public static void AddExperts(this WebApplicationBuilder builder)
+    /// <summary>For each of its hosts: a worker, the child of <c>mesh serve</c>, and a machine that joins.</summary>
+    public static void AddRunner(this IHostApplicationBuilder builder)
     {
         builder.Services.AddOptions<WorkerOptions>().BindConfiguration(WorkerOptions.Section).ValidateDataAnnotations().ValidateOnStart();
         builder.Services.AddSingleton(services => Roots(builder, services.GetRequiredService<ILoggerFactory>().CreateLogger<ModelRoots>()));
@@ -83,12 +105,11 @@ internal static partial class WorkerServices
         builder.Services.AddSingleton<IHardwareSource>(services => services.GetRequiredService<HardwareSearch>());
         builder.Services.AddSingleton(_ => new FileHashes(
             builder.Configuration[PathSettings.Data] is { Length: > 0 } data ? Path.GetFullPath(Path.Combine(data, "hashes"), builder.Environment.ContentRootPath) : null));
-        builder.Services.AddSingleton<ModelIdentities>().AddSingleton<TokenizerSender>().AddSingleton<DownloadJobs>();
+        builder.Services.AddSingleton<ModelIdentities>().AddSingleton<DownloadJobs>();
         builder.Services.AddSingleton(services => ActivatorUtilities.CreateInstance<HubModels>(services, Console.Out));
         builder.Services.AddSingleton(services => new MemoryBudget(services.GetRequiredService<IOptions<WorkerOptions>>().Value.MemoryBudget));
         builder.Services.TryAddSingleton(TimeProvider.System);
-        builder.Services.AddSingleton<MachineTunnels>();
-        builder.Services.AddSingleton<ExpertHost>().AddHostedService(services => services.GetRequiredService<ExpertHost>());
+        builder.Services.AddSingleton<ModelRunner>().AddHostedService(services => services.GetRequiredService<ModelRunner>());
     }
 
     /// <summary>Without a writable data folder, files go to the user's cache. The temporary folder will not do: in a container it is memory.</summary>
@@ -148,7 +169,7 @@ internal static partial class WorkerServices
         return Task.CompletedTask;
     }
 
-    private static ModelRoots Roots(WebApplicationBuilder builder, ILogger logger)
+    private static ModelRoots Roots(IHostApplicationBuilder builder, ILogger logger)
     {
         try
         {

@@ -1,7 +1,8 @@
 using System.Text.Json;
-using Expert.Worker.Experts;
 using Expert.Worker.Tunnels;
 using Mesh.Contracts.Experts;
+using Mesh.Runner;
+using Mesh.Runner.Experts;
 using Microsoft.AspNetCore.Mvc;
 
 namespace Expert.Worker.Joining;
@@ -32,7 +33,7 @@ internal static class ExpertNews
     /// <param name="timeout">Milliseconds after that in which the gateway asks again, if the line works.</param>
     /// <returns>A body if there are news.</returns>
     private static async Task<IResult> WaitAsync(
-        string seen, int wait, int timeout, HttpContext context, [FromServices] JoinedExperts experts, [FromServices] ExpertHost host, [FromServices] TimeProvider time)
+        string seen, int wait, int timeout, HttpContext context, [FromServices] JoinedExperts experts, [FromServices] ModelRunner host, [FromServices] TimeProvider time)
     {
         var (line, longest) = (context.Features.Get<DialledConnection>(), Bounded(wait));
         line?.Expect(longest + Bounded(timeout));

@@ -1,9 +1,10 @@
 using System.Text;
-using Expert.Worker.Experts;
 using Expert.Worker.Streams;
 using Expert.Worker.Tunnels;
 using Mesh.Contracts.Experts;
 using Mesh.Governance.Http.Hosting;
+using Mesh.Runner;
+using Mesh.Runner.Experts;
 using Microsoft.AspNetCore.Mvc;
 
 namespace Expert.Worker.Joining;
@@ -13,15 +14,15 @@ internal static class JoinedEndpoints
 {
     private const int MostTextBytes = 4 << 20, MostReasonBytes = 2000;
 
-    public static void MapJoined(this WebApplication app, Entrance entrance)
+    public static void MapJoined(this WebApplication app, Action<string[]> onGateways)
     {
-        app.MapExpertNews(entrance.OnGateways);
+        app.MapExpertNews(onGateways);
         app.MapOrders();
         app.MapPost("/experts/{name}/embedding", EmbedAsync);
-        app.MapGet("/experts/{name}/identity", async (string name, [FromServices] ExpertHost host, [FromServices] ModelIdentities identities) =>
-            Find(host, name) is { } expert ? Results.Text(await identities.OfAsync(expert)) : Results.NotFound());
-        app.MapGet("/experts/{name}/tokenizer/{offset:int}", async (string name, int offset, [FromServices] ExpertHost host, [FromServices] TokenizerSender tokenizers) =>
-            Find(host, name) is { Card: not null } expert ? Results.Bytes(await tokenizers.ReadAsync(expert, offset)) : Results.NotFound());
+        app.MapGet("/experts/{name}/identity", async (string name, [FromServices] ModelRunner host) =>
+            Find(host, name) is { } expert ? Results.Text(await host.IdentifyAsync(expert.Spec)) : Results.NotFound());
+        app.MapGet("/experts/{name}/tokenizer/{offset:int}", async (string name, int offset, [FromServices] ModelRunner host) =>
+            Find(host, name) is { Card: not null } expert ? Results.Bytes(await host.TokenizerAsync(expert.Spec, offset)) : Results.NotFound());
         app.MapPost("/experts/{name}/rejection", RejectAsync);
         app.MapStreams();
         app.MapPost(ServerCalls.Route, (string name, HttpContext context, [FromServices] JoinedServers servers) => servers.ServeAsync(name, context));
@@ -33,7 +34,7 @@ internal static class JoinedEndpoints
         app.MapPost("/experts/{name}/orders/{order}", async (string name, MachineOrder order, [FromServices] JoinedExperts experts) =>
             await experts.ObeyAsync(name, order) ? Results.NoContent() : Results.NotFound());
 
-    private static async Task<IResult> EmbedAsync(string name, HttpRequest request, [FromServices] ExpertHost host, [FromServices] OnDemandLease lease)
+    private static async Task<IResult> EmbedAsync(string name, HttpRequest request, [FromServices] ModelRunner host, [FromServices] OnDemandLease lease)
     {
         if (Find(host, name) is not { State: ExpertState.Ready or ExpertState.Draining } expert || request.ContentLength is null or > MostTextBytes)
             return Results.BadRequest();
@@ -55,7 +56,7 @@ internal static class JoinedEndpoints
         return Results.NoContent();
     }
 
-    private static HostedExpert? Find(ExpertHost host, string name) => ExpertId.TryParse(name, out var id) ? host.Find(id) : null;
+    private static HostedExpert? Find(ModelRunner host, string name) => ExpertId.TryParse(name, out var id) ? host.Find(id) : null;
 }
 
 /// <summary>Whoever speaks over a connection that this machine has dialled is a gateway, and has checked the router's ticket.</summary>

@@ -1,15 +1,16 @@
 using System.Collections.Concurrent;
-using Expert.Worker.Experts;
 using Expert.Worker.Tunnels;
 using Mesh.Contracts.Experts;
 using Mesh.Governance.Members;
 using Mesh.Platform.Catalog;
+using Mesh.Runner;
+using Mesh.Runner.Experts;
 
 namespace Expert.Worker.Joining;
 
 /// <summary>The experts that this machine brings: named after it, and after their models where it has several.</summary>
 internal sealed class JoinedExperts(
-    string machine, IReadOnlyList<ExpertSpec> specs, ExpertHost host, ModelIdentities identities, JoinedStages? stages = null, JoinedServers? servers = null)
+    string machine, IReadOnlyList<ExpertSpec> specs, ModelRunner host, ModelIdentities identities, JoinedStages? stages = null, JoinedServers? servers = null)
 {
     private readonly ConcurrentDictionary<ExpertId, string> _rejected = [];
     private readonly ExpertSpec[] _models = [.. specs.Where(spec => spec.Source.Kind != SourceKind.Server)];
@@ -31,10 +32,10 @@ internal sealed class JoinedExperts(
     public async Task LoadAsync()
     {
         foreach (var spec in _models.Where(HubModels.IsNamed))
-            host.Ensure(spec);
+            host.Want(Wanted.Loaded, spec);
         foreach (var spec in _models.Where(spec => !HubModels.IsNamed(spec)))
             if (!_isOrdered)
-                await host.Ensure(spec).Loading;
+                await host.Want(Wanted.Loaded, spec).Loading;
         _hasLoaded = true;
     }
 
@@ -45,16 +46,14 @@ internal sealed class JoinedExperts(
             return false;
         _isOrdered |= order == MachineOrder.Unload;
         if (order == MachineOrder.Unload)
-            await host.UnloadAsync(spec.Id);
-        else if (order == MachineOrder.Load)
-            host.Ensure(spec, again: true);
+            await host.WantAsync(Wanted.Unloaded, spec);
         else
-            host.Inspect(spec);
+            host.Want(order == MachineOrder.Load ? Wanted.Loaded : Wanted.Inspected, spec);
         return true;
     }
 
     /// <summary>Asked for all the time, they never count as forgotten.</summary>
-    public IReadOnlyList<HostedExpert> All => [.. _models.Select(spec => host.Inspect(spec, again: false))];
+    public IReadOnlyList<HostedExpert> All => [.. _models.Select(spec => host.Want(Wanted.Unchanged, spec))];
 
     public IReadOnlyList<ExpertStatus> Describe() => [.. All.Select(Describe), .. servers?.Describe() ?? []];
 
@@ -66,7 +65,7 @@ internal sealed class JoinedExperts(
     /// <summary>The mesh knows a replica by the digest in its first card, so no card is told before the files are hashed.</summary>
     public ExpertStatus Describe(HostedExpert expert)
     {
-        var status = expert.Describe(machine, null);
+        var status = expert.Describe() with { Worker = machine };
         if (stages?.HeldBytes is > 0 and var held && status.Memory is { } memory)
             status = status with { Memory = memory with { BudgetBytes = Math.Max(1, memory.BudgetBytes - held) } };
         if (status.Model is not { } card)

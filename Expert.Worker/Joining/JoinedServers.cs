@@ -1,9 +1,9 @@
 using System.Collections.Concurrent;
-using Expert.Worker.Experts;
 using Expert.Worker.Streams;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Servers;
 using Mesh.Governance.Http;
+using Mesh.Runner.Experts;
 using Mesh.Servers.Relaying;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Options;

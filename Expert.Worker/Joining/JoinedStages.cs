@@ -1,8 +1,8 @@
-using Expert.Worker.Experts;
 using Expert.Worker.StageHosting;
 using Expert.Worker.Stages;
 using Mesh.Contracts.Experts;
 using Mesh.Governance.Http;
+using Mesh.Runner.Experts;
 
 namespace Expert.Worker.Joining;
 

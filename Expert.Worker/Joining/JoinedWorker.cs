@@ -1,5 +1,4 @@
 using Expert.Worker.Doors;
-using Expert.Worker.Experts;
 using Expert.Worker.Hosting;
 using Expert.Worker.StageHosting;
 using Expert.Worker.Streams;
@@ -12,6 +11,8 @@ using Mesh.Governance.Members;
 using Mesh.Ledger.Leases;
 using Mesh.Platform.Catalog;
 using Mesh.Platform.Paths;
+using Mesh.Runner;
+using Mesh.Runner.Experts;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Options;
@@ -72,7 +73,7 @@ public static class JoinedWorker
         specs ??= models == ServedModels.None ? [] : JoinedExperts.Name(joined.Machine, models, options.BaseDirectory);
         var listener = new DialledListener();
         await using var app = Build(options with { Models = models }, joined.Machine, specs, facts, clock, listener, say);
-        app.MapJoined(entrance);
+        app.MapJoined(entrance.OnGateways);
         var (experts, stages) = (app.Services.GetRequiredService<JoinedExperts>(), app.Services.GetRequiredService<JoinedStages>());
         var servers = app.Services.GetRequiredService<JoinedServers>();
         _ = experts.LoadAsync();   // while the mesh lets the machine in
@@ -97,7 +98,7 @@ public static class JoinedWorker
         }
         finally
         {
-            await app.Services.GetRequiredService<ExpertHost>().DrainAsync();
+            await app.Services.GetRequiredService<ModelRunner>().DrainAsync();
             await end.CancelAsync();
             await Task.WhenAll(running).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await app.StopAsync(CancellationToken.None);
@@ -168,7 +169,7 @@ public static class JoinedWorker
         if (all.Sum(expert => expert.Routers.Sessions) is not (> 0 and var sessions))
             return;
         say($"Handing over {sessions} {(sessions == 1 ? "session" : "sessions")}, for at most {limit.TotalSeconds:0.#} s. Press Ctrl+C again to stop at once.");
-        await services.GetRequiredService<ExpertHost>().DrainAsync();
+        await services.GetRequiredService<ModelRunner>().DrainAsync();
         say(all.All(expert => expert.WasDrained) ? "All sessions have moved to another replica or finished."
             : $"Some sessions had not finished after {limit.TotalSeconds:0.#} s and were cut off. Mesh__Worker__DrainTimeout sets that time.");
     }
@@ -196,10 +197,10 @@ public static class JoinedWorker
         // A connection that breaks is no news. Halts and experts that fail are said by TellAsync.
         if (!string.Equals(builder.Configuration["Mesh:Verbose"], "true", StringComparison.OrdinalIgnoreCase))
             builder.Logging.SetMinimumLevel(LogLevel.Warning).AddFilter("Microsoft", LogLevel.Critical)
-                .AddFilter("Mesh.Governance.Http.Nodes", LogLevel.Error).AddFilter(typeof(ExpertHost).FullName, LogLevel.Error);
+                .AddFilter("Mesh.Governance.Http.Nodes", LogLevel.Error).AddFilter(typeof(ModelRunner).FullName, LogLevel.Error);
         builder.Services.AddSingleton<TimeProvider>(clock);
         builder.AddMeshNode(NodeKind.Worker);
-        builder.AddExperts();
+        builder.AddRunner();
         builder.Services.AddSingleton<IHostLifetime, CallersLifetime>();
         builder.Services.AddSingleton<IStreamGuard, DialledGuard>().AddSingleton<OnDemandLease>().AddSingleton<IConnectionListenerFactory>(listener);
         builder.Services.AddSingleton(services => ActivatorUtilities.CreateInstance<JoinedExperts>(services, machine, specs));

@@ -2,12 +2,12 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Expert.Worker.Experts;
 using Expert.Worker.Gateway;
 using Mesh.Contracts.Experts;
 using Mesh.Hub.Progress;
 using Mesh.Platform.Catalog;
 using Mesh.Platform.Files;
+using Mesh.Runner.Experts;
 
 namespace Expert.Worker.Joining;
 

@@ -1,11 +1,12 @@
-using Expert.Worker.Experts;
 using Mesh.Contracts.Experts;
+using Mesh.Runner;
+using Mesh.Runner.Experts;
 using Microsoft.Extensions.Options;
 
 namespace Expert.Worker.Joining;
 
 /// <summary>Replicas that a machine has fetched by itself give way to a stage.</summary>
-internal sealed class ReplicaEviction(IReadOnlyList<ExpertSpec> specs, ExpertHost host, MemoryBudget budget, IOptions<WorkerOptions> options, TimeProvider time)
+internal sealed class ReplicaEviction(IReadOnlyList<ExpertSpec> specs, ModelRunner host, MemoryBudget budget, IOptions<WorkerOptions> options, TimeProvider time)
 {
     /// <summary>Unloads idle ones first, and of those the least needed, until the budget holds. Running answers get time to move.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
@@ -20,7 +21,7 @@ internal sealed class ReplicaEviction(IReadOnlyList<ExpertSpec> specs, ExpertHos
                 using var deadline = new CancellationTokenSource(options.Value.DrainTimeout, time);
                 await busy.DrainAsync(deadline.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
-            var after = await host.UnloadAsync(id);
+            var after = host.Find(id) is { } found ? host.Want(Wanted.Unloaded, found.Spec) : null;
             if (after is { HoldsMemory: true })
             {
                 await host.RemoveAsync(id);

@@ -1,12 +1,12 @@
 using System.Text;
 using System.Text.Json;
-using Expert.Worker.Experts;
 using Expert.Worker.Gateway;
 using Mesh.Contracts.Experts;
 using Mesh.Hub;
 using Mesh.Platform.Catalog;
 using Mesh.Platform.Files;
 using Mesh.Platform.Paths;
+using Mesh.Runner.Experts;
 
 namespace Expert.Worker.Joining;
 

@@ -1,9 +1,9 @@
 using System.Collections.Concurrent;
-using Expert.Worker.Experts;
 using Expert.Worker.Stages;
 using Mesh.Contracts.Experts;
 using Mesh.Governance.Http;
 using Mesh.Inference.Chains;
+using Mesh.Runner.Experts;
 
 namespace Expert.Worker.Splitting;
 

@@ -1,4 +1,3 @@
-using Expert.Worker.Experts;
 using Expert.Worker.Stages;
 using Mesh.Contracts.Experts;
 using Mesh.Hub.Progress;
@@ -6,6 +5,7 @@ using Mesh.Inference;
 using Mesh.Inference.Chains;
 using Mesh.Inference.Loading;
 using Mesh.Inference.Splitting;
+using Mesh.Runner.Experts;
 
 namespace Expert.Worker.Splitting;
 

@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
-using Expert.Worker.Experts;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
+using Mesh.Runner.Experts;
 
 namespace Expert.Worker.Splitting;
 

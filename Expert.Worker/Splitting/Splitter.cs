@@ -1,7 +1,7 @@
-using Expert.Worker.Experts;
 using Expert.Worker.Stages;
 using Mesh.Contracts.Experts;
 using Mesh.Governance.Http;
+using Mesh.Runner.Experts;
 
 namespace Expert.Worker.Splitting;
 

@@ -1,9 +1,9 @@
-using Expert.Worker.Experts;
 using Expert.Worker.StageFiles;
 using Expert.Worker.Stages;
 using Mesh.Contracts.Experts;
 using Mesh.Hub.Progress;
 using Mesh.Inference.Experts;
+using Mesh.Runner.Experts;
 
 namespace Expert.Worker.StageHosting;
 

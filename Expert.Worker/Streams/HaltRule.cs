@@ -31,4 +31,7 @@ internal static class HaltRule
     }
 }
 
+/// <inheritdoc cref="HaltRule.RequireSpeech"/>
+internal delegate void HaltCheck();
+
 internal sealed class HaltedException() : InvalidOperationException(HaltRule.Reason);

@@ -4,15 +4,15 @@ using Mesh.Contracts.Steps;
 using Mesh.Contracts.Streams;
 using Mesh.Fieldprint.Records;
 using Mesh.Governance.Http;
+using Mesh.Runner.Steps;
 
 namespace Expert.Worker.Streams;
 
 /// <summary>Signs, for every session that a router releases, what this worker answered in it. Sessions of a stream that ends before are not signed: nobody is there to read it.</summary>
-internal sealed class SessionHeads(ExpertId expert, IMeshNode node, FrameSender sender)
+internal sealed class SessionHeads(ExpertId expert, IMeshNode node, FrameSender sender) : ISessionSigner
 {
     private readonly ConcurrentDictionary<SessionId, Transcript> _open = new();
 
-    /// <summary>Sends the slot's reply. A head is about all answers that went out before it, and no others.</summary>
     public void Answer(StepSlot slot)
     {
         var transcript = _open.GetOrAdd(slot.Request.Session, static _ => new());
@@ -23,8 +23,6 @@ internal sealed class SessionHeads(ExpertId expert, IMeshNode node, FrameSender 
         }
     }
 
-    /// <param name="onSent">Called when the head is on its way.</param>
-    /// <returns>False: nothing was answered in the session, so it gets no head.</returns>
     public bool End(SessionId session, Action? onSent)
     {
         if (!_open.TryRemove(session, out var transcript))

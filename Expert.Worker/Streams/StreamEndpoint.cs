@@ -1,7 +1,10 @@
-using Expert.Worker.Experts;
+using Expert.Worker.Tunnels;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Streams;
 using Mesh.Governance.Http;
+using Mesh.Runner;
+using Mesh.Runner.Experts;
+using Mesh.Runner.Steps;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Mvc;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
@@ -9,13 +12,14 @@ using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 namespace Expert.Worker.Streams;
 
 /// <summary>Opens direct streams: a POST over HTTP/2 whose body and response both last as long as the stream.</summary>
-internal static partial class StreamEndpoint
+internal static class StreamEndpoint
 {
     public static void MapStreams(this IEndpointRouteBuilder app) =>
         app.MapPost("/experts/{name}/stream", OpenAsync).WithMetadata(new StreamPortOnly()).AllowAnonymous().DisableRequestTimeout();   // it asks for a ticket
 
     private static async Task<IResult> OpenAsync(
-        string name, HttpContext context, [FromServices] ExpertHost experts, [FromServices] IStreamGuard guard, [FromServices] IMeshNode node, [FromServices] TimeProvider time, [FromServices] ILogger<StepStream> logger)
+        string name, HttpContext context, [FromServices] ModelRunner experts, [FromServices] IStreamGuard guard, [FromServices] IMeshNode node,
+        [FromServices] TimeProvider time)
     {
         if (!HttpProtocol.IsHttp2(context.Request.Protocol))
             return Results.Problem("A stream needs HTTP/2.", statusCode: StatusCodes.Status505HttpVersionNotsupported);
@@ -23,7 +27,8 @@ internal static partial class StreamEndpoint
             return Results.Problem($"'{name}' is not a valid expert name.", statusCode: StatusCodes.Status404NotFound);
         if (!guard.Check(id, TicketOf(context.Request), out var router))
             return Results.Problem(router, statusCode: StatusCodes.Status401Unauthorized);
-        if (experts.Find(id) is not { } expert)
+        var (expert, machine) = (experts.Find(id), context.RequestServices.GetService<MachineRelay>()?.Find(id));
+        if (expert is null && machine is null)
             return Results.Problem($"Expert '{id}' is not on this worker.", statusCode: StatusCodes.Status404NotFound);
         var lease = context.RequestServices.GetService<OnDemandLease>();   // on a joined machine, where each step asks for it
         var halted = lease is null ? node.Halted : default;   // read before it is asked whether the mesh may speak
@@ -36,38 +41,30 @@ internal static partial class StreamEndpoint
         var signs = context.Request.Headers.ContainsKey(StreamContract.HeadsHeader);
         if (signs)
             context.Response.Headers[StreamContract.HeadsHeader] = "1";
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, expert.Stopping, halted);
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, machine?.Ended ?? default, halted);
         // Before a halt is acknowledged: nothing that is on its way out follows.
         using var cut = halted.UnsafeRegister(static context => ((HttpContext)context!).Abort(), context);
-        expert.OnStreamOpened();
-        LogOpened(logger, id, router);
         try
         {
-            if (expert.Machine is { } machine)
+            if (machine is not null)
             {
                 await machine.StreamAsync(context, end.Token);
                 return Results.Empty;
             }
             var idleBeats = int.TryParse(context.Request.Headers[StreamContract.IdleBeatsHeader], out var beats) ? beats : 1;
-            var steps = new StepStream(expert, time, signs ? node : null, idleBeats, context.Request.Headers.ContainsKey(StreamContract.NoticesHeader));
+            var steps = new StepStream(expert!, time, signs ? sender => new SessionHeads(id, node, sender) : null, idleBeats,
+                context.Request.Headers.ContainsKey(StreamContract.NoticesHeader));
             using var leased = lease is null ? null : new LeasedInput(context.Request.Body, lease, steps.IsBusy, () =>
             {
                 context.Abort();
                 end.Cancel();
             });
-            var fault = await steps.RunAsync(leased ?? context.Request.Body, context.Response.Body, end.Token);
-            if (fault is not null)
-                LogBroken(logger, id, router, fault);
+            await experts.ServeAsync(steps, router, leased ?? context.Request.Body, context.Response.Body, end.Token);
         }
         catch (Exception gone) when (gone is OperationCanceledException or IOException or HttpRequestException)
         {
             // The router or the machine went away, or the expert is unloaded. Aborting tells a router that still listens.
             context.Abort();
-        }
-        finally
-        {
-            LogClosed(logger, id, router);
-            await experts.OnStreamClosedAsync(expert);
         }
         return Results.Empty;
     }
@@ -77,13 +74,4 @@ internal static partial class StreamEndpoint
         var header = request.Headers.Authorization.ToString();
         return header.StartsWith(StreamContract.TicketScheme + " ", StringComparison.Ordinal) ? header.AsSpan(StreamContract.TicketScheme.Length + 1) : default;
     }
-
-    [LoggerMessage(LogLevel.Information, "Stream of {Expert} opened by {Router}")]
-    private static partial void LogOpened(ILogger logger, ExpertId expert, string router);
-
-    [LoggerMessage(LogLevel.Information, "Stream of {Expert} to {Router} has ended")]
-    private static partial void LogClosed(ILogger logger, ExpertId expert, string router);
-
-    [LoggerMessage(LogLevel.Warning, "Stream of {Expert} closed, {Router} violated the protocol: {Fault}")]
-    private static partial void LogBroken(ILogger logger, ExpertId expert, string router, string fault);
 }

@@ -25,6 +25,8 @@ internal sealed class StreamListener
 
     public bool IsTls { get; private set; }
 
+    public Uri? Address => Port is { } port ? new UriBuilder(IsTls ? Uri.UriSchemeHttps : Uri.UriSchemeHttp, AdvertisedHost, port).Uri : null;
+
     public void Configure(WebApplicationBuilder builder)
     {
         var urls = builder.Configuration[WebHostDefaults.ServerUrlsKey] ?? "http://127.0.0.1:0";

@@ -2,11 +2,14 @@ using System.Buffers;
 using System.Buffers.Text;
 using System.Security.Cryptography;
 using System.Text;
-using Expert.Worker.Experts;
 using Mesh.Contracts.Experts;
+using Mesh.Runner.Experts;
 using Microsoft.Extensions.Options;
 
 namespace Expert.Worker.Streams;
+
+/// <summary>Gives a router the address and the ticket for a stream.</summary>
+internal delegate StreamAdmission StreamAdmitter(ExpertId expert, string router);
 
 /// <summary>Says who may open a stream.</summary>
 internal interface IStreamGuard

@@ -1,13 +1,14 @@
 using System.Security.Cryptography;
 using System.Text;
-using Expert.Worker.Experts;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Streams;
+using Mesh.Runner.Experts;
 
 namespace Expert.Worker.Streams;
 
 /// <summary>What this worker is called and where its streams are served.</summary>
-internal sealed class WorkerIdentity(IConfiguration configuration, StreamListener listener)
+/// <param name="streams">Null until the port is bound.</param>
+internal sealed class WorkerIdentity(IConfiguration configuration, Func<Uri?> streams)
 {
     public string Name { get; } = configuration[$"{WorkerOptions.Section}:{nameof(WorkerOptions.Name)}"] ?? configuration["Mesh:Instance"] ?? configuration["OTEL_SERVICE_NAME"]
         ?? $"{Environment.MachineName}/{Environment.ProcessId}";
@@ -18,10 +19,10 @@ internal sealed class WorkerIdentity(IConfiguration configuration, StreamListene
     /// <inheritdoc cref="WorkerProfile.Files"/>
     public string Files => field ??= HashOnThisHost($"{configuration["Mesh:Models"]}\n{configuration["Mesh:ModelRoots"]}");
 
-    /// <summary>Null until the port is bound.</summary>
-    public string? StreamUrlOf(ExpertId expert) => listener.Port is { } port
-        ? new UriBuilder(listener.IsTls ? Uri.UriSchemeHttps : Uri.UriSchemeHttp, listener.AdvertisedHost, port, StreamContract.PathOf(expert)).Uri.AbsoluteUri
-        : null;
+    public string? StreamUrlOf(ExpertId expert) => streams() is { } address ? new Uri(address, StreamContract.PathOf(expert)).AbsoluteUri : null;
+
+    /// <summary>A runner knows neither its host's name nor its address.</summary>
+    public ExpertStatus Stamp(ExpertStatus status) => status with { Worker = Name, StreamUrl = StreamUrlOf(status.Id) };
 
     private static string HashOnThisHost(string text) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{Environment.MachineName}\n{text}")).AsSpan(0, 8));
 }

@@ -13,6 +13,8 @@ internal sealed class MachineFeed
 
     public Guid Epoch { get; } = Guid.NewGuid();
 
+    public long Position => Volatile.Read(ref _position);
+
     public void Add(string machine, bool isConnected)
     {
         lock (_gate)

@@ -21,7 +21,6 @@ internal sealed class MachineTunnel : IDisposable
     private readonly CancellationTokenSource _end = new();
     private readonly TimeProvider _time;
     private readonly ITunnelHost _host;
-    private TaskCompletionSource _told = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile IReadOnlyList<ExpertStatus> _experts = [];
     private volatile IReadOnlyList<string> _gateways = [];
     private volatile ExpertStatus? _stageHost;
@@ -119,13 +118,6 @@ internal sealed class MachineTunnel : IDisposable
         }
     }
 
-    /// <summary>Completes when its experts have said something new.</summary>
-    public Task WaitForNewsAsync(IReadOnlyList<ExpertStatus> seen, CancellationToken cancellationToken)
-    {
-        var told = Volatile.Read(ref _told);
-        return _experts == seen ? told.Task.WaitAsync(cancellationToken) : Task.CompletedTask;
-    }
-
     /// <summary>Follows the machine until it does not answer, or the tunnel is closed.</summary>
     /// <returns>Why it has ended.</returns>
     public async Task<string> RunAsync()
@@ -194,7 +186,6 @@ internal sealed class MachineTunnel : IDisposable
                 : [.. told.SkipLast(host is null ? 0 : 1).Where(e => Machine.Experts.Contains(e.Id)).Select(e => MachineStatus.Clean(e, Machine.Name))];
             _stageHost = Machine.Own && host is { Memory: not null } && told[^1].State != ExpertState.Draining ? host : null;
             _tag = tag;
-            Interlocked.Exchange(ref _told, new(TaskCreationOptions.RunContinuationsAsynchronously)).TrySetResult();
             _host.OnChanged(this, isFirst: before is null);
         }
         finally

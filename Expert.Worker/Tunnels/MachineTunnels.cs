@@ -12,7 +12,6 @@ internal sealed partial class MachineTunnels(IMeshNode node, TimeProvider time, 
 
     private readonly Lock _gate = new();
     private readonly ConcurrentDictionary<string, MachineTunnel> _open = [];
-    private readonly Dictionary<string, TaskCompletionSource> _awaited = [];
     private volatile MeshNews _news = new(null, ActsSnapshot.None, 1);
     private volatile int _count;
 
@@ -36,14 +35,6 @@ internal sealed partial class MachineTunnels(IMeshNode node, TimeProvider time, 
     /// <summary>None that has ended and is about to go: whoever got it would ask for another one, and get it again.</summary>
     public MachineTunnel? Find(string machine) => _open.GetValueOrDefault(machine) is { Ended.IsCancellationRequested: false } tunnel ? tunnel : null;
 
-    /// <summary>Completes when the machine has a tunnel.</summary>
-    public Task ArrivalOf(string machine)
-    {
-        lock (_gate)
-            return Find(machine) is not null ? Task.CompletedTask
-                : (_awaited.GetValueOrDefault(machine) ?? (_awaited[machine] = new(TaskCreationOptions.RunContinuationsAsynchronously))).Task;
-    }
-
     /// <summary>Has the machine until its connection ends. If it dials again before its old connection is known to be dead, the new one takes its place.</summary>
     public async Task HoldAsync(Machine machine, Stream stream, CancellationToken aborted)
     {
@@ -55,8 +46,6 @@ internal sealed partial class MachineTunnels(IMeshNode node, TimeProvider time, 
             if (!_open.TryGetValue(machine.Name, out old))
                 _count++;
             _open[machine.Name] = tunnel;
-            if (_awaited.Remove(machine.Name, out var awaited))
-                awaited.SetResult();
         }
         old?.Close();
         Check(tunnel);   // it may have been revoked since it was let in

@@ -17,20 +17,31 @@ internal abstract class ActorReplicaHost(ReplicaActors actors, ITokenizerFiles t
 
     public abstract bool Runs(ModelSource source);
 
-    public Task<ExpertStatus> InspectAsync(Replica replica, CancellationToken cancellationToken) =>
-        OrderAsync(replica, ExpertActorContract.Inspect, replica.Spec, cancellationToken);
+    public async Task<ExpertStatus> WantAsync(Replica replica, Wanted wanted, CancellationToken cancellationToken)
+    {
+        switch (wanted)
+        {
+            case Wanted.Unchanged: return await OrderAsync(replica, ExpertActorContract.Describe, null, cancellationToken);
+            case Wanted.Inspected: return await OrderAsync(replica, ExpertActorContract.Inspect, replica.Spec, cancellationToken);
+            case Wanted.Loaded: return await OrderAsync(replica, ExpertActorContract.Configure, replica.Spec, cancellationToken);
+            case Wanted.Unloaded: return await OrderAsync(replica, ExpertActorContract.Unload, null, cancellationToken);
+        }
+        await GiveUpAsync(replica, wanted, cancellationToken);
+        return new() { Id = replica.Id.Name, State = ExpertState.Unknown };
+    }
 
-    public Task<ExpertStatus> LoadAsync(Replica replica, CancellationToken cancellationToken) =>
-        OrderAsync(replica, ExpertActorContract.Configure, replica.Spec, cancellationToken);
-
-    public Task<ExpertStatus> UnloadAsync(Replica replica, CancellationToken cancellationToken) => OrderAsync(replica, ExpertActorContract.Unload, null, cancellationToken);
-
-    public Task<ExpertStatus> DescribeAsync(Replica replica, CancellationToken cancellationToken) => OrderAsync(replica, ExpertActorContract.Describe, null, cancellationToken);
+    public abstract Task FollowAsync(Replica replica, CancellationToken cancellationToken);
 
     public abstract Task CheckAsync(Replica replica, CancellationToken cancellationToken);
 
-    public Task FetchTokenizerAsync(Replica replica, CancellationToken cancellationToken) =>
-        tokenizers.FetchAsync(replica.Id, replica.Report!.Model!, replica.Report.HasProvenVocabulary, cancellationToken);
+    public async Task<string> FetchAsync(Replica replica, ModelPart part, CancellationToken cancellationToken)
+    {
+        if (part == ModelPart.Digest)
+            return await actors.AskAsync<string>(replica, ExpertActorContract.Digest, null, cancellationToken);
+        var card = replica.Report!.Model!;
+        await tokenizers.FetchAsync(replica.Id, card, replica.Report.HasProvenVocabulary, cancellationToken);
+        return card.TokenizerFile ?? "";
+    }
 
     /// <summary>Workers refuse a connection while this node may not speak.</summary>
     public async Task<IExpertConnection> ConnectAsync(Replica replica, CancellationToken cancellationToken)
@@ -40,13 +51,7 @@ internal abstract class ActorReplicaHost(ReplicaActors actors, ITokenizerFiles t
         return await OpenAsync(replica.Id, cancellationToken);
     }
 
-    public Task<string> DigestAsync(Replica replica, CancellationToken cancellationToken) => actors.AskAsync<string>(replica, ExpertActorContract.Digest, null, cancellationToken);
-
-    public Task LeaveAsync(Replica replica, CancellationToken cancellationToken) => actors.TellAsync(replica, ExpertActorContract.Leave, null, cancellationToken);
-
-    public abstract Task RejectAsync(Replica replica, string reason, CancellationToken cancellationToken);
-
-    public abstract Task RetireAsync(Replica replica, CancellationToken cancellationToken);
+    protected abstract Task GiveUpAsync(Replica replica, Wanted wanted, CancellationToken cancellationToken);
 
     /// <summary>Calls a method that answers with the replica's status.</summary>
     protected abstract Task<ExpertStatus> OrderAsync(Replica replica, string method, ExpertSpec? spec, CancellationToken cancellationToken);

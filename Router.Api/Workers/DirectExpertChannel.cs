@@ -8,7 +8,7 @@ using Mesh.Pools.Replicas;
 
 namespace Router.Api.Workers;
 
-/// <summary>One duplex HTTP/2 stream to the worker that hosts the expert: steps of all sessions out, answers in, in any order.</summary>
+/// <summary>One duplex stream to the worker that hosts the expert: steps of all sessions out, answers in, in any order.</summary>
 internal sealed partial class DirectExpertChannel : IExpertConnection
 {
     /// <summary>What one missed sign of life of an idle stream counts at most, so that the third ends it.</summary>
@@ -22,16 +22,6 @@ internal sealed partial class DirectExpertChannel : IExpertConnection
     private readonly StepReply _scratch = new();
     private readonly CancellationTokenSource _stop = new();
     private readonly TaskCompletionSource<string> _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly SocketsHttpHandler _handler = new()
-    {
-        ConnectTimeout = TimeSpan.FromSeconds(2),
-        // Its one connection is never idle, and the handler looks four times in this span.
-        PooledConnectionIdleTimeout = TimeSpan.FromHours(1),
-        InitialHttp2StreamWindowSize = 1 << 20,
-        UseProxy = false,
-        ActivityHeadersPropagator = null,
-    };
-    private readonly HttpMessageInvoker _client;
     private readonly ExpertMetrics _metrics;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
@@ -44,7 +34,6 @@ internal sealed partial class DirectExpertChannel : IExpertConnection
     {
         (Expert, _metrics, _time, _logger, _records) = (expert, metrics, time, logger, records);
         _pending = new PendingReplies(expert, metrics);
-        _client = new HttpMessageInvoker(_handler, disposeHandler: true);
     }
 
     public ExpertId Expert { get; }
@@ -69,11 +58,9 @@ internal sealed partial class DirectExpertChannel : IExpertConnection
         ISessionRecords? records = null, SslClientAuthenticationOptions? tls = null, int idleBeats = 1)
     {
         var channel = new DirectExpertChannel(expert, metrics, time, logger, records);
-        if (tls is not null)
-            channel._handler.SslOptions = tls;
         try
         {
-            await channel.OpenAsync(admission, timeout, idleBeats, cancellationToken);
+            await channel.OpenAsync(admission, tls, timeout, idleBeats, cancellationToken);
             metrics.OnConnected(expert);
             return channel;
         }
@@ -127,50 +114,31 @@ internal sealed partial class DirectExpertChannel : IExpertConnection
         Close("The router has closed the stream.");
         await _receiving;
         _heartbeats?.Dispose();
-        _client.Dispose();
         _stop.Dispose();
     }
 
-    private async Task OpenAsync(StreamAdmission admission, TimeSpan timeout, int idleBeats, CancellationToken cancellationToken)
+    private async Task OpenAsync(
+        StreamAdmission admission, SslClientAuthenticationOptions? tls, TimeSpan timeout, int idleBeats, CancellationToken cancellationToken)
     {
-        var body = new SendingContent(this);
-        var request = new HttpRequestMessage(HttpMethod.Post, admission.StreamUrl)
-        {
-            Version = System.Net.HttpVersion.Version20,
-            VersionPolicy = HttpVersionPolicy.RequestVersionExact,
-            Content = body,
-        };
-        request.Headers.Authorization = new(StreamContract.TicketScheme, admission.Ticket);
-        request.Headers.Add(StreamContract.IdleBeatsHeader, $"{idleBeats}");
-        request.Headers.Add(StreamContract.NoticesHeader, "1");
-        if (_records is not null)
-            request.Headers.Add(StreamContract.HeadsHeader, "1");
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _stop.Token);
         deadline.CancelAfter(timeout);
-        var response = await _client.SendAsync(request, deadline.Token);
-        if (response.IsSuccessStatusCode)
-        {
-            _records?.AreSigned = response.Headers.Contains(StreamContract.HeadsHeader);
-            _receiving = ReceiveAsync(response);
-            _heartbeats = new(_time, idleBeats, () => !_pending.IsEmpty, CountSilence);
-            return;
-        }
-        using (response)
-            throw new ExpertUnreachableException(Expert, $"Its worker refused to open the stream ({(int)response.StatusCode}): {await ReadSomeAsync(response, deadline.Token)}");
+        var stream = await new StreamOpener(Expert, admission, idleBeats, signs: _records is not null, _sender, _stop.Token).OpenAsync(tls, deadline.Token);
+        _records?.AreSigned = stream.IsSigned;
+        _receiving = ReceiveAsync(stream);
+        _heartbeats = new(_time, idleBeats, () => !_pending.IsEmpty, CountSilence);
     }
 
-    private async Task ReceiveAsync(HttpResponseMessage response)
+    private async Task ReceiveAsync(OpenedStream stream)
     {
         var reason = "Its worker has closed the stream.";
         try
         {
-            using (response)
-            {
-                var frames = new FrameReader(await response.Content.ReadAsStreamAsync(_stop.Token));
-                while (await frames.ReadAsync(_stop.Token))
-                    if (!Take(frames, ref reason))
-                        break;
-            }
+            using var connection = stream.Connection;
+            await using var replies = stream.Replies;
+            var frames = new FrameReader(replies);
+            while (await frames.ReadAsync(_stop.Token))
+                if (!Take(frames, ref reason))
+                    break;
         }
         catch (Exception fault)
         {
@@ -236,32 +204,6 @@ internal sealed partial class DirectExpertChannel : IExpertConnection
         _closed.TrySetResult(reason);
     }
 
-    private static async Task<string> ReadSomeAsync(HttpResponseMessage response, CancellationToken cancellationToken)
-    {
-        var buffer = new byte[2000];
-        var read = await (await response.Content.ReadAsStreamAsync(cancellationToken)).ReadAtLeastAsync(buffer, buffer.Length, false, cancellationToken);
-        return System.Text.Encoding.UTF8.GetString(buffer, 0, read);
-    }
-
     [LoggerMessage(LogLevel.Warning, "Dropped an invalid answer from {Expert}: {Error}")]
     private static partial void LogInvalid(ILogger logger, ExpertId expert, string? error);
-
-    /// <summary>The body of the request: lasts as long as the stream.</summary>
-    private sealed class SendingContent(DirectExpertChannel channel) : HttpContent
-    {
-        protected override Task SerializeToStreamAsync(Stream stream, System.Net.TransportContext? context) =>
-            SerializeToStreamAsync(stream, context, CancellationToken.None);
-
-        protected override async Task SerializeToStreamAsync(Stream stream, System.Net.TransportContext? context, CancellationToken cancellationToken)
-        {
-            using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, channel._stop.Token);
-            await channel._sender.RunAsync(stream, either.Token);
-        }
-
-        protected override bool TryComputeLength(out long length)
-        {
-            length = 0;
-            return false;
-        }
-    }
 }

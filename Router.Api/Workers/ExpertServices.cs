@@ -29,6 +29,8 @@ internal static class ExpertServices
         services.AddSingleton(provider => OptionsOf(
             provider.GetRequiredService<IOptions<RegistryOptions>>().Value, provider.GetRequiredService<NodeSleep>(), provider.GetRequiredService<Random>()));
         services.AddSingleton<ReplicaTable>().AddSingleton<ExpertDirectory>().AddHostedService<DirectoryService>();
+        services.AddSingleton(provider => ActivatorUtilities.CreateInstance<StatusPoll>(
+            provider, () => provider.GetRequiredService<ReplicaTable>().Now.Wanted.Specs.Count));
         if (services.All(service => service.ServiceType != typeof(IReplicaHost)))
             AddActorHosts(services, builder.Configuration);
         AddServers(services);
@@ -40,11 +42,18 @@ internal static class ExpertServices
             services.AddHostedService<FolderCatalogue>();
     }
 
+    /// <summary>For <c>mesh serve</c>, before <see cref="AddExperts"/>.</summary>
+    public static void AddChildren(this IHostApplicationBuilder builder, IReadOnlyList<int> ports) => builder.Services
+        .AddHostedService<LeaderNote>().AddSingleton<DaprActorCalls>().AddSingleton<IActorCalls>(provider => new ChildCalls(
+            ports, builder.Configuration["APP_API_TOKEN"]!, provider.GetRequiredService<DaprActorCalls>,
+            provider.GetRequiredService<ReplicaOptions>().CallTimeout, provider.GetRequiredService<TimeProvider>()));
+
     /// <summary>The hosts read the table, which is made of them, so they get it only when they first need it.</summary>
     private static void AddActorHosts(IServiceCollection services, IConfiguration configuration)
     {
         services.TryAddSingleton<IActorCalls, DaprActorCalls>();
-        services.AddSingleton<ExpertMetrics>().AddSingleton<LiveWorkers>().AddSingleton<LiveGateways>().AddSingleton<MachineRoutes>().AddSingleton<MachineServers>();
+        services.AddSingleton<ExpertMetrics>().AddSingleton<LiveWorkers>().AddSingleton<WorkerFeeds>()
+            .AddSingleton<LiveGateways>().AddSingleton<MachineRoutes>().AddSingleton<MachineServers>();
         services.AddSingleton(provider => ActivatorUtilities.CreateInstance<ReplicaActors>(
             provider, (ReplicaId id) => Now(provider).Find(id), configuration["Mesh:Instance"] ?? configuration["OTEL_SERVICE_NAME"] ?? $"router on {Environment.MachineName}"));
         services.AddSingleton<IExpertActors>(provider => provider.GetRequiredService<ReplicaActors>());

@@ -6,7 +6,9 @@ using Router.Api.Workers.Gateways;
 namespace Router.Api.Workers;
 
 /// <summary>Joined machines. A gateway that has the machine takes its orders, and reports each of its changes.</summary>
-internal sealed class MachineReplicaHost(ReplicaActors actors, LiveGateways gateways, MachineRoutes routes, ExpertTransport transport, ITokenizerFiles tokenizers, IMeshNode node)
+internal sealed class MachineReplicaHost(
+    ReplicaActors actors, LiveGateways gateways, MachineRoutes routes, ExpertTransport transport, ITokenizerFiles tokenizers, IMeshNode node,
+    StatusPoll poll)
     : ActorReplicaHost(actors, tokenizers, node)
 {
     public override event Action<string?>? Changed
@@ -25,11 +27,16 @@ internal sealed class MachineReplicaHost(ReplicaActors actors, LiveGateways gate
         return Task.CompletedTask;
     }
 
-    public override Task RejectAsync(Replica replica, string reason, CancellationToken cancellationToken) =>
-        Actors.TellAsync(replica, ExpertActorContract.Reject, reason, cancellationToken);
+    /// <summary>A current gateway that answers tells of every change, through <see cref="Changed"/>.</summary>
+    public override Task FollowAsync(Replica replica, CancellationToken cancellationToken) =>
+        replica.Report is { Revision: > 0 } && routes.Of(replica.Id) is { IsDown: false }
+            ? Task.Delay(Timeout.Infinite, cancellationToken)
+            : poll.WaitAsync(replica, cancellationToken);
 
     /// <summary>A machine that has left is no longer connected, but its gateway still has the replica.</summary>
-    public override Task RetireAsync(Replica replica, CancellationToken cancellationToken) => routes.RetireAsync(replica.Id, cancellationToken);
+    protected override Task GiveUpAsync(Replica replica, Wanted wanted, CancellationToken cancellationToken) => wanted == Wanted.Rejected
+        ? Actors.TellAsync(replica, ExpertActorContract.Reject, replica.Status.Reason, cancellationToken)
+        : routes.RetireAsync(replica.Id, cancellationToken);
 
     protected override async Task<ExpertStatus> OrderAsync(Replica replica, string method, ExpertSpec? spec, CancellationToken cancellationToken)
     {

@@ -7,7 +7,7 @@ using Mesh.Pools.Servers;
 namespace Router.Api.Workers;
 
 /// <summary>Other servers, and the models that they list. A server loads its models itself, so every order is answered from its last list.</summary>
-internal sealed class ServerReplicaHost(ServerLinks links, TimeProvider time) : IReplicaHost
+internal sealed class ServerReplicaHost(ServerLinks links, StatusPoll poll, TimeProvider time) : IReplicaHost
 {
     public event Action<string?>? Changed { add => links.Changed += value; remove => links.Changed -= value; }
 
@@ -18,34 +18,25 @@ internal sealed class ServerReplicaHost(ServerLinks links, TimeProvider time) : 
 
     public bool Runs(ModelSource source) => source.Kind == SourceKind.Server || source.IsOnServer;
 
-    public Task<ExpertStatus> DescribeAsync(Replica replica, CancellationToken cancellationToken) => Task.FromResult(links.StatusOf(replica) switch
+    public async Task<ExpertStatus> WantAsync(Replica replica, Wanted wanted, CancellationToken cancellationToken)
     {
-        { Server: null } asked => asked,
-        var server => replica.IsOnServer ? StatusOf(replica, server) : server,
-    });
+        if (wanted == Wanted.Gone)
+        {
+            await links.CloseAsync(replica.Id.Name);
+            return new() { Id = replica.Id.Name, State = ExpertState.Unknown };
+        }
+        var server = links.StatusOf(replica);
+        return server.Server is null || !replica.Source.IsOnServer ? server : StatusOf(replica, server);
+    }
 
-    public Task<ExpertStatus> InspectAsync(Replica replica, CancellationToken cancellationToken) => DescribeAsync(replica, cancellationToken);
-
-    public Task<ExpertStatus> LoadAsync(Replica replica, CancellationToken cancellationToken) => DescribeAsync(replica, cancellationToken);
-
-    public Task<ExpertStatus> UnloadAsync(Replica replica, CancellationToken cancellationToken) => DescribeAsync(replica, cancellationToken);
+    public Task FollowAsync(Replica replica, CancellationToken cancellationToken) => poll.WaitAsync(replica, cancellationToken);
 
     public Task<IExpertConnection> ConnectAsync(Replica replica, CancellationToken cancellationToken) => Task.FromResult<IExpertConnection>(
         ModelOf(replica, links.StatusOf(replica)) is { } model
             ? new ServerReplica(replica.Id.Name, links.ServerOf(replica), model, time)
             : throw new ExpertUnreachableException(replica.Id.Name, "Its server does not list it."));
 
-    public Task RetireAsync(Replica replica, CancellationToken cancellationToken) => links.CloseAsync(replica.Id.Name);
-
-    public Task RejectAsync(Replica replica, string reason, CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public Task CheckAsync(Replica replica, CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public Task FetchTokenizerAsync(Replica replica, CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public Task<string> DigestAsync(Replica replica, CancellationToken cancellationToken) => Task.FromResult("");
-
-    public Task LeaveAsync(Replica replica, CancellationToken cancellationToken) => Task.CompletedTask;
+    public Task<string> FetchAsync(Replica replica, ModelPart part, CancellationToken cancellationToken) => Task.FromResult("");
 
     private static ServerModel? ModelOf(Replica replica, ExpertStatus server) => server.Server is { } listing ? ServerNames.Find(listing, replica.Source.ServerModel!) : null;
 

@@ -16,7 +16,7 @@ internal sealed class ModelClaim(
     /// <summary>Further replicas of an expert that one request keeps loaded. Where there are more, requests take turns with them.</summary>
     private const int MaxSpares = 8;
 
-    /// <summary>How often a request claims anew because another replica than the held one became ready first, or its worker died.</summary>
+    /// <summary>How often a request claims anew because another replica than the held one became ready first.</summary>
     private const int MaxClaims = 3;
 
     private readonly long _began = wait.Now;
@@ -106,7 +106,7 @@ internal sealed class ModelClaim(
             }
             current = Current();
         }
-        while (isLoaded && ++claims < MaxClaims && (ChangeLeader(null) || current.Exists(NeedsNewClaim)));
+        while (isLoaded && (HasLostWorker(current) || (++claims < MaxClaims && (ChangeLeader(null) || current.Exists(NeedsNewClaim)))));
         if (Only is { } only && (current.FirstOrDefault() ?? throw ApiErrors.ModelNotFound(only.Value)) is { State: not ExpertState.Ready } expert)
             throw ModelChooser.NotReady(expert);
         if (current is [var first, ..] && current.TrueForAll(e => e.MissingBytes > 0))
@@ -175,12 +175,11 @@ internal sealed class ModelClaim(
         ? wait.AtMostAsync(left, () => _replicas.GraceLeft(only) is not null, only, Choice.Pool.Queue, _began, cancellationToken)
         : new(true);
 
-    private bool NeedsNewClaim(ExpertStatus replica) => replica.State switch
-    {
-        ExpertState.Ready or ExpertState.Unloaded => !Holds(replica.Id),
-        ExpertState.Unreachable or ExpertState.Loading => Choice.IsAlone && replica.Model is { IsJoined: false, IsOnServer: false },
-        _ => false,
-    };
+    /// <summary>However often that happens, the request waits again. The grace and the timeout of a load bound it.</summary>
+    private bool HasLostWorker(List<ExpertStatus> current) => Only is { } only && current is [{ State: ExpertState.Unreachable or ExpertState.Loading }]
+        && _replicas.IsWorthWaitingFor(only);
+
+    private bool NeedsNewClaim(ExpertStatus replica) => replica.State is ExpertState.Ready or ExpertState.Unloaded && !Holds(replica.Id);
 
     private void ReleaseSpares()
     {
@@ -208,6 +207,7 @@ internal sealed class ModelClaim(
         if (!await wait.ForAsync(hold, Only, Choice.Pool.Queue, _began, cancellationToken))
             throw new NotReadyException("Other models are still using the memory that this one needs. Please try again later. `mesh ps` shows what is loaded.", Only);
         HoldSpares(best);
+        await experts.Settled;
     }
 
     /// <summary>They are loaded only into memory that is free, and nobody waits for them.</summary>

@@ -131,6 +131,7 @@ public sealed class ModelDirectory(
             return;
         }
         Unload(model);
+        await experts.Settled;
         if (!PoolOf(Describe(Find(model))).IsOnServer)
             return;
         using var lease = await LeaseAsync(model, new(ModelUse.Inspect), cancellationToken);

@@ -58,7 +58,17 @@ internal sealed class ReplicaLookup(ExpertDirectory experts, IPoolSource pools, 
         .Where(left => left > TimeSpan.Zero).Max();
 
     /// <summary>As <see cref="CanAnswer"/>, and also true while it has <see cref="GraceLeft"/>.</summary>
-    public bool IsWorthWaitingFor(ExpertId name) => GraceLeft(name) is not null || CanAnswer(name);
+    public bool IsWorthWaitingFor(ExpertId name)
+    {
+        // A worker that dies or comes back between the two questions would get a no to both.
+        for (ReplicaGroups? seen = null; seen != experts.Now.Groups;)
+        {
+            seen = experts.Now.Groups;
+            if (CanAnswer(name) || GraceLeft(name) is not null)
+                return true;
+        }
+        return false;
+    }
 
     /// <summary>Whether it answers at once or after a load.</summary>
     public bool IsAvailable(ExpertStatus replica) =>

@@ -14,6 +14,7 @@ public sealed class RoomTests
         ["Mesh.Grammar"] = ["Mesh.Contracts"],
         ["Mesh.Chat"] = ["Mesh.Grammar", "Mesh.Templates"],
         ["Mesh.Inference"] = ["Mesh.Platform", "Mesh.Templates"],
+        ["Mesh.Runner"] = ["Mesh.Inference", "Mesh.Hub"],
         ["Mesh.Ensemble"] = ["Mesh.Contracts"],
         ["Mesh.Pools"] = ["Mesh.Ensemble", "Mesh.Training", "Mesh.Chat", "Mesh.Platform"],
         ["Mesh.Serving"] = ["Mesh.Pools"],

@@ -1,6 +1,6 @@
-using Expert.Worker.Experts;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
+using Mesh.Runner.Experts;
 
 namespace Expert.Worker.Tests;
 

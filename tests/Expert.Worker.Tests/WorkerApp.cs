@@ -1,9 +1,10 @@
-using Expert.Worker.Experts;
 using Expert.Worker.Hosting;
 using Expert.Worker.Streams;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Streams;
 using Mesh.Governance.Http;
+using Mesh.Runner;
+using Mesh.Runner.Experts;
 using Mesh.Testing.Governance;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting.Server;
@@ -25,7 +26,7 @@ internal sealed class WorkerApp : IAsyncDisposable
 
     public IServiceProvider Services => _app.Services;
 
-    public ExpertHost Experts => _app.Services.GetRequiredService<ExpertHost>();
+    public ModelRunner Experts => _app.Services.GetRequiredService<ModelRunner>();
 
     public StreamTickets Tickets => _app.Services.GetRequiredService<StreamTickets>();
 
@@ -50,7 +51,7 @@ internal sealed class WorkerApp : IAsyncDisposable
 
     public async Task<HostedExpert> LoadAsync(ExpertSpec spec)
     {
-        var expert = Experts.Ensure(spec);
+        var expert = Experts.Want(Wanted.Loaded, spec);
         await expert.Loading.WaitAsync(TimeSpan.FromSeconds(30));
         return expert;
     }

@@ -15,20 +15,7 @@ public sealed class LostWorkerTests
 
     public LostWorkerTests()
     {
-        _router = new(_time, spec => new()
-        {
-            Name = spec.Id.Value,
-            ModelPath = spec.ModelPath,
-            Family = "A",
-            TokenizerFingerprint = "",
-            TokenizerFile = "",
-            VocabularySize = 2,
-            ContextLength = 60,
-            Parameters = 1,
-            MemoryBytes = 10,
-            TokensPerSecond = 0,
-            PromptTokensPerSecond = 0,
-        }, _time.Random);
+        _router = new(_time, CardOf, _time.Random);
         _router.Hosts.Latency = () => TimeSpan.FromMilliseconds(100);
     }
 
@@ -80,6 +67,40 @@ public sealed class LostWorkerTests
     });
 
     [Fact]
+    public void It_waits_however_often_the_worker_dies() => Run(workers: 1, async () =>
+    {
+        _router.Hosts.Load = _ => Task.Delay(TimeSpan.FromSeconds(5), _time);
+        var worker = await KillAsync();
+        using var lease = await LeaseAsync("a");
+        var load = lease.LoadAsync(1, 1, default).AsTask();
+        for (var deaths = 0; deaths < 6; deaths++)
+        {
+            _router.Hosts.Start(worker);
+            await Task.Delay(TimeSpan.FromSeconds(4), _time);
+            await KillAsync();
+        }
+        _router.Hosts.Start(worker);
+        await load;
+        Assert.Equal(ReplicaState.Ready, _router.Row("a").State);
+    });
+
+    [Fact]
+    public void A_worker_that_pushes_is_not_asked_while_it_loads_or_rests() => Run(workers: 1, async () =>
+    {
+        _router.Hosts.Load = _ => Task.Delay(TimeSpan.FromMinutes(1), _time);
+        _router.Hosts.Start(await KillAsync());
+        await Task.Delay(TimeSpan.FromSeconds(10), _time);
+        var orders = new List<string>();
+        _router.Hosts.OnOrder = (order, _, _) =>
+        {
+            orders.Add(order);
+            return null;
+        };
+        await Task.Delay(TimeSpan.FromHours(1), _time);
+        Assert.Equal(["DescribeAsync", "ConnectAsync"], orders);
+    });
+
+    [Fact]
     public void Without_a_worker_it_is_refused_when_the_grace_ends_and_later_ones_at_once() => Run(workers: 1, async () =>
     {
         await KillAsync();
@@ -109,6 +130,21 @@ public sealed class LostWorkerTests
         await lease.LoadAsync(1, 1, default);
         Assert.Equal(since, _time.Elapsed);
     });
+
+    internal static ModelCard CardOf(ExpertSpec spec) => new()
+    {
+        Name = spec.Id.Value,
+        ModelPath = spec.ModelPath,
+        Family = "A",
+        TokenizerFingerprint = "",
+        TokenizerFile = "",
+        VocabularySize = 2,
+        ContextLength = 60,
+        Parameters = 1,
+        MemoryBytes = 10,
+        TokensPerSecond = 0,
+        PromptTokensPerSecond = 0,
+    };
 
     private static ExpertSpec Spec(string name) => new() { Id = ExpertId.Parse(name), ModelPath = $"/{name}" };
 

@@ -13,6 +13,7 @@ internal sealed class SimulatedHosts(TimeProvider time, Func<ExpertSpec, ModelCa
 
     private readonly Lock _gate = new();
     private readonly OrderedDictionary<string, SimulatedHost> _hosts = [];
+    private volatile TaskCompletionSource _pushed = new();
 
     public event Action<string?>? Changed;
 
@@ -29,6 +30,9 @@ internal sealed class SimulatedHosts(TimeProvider time, Func<ExpertSpec, ModelCa
 
     /// <summary>Ends when a digest is known.</summary>
     public Func<Task> Hashing { get; set; } = () => Task.CompletedTask;
+
+    /// <summary>Null: the hosts push their changes. They know nothing of reports that <see cref="OnOrder"/> gives.</summary>
+    public Func<Replica, CancellationToken, Task>? Poll { get; set; }
 
     public bool IsSuspended { get; set; }
 
@@ -53,13 +57,14 @@ internal sealed class SimulatedHosts(TimeProvider time, Func<ExpertSpec, ModelCa
             Start(_hosts[profile.Key] = new(profile, isMachine));
     }
 
-    /// <summary>The router hears of a worker's end only from its streams and calls. A gateway reports a machine's.</summary>
+    /// <summary>The router hears of a worker's end from its streams, its feed and its calls. A gateway reports a machine's.</summary>
     public void Kill(SimulatedHost host)
     {
         lock (_gate)
         {
             host.IsUp = false;
             host.Models.Keys.ToList().ForEach(host.Remove);
+            Push();
             if (host.IsMachine)
                 Changed?.Invoke(host.Key);
         }
@@ -87,14 +92,41 @@ internal sealed class SimulatedHosts(TimeProvider time, Func<ExpertSpec, ModelCa
                 model.Unload();
                 (model.State, model.Reason) = (ExpertState.Refused, "Its file is damaged.");
             }
+        Push();
     }
 
     public bool Runs(ModelSource source) => true;
 
-    public Task<ExpertStatus> InspectAsync(Replica replica, CancellationToken cancellationToken) =>
+    public Task<ExpertStatus> WantAsync(Replica replica, Wanted wanted, CancellationToken cancellationToken) => wanted switch
+    {
+        Wanted.Unchanged => DescribeAsync(replica, cancellationToken),
+        Wanted.Inspected => InspectAsync(replica, cancellationToken),
+        Wanted.Loaded => LoadAsync(replica, cancellationToken),
+        Wanted.Unloaded => UnloadAsync(replica, cancellationToken),
+        Wanted.Elsewhere => LeaveAsync(replica, cancellationToken),
+        _ => RetireAsync(replica, cancellationToken),
+    };
+
+    public async Task FollowAsync(Replica replica, CancellationToken cancellationToken)
+    {
+        await (Poll?.Invoke(replica, cancellationToken) ?? Task.CompletedTask);
+        while (Poll is null && _pushed.Task is var pushed)
+        {
+            lock (_gate)
+                if (HostOf(replica) is not { IsUp: true } host || Describe(host, replica) != replica.Report)
+                    return;
+            await pushed.WaitAsync(cancellationToken);
+        }
+    }
+
+    private void Push() => Interlocked.Exchange(ref _pushed, new()).SetResult();
+
+    private SimulatedHost? HostOf(Replica replica) => replica.Host is { } key ? _hosts.GetValueOrDefault(key) : PlaceOf(replica.Id.Name);
+
+    private Task<ExpertStatus> InspectAsync(Replica replica, CancellationToken cancellationToken) =>
         OrderAsync(nameof(InspectAsync), replica, host => Keep(host, replica), cancellationToken);
 
-    public Task<ExpertStatus> LoadAsync(Replica replica, CancellationToken cancellationToken) => OrderAsync(nameof(LoadAsync), replica, host =>
+    private Task<ExpertStatus> LoadAsync(Replica replica, CancellationToken cancellationToken) => OrderAsync(nameof(LoadAsync), replica, host =>
     {
         if (Keep(host, replica) is not { State: ExpertState.Unloaded } model)
             return;
@@ -103,13 +135,13 @@ internal sealed class SimulatedHosts(TimeProvider time, Func<ExpertSpec, ModelCa
             _ = LoadAsync(host, model);
     }, cancellationToken);
 
-    public Task<ExpertStatus> UnloadAsync(Replica replica, CancellationToken cancellationToken) => OrderAsync(nameof(UnloadAsync), replica, host =>
+    private Task<ExpertStatus> UnloadAsync(Replica replica, CancellationToken cancellationToken) => OrderAsync(nameof(UnloadAsync), replica, host =>
     {
         if (host.Models.GetValueOrDefault(replica.Id.Name) is { TakesMemory: true } model)
             model.Unload();
     }, cancellationToken);
 
-    public Task<ExpertStatus> DescribeAsync(Replica replica, CancellationToken cancellationToken) => OrderAsync(nameof(DescribeAsync), replica, _ => { }, cancellationToken);
+    private Task<ExpertStatus> DescribeAsync(Replica replica, CancellationToken cancellationToken) => OrderAsync(nameof(DescribeAsync), replica, _ => { }, cancellationToken);
 
     public Task CheckAsync(Replica replica, CancellationToken cancellationToken)
     {
@@ -122,8 +154,6 @@ internal sealed class SimulatedHosts(TimeProvider time, Func<ExpertSpec, ModelCa
         return Task.CompletedTask;
     }
 
-    public Task FetchTokenizerAsync(Replica replica, CancellationToken cancellationToken) => Task.CompletedTask;
-
     public async Task<IExpertConnection> ConnectAsync(Replica replica, CancellationToken cancellationToken)
     {
         SimulatedConnection? connection = null;
@@ -135,21 +165,20 @@ internal sealed class SimulatedHosts(TimeProvider time, Func<ExpertSpec, ModelCa
         return connection ?? throw new ExpertUnreachableException(replica.Id.Name, "It is not loaded.");
     }
 
-    public async Task<string> DigestAsync(Replica replica, CancellationToken cancellationToken)
+    public async Task<string> FetchAsync(Replica replica, ModelPart part, CancellationToken cancellationToken)
     {
-        await Hashing();
+        if (part == ModelPart.Digest)
+            await Hashing();
         return replica.Spec.ModelPath;
     }
 
-    public Task LeaveAsync(Replica replica, CancellationToken cancellationToken) => OrderAsync(nameof(LeaveAsync), replica, host =>
+    private Task<ExpertStatus> LeaveAsync(Replica replica, CancellationToken cancellationToken) => OrderAsync(nameof(LeaveAsync), replica, host =>
     {
         if (host.Models.GetValueOrDefault(replica.Id.Name) is { } model && model.Owner == replica.Host)
             Leave(host, replica.Id.Name);
     }, cancellationToken);
 
-    public Task RejectAsync(Replica replica, string reason, CancellationToken cancellationToken) => RetireAsync(replica, cancellationToken);
-
-    public Task RetireAsync(Replica replica, CancellationToken cancellationToken) =>
+    private Task<ExpertStatus> RetireAsync(Replica replica, CancellationToken cancellationToken) =>
         OrderAsync(nameof(RetireAsync), replica, host => host.Remove(replica.Id.Name), cancellationToken);
 
     private static void Leave(SimulatedHost host, ExpertId name)
@@ -195,6 +224,7 @@ internal sealed class SimulatedHosts(TimeProvider time, Func<ExpertSpec, ModelCa
             if (model.Loading == loaded.Task)
                 (model.State, model.Loading) = (ExpertState.Ready, null);
         loaded.SetResult();
+        Push();
         if (host.IsMachine)
             Changed?.Invoke(host.Key);
     }
@@ -217,13 +247,14 @@ internal sealed class SimulatedHosts(TimeProvider time, Func<ExpertSpec, ModelCa
         SimulatedHost? host;
         Task? loading = null;
         lock (_gate)
-            if ((host = replica.Host is { } key ? _hosts.GetValueOrDefault(key) : PlaceOf(replica.Id.Name)) is { IsUp: true })
+            if ((host = HostOf(replica)) is { IsUp: true })
             {
                 if (OnOrder(order, replica, host) is { } scripted)
                     return scripted;
                 obey(host);
                 loading = host.IsMachine || order == nameof(LeaveAsync) ? null : host.Models.GetValueOrDefault(replica.Id.Name)?.Loading;
             }
+        Push();
         // A worker answers when the model is loaded, or after its turn.
         await (loading is null ? Task.CompletedTask : Task.WhenAny(loading.WaitAsync(Turn, time, cancellationToken)));
         ExpertStatus? report;

@@ -38,12 +38,17 @@ internal class SimulatedRouter : IPoolSource, IPoolRules, IEmbedder, ISpecStore,
         (_time, _shutdown, _limits) = (time, new(TimeSpan.Zero, time, default), new(MaxConcurrent: 2, maxQueued, TimeSpan.FromMinutes(1), BackgroundShare: 0.1));
         (Hosts, Residency) = (new(time, cardOf), new(time));
         var options = new ReplicaOptions(TimeSpan.FromSeconds(1), SimulatedHosts.CallTimeout, TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(20), TimeSpan.FromSeconds(10));
-        Table = new([Hosts], Residency, options with { Random = random ?? Random.Shared, Awake = () => Awake }, time, this);
+        options = options with { Random = random ?? Random.Shared, Awake = () => Awake };
+        Table = new([Hosts], Residency, options, time, this);
+        Poll = new(() => Table.Now.Wanted.Specs.Count, options, time);
         Experts = new(Table, this, time);
         Models = new(Experts, this, this, Residency, TimeSpan.FromMinutes(5), time);
     }
 
     public SimulatedHosts Hosts { get; }
+
+    /// <summary>For hosts of an earlier release.</summary>
+    public StatusPoll Poll { get; }
 
     public Residency Residency { get; }
 

@@ -82,6 +82,7 @@ internal sealed class ScriptedWorkers : IReplicaHost, IExpertActors, ITokenizerF
         Assert.True(_replicas.TryAdd(replica.Id, replica), $"'{replica.Id}' is scripted already.");
         _order.Enqueue(replica.Id);
         replica.Changed += () => Changed?.Invoke(new ModelSource(replica.Card.ModelPath).Machine);
+        Changed?.Invoke(new ModelSource(replica.Card.ModelPath).Machine);
         return replica;
     }
 
@@ -163,13 +164,11 @@ internal sealed class ScriptedWorkers : IReplicaHost, IExpertActors, ITokenizerF
 
     bool IReplicaHost.Runs(ModelSource source) => source.Kind != SourceKind.Server;
 
-    Task<ExpertStatus> IReplicaHost.InspectAsync(Replica replica, CancellationToken cancellationToken) => TellAsync(replica.Id);
+    Task<ExpertStatus> IReplicaHost.WantAsync(Replica replica, Wanted wanted, CancellationToken cancellationToken) =>
+        TellAsync(replica.Id, isUnloaded: wanted switch { Wanted.Loaded => false, Wanted.Unloaded => true, _ => null });
 
-    Task<ExpertStatus> IReplicaHost.DescribeAsync(Replica replica, CancellationToken cancellationToken) => TellAsync(replica.Id);
-
-    Task<ExpertStatus> IReplicaHost.LoadAsync(Replica replica, CancellationToken cancellationToken) => TellAsync(replica.Id, isUnloaded: false);
-
-    Task<ExpertStatus> IReplicaHost.UnloadAsync(Replica replica, CancellationToken cancellationToken) => TellAsync(replica.Id, isUnloaded: true);
+    /// <summary>Each change is told through <see cref="Changed"/>.</summary>
+    Task IReplicaHost.FollowAsync(Replica replica, CancellationToken cancellationToken) => Task.Delay(Timeout.Infinite, cancellationToken);
 
     Task<IExpertConnection> IReplicaHost.ConnectAsync(Replica replica, CancellationToken cancellationToken) =>
         Task.FromResult<IExpertConnection>(new ScriptedConnection(_replicas[replica.Id.Name]));
@@ -177,17 +176,8 @@ internal sealed class ScriptedWorkers : IReplicaHost, IExpertActors, ITokenizerF
     Task<DownloadReport> IExpertActors.DownloadAsync(Replica replica, DownloadOrder order, CancellationToken cancellationToken) =>
         Task.FromResult(new DownloadReport { IsDone = true });
 
-    Task<string> IReplicaHost.DigestAsync(Replica replica, CancellationToken cancellationToken) => DigestAsync(replica.Id, cancellationToken);
-
-    Task IReplicaHost.CheckAsync(Replica replica, CancellationToken cancellationToken) => Task.CompletedTask;
-
-    Task IReplicaHost.FetchTokenizerAsync(Replica replica, CancellationToken cancellationToken) => Task.CompletedTask;
-
-    Task IReplicaHost.LeaveAsync(Replica replica, CancellationToken cancellationToken) => Task.CompletedTask;
-
-    Task IReplicaHost.RejectAsync(Replica replica, string reason, CancellationToken cancellationToken) => Task.CompletedTask;
-
-    Task IReplicaHost.RetireAsync(Replica replica, CancellationToken cancellationToken) => Task.CompletedTask;
+    Task<string> IReplicaHost.FetchAsync(Replica replica, ModelPart part, CancellationToken cancellationToken) =>
+        part == ModelPart.Digest ? DigestAsync(replica.Id, cancellationToken) : Task.FromResult("");
 
     Task<ExpertStatus> IExpertActors.DescribeAsync(ReplicaId replica, CancellationToken cancellationToken) => TellAsync(replica);
 

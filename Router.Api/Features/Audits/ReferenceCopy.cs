@@ -92,6 +92,7 @@ internal sealed class ReferenceCopy(ReplicaTable table, Residency residency, IOp
                 case { State: ReplicaState.Inspected, Wanted: WantedState.Unloaded } when !isAsked:
                     isAsked = true;
                     residency.Preload(id.Name, evicts: false);
+                    await table.Settled;
                     continue;
                 case null or { Wanted: WantedState.Unloading } or { State: ReplicaState.Inspected, Wanted: WantedState.Unloaded }:
                     throw GivenUp();

@@ -1,10 +1,10 @@
-using Expert.Worker.Experts;
 using Mesh.Bench.Running;
 using Mesh.Contracts.Experts;
 using Mesh.Ensemble;
 using Mesh.Ensemble.Experts;
 using Mesh.Ensemble.Sampling;
 using Mesh.Ensemble.TokenLoop;
+using Mesh.Runner.Experts;
 using Microsoft.Extensions.Logging.Abstractions;
 using Router.Api.Tests.Workers;
 using Router.Api.Workers;

@@ -28,6 +28,10 @@ public sealed record ExpertStatus
     public required ExpertId Id { get; init; }
     public required ExpertState State { get; init; }
 
+    /// <summary>Rises with each change on its runner. 0: its host pushes no changes, as in an earlier release.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long Revision { get; init; }
+
     /// <summary>Why it is refused or unreachable, or how far its download is; for people.</summary>
     public string? Reason { get; init; }
 
@@ -105,7 +109,7 @@ public sealed record ExpertStatus
     /// <summary>The worker that hosts it, for people: instance name.</summary>
     public string? Worker { get; init; }
 
-    /// <summary>Where its direct stream is served (an absolute http URL, HTTP/2 without TLS on loopback), if at all.</summary>
+    /// <summary>Where its direct stream is served (an absolute URL of HTTP/2 or of a <c>RunnerLink</c>), if at all.</summary>
     public string? StreamUrl { get; init; }
 
     public int ActiveSessions { get; init; }

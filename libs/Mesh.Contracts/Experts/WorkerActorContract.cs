@@ -14,6 +14,9 @@ public static class WorkerActorContract
     /// <summary><c>() -> WorkerProfile</c>: of the worker that hosts the actor.</summary>
     public const string Profile = "ProfileAsync";
 
+    /// <summary><c>NewsQuery -> RunnerNews</c>. It waits for a change, so each router calls an actor with an id of its own.</summary>
+    public const string Follow = "FollowAsync";
+
     public const int MaxWorkers = 256;
 
     /// <summary>The longest pause between two announcements of a worker.</summary>

@@ -1,5 +1,6 @@
 using Mesh.Governance.Http.Chorus;
 using Mesh.Governance.Http.Genesis;
+using Mesh.Governance.Http.Halts;
 using Mesh.Governance.Http.Nodes;
 using Mesh.Governance.Http.Topics;
 using Mesh.Governance.Members;
@@ -38,6 +39,19 @@ public static class MeshNodeHosting
         services.AddSingleton(provider => provider.GetRequiredService<NodeFiles>().Lamport);
         services.AddSingleton<NodeMeter>();
         services.AddHostedService<GenesisWatch>();
+    }
+
+    /// <summary>Whether a node of this data folder has stored a halt that is in force. A file that cannot be read counts as one.</summary>
+    public static bool HasStoredHalt(string data, string node)
+    {
+        try
+        {
+            return Path.Combine(data, "nodes", node, NodeFiles.HaltFile) is var path && Path.Exists(path) && new HaltRegister(path, _ => { }).Ids.Count > 0;
+        }
+        catch (Exception fault) when (fault is IOException or InvalidDataException or UnauthorizedAccessException)
+        {
+            return true;
+        }
     }
 
     /// <summary>Maps <c>/chorus/...</c>, which authenticates itself and needs no API key, and the topic of halts. Call it after the service's own endpoints or before, as you like.</summary>

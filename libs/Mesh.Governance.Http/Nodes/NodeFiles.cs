@@ -10,6 +10,8 @@ namespace Mesh.Governance.Http.Nodes;
 /// <summary>The folder of a node: its key, and what it must not forget. One process at a time has it.</summary>
 internal sealed class NodeFiles : IDisposable
 {
+    public const string HaltFile = "halt.json";
+
     private readonly FileStream _lock;
 
     /// <exception cref="IOException">It cannot be written, or another process is this node.</exception>
@@ -50,7 +52,7 @@ internal sealed class NodeFiles : IDisposable
     /// <summary>Of this node, over its restarts.</summary>
     public LamportClock Lamport { get; }
 
-    public string Halts => PathOf("halt.json");
+    public string Halts => PathOf(HaltFile);
 
     public string Configuration => PathOf("configuration.json");
 

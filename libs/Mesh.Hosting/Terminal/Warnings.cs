@@ -16,7 +16,7 @@ public sealed partial class Warnings(string elsewhere, TimeProvider time)
     private static readonly string[] Reported =
     [
         "GovernedNode.LogHalted", "GovernedNode.LogResumed", "GovernedNode.LogStartsHalted", "GovernedNode.LogLease", "HaltOffice.LogHalted",
-        "ReplicaTable.LogRefused", "ReplicaTable.LogLost", "ExpertHost.LogRefused", "HubModels.LogWaiting",
+        "ReplicaTable.LogRefused", "ReplicaTable.LogLost", "ModelRunner.LogRefused", "HubModels.LogWaiting",
     ];
 
     /// <summary>Each expert logs these under its own name. <see cref="DeviceNews"/> says their reason once.</summary>

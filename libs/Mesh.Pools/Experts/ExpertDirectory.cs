@@ -20,6 +20,9 @@ public sealed partial class ExpertDirectory(ReplicaTable table, ISpecStore store
     /// <summary>All replicas at one moment. Wait for its <see cref="ReplicaSnapshot.Replaced"/> to hear of a change.</summary>
     public ReplicaSnapshot Now => table.Now;
 
+    /// <inheritdoc cref="ReplicaTable.Settled"/>
+    public Task Settled => table.Settled;
+
     /// <inheritdoc cref="ExpertLayers.Catalogue"/>
     public Catalogue? Catalogue => _layers.Catalogue;
 

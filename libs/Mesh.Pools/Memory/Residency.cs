@@ -24,7 +24,7 @@ public sealed class Residency : IDisposable
     /// <summary>Is raised under <see cref="Gate"/> with the replicas that may have another <see cref="Resident.Wanted"/> or <see cref="Resident.Obstacle"/>.</summary>
     internal event Action<IReadOnlyCollection<ExpertId>>? Changed;
 
-    /// <summary>The table has the same lock, so nobody sees a decision here before the table's snapshot has it.</summary>
+    /// <summary>The table holds it for a turn, so no decision comes between a row's wanted state and its order.</summary>
     internal Lock Gate { get; } = new();
 
     internal long LastTicket { get; private set; }

@@ -67,6 +67,9 @@ public sealed class ExpertFamilies
     /// <summary>By the catalogue and people's choice alone. It is loaded at the start; a request adds what was learned, and who is away.</summary>
     internal Lineup Lineup { get; } = new(new([], []), _ => false, () => new());
 
+    /// <summary>The leader of <see cref="Lineup"/>.</summary>
+    public ExpertId? FirstLoaded => Lineup.Leader?.Id;
+
     /// <summary>The replicas of the bundled models, once the user has a model. They answer only under their own names.</summary>
     internal ImmutableHashSet<ExpertId> Unlisted { get; } = [];
 

@@ -18,6 +18,9 @@ public interface IExpertConnection : IExpertChannel, IAsyncDisposable
     /// <summary>True when steps go another way than the actor's calls, so that a lost sidecar does not end them.</summary>
     bool OutlivesSidecar { get; }
 
+    /// <summary>Whether it can go on after its host has reported another card.</summary>
+    bool Serves(ModelCard? before, ModelCard? now) => now == before;
+
     /// <summary>Takes no more steps, lets those under way end, and closes; at the latest when <paramref name="cancellationToken"/> fires. Never faults.</summary>
     Task FinishAsync(CancellationToken cancellationToken);
 }

@@ -18,7 +18,7 @@ public readonly record struct IdlePace(int Replicas)
     private const int MinLocalIdleBeats = 30;
 
     /// <summary>A worker unloads a replica without a stream that nobody asks for.</summary>
-    internal static readonly TimeSpan MaxWithoutStream = TimeSpan.FromMinutes(1);
+    public static readonly TimeSpan MaxWithoutStream = TimeSpan.FromMinutes(1);
 
     /// <inheritdoc cref="StreamContract.IdleBeatsHeader"/>
     public int IdleBeats => Math.Clamp(Replicas, MinIdleBeats, StreamContract.MaxIdleBeats);

@@ -1,6 +1,5 @@
 namespace Mesh.Pools.Replicas;
 
-/// <summary>Most kinds are the method of <see cref="IReplicaHost"/> with the same name.</summary>
 internal enum OrderKind
 {
     /// <summary>Nothing is done, whatever happens.</summary>
@@ -8,6 +7,9 @@ internal enum OrderKind
 
     /// <summary>Nothing is done until a pause is over, or until there is news.</summary>
     Wait,
+
+    /// <summary>As <see cref="Wait"/>, and it also ends when the host pushes a status.</summary>
+    Follow,
     Check,
     Inspect,
     Describe,
@@ -26,11 +28,13 @@ internal sealed class Order(OrderKind kind)
 
     public OrderKind Kind => kind;
 
-    /// <summary>For <see cref="OrderKind.Wait"/>.</summary>
+    public bool IsWait => kind is OrderKind.Wait or OrderKind.Follow;
+
+    /// <summary>Of a wait; it may be infinite.</summary>
     public TimeSpan Pause { get; init; }
 
-    /// <summary>For <see cref="OrderKind.Wait"/>: comes before the pause, and ends with the first step on the connection.</summary>
-    public TimeSpan Rest { get; init; }
+    /// <summary>The pause begins only when the mesh is awake.</summary>
+    public bool Sleeps { get; init; }
 
     /// <summary>Set where the order goes to the worker of this move, and not to the row's host.</summary>
     public Move? Target { get; init; }

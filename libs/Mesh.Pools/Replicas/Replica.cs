@@ -125,8 +125,8 @@ public sealed record Replica(ExpertSpec Spec)
     internal bool MayNeedMachines => this is { IsJoined: false, State: ReplicaState.Refused, Spec.Stages: not 1 }
         && (Observed.MissingBytes > 0 || Observed.IsTooLarge || Spec.Stages > 1);
 
-    /// <summary>How often it is still asked in quick succession if it <see cref="MayNeedMachines"/>, because one has changed.</summary>
-    internal int Rechecks { get; init; }
+    /// <summary>A timestamp, set from a change of an own machine until other workers are asked whether they reach it.</summary>
+    internal long? MachineChangedAt { get; init; }
 
     internal WholeCopy WholeCopy { get; init; }
 
@@ -161,6 +161,9 @@ public sealed record Replica(ExpertSpec Spec)
     internal Replica Inherit(IDisposable? memory) => memory is null ? this : this with { Inherited = Inherited.Add(memory) };
 
     internal Replica Give(OrderKind order) => this with { Order = new(order) };
+
+    /// <summary>The second copy of a move, as its host sees it.</summary>
+    internal Replica On(Move move) => On(move.Worker) with { Report = move.Report };
 
     /// <summary>The same replica on that worker; null: on any.</summary>
     internal Replica On(string? worker) => this with { Hosts = worker is null ? [] : [worker] };

@@ -40,6 +40,9 @@ public sealed class ServerReplica(ExpertId replica, IServer server, ServerModel 
     {
     }
 
+    /// <summary>A server tells more of a model once it has loaded it. Only what a pool reads from the peer's card needs a new peer.</summary>
+    public bool Serves(ModelCard? before, ModelCard? now) => (now?.Projector, now?.EmbeddingsOnly) == (before?.Projector, before?.EmbeddingsOnly);
+
     public Task FinishAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     /// <summary>The source has no timer, and late requests still read its token, so it is left to the garbage collector.</summary>

@@ -9,29 +9,24 @@ namespace Mesh.Pools.Table;
 /// <summary>The life of a replica: from a row and an event to the next row, with its next order. It keeps nothing itself and waits for nothing.</summary>
 internal sealed class Lifecycle(OrderRunner orders, HostChoice hosts, Moves moves, Residency residency, Rows rows, ReplicaOptions options, TimeProvider time, ILogger log)
 {
-    /// <summary>Between questions to a host that loads. It answers each when the model is loaded, or after a quarter of a second.</summary>
-    private static readonly TimeSpan LoadingPause = TimeSpan.FromMilliseconds(20);
-
     /// <summary>The loss of a connection that lasted this long is followed up at once.</summary>
     private static readonly TimeSpan MinSoundConnection = TimeSpan.FromMilliseconds(250);
 
     /// <summary>Workers and sidecars start beside the router, and a load can outlast a call. For so long a replica that is awaited counts as loading without an answer.</summary>
     private static readonly TimeSpan MaxSilence = TimeSpan.FromSeconds(20);
 
-    /// <summary>A worker needs a moment to plan with a machine that has come. So it is asked this often, with <see cref="RecheckPause"/> in between.</summary>
-    private const int Rechecks = 8;
+    /// <summary>What a worker gets to plan with a machine that has come, before other workers are asked.</summary>
+    private static readonly TimeSpan PlanningTime = TimeSpan.FromSeconds(2);
 
-    private static readonly TimeSpan RecheckPause = TimeSpan.FromMilliseconds(250);
-
-    /// <summary>Another worker may take a refused replica one day, but nothing is gained by asking often.</summary>
+    /// <summary>A refusal may pass, but nothing is gained by trying often.</summary>
     private TimeSpan LongPause => options.MaxRetryDelay * 5;
 
     public Replica On(Replica row, RowEvent happened) => happened switch
     {
-        News => row.Order.Kind == OrderKind.Wait ? Next(row with { HasNews = true }) : row with { HasNews = true },
+        News => row.Order.IsWait ? Next(row with { HasNews = true }) : row with { HasNews = true },
         // While it connects to a new worker, the end of the old connection is no loss.
         ConnectionClosed closed when closed.Connection == row.Connection && row.Order.Kind != OrderKind.Connect =>
-            row.Order.Kind == OrderKind.Wait ? BackOff(Lose(row, closed.Reason)) : Lose(row, closed.Reason),
+            row.Order.IsWait ? BackOff(Lose(row, closed.Reason)) : Lose(row, closed.Reason),
         MoveRecalled => moves.Recall(row),
         DigestRead read when read.Order == row.Hashing && (read.Digest.Length > 0 || row.Digest is null) => row with { Digest = read.Digest },
         OrderEnded ended when ended.Order == row.Order => row.Order.Target is null ? OnEnded(row, ended) : OnMoveStep(row, ended),
@@ -40,7 +35,8 @@ internal sealed class Lifecycle(OrderRunner orders, HostChoice hosts, Moves move
 
     /// <summary>An own machine has come, gone or changed. A row without a card may still turn out to need it.</summary>
     public Replica OnMachineChanged(Replica row) =>
-        row.MayNeedMachines || row.Card is { IsSplit: true } ? On(row with { Rechecks = Rechecks }, new News(row.Id)) : row.Card is null ? row with { Rechecks = Rechecks } : row;
+        row.MayNeedMachines || row.Card is { IsSplit: true } ? On(row with { MachineChangedAt = time.GetTimestamp() }, new News(row.Id))
+        : row.Card is null ? row with { MachineChangedAt = time.GetTimestamp() } : row;
 
     /// <summary>Gives the order that brings the row closer to its wanted state.</summary>
     public Replica Next(Replica row)
@@ -95,29 +91,28 @@ internal sealed class Lifecycle(OrderRunner orders, HostChoice hosts, Moves move
         row = Observe(row, report);
         if (row.State == ReplicaState.Refused && before.Report?.State != ExpertState.Refused && !row.IsReference && !report.IsHost)
             log.LogRefused(row.Id, report.Reason);
-        if (report.IsAway && !before.Observed.IsAway && row is { Card: not null, IsOnServer: false })
+        if (report.IsAway && !before.Observed.IsAway && row is { Card: not null, Spec.ListedBy: null })
             log.LogAway(row.Id);
         return (row.State, row.Wanted) switch
         {
-            (ReplicaState.Connecting or ReplicaState.Draining, WantedState.Unloading) => Poll(row),
+            // A runner does not unload what is answering, so the order is given again.
+            (ReplicaState.Connecting or ReplicaState.Draining, WantedState.Unloading) =>
+                Follow(row with { Retries = row.Retries + 1 }, Backoff.Pause(row.Retries + 1, options.MaxRetryDelay, options.Random)),
             (ReplicaState.Connecting, _) => report.Model is null ? BackOff(Lose(row, "It reported ready without a model.")) : row.Give(OrderKind.Connect),
-            (ReplicaState.Inspecting, _) when row.Source.Kind == SourceKind.Server => Wait(row, options.WatchInterval),
-            _ when report.State == ExpertState.Loading => Poll(row),
-            // News ends these two pauses. Without any, the replica is asked now and then all the same, because its host may be gone.
-            (ReplicaState.Inspected, WantedState.Loaded) when row.Obstacle == Obstacle.NoMemory => Wait(row, LongPause),
-            (ReplicaState.Inspected, not WantedState.Loaded) => Wait(row with { IsCold = !row.IsJoined, Retries = 0 }, options.WatchInterval + Rest(hasStream: true)),
+            _ when report.State == ExpertState.Loading => Follow(row, ReviewPause(row)),
+            (ReplicaState.Inspected, WantedState.Loaded) when row.Obstacle == Obstacle.NoMemory => Follow(row, ReviewPause(row)),
+            (ReplicaState.Inspected, not WantedState.Loaded) => Follow(row with { IsCold = !row.IsJoined, Retries = 0 }, ReviewPause(row), sleeps: true),
             (ReplicaState.Inspected, _) when before.Report?.State != ExpertState.Unloaded => Next(row),
-            (ReplicaState.Refused, _) when row is { MayNeedMachines: true, Rechecks: > 0 } => Recheck(row),
-            (ReplicaState.Refused, _) when report.MissingBytes > 0 => Wait(row, options.WatchInterval),
-            (ReplicaState.Refused, _) => Wait(row, LongPause),
+            (ReplicaState.Refused, _) when row is { MayNeedMachines: true, MachineChangedAt: { } changed } => AwaitPlan(row, changed),
+            (ReplicaState.Refused, _) => Follow(row, row.WasReady && report.MissingBytes == 0 ? LongPause : ReviewPause(row), sleeps: true),
             (ReplicaState.Away, _) when report.IsAway => Wait(row with { Retries = 0 }, Timeout.InfiniteTimeSpan),
             _ => BackOff(row),
         };
     }
 
-    private Replica Recheck(Replica row) => row.Rechecks > 1
-        ? Wait(row with { Rechecks = row.Rechecks - 1 }, RecheckPause)
-        : Next(row with { Rechecks = 0, History = row.History.Search(row.Host) });
+    private Replica AwaitPlan(Replica row, long since) => PlanningTime - time.GetElapsedTime(since) is { TotalMilliseconds: >= 1 } left
+        ? Follow(row, left)
+        : Next(row with { MachineChangedAt = null, History = row.History.Search(row.Host) });
 
     private Replica OnReportWhileConnected(Replica row, ExpertStatus report)
     {
@@ -128,7 +123,7 @@ internal sealed class Lifecycle(OrderRunner orders, HostChoice hosts, Moves move
             return moves.HandOver(row, report) is { } kept ? WatchUnlessOrdered(kept, row.Order) : BackOff(Lose(row, $"It is on {report.Worker} now."));
         row.Handover?.Memory?.Dispose();
         row = row with { Handover = null };
-        if (report.State == ExpertState.Ready && KeepsConnection(row, report.Model))
+        if (report.State == ExpertState.Ready && row.Connection!.Serves(row.Observed.Model, report.Model))
             return WatchUnlessOrdered(moves.Improve(Observe(row, report)), row.Order);
         // A new chain has another context. The old connection serves until one with the new card is there.
         if (report is { State: ExpertState.Ready, Model: { IsSplit: true } card } && card.Weights == row.Observed.Model?.Weights)
@@ -138,10 +133,6 @@ internal sealed class Lifecycle(OrderRunner orders, HostChoice hosts, Moves move
             ? Watch(Observe(row, report))
             : BackOff(Lose(row, report.Reason ?? $"Its actor reports the state {report.State}."));
     }
-
-    /// <summary>A server tells more of a model once it has loaded it. Only what a pool reads from the peer's card needs a new one.</summary>
-    private static bool KeepsConnection(Replica row, ModelCard? card) =>
-        row.IsOnServer ? (card?.Projector, card?.EmbeddingsOnly) == (row.Peer!.Card.Projector, row.Peer.Card.EmbeddingsOnly) : card == row.Observed.Model;
 
     private Replica OnMoveStep(Replica row, OrderEnded ended)
     {
@@ -161,7 +152,7 @@ internal sealed class Lifecycle(OrderRunner orders, HostChoice hosts, Moves move
             orders.Close(old, finishes: true, old.OutlivesSidecar ? residency.KeepMemoryOf(residency.Of(row.Id)) : null);
         }
         if (!row.IsReference)
-            log.LogReady(row.Id, row.IsOnServer ? "its server" : report.Worker);
+            log.LogReady(row.Id, report.Worker ?? "its server");
         orders.Follow(row.Id, connection);
         // With the speed of now: what it was at load says little of how long to wait.
         var card = report.Speed is { } speed ? report.Model! with { TokensPerSecond = speed.TokensPerSecond, PromptTokensPerSecond = speed.PromptTokensPerSecond } : report.Model!;
@@ -196,7 +187,7 @@ internal sealed class Lifecycle(OrderRunner orders, HostChoice hosts, Moves move
     private Replica Lose(Replica row, string reason)
     {
         // While everything is still coming up, or the mesh is halted, nothing is lost; /mesh/experts has the reason. Machines come and go as they like.
-        if (!row.WasReady || row.IsJoined || row.IsOnServer || row.IsReference || orders.HostOf(row).IsSuspended)
+        if (!row.WasReady || !HostChoice.IsMovable(row) || orders.HostOf(row).IsSuspended)
             log.LogWaiting(row.Id, reason);
         else if (row.State != ReplicaState.Away)
             log.LogLost(row.Id, reason);
@@ -245,27 +236,20 @@ internal sealed class Lifecycle(OrderRunner orders, HostChoice hosts, Moves move
     /// <summary>A row that has got a new order in the place of <paramref name="ended"/> keeps it.</summary>
     private Replica WatchUnlessOrdered(Replica row, Order ended) => row.Order == ended ? Watch(row) : row;
 
-    /// <summary>The pause of a connected row. An idle one rests longer.</summary>
-    private Replica Watch(Replica row)
-    {
-        if (row.Wanted == WantedState.Unloading)
-            return Next(row);
-        if (row.Report!.State == ExpertState.Loading || row.Move?.Report?.ReplicaState is ReplicaState.Inspecting or ReplicaState.Loading)
-            return Wait(row, LoadingPause);
-        var isIdle = row is { Move: null, Handover: null, Observed.ActiveSessions: 0 };
-        return Wait(row, options.WatchInterval, isIdle ? Rest(row.Connection!.OutlivesSidecar) : default);
-    }
+    /// <summary>The wait of a connected row. A move or a handover may wait for memory or for an answer's end, of which no host tells.</summary>
+    private Replica Watch(Replica row) => row.Wanted == WantedState.Unloading ? Next(row)
+        : row is { Move: null, Handover: null } ? Follow(row, ReviewPause(row), sleeps: true) : Follow(row, options.WatchInterval);
 
-    /// <summary>The pause of a row that is being loaded or unloaded.</summary>
-    /// <remarks>A gateway reports each change of a machine, but may need a moment for it, so it is still asked now and then.</remarks>
-    private Replica Poll(Replica row) => row.IsJoined
-        ? Wait(row with { Retries = row.Retries + 1 }, LoadingPause + Backoff.Pause(row.Retries, LongPause, options.Random))
-        : Wait(row, LoadingPause);
+    /// <summary>The best worker depends on the other rows and on the time, so that choice is made anew now and then. This needs no call.</summary>
+    private TimeSpan ReviewPause(Replica row) => HostChoice.IsMovable(row) && (row.Host is not null || orders.HostOf(row).Workers.Count > 1)
+        ? options.WatchInterval + new IdlePace(rows.Listed.Count).Rest(options.WatchInterval, hasStream: true, options.Random)
+        : Timeout.InfiniteTimeSpan;
 
     private Replica BackOff(Replica row) => Wait(row with { Retries = row.Retries + 1 }, Backoff.Pause(row.Retries, options.MaxRetryDelay, options.Random));
 
-    private Replica Wait(Replica row, TimeSpan pause, TimeSpan rest = default) =>
-        row.HasNews || pause == TimeSpan.Zero ? Next(row) : row with { Order = new(OrderKind.Wait) { Pause = pause, Rest = rest } };
+    private Replica Wait(Replica row, TimeSpan pause) =>
+        row.HasNews || pause == TimeSpan.Zero ? Next(row) : row with { Order = new(OrderKind.Wait) { Pause = pause } };
 
-    private TimeSpan Rest(bool hasStream) => new IdlePace(rows.Listed.Count).Rest(options.WatchInterval, hasStream, options.Random);
+    private Replica Follow(Replica row, TimeSpan atMost, bool sleeps = false) =>
+        row.HasNews ? Next(row) : row with { Order = new(OrderKind.Follow) { Pause = atMost, Sleeps = sleeps } };
 }

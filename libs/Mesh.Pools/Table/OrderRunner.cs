@@ -19,6 +19,9 @@ internal sealed class OrderRunner(
     /// <summary>A worker of an earlier release never tells a digest. One that is only away is asked again.</summary>
     private static readonly TimeSpan DigestGrace = TimeSpan.FromSeconds(5), MaxDigestPause = TimeSpan.FromMinutes(1);
 
+    /// <summary>A row reads the news of its move only while the move may go on. Unread news must not make it spin.</summary>
+    private static readonly TimeSpan MinMovePause = TimeSpan.FromMilliseconds(20);
+
     private readonly ConcurrentDictionary<Order, (CancellationTokenSource Stop, Task Ended)> _running = [];
     private readonly List<Action> _due = [];
 
@@ -43,7 +46,7 @@ internal sealed class OrderRunner(
                 {
                     _ = CancelAsync(old);
                     if (order.Kind != OrderKind.None)
-                        Begin(order, token => RunAsync(order.Target is { } move ? row.On(move.Worker) : row, order, token));
+                        Begin(order, token => RunAsync(order.Target is { } move ? row.On(move) : row, order, token));
                 });
     }
 
@@ -63,7 +66,7 @@ internal sealed class OrderRunner(
     public void Leave(Replica row, IDisposable? memory = null) => _due.Add(() => Begin(new(OrderKind.None), async token =>
     {
         using (memory)
-            await TryAsync(HostOf(row).LeaveAsync(row, token), token);
+            await TryAsync(HostOf(row).WantAsync(row, Wanted.Elsewhere, token), token);
     }));
 
     /// <summary>For a row that has left the table: ends its orders and its connection.</summary>
@@ -72,7 +75,8 @@ internal sealed class OrderRunner(
     {
         await Task.WhenAll(CancelAsync(row.Order), CancelAsync(row.Hashing));
         await (row.Connection?.DisposeAsync() ?? default);
-        if (retires && await TryAsync(HostOf(row).RetireAsync(row, CancellationToken.None), CancellationToken.None) is { } reason && !row.IsReference)
+        if (retires && await TryAsync(HostOf(row).WantAsync(row, Wanted.Gone, CancellationToken.None), CancellationToken.None) is { } reason
+            && !row.IsReference)
             log.LogNotRetired(row.Id, reason);
     }
 
@@ -147,10 +151,10 @@ internal sealed class OrderRunner(
     {
         switch (order.Kind)
         {
-            case OrderKind.Inspect: return Report(await host.InspectAsync(row, cancellationToken));
-            case OrderKind.Describe: return Report(await host.DescribeAsync(row, cancellationToken));
-            case OrderKind.Load: return Report(await host.LoadAsync(row, cancellationToken));
-            case OrderKind.Unload: return Report(await host.UnloadAsync(row, cancellationToken));
+            case OrderKind.Inspect: return Report(await host.WantAsync(row, Wanted.Inspected, cancellationToken));
+            case OrderKind.Describe: return Report(await host.WantAsync(row, Wanted.Unchanged, cancellationToken));
+            case OrderKind.Load: return Report(await host.WantAsync(row, Wanted.Loaded, cancellationToken));
+            case OrderKind.Unload: return Report(await host.WantAsync(row, Wanted.Unloaded, cancellationToken));
             case OrderKind.Connect: return await ConnectAsync(host, row, order, cancellationToken);
         }
         await (order.Kind switch
@@ -159,20 +163,29 @@ internal sealed class OrderRunner(
             // The worker signs what it answered before the stream ends.
             OrderKind.Disconnect => CloseAsync(order.Connection!, finishes: true, cancellationToken),
             // A host that does not hear this keeps the memory until it ends.
-            OrderKind.Reject => TryAsync(host.RejectAsync(row, row.Observed.Reason!, cancellationToken), cancellationToken),
+            OrderKind.Reject => TryAsync(host.WantAsync(row, Wanted.Rejected, cancellationToken), cancellationToken),
             OrderKind.Digest => Backoff.UntilAsync(() => TryDigestAsync(host, row, order, cancellationToken), MaxDigestPause, time, cancellationToken),
-            _ => WaitAsync(row, order, cancellationToken),
+            OrderKind.Follow => FollowAsync(host, row, order, cancellationToken),
+            _ => PauseAsync(order, cancellationToken),
         });
         return new(row.Id, order);
 
         Reported Report(ExpertStatus status) => new(row.Id, order, status with { Id = row.Id.Name });
     }
 
-    private async Task WaitAsync(Replica row, Order order, CancellationToken cancellationToken)
+    private async Task FollowAsync(IReplicaHost host, Replica row, Order order, CancellationToken cancellationToken)
     {
-        if (order.Rest > TimeSpan.Zero)
-            await row.Connection!.Used.WaitAsync(order.Rest, time, cancellationToken).ConfigureAwait(Quietly);
-        if (order.Rest > TimeSpan.Zero || row is { State: ReplicaState.Inspected or ReplicaState.Refused } and not { MayNeedMachines: true, Rechecks: > 0 })
+        using var over = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        List<Task> ends = [host.FollowAsync(row, over.Token), PauseAsync(order, over.Token)];
+        if (row.Move is { Report: not null } move)
+            ends.Add(Task.WhenAll(host.FollowAsync(row.On(move), over.Token), Task.Delay(MinMovePause, time, over.Token)));
+        await Task.WhenAny(ends);
+        over.Cancel();
+    }
+
+    private async Task PauseAsync(Order order, CancellationToken cancellationToken)
+    {
+        if (order.Sleeps && order.Pause > TimeSpan.Zero)
             await options.Awake().WaitAsync(IdlePace.MaxWithoutStream, time, cancellationToken).ConfigureAwait(Quietly);
         await Task.Delay(order.Pause, time, cancellationToken).ConfigureAwait(Quietly);
     }
@@ -182,7 +195,7 @@ internal sealed class OrderRunner(
         if (row is { Connection: null, IsReference: false } && await FindFaultAsync(host, row, cancellationToken) is { } reason)
             return new Rejected(row.Id, order, reason);
         var connection = await host.ConnectAsync(row, cancellationToken);
-        if (row is { IsJoined: true, IsOnServer: false })
+        if (row is { IsJoined: true, Spec.ListedBy: null })
             standings?.OnDeclared(row.Id, row.Report!.Model!.Digest);
         return new Connected(row.Id, order, connection);
     }
@@ -192,7 +205,7 @@ internal sealed class OrderRunner(
     {
         try
         {
-            await host.FetchTokenizerAsync(row, cancellationToken);
+            await host.FetchAsync(row, ModelPart.Tokenizer, cancellationToken);
         }
         catch (InvalidDataException fault)
         {
@@ -225,7 +238,8 @@ internal sealed class OrderRunner(
         try
         {
             digest = await PatientCall.AskAsync(
-                async () => await host.DigestAsync(now().Find(row.Id) ?? row, cancellationToken) is { Length: > 0 } told ? told : null, DigestGrace, time, cancellationToken);
+                async () => await host.FetchAsync(now().Find(row.Id) ?? row, ModelPart.Digest, cancellationToken) is { Length: > 0 } told ? told : null,
+                DigestGrace, time, cancellationToken);
         }
         catch (ExpertUnreachableException)
         {

@@ -30,6 +30,7 @@ public sealed class ReplicaTable
     private readonly Lifecycle _lifecycle;
     private readonly Membership _membership;
     private volatile ReplicaSnapshot _now;
+    private Task _settled = Task.CompletedTask;
     private bool _isInTurn;
 
     /// <param name="standings">Null where nobody is audited.</param>
@@ -48,6 +49,16 @@ public sealed class ReplicaTable
     }
 
     public ReplicaSnapshot Now => _now;
+
+    /// <summary>Completes when <see cref="Now"/> shows all that <see cref="Residency"/> has decided so far. As a rule it is complete.</summary>
+    public Task Settled
+    {
+        get
+        {
+            lock (_residency.Gate)
+                return _settled;
+        }
+    }
 
     /// <summary>The mesh's own workers, also those without a replica. Workers of an earlier release are not in the list.</summary>
     public IReadOnlyList<WorkerProfile> Workers => [.. _hosts.SelectMany(host => host.Workers)];
@@ -113,12 +124,14 @@ public sealed class ReplicaTable
         lock (_residency.Gate)
         {
             _isInTurn = true;
+            FollowWanted();
             for (var count = _events.Reader.Count; count > 0 && _events.Reader.TryRead(out var happened); count--)
             {
                 Handle(happened, commands);
                 FollowWanted();
             }
             var (groups, families) = _rows.NeedsSorting || Now.Families.IsWaiting ? Sort() : (Now.Groups, Now.Families);
+            FollowWanted();
             Publish(groups, families);
             _isInTurn = false;
         }
@@ -224,28 +237,24 @@ public sealed class ReplicaTable
         before.OnReplaced();
     }
 
-    /// <summary>A request that gets memory must find its replica on the way at once. So a decision between two turns is published before its caller goes on.</summary>
+    /// <summary>Between two turns it only takes note, and asks the loop for a turn.</summary>
     private void OnWantedChanged(IReadOnlyCollection<ExpertId> replicas)
     {
+        if (!_isInTurn && _rewanted.Count == 0)
+            _settled = ChangeAsync(() => { });
         _rewanted.UnionWith(replicas);
-        if (!_isInTurn && FollowWanted())
-            Publish(Now.Groups, Now.Families);
     }
 
     /// <summary>Writes the decisions of <see cref="Residency"/> into the rows.</summary>
-    /// <returns>Whether a row has changed.</returns>
-    private bool FollowWanted()
+    private void FollowWanted()
     {
-        var hasChanged = false;
         foreach (var name in _rewanted)
             if (_rows.Find(new(name)) is { } row && _residency.Of(row.Id) is var resident && (row.Wanted, row.Obstacle) != (resident.Wanted, resident.Obstacle))
             {
                 _rows.Put(row with { Wanted = resident.Wanted, Obstacle = resident.Obstacle });
                 _orders.Post(new News(row.Id));
-                hasChanged = true;
             }
         _rewanted.Clear();
-        return hasChanged;
     }
 
     /// <summary>After the loop has ended, it changes nothing.</summary>

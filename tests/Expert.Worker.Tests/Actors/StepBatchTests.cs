@@ -1,6 +1,6 @@
 using Expert.Worker.Actors;
-using Expert.Worker.Experts;
 using Mesh.Contracts.Steps;
+using Mesh.Runner.Experts;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Expert.Worker.Tests.Actors;

@@ -1,5 +1,5 @@
-using Expert.Worker.Experts;
 using Expert.Worker.Hosting;
+using Mesh.Runner.Experts;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -1,5 +1,5 @@
-using Expert.Worker.Experts;
 using Mesh.Inference.Gpus;
+using Mesh.Runner.Experts;
 using Mesh.Testing;
 using Mesh.Testing.Npm;
 

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
-using Expert.Worker.Experts;
 using Mesh.Contracts.Experts;
+using Mesh.Runner.Experts;
 using Mesh.Testing;
 using Mesh.Testing.Hub;
 using Microsoft.Extensions.Configuration;
@@ -37,9 +37,9 @@ public sealed class HubModelsTests : IAsyncLifetime
         var rest = new TaskCompletionSource();
         _hub.Store.Troubles.Enqueue(new() { BytesSent = _model.Length / 2, Rest = rest.Task });
         await using var worker = await StartAsync();
-        var expert = worker.Experts.Ensure(Unix);
-        await Eventually.HoldsAsync(() => expert.Describe("w", null).Progress > 0.49f);
-        var status = expert.Describe("w", null);
+        var expert = worker.Experts.Want(Wanted.Loaded, Unix);
+        await Eventually.HoldsAsync(() => expert.Describe().Progress > 0.49f);
+        var status = expert.Describe();
         Assert.Equal(ExpertState.Loading, status.State);
         Assert.Matches(@"^Downloading: [\d.]+ [kM]B of [\d.]+ [kM]B$", status.Reason);
         Assert.InRange(status.Progress, 0.49f, 0.51f);
@@ -48,7 +48,7 @@ public sealed class HubModelsTests : IAsyncLifetime
         Assert.True(worker.Experts.IsAtRest);
         rest.SetResult();
         await worker.LoadAsync(Unix);
-        status = expert.Describe("w", null);
+        status = expert.Describe();
         Assert.Equal((ExpertState.Ready, null), (status.State, status.Reason));
         Assert.StartsWith(_folder.Path, status.Model!.ModelPath);
         Assert.Equal(_model, await File.ReadAllBytesAsync(status.Model.ModelPath));
@@ -61,9 +61,9 @@ public sealed class HubModelsTests : IAsyncLifetime
         _hub.Store.Troubles.Enqueue(new() { BytesSent = half, Rest = new TaskCompletionSource().Task });
         await using (var worker = await StartAsync())
         {
-            var expert = worker.Experts.Ensure(Unix);
+            var expert = worker.Experts.Want(Wanted.Loaded, Unix);
             // Every byte that was sent: the next worker must ask for exactly the rest.
-            await Eventually.HoldsAsync(() => expert.Describe("w", null).Progress >= (float)half / _model.Length);
+            await Eventually.HoldsAsync(() => expert.Describe().Progress >= (float)half / _model.Length);
             await worker.StopAsync().WaitAsync(TimeSpan.FromSeconds(30));
         }
         await using var next = await StartAsync();
@@ -78,8 +78,8 @@ public sealed class HubModelsTests : IAsyncLifetime
         var half = _model.Length / 2;
         _hub.Store.Troubles.Enqueue(new() { BytesSent = half, Rest = new TaskCompletionSource().Task });
         await using var worker = await StartAsync();
-        var moving = worker.Experts.Ensure(Unix);
-        await Eventually.HoldsAsync(() => moving.Describe("w", null).Progress >= (float)half / _model.Length);
+        var moving = worker.Experts.Want(Wanted.Loaded, Unix);
+        await Eventually.HoldsAsync(() => moving.Describe().Progress >= (float)half / _model.Length);
         var staying = worker.LoadAsync(Unix with { Id = ExpertId.Parse("staying") });
 
         await worker.Experts.LeaveAsync(Unix.Id);
@@ -113,7 +113,7 @@ public sealed class HubModelsTests : IAsyncLifetime
         static string? Reason(HostedExpert expert)
         {
             Assert.Equal(ExpertState.Refused, expert.State);
-            return expert.Describe("w", null).Reason;
+            return expert.Describe().Reason;
         }
     }
 
@@ -121,7 +121,7 @@ public sealed class HubModelsTests : IAsyncLifetime
     public async Task What_cannot_fit_is_refused_before_its_download(string section)
     {
         await using var worker = await StartAsync($"--Mesh:{section}:MemoryBudget=2000000");
-        var status = (await worker.LoadAsync(Unix)).Describe("w", null);
+        var status = (await worker.LoadAsync(Unix)).Describe();
         Assert.Equal(ExpertState.Refused, status.State);
         Assert.Matches($@"weights alone need 5[.\d]* MB of memory, but the memory budget is 2[.0]* MB. Raise Mesh__{section}__MemoryBudget", status.Reason);
         Assert.Equal(0, _hub.Store.CopiesSent);
@@ -136,7 +136,7 @@ public sealed class HubModelsTests : IAsyncLifetime
         var hub = new HubModels(configuration, people, time, NullLogger<HubModels>.Instance);
         var expert = new HostedExpert(Unix, time);
         var fetching = hub.FetchAsync(expert);
-        await Eventually.HoldsAsync(() => expert.Describe("w", null).Reason?.EndsWith("Retrying in 5 s.", StringComparison.Ordinal) == true);
+        await Eventually.HoldsAsync(() => expert.Describe().Reason?.EndsWith("Retrying in 5 s.", StringComparison.Ordinal) == true);
         Assert.Null(hub.Find(Unix));
         Assert.Empty(_hub.Requests);
         configuration["HF_HUB_OFFLINE"] = "";

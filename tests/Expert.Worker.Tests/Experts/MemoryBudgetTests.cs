@@ -1,5 +1,5 @@
-using Expert.Worker.Experts;
 using Mesh.Contracts.Experts;
+using Mesh.Runner.Experts;
 
 namespace Expert.Worker.Tests.Experts;
 

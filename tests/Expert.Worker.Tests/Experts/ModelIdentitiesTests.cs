@@ -1,5 +1,5 @@
-using Expert.Worker.Experts;
 using Mesh.Contracts.Experts;
+using Mesh.Runner.Experts;
 
 namespace Expert.Worker.Tests.Experts;
 
@@ -43,7 +43,7 @@ public sealed class ModelIdentitiesTests : IDisposable
     private Task<string> DigestAsync(ExpertSpec spec)
     {
         var expert = new HostedExpert(spec, TimeProvider.System);
-        expert.Inspected(new ScriptedLoader().Inspect(spec, 0), spec.ModelPath);
+        expert.Inspected(new ScriptedLoader().Inspect(spec, 0));
         return new ModelIdentities(new([_folder]), new(null)).DigestAsync(expert);
     }
 

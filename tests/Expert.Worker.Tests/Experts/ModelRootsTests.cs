@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
-using Expert.Worker.Experts;
 using Mesh.Contracts.Experts;
+using Mesh.Runner.Experts;
 using Mesh.Testing;
 using Microsoft.Extensions.Configuration;
 

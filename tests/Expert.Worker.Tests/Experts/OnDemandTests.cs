@@ -1,6 +1,6 @@
-using Expert.Worker.Experts;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
+using Mesh.Runner.Experts;
 using Mesh.Testing;
 using Microsoft.Extensions.Options;
 
@@ -14,18 +14,18 @@ public sealed class OnDemandTests
     public async Task A_model_has_the_same_card_inspected_loaded_and_unloaded()
     {
         await using var worker = await WorkerApp.StartAsync(null, "--Mesh:Worker:MemoryBudget=1000000000");
-        var inspected = await SettledAsync(worker.Experts.Inspect(Unix));
+        var inspected = await SettledAsync(worker.Experts.Want(Wanted.Inspected, Unix));
         Assert.Equal((ExpertState.Unloaded, null, 0, 1_000_000_000), (inspected.State, inspected.Reason, inspected.UsedBytes, inspected.Memory!.BudgetBytes));
         Assert.Equal((64, "llama"), (inspected.Model!.Family!.Length, inspected.Model.Weights!.Architecture));
 
-        var loading = worker.Experts.Ensure(Unix);
-        Assert.NotNull(loading.Describe("w", null).Model);
+        var loading = worker.Experts.Want(Wanted.Loaded, Unix);
+        Assert.NotNull(loading.Describe().Model);
         var loaded = await SettledAsync(loading);
         Assert.Equal((ExpertState.Ready, inspected.Model.MemoryBytes), (loaded.State, loaded.UsedBytes));
         Assert.Equal(inspected.Model, loaded.Model! with { TokensPerSecond = 0, PromptTokensPerSecond = 0, Offload = null });
-        Assert.Same(loading, worker.Experts.Inspect(Unix));
+        Assert.Same(loading, worker.Experts.Want(Wanted.Inspected, Unix));
 
-        Assert.Equal(inspected with { WasEvicted = true }, await SettledAsync(await worker.Experts.UnloadAsync(Unix.Id)));
+        Assert.Equal(inspected with { WasEvicted = true }, await SettledAsync(worker.Experts.Want(Wanted.Unloaded, Unix)));
         Assert.True(loading.Stopping.IsCancellationRequested);
     }
 
@@ -33,7 +33,7 @@ public sealed class OnDemandTests
     public async Task A_model_over_the_whole_budget_is_refused_with_both_numbers()
     {
         await using var worker = await WorkerApp.StartAsync(null, "--Mesh:Worker:MemoryBudget=2000000");
-        var status = await SettledAsync(worker.Experts.Inspect(Unix));
+        var status = await SettledAsync(worker.Experts.Want(Wanted.Inspected, Unix));
         Assert.Equal(ExpertState.Refused, status.State);
         Assert.Matches(@"needs [\d.]+ MB of memory, but the memory budget is 2(\.0)? MB\. Raise Mesh__Worker__MemoryBudget", status.Reason);
     }
@@ -46,12 +46,12 @@ public sealed class OnDemandTests
         File.Copy(Unix.ModelPath, spec.ModelPath);
         File.SetLastWriteTimeUtc(spec.ModelPath, DateTime.UtcNow.AddDays(-1));
         await using var worker = await WorkerApp.StartAsync(null, $"--Mesh:ModelRoots={folder.Path}");
-        await SettledAsync(worker.Experts.Inspect(spec));
+        await SettledAsync(worker.Experts.Want(Wanted.Inspected, spec));
         File.Copy(Checkout.Spec("code").ModelPath, spec.ModelPath, overwrite: true);
-        Assert.Equal("mesh-code", (await SettledAsync(worker.Experts.Ensure(spec))).Model!.Name);
-        await SettledAsync(await worker.Experts.UnloadAsync(spec.Id));
+        Assert.Equal("mesh-code", (await SettledAsync(worker.Experts.Want(Wanted.Loaded, spec))).Model!.Name);
+        await SettledAsync(worker.Experts.Want(Wanted.Unloaded, spec));
         File.Delete(spec.ModelPath);
-        Assert.Contains("does not exist", (await SettledAsync(worker.Experts.Ensure(spec))).Reason);
+        Assert.Contains("does not exist", (await SettledAsync(worker.Experts.Want(Wanted.Loaded, spec))).Reason);
     }
 
     [Fact]
@@ -60,10 +60,10 @@ public sealed class OnDemandTests
         await using var worker = await WorkerApp.StartAsync();
         var (expert, request, reply) = (await worker.LoadAsync(Unix), Steps.Request(1, 7), new StepReply());
         await expert.StepAsync(request, reply, default);
-        Assert.Equal(ExpertState.Ready, (await worker.Experts.UnloadAsync(Unix.Id))!.State);
+        Assert.Equal(ExpertState.Ready, worker.Experts.Want(Wanted.Unloaded, Unix).State);
         expert.Release(request.Session);
         await Eventually.HoldsAsync(() => !expert.IsInUse);
-        Assert.Equal(ExpertState.Unloaded, (await SettledAsync(await worker.Experts.UnloadAsync(Unix.Id))).State);
+        Assert.Equal(ExpertState.Unloaded, (await SettledAsync(worker.Experts.Want(Wanted.Unloaded, Unix))).State);
         await worker.Experts.Find(Unix.Id)!.StepAsync(request, reply, default);
         Assert.Equal(StepStatus.Refused, reply.Status);
     }
@@ -81,9 +81,9 @@ public sealed class OnDemandTests
             },
         };
         await using var worker = await WorkerApp.StartAsync(loader, "--Mesh:Worker:StepTurn=00:00:00.010", $"--Mesh:Worker:MemoryBudget={loader.MemoryBytes}");
-        worker.Experts.Ensure(Unix);
+        worker.Experts.Want(Wanted.Loaded, Unix);
         await begun.Task;
-        var expert = await worker.Experts.UnloadAsync(Unix.Id);
+        var expert = worker.Experts.Want(Wanted.Unloaded, Unix);
         Assert.Equal(ExpertState.Draining, expert!.State);
         end.SetResult();
         Assert.Equal((ExpertState.Unloaded, 1), ((await SettledAsync(expert)).State, loader.Disposed));
@@ -94,8 +94,8 @@ public sealed class OnDemandTests
     public async Task A_status_has_the_keep_alive_of_its_entry_or_else_of_its_machine(string setting)
     {
         await using var worker = await WorkerApp.StartAsync(new ScriptedLoader(), $"--Mesh:Worker:KeepAlive={setting}");
-        Assert.Equal(TimeSpan.FromMinutes(5), (await SettledAsync(worker.Experts.Inspect(Unix))).KeepAlive);
-        Assert.Equal(TimeSpan.Zero, (await SettledAsync(worker.Experts.Inspect(Checkout.Spec("code") with { KeepAlive = TimeSpan.Zero }))).KeepAlive);
+        Assert.Equal(TimeSpan.FromMinutes(5), (await SettledAsync(worker.Experts.Want(Wanted.Inspected, Unix))).KeepAlive);
+        Assert.Equal(TimeSpan.Zero, (await SettledAsync(worker.Experts.Want(Wanted.Inspected, Checkout.Spec("code") with { KeepAlive = TimeSpan.Zero }))).KeepAlive);
     }
 
     [Fact]
@@ -108,6 +108,6 @@ public sealed class OnDemandTests
     private static async Task<ExpertStatus> SettledAsync(HostedExpert? expert)
     {
         await expert!.Loading.WaitAsync(TimeSpan.FromMinutes(1));
-        return expert.Describe("w", null);
+        return expert.Describe();
     }
 }

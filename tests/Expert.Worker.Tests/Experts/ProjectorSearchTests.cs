@@ -38,7 +38,7 @@ public sealed class ProjectorSearchTests : IDisposable
         await using var worker = await StartAsync($"--Mesh:ModelRoots={_folder.Path}");
         using var log = new FakeLoggerProvider();
         worker.Services.GetRequiredService<ILoggerFactory>().AddProvider(log);
-        await worker.Experts.Inspect(spec).Loading;
+        await worker.Experts.Want(Wanted.Inspected, spec).Loading;
         Assert.Contains(reason, (await LoadAsync(worker, spec)).Refusal);
         Assert.Single(log.Collector.GetSnapshot(), record => record.Level == LogLevel.Warning && record.Message.Contains(reason, StringComparison.Ordinal));
     }
@@ -86,7 +86,7 @@ public sealed class ProjectorSearchTests : IDisposable
 
     private static async Task<(string? Content, string? Refusal)> LoadAsync(WorkerApp worker, ExpertSpec spec)
     {
-        var status = (await worker.LoadAsync(spec)).Describe("w", null);
+        var status = (await worker.LoadAsync(spec)).Describe();
         Assert.Equal((ExpertState.Ready, null), (status.State, status.Reason));
         return (status.Model!.Projector?.Type, status.Model.ProjectorRefusal);
     }

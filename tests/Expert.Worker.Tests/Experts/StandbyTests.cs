@@ -1,6 +1,6 @@
-using Expert.Worker.Experts;
 using Mesh.Contracts.Experts;
 using Mesh.Platform.Catalog;
+using Mesh.Runner.Experts;
 using Mesh.Testing;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,4 +1,4 @@
-using Expert.Worker.Experts;
+using Mesh.Runner.Experts;
 using Mesh.Testing;
 
 namespace Expert.Worker.Tests.Experts;

@@ -1,12 +1,12 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
-using Expert.Worker.Experts;
 using Expert.Worker.Joining;
 using Expert.Worker.Tunnels;
 using Mesh.Contracts.Experts;
 using Mesh.Governance.Members;
 using Mesh.Platform.Catalog;
+using Mesh.Runner.Experts;
 using Mesh.Testing;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -27,6 +27,8 @@ public sealed class JoinedExpertsTests : IAsyncLifetime
     private WorkerApp _machine = null!, _gateway = null!;
     private WebApplication _endpoints = null!;
 
+    private MachineRelay Relay => _gateway.Services.GetRequiredService<MachineRelay>();
+
     [Fact]
     public async Task The_mesh_swaps_the_models_of_a_machine()
     {
@@ -34,11 +36,11 @@ public sealed class JoinedExpertsTests : IAsyncLifetime
         Assert.Equal((ExpertState.Ready, ExpertState.Unloaded), (unix.State, code.State));
         Assert.Equal((new MachineMemory("machine:sam", Budget), "machine:sam", TimeSpan.FromMinutes(5)), (code.Memory, code.Model!.ModelPath, code.KeepAlive));
 
-        await _gateway.Experts.UnloadAsync(Unix.Id);
+        await Relay.WantAsync(Wanted.Unloaded, Remote(Unix));
         await Eventually.HoldsAsync(() => Status(Unix).State == ExpertState.Unloaded);
         var end = new TaskCompletionSource();
         _loader.OnLoad = _ => end.Task;
-        _gateway.Experts.Ensure(Remote(Code), again: true);
+        await Relay.WantAsync(Wanted.Loaded, Remote(Code));
         Assert.True(Status(Code) is { State: ExpertState.Loading, Reason: null, Model: not null });
         end.SetResult();
         await Eventually.HoldsAsync(() => Status(Code).State == ExpertState.Ready);
@@ -89,7 +91,7 @@ public sealed class JoinedExpertsTests : IAsyncLifetime
     {
         _says = status => status with { Memory = null };
         await ReachAsync(Unix);
-        await _gateway.Experts.UnloadAsync(Unix.Id);
+        await Relay.WantAsync(Wanted.Unloaded, Remote(Unix));
         Assert.Equal((ExpertState.Ready, null, 0), (Status(Unix).State, Status(Unix).Memory, _loader.Disposed));
     }
 
@@ -145,7 +147,7 @@ public sealed class JoinedExpertsTests : IAsyncLifetime
 
     private static ExpertSpec Remote(ExpertSpec spec) => new() { Id = spec.Id, ModelPath = ModelSource.OnMachine("sam").ModelPath };
 
-    private ExpertStatus Status(ExpertSpec spec) => _gateway.Experts.Find(spec.Id)!.Describe("gateway", null);
+    private ExpertStatus Status(ExpertSpec spec) => Relay.Find(spec.Id)!.Status;
 
     private async Task<ExpertStatus> ReachAsync(ExpertSpec spec)
     {
@@ -156,7 +158,7 @@ public sealed class JoinedExpertsTests : IAsyncLifetime
             await _line.ConnectAsync(IPAddress.Loopback, new Uri(_endpoints.Urls.Single()).Port);
             _ = _gateway.Services.GetRequiredService<MachineTunnels>().HoldAsync(sam, _line.GetStream(), CancellationToken.None);
         }
-        await _gateway.Experts.Inspect(Remote(spec)).Loading.WaitAsync(TimeSpan.FromMinutes(1));
+        await Relay.Reach(Remote(spec))!.Orders.WaitAsync(TimeSpan.FromMinutes(1));
         return Status(spec);
     }
 }

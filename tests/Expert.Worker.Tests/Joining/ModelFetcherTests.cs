@@ -1,8 +1,8 @@
-using Expert.Worker.Experts;
 using Expert.Worker.Gateway;
 using Expert.Worker.Joining;
 using Mesh.Contracts.Experts;
 using Mesh.Platform.Catalog;
+using Mesh.Runner.Experts;
 using Mesh.Testing.Models;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -161,7 +161,7 @@ public sealed class ModelFetcherTests : IOfferSource, IDisposable
     private Task<string> DigestAsync(ExpertSpec spec)
     {
         var expert = new HostedExpert(spec, TimeProvider.System);
-        expert.Inspected(new ScriptedLoader().Inspect(spec, 0), spec.ModelPath);
+        expert.Inspected(new ScriptedLoader().Inspect(spec, 0));
         return new ModelIdentities(new([_folder]), new(null)).DigestAsync(expert);
     }
 

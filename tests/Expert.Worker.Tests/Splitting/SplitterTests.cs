@@ -1,7 +1,8 @@
-using Expert.Worker.Experts;
 using Expert.Worker.Tests.StageHosting;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
+using Mesh.Runner;
+using Mesh.Runner.Experts;
 using Mesh.Testing;
 using Mesh.Testing.Hub;
 using Microsoft.Extensions.DependencyInjection;
@@ -18,7 +19,7 @@ public sealed class SplitterTests : IAsyncLifetime
     private readonly TemporaryFolder _folder = new();
     private StageMesh _mesh = new() { Settings = Small };
 
-    private ExpertHost Experts => _mesh.Worker.Services.GetRequiredService<ExpertHost>();
+    private ModelRunner Experts => _mesh.Worker.Services.GetRequiredService<ModelRunner>();
 
     public Task InitializeAsync() => _mesh.StartAsync();
 
@@ -108,15 +109,15 @@ public sealed class SplitterTests : IAsyncLifetime
 
     private async Task<ExpertStatus> LoadAsync(ExpertSpec spec)
     {
-        var expert = Experts.Ensure(spec);
+        var expert = Experts.Want(Wanted.Loaded, spec);
         await expert.Loading.WaitAsync(TestStages.Limit);
-        return expert.Describe("worker", null);
+        return expert.Describe();
     }
 
     private async Task<ExpertStatus> StatusAsync(ExpertState state)
     {
         ExpertStatus status = null!;
-        await Eventually.HoldsAsync(() => (status = Experts.Find(Spec.Id)!.Describe("worker", null)).State == state, seen: () => $"{status}");
+        await Eventually.HoldsAsync(() => (status = Experts.Find(Spec.Id)!.Describe()).State == state, seen: () => $"{status}");
         return status;
     }
 }

@@ -33,9 +33,9 @@ public sealed class MachineHostTests
     {
         await using var mesh = await new StageMesh().StartAsync();
         var expert = await mesh.Worker.LoadAsync(new() { Id = ExpertId.Parse("sam"), ModelPath = ModelSource.OnMachine("sam").ModelPath });
-        Assert.True(expert.Describe("worker", null) is { State: ExpertState.Refused, HostsOnlyStages: true, Memory.BudgetBytes: Budget, Computer.Cores: > 0 });
+        Assert.True(expert.Describe() is { State: ExpertState.Refused, HostsOnlyStages: true, Memory.BudgetBytes: Budget, Computer.Cores: > 0 });
         expert.BeginDrain();
-        Assert.Null(expert.Describe("worker", null).Model);
+        Assert.Null(expert.Describe().Model);
     }
 
     [Theory, InlineData(false), InlineData(true)]

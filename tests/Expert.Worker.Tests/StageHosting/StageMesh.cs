@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
-using Expert.Worker.Experts;
 using Expert.Worker.Joining;
 using Expert.Worker.Stages;
 using Expert.Worker.Tunnels;
@@ -9,6 +8,7 @@ using Mesh.Contracts.Experts;
 using Mesh.Governance.Http;
 using Mesh.Governance.Members;
 using Mesh.Inference.Chains;
+using Mesh.Runner.Experts;
 using Mesh.Testing;
 using Mesh.Testing.Governance;
 using Microsoft.AspNetCore.Builder;

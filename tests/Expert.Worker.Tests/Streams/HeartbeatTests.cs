@@ -1,6 +1,7 @@
 using System.IO.Pipelines;
 using Expert.Worker.Streams;
 using Mesh.Contracts.Streams;
+using Mesh.Runner.Steps;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Expert.Worker.Tests.Streams;

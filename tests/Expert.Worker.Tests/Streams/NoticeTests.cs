@@ -1,9 +1,10 @@
 using System.IO.Pipelines;
-using Expert.Worker.Experts;
 using Expert.Worker.Streams;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
 using Mesh.Contracts.Streams;
+using Mesh.Runner.Experts;
+using Mesh.Runner.Steps;
 
 namespace Expert.Worker.Tests.Streams;
 

@@ -1,8 +1,8 @@
 using System.Net;
-using Expert.Worker.Experts;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
 using Mesh.Contracts.Streams;
+using Mesh.Runner.Experts;
 
 namespace Expert.Worker.Tests.Streams;
 

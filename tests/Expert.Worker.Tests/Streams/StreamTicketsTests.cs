@@ -1,6 +1,6 @@
-using Expert.Worker.Experts;
 using Expert.Worker.Streams;
 using Mesh.Contracts.Experts;
+using Mesh.Runner.Experts;
 using Microsoft.Extensions.Options;
 using Microsoft.Extensions.Time.Testing;
 

@@ -1,6 +1,6 @@
-using Expert.Worker.Experts;
 using Expert.Worker.Tunnels;
 using Mesh.Contracts.Experts;
+using Mesh.Runner.Experts;
 
 namespace Expert.Worker.Tests.Tunnels;
 

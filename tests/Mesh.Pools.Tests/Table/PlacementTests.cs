@@ -32,6 +32,7 @@ public sealed class PlacementTests
             PromptTokensPerSecond = 0,
         }, _time.Random);
         _router.Hosts.Latency = () => TimeSpan.FromMilliseconds(1);
+        _router.Hosts.Poll = _router.Poll.WaitAsync;
         _router.Hosts.OnOrder = (order, replica, host) =>
         {
             _orders.Add($"{order} {replica.Id} {host.Key}");

@@ -70,12 +70,16 @@ public sealed class ReplicaTableTests
     });
 
     [Fact]
-    public void A_decision_of_the_memory_s_accounts_is_in_the_snapshot_when_its_caller_goes_on() => Run([A], async () =>
+    public void A_decision_of_the_memory_s_accounts_reaches_the_snapshot_only_through_the_loop() => Run([A], async () =>
     {
+        var before = _router.Table.Now;
         _router.Residency.Unload([A.Id]);
+        Assert.Same(before, _router.Table.Now);
+        await _router.Table.Settled;
         Assert.Equal((ExpertState.Unloaded, false), (_router.Row("a").Status.State, _router.Row("a").IsLoading));
         await _router.UntilAsync(() => _router.Row("a").State == ReplicaState.Inspected);
         using var hold = _router.Residency.Hold([A.Id], 0, null);
+        await _router.Table.Settled;
         Assert.Equal((true, ExpertState.Loading, true), (hold.IsGranted, _router.Row("a").Status.State, _router.Row("a").IsLoading));
     });
 

@@ -30,6 +30,7 @@ public sealed class SplitTests : IExpertChannel
     {
         _router = new(_time, CardOf, _time.Random);
         (_router.Hosts.Latency, _router.Hosts.ChannelOf, _router.Hosts.OnOrder) = (() => TimeSpan.FromMilliseconds(1), _ => this, OnOrder);
+        _router.Hosts.Poll = (_, token) => Task.Delay(TimeSpan.FromMilliseconds(250), _time, token);
         _router.Hosts.Hashing = () => _hashing;
     }
 

@@ -172,15 +172,15 @@ internal sealed class TableSimulation
     private ExpertStatus? Check(string order, Replica replica, SimulatedHost host)
     {
         var name = replica.Id.Name;
-        if (order != nameof(IReplicaHost.DescribeAsync))
+        if (order != "DescribeAsync")
             Note($"{order} {name} on {host.Key}");
-        if (order == nameof(IReplicaHost.LoadAsync) && replica.Host is null && replica.Report!.Worker != host.Key)
+        if (order == "LoadAsync" && replica.Host is null && replica.Report!.Worker != host.Key)
             _misdirectedAt[host] = _time.Elapsed;
         var isKnown = !_misdirectedAt.TryGetValue(host, out var at) || _time.Elapsed - at > TimeSpan.FromMilliseconds(300);
-        if (order == nameof(IReplicaHost.LoadAsync) && isKnown && host.Models.GetValueOrDefault(name) is { State: ExpertState.Unloaded } model
+        if (order == "LoadAsync" && isKnown && host.Models.GetValueOrDefault(name) is { State: ExpertState.Unloaded } model
             && host.UsedBytes + model.Card.MemoryBytes > host.Profile.Memory.BudgetBytes)
             Violations.Add($"{_time.Elapsed}: {name} does not fit on {host.Key}, beside {string.Join(' ', host.Models.Where(m => m.Value.TakesMemory).Select(m => m.Key))}.");
-        if (order != nameof(IReplicaHost.UnloadAsync))
+        if (order != "UnloadAsync")
             return null;
         foreach (var answer in _running.Where(answer => answer is { IsDisturbed: false, Expert: { } expert } && (expert == name || expert == replica.Expert) && !HasPeer(expert)))
             Violations.Add($"{_time.Elapsed}: {name} was evicted, and an answer of {answer.Model} has no other replica.");

@@ -33,6 +33,8 @@ internal sealed class DirectoryHost : ILogger<ReplicaTable>, IAsyncDisposable
 
     public ReplicaTable Table => _services.GetRequiredService<ReplicaTable>();
 
+    public IExpertActors Actors => _services.GetRequiredService<IExpertActors>();
+
     public Residency Residency => _services.GetRequiredService<Residency>();
 
     public ExpertFamilies Families => Directory.Now.Families;
@@ -44,10 +46,11 @@ internal sealed class DirectoryHost : ILogger<ReplicaTable>, IAsyncDisposable
     public int Warnings => Volatile.Read(ref _warnings);
 
     public static async Task<DirectoryHost> StartAsync(
-        WorkerHost worker, string models, MemoryStore? store = null, TransportKind transport = TransportKind.Direct, TimeSpan? callTimeout = null, TimeSpan? moveGrace = null)
+        WorkerHost worker, string models, MemoryStore? store = null, TransportKind transport = TransportKind.Direct, TimeSpan? callTimeout = null, TimeSpan? moveGrace = null,
+        IActorCalls? calls = null)
     {
         var (host, builder) = (new DirectoryHost(new(worker)), Host.CreateEmptyApplicationBuilder(new() { ContentRootPath = AppContext.BaseDirectory }));
-        builder.Services.AddSingleton<IActorCalls>(host.Sidecar).AddSingleton<ISpecStore>(store ?? new()).AddSingleton<ITokenizerFiles, OwnTokenizerFiles>()
+        builder.Services.AddSingleton(calls ?? host.Sidecar).AddSingleton<ISpecStore>(store ?? new()).AddSingleton<ITokenizerFiles, OwnTokenizerFiles>()
             .AddSingleton<IMeshNode>(host.Node).AddSingleton<ILogger<ReplicaTable>>(host).AddSingleton<Residency>();
         builder.AddExperts();
         builder.Services.PostConfigure<RegistryOptions>(options =>

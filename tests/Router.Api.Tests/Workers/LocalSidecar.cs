@@ -20,6 +20,9 @@ internal class LocalSidecar(WorkerHost shared, params WorkerHost[] others) : IAc
         set => _workers = [.. _workers.Prepend(value).Distinct()];
     }
 
+    /// <summary>The workers push no status, as those of an earlier release.</summary>
+    public bool AreReleased { get; set; }
+
     /// <summary>How often an actor was asked how it is.</summary>
     public int Descriptions => Volatile.Read(ref _descriptions);
 
@@ -51,8 +54,11 @@ internal class LocalSidecar(WorkerHost shared, params WorkerHost[] others) : IAc
             return Array.Empty<string>();
         if (type == WorkerActorContract.ActorType)
             return await Task.WhenAll(_workers.Where(listed => listed.Lost is null).Select(listed => listed.ProfileAsync()));
+        if (argument is NewsQuery query)
+            return await worker.FollowAsync(query);
         if (method == ExpertActorContract.Describe)
             Interlocked.Increment(ref _descriptions);
-        return method == WorkerActorContract.Profile ? await worker.ProfileAsync() : await worker.CallAsync(type, id, method, argument);
+        var result = method == WorkerActorContract.Profile ? await worker.ProfileAsync() : await worker.CallAsync(type, id, method, argument);
+        return AreReleased && result is ExpertStatus status ? status with { Revision = 0 } : result;
     }
 }

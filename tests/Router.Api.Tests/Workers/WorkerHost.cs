@@ -1,11 +1,12 @@
 using System.Collections.Concurrent;
 using System.Reflection;
 using Expert.Worker.Actors;
-using Expert.Worker.Experts;
 using Expert.Worker.Hosting;
 using Expert.Worker.Streams;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Streams;
+using Mesh.Runner;
+using Mesh.Runner.Experts;
 using Mesh.Testing;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting.Server;
@@ -23,7 +24,9 @@ internal sealed class WorkerHost : IAsyncDisposable
 
     private WorkerHost(WebApplication app) => _app = app;
 
-    public ExpertHost Experts => _app.Services.GetRequiredService<ExpertHost>();
+    public ModelRunner Experts => _app.Services.GetRequiredService<ModelRunner>();
+
+    public IServiceProvider Services => _app.Services;
 
     public StreamTickets Tickets => _app.Services.GetRequiredService<StreamTickets>();
 
@@ -41,11 +44,14 @@ internal sealed class WorkerHost : IAsyncDisposable
     /// <summary>How many it has sent.</summary>
     public int TokenizerPieces { get; private set; }
 
-    public static async Task<WorkerHost> StartAsync(IExpertLoader? loader = null, params string[] settings)
+    public static Task<WorkerHost> StartAsync(IExpertLoader? loader = null, params string[] settings) => StartAsync(_ => { }, loader, settings);
+
+    public static async Task<WorkerHost> StartAsync(Action<IServiceCollection> configure, IExpertLoader? loader, string[] settings)
     {
         var builder = WebApplication.CreateBuilder(["--urls=http://127.0.0.1:0", $"--Mesh:Models={Path.Combine(Checkout.Root, "models")}", .. settings]);
         builder.Logging.ClearProviders();
         builder.AddExpertWorker();
+        configure(builder.Services);
         if (loader is not null)
             builder.Services.AddSingleton(loader);
         var app = builder.Build();
@@ -80,6 +86,10 @@ internal sealed class WorkerHost : IAsyncDisposable
         await profile.Found;
         return await profile.ReadAsync();
     }
+
+    public Task<RunnerNews> FollowAsync(NewsQuery query) => Lost is { } reason
+        ? throw new InvalidOperationException(reason)
+        : _app.Services.GetRequiredService<OwnProfile>().FollowAsync(query, default);
 
     /// <summary>One call at a time for each actor, as Dapr makes them.</summary>
     /// <returns>Null for a method without a result.</returns>

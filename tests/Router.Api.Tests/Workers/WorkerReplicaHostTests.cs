@@ -124,7 +124,7 @@ public sealed class WorkerReplicaHostTests
         await using var second = await WorkerHost.StartAsync(new InstantLoader { LoadGate = _ => loading.Task }, "--Mesh:Worker:Name=second");
         await using var host = await DirectoryHost.StartAsync(first, Checkout.Model("unix"), transport: TransportKind.Actor, moveGrace: TimeSpan.FromMinutes(graceMinutes));
         await host.HasPeersAsync("unix");
-        host.Sidecar.Shared = second;
+        (host.Sidecar.AreReleased, host.Sidecar.Shared) = (true, second);
         await Eventually.HoldsAsync(() => second.Experts.Find(ExpertId.Parse("unix")) is { State: ExpertState.Loading }, "the second worker loads");
         // The second question shows that the first answer was taken in.
         var asked = host.Sidecar.Descriptions;
@@ -134,6 +134,25 @@ public sealed class WorkerReplicaHostTests
         await Eventually.HoldsAsync(() => host.Status("unix") is { State: ExpertState.Ready, Worker: "second" }, "it is ready on the second worker");
         await host.HasPeersAsync("unix");
         Assert.Equal(StepStatus.Ok, (await host.StepAsync("unix")).Status);
+    }
+
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task Only_a_worker_of_an_earlier_release_is_asked_how_far_its_load_is(bool isReleased)
+    {
+        var loading = new TaskCompletionSource();
+        await using var worker = await WorkerHost.StartAsync(new InstantLoader { LoadGate = _ => loading.Task });
+        await using var host = await DirectoryHost.StartAsync(worker, "");
+        var spec = WorkerHost.Spec("unix");
+        host.Sidecar.AreReleased = isReleased;
+        await Eventually.HoldsAsync(() => host.Table.Workers.Count == 1);
+        await host.Directory.RegisterAsync(spec, default);
+        await Eventually.HoldsAsync(() => host.Directory.Now.All.Single().State == ReplicaState.Loading);
+        var asked = host.Sidecar.Descriptions;
+        ((IProgress<float>)worker.Experts.Find(spec.Id)!).Report(0.75f);
+        await Eventually.HoldsAsync(() => host.Status("unix").Progress == 0.75f);
+        loading.SetResult();
+        await host.HasPeersAsync("unix");
+        Assert.Equal(isReleased, host.Sidecar.Descriptions > asked);
     }
 
     [Fact]

@@ -1,8 +1,8 @@
-using Expert.Worker.Experts;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Settings;
 using Mesh.Hub.Progress;
 using Mesh.Inference.Gpus;
+using Mesh.Runner.Experts;
 using Microsoft.Extensions.Configuration;
 
 namespace Mesh.Tool.Doctor;

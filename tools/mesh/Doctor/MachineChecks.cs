@@ -1,11 +1,11 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
-using Expert.Worker.Experts;
 using Mesh.Contracts.Settings;
 using Mesh.Hub.Progress;
 using Mesh.Inference;
 using Mesh.Inference.Native;
 using Mesh.Platform.Processes;
+using Mesh.Runner.Experts;
 using Microsoft.Extensions.Configuration;
 
 namespace Mesh.Tool.Doctor;

@@ -1,8 +1,8 @@
-using Expert.Worker.Experts;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Settings;
 using Mesh.Inference.Gpus;
 using Mesh.Platform.Catalog;
+using Mesh.Runner.Experts;
 using Mesh.Tool.Doctor;
 using Mesh.Tool.Governance;
 using Microsoft.Extensions.Configuration;

@@ -1,5 +1,7 @@
 using Dapr.Sidecar.Hosting;
+using Expert.Worker.Child;
 using Expert.Worker.Hosting;
+using Mesh.Governance.Http.Hosting;
 using Mesh.Hosting.Starting;
 using Mesh.Hosting.Stopping;
 using Mesh.Hosting.Terminal;
@@ -26,7 +28,8 @@ internal sealed class ServeHost : IDisposable
     private readonly TimeProvider _time;
     private readonly CancellationTokenSource _stopping = new();
     private readonly List<WorkerProcess> _children = [];
-    private readonly List<Part> _first = [], _later = [];
+    private readonly List<Part> _runners, _first = [], _later = [];
+    private readonly TaskCompletionSource _isLate = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Part _sidecar;
     private StartException? _fault;
 
@@ -36,10 +39,9 @@ internal sealed class ServeHost : IDisposable
         _terminal = new([.. plan.Apps.Select(app => app.Name), SidecarName], Verbosity.Read(configuration), time);
         _sidecar = new(SidecarName, new($"http://127.0.0.1:{plan.Router.SidecarHttp}/v1.0/healthz/outbound"), RunSidecarAsync, _terminal, time);
         var isGovernanceFirst = LateStart.NeedsGovernanceFirst(configuration);
-        _first.AddRange(InChild(plan.Workers[0], data), InProcess(plan.Router, () => RouterProgram.Service));
-        if (plan.HasReplicas)
-            _first.Add(InChild(plan.Workers[1], data));
-        else
+        _runners = [.. plan.Workers.Zip(plan.RunnerPorts, (worker, port) => InChild(worker, port, data, isGovernanceFirst))];
+        _first.Add(InProcess(plan.Router, () => RouterProgram.WithChildren(plan.RunnerPorts)));
+        if (!plan.HasReplicas)
             (isGovernanceFirst ? _first : _later).Add(InProcess(plan.Workers[1], () => WorkerProgram.Service));
         if (plan.Governance is { } governance)
             (isGovernanceFirst ? _first : _later).Add(InProcess(governance, () => GovernanceProgram.Service));
@@ -80,7 +82,7 @@ internal sealed class ServeHost : IDisposable
             _terminal.Screen.OnStopping();
         }
         // Services end before their sidecar: without it they could not say goodbye.
-        await StopAsync([.. _first, .. _later]);
+        await StopAsync([.. _runners, .. _first, .. _later]);
         await StopAsync([_sidecar]);
         _terminal.Screen.OnStopped();
         if (_fault is not null)
@@ -89,6 +91,7 @@ internal sealed class ServeHost : IDisposable
 
     private async Task StartAsync(CancellationToken cancellationToken)
     {
+        _runners.ForEach(Start);
         _first.ForEach(Start);
         Start(_sidecar);
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
@@ -96,7 +99,8 @@ internal sealed class ServeHost : IDisposable
         var late = StartLateAsync(Task.WhenAll(first.Select(start => start.Up)), cancellationToken);
         try
         {
-            await _terminal.Progress.FollowAsync([.. first, .. _later.Select(part => (part.Name, UpAsync(part, late)))], Addresses, () => null, cancellationToken);
+            await _terminal.Progress.FollowAsync(
+                [.. first, .. _runners.Concat(_later).Select(part => (part.Name, UpAsync(part, late)))], Addresses, () => null, cancellationToken);
         }
         finally
         {
@@ -119,6 +123,7 @@ internal sealed class ServeHost : IDisposable
             await firstAreUp.WaitAsync(limit);
             return [Environment.ProcessId, .. _children.Select(child => child.ProcessId)];
         }, _time, cancellationToken);
+        _isLate.SetResult();
         _later.ForEach(Start);
     }
 
@@ -144,15 +149,18 @@ internal sealed class ServeHost : IDisposable
     private Part InProcess(ServeApp app, Func<Service> service) => PartOf(app, (output, stop) => service().RunAsync(
         new Embedding(_plan.VariablesOf(app).ToDictionary(variable => variable.Key.Replace("__", ":"), string? (variable) => variable.Value), output, app == _plan.Router), stop));
 
-    private Part InChild(ServeApp app, string data)
+    private Part InChild(ServeApp app, int port, string data, bool needsLease)
     {
         var (variables, (tag, value)) = (_plan.VariablesOf(app), ProcessTags.Of(app.Name, data));
         variables[tag] = value;
-        var child = new WorkerProcess(variables, _time);
+        var child = new WorkerProcess(variables, port, _isLate.Task, _time);
         _children.Add(child);
         return PartOf(app, async (output, stop) =>
         {
-            var code = await child.RunAsync(output, stop);
+            var mayBeHalted = needsLease || _plan.Apps.Any(node => MeshNodeHosting.HasStoredHalt(data, node.Name));
+            // After a crash the router knows what is needed. With replicas, it also chooses the worker.
+            var how = mayBeHalted ? ChildStart.WorkerFirst : child.ProcessId == 0 && !_plan.HasReplicas ? ChildStart.ModelFirst : ChildStart.Idle;
+            var code = await child.RunAsync(how, output, stop);
             ProcessTags.KillLeftBehind(app.Name, data);
             return code;
         });

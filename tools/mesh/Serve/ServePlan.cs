@@ -32,6 +32,7 @@ internal sealed class ServePlan
         Governance = mesh.IsGoverned ? App("governance", "governance") : null;
         Agent = mesh.ImprovesItself ? App("selfprompt", "selfprompt") : null;
         HasReplicas = ModelCatalog.Read(mesh.Models, Environment.CurrentDirectory).Any(spec => spec.Replicas > 1);
+        RunnerPorts = HasReplicas ? [ports.Take(), ports.Take()] : [ports.Take()];
         ports.HandOver();
 
         ServeApp App(string name, string appId, int? port = null, int? worker = null) => new(name, appId, port ?? ports.Take(), ports.Take(), ports.Take(), worker);
@@ -49,6 +50,9 @@ internal sealed class ServePlan
     public ServeApp? Agent { get; }
 
     public bool HasReplicas { get; }
+
+    /// <summary>Of the workers that run in a child.</summary>
+    public int[] RunnerPorts { get; }
 
     public ServeApp[] Apps => [.. new[] { Router, Workers[0], Workers[1], Governance, Agent }.OfType<ServeApp>()];
 

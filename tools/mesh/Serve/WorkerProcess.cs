@@ -1,6 +1,7 @@
 using System.Diagnostics;
+using System.Globalization;
 using System.Runtime.InteropServices;
-using Expert.Worker.Hosting;
+using Expert.Worker.Child;
 using Mesh.Hosting.Starting;
 using Mesh.Platform.Processes;
 using ServiceDefaults;
@@ -9,12 +10,16 @@ namespace Mesh.Tool.Serve;
 
 /// <summary>
 /// A worker in a child process, so that a crash in llama.cpp or a driver ends no stream. The child's standard input is its lifeline:
-/// a line asks it to stop, and the end of the input means that the parent is dead.
+/// a byte lets its worker start or asks it to stop, and the end of the input means that the parent is dead.
 /// </summary>
-internal sealed class WorkerProcess(IReadOnlyDictionary<string, string> variables, TimeProvider time)
+/// <param name="port">Of its runner.</param>
+internal sealed class WorkerProcess(IReadOnlyDictionary<string, string> variables, int port, Task workerMayStart, TimeProvider time)
 {
     /// <summary>The child's one argument.</summary>
     public const string Command = "serve-models";
+
+    private const string PortVariable = "MESH_RUNNER_PORT", StartVariable = "MESH_RUNNER_START";
+    private const char StartSignal = 'w', StopSignal = '\n';
 
     /// <summary>A worker gives its streams 30 s.</summary>
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(35);
@@ -37,26 +42,32 @@ internal sealed class WorkerProcess(IReadOnlyDictionary<string, string> variable
             signal.Cancel = true;
             stop.Cancel();
         });
-        new Thread(() => FollowParent(stop)) { IsBackground = true, Name = "Lifeline" }.Start();
-        return await WorkerProgram.Service.RunAsync(new Embedding(new Dictionary<string, string?>(), ServiceOutput.ToConsole(), IsMain: true), stop.Token);
+        var mayStart = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        new Thread(() => FollowParent(mayStart, stop)) { IsBackground = true, Name = "Lifeline" }.Start();
+        var program = new ChildProgram(int.Parse(Environment.GetEnvironmentVariable(PortVariable) ?? "0", CultureInfo.InvariantCulture),
+            Enum.Parse<ChildStart>(Environment.GetEnvironmentVariable(StartVariable) ?? nameof(ChildStart.Idle)), mayStart.Task);
+        return await program.RunAsync(new Embedding(new Dictionary<string, string?>(), ServiceOutput.ToConsole(), IsMain: true), stop.Token);
     }
 
     /// <returns>The child's exit code.</returns>
-    public async Task<int> RunAsync(ServiceOutput output, CancellationToken stop)
+    public async Task<int> RunAsync(ChildStart how, ServiceOutput output, CancellationToken stop)
     {
         var start = ChildRun.Own("mesh", Command);
         (start.RedirectStandardInput, start.RedirectStandardOutput, start.RedirectStandardError, start.CreateNoWindow) = (true, true, true, true);
         start.Environment.Remove(MeshSettings.ModelKey);
         foreach (var (name, value) in variables)
             start.Environment[name] = value;
+        (start.Environment[PortVariable], start.Environment[StartVariable]) = ($"{port}", $"{how}");
         using var child = Process.Start(start)!;
         ProcessId = child.Id;
         var lines = Task.WhenAll(CopyAsync(child.StandardOutput, output.WriteLine), CopyAsync(child.StandardError, output.WriteError));
         var exit = child.WaitForExitAsync(CancellationToken.None);
+        if (await Task.WhenAny(exit.WaitAsync(stop), workerMayStart) == workerMayStart)
+            await child.StandardInput.WriteAsync(StartSignal).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await exit.WaitAsync(stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!exit.IsCompleted)
         {
-            await child.StandardInput.WriteLineAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await child.StandardInput.WriteAsync(StopSignal).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await exit.WaitAsync(StopTimeout, time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (!child.HasExited)
                 child.Kill(entireProcessTree: true);
@@ -65,11 +76,14 @@ internal sealed class WorkerProcess(IReadOnlyDictionary<string, string> variable
         return child.HasExited ? child.ExitCode : -1;
     }
 
-    private static void FollowParent(CancellationTokenSource stop)
+    private static void FollowParent(TaskCompletionSource mayStart, CancellationTokenSource stop)
     {
         using var input = Console.OpenStandardInput();
-        while (input.ReadByte() >= 0)
-            _ = stop.CancelAsync();
+        while (input.ReadByte() is >= 0 and var signal)
+            if (signal == StartSignal)
+                mayStart.TrySetResult();
+            else if (signal == StopSignal)
+                _ = stop.CancelAsync();
         // Nobody is left to answer, and the next mesh needs the ports. An exit would wait for native threads.
         Process.GetCurrentProcess().Kill();
     }

@@ -50,6 +50,7 @@ internal sealed partial class SearchModels(ModelDirectory models, ExpertDirector
             return (await lease.EmbedAsync(new("", texts), cancellationToken)).Vectors;
         // It is loaded only into memory that is free.
         residency.Preload(encoder, evicts: false);
+        await experts.Settled;
         return experts.IsLoading(encoder) || experts.Find(encoder) is { State: ExpertState.Ready }
             ? await lease.EmbedAsync([.. texts.Select(text => TokensOf(lease, text))], isRaw: false, cancellationToken)
             : null;

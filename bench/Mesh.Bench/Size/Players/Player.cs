@@ -1,9 +1,9 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
-using Expert.Worker.Experts;
 using Expert.Worker.Joining;
 using Mesh.Contracts.Experts;
 using Mesh.Governance.Http.Joining;
+using Mesh.Runner.Experts;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;

@@ -1,7 +1,7 @@
 using System.Diagnostics;
-using Expert.Worker.Experts;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
+using Mesh.Runner.Experts;
 
 namespace Mesh.Bench.Size.Players;
 

@@ -1,10 +1,10 @@
 using System.Net.Http.Json;
 using System.Text.Json;
-using Expert.Worker.Experts;
 using Mesh.Contracts.Experts;
 using Mesh.Fieldprint.Records;
 using Mesh.Governance.Http;
 using Mesh.Pools.Experts;
+using Mesh.Runner.Experts;
 using Mesh.Testing;
 using Mesh.Testing.Governance;
 using Microsoft.AspNetCore.Builder;

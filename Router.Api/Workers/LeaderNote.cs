@@ -1,0 +1,21 @@
+using Mesh.Contracts.Experts;
+using Mesh.Platform.Catalog;
+using Mesh.Platform.Paths;
+using Mesh.Pools.Experts;
+
+namespace Router.Api.Workers;
+
+/// <summary>Keeps the <see cref="FirstModel"/> for the next start.</summary>
+internal sealed class LeaderNote(ExpertDirectory experts, IConfiguration configuration) : BackgroundService
+{
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        ExpertSpec? noted = null;
+        for (var now = experts.Now; ; now = experts.Now)
+        {
+            if (now.Families.FirstLoaded is { } leader && now.Find(new(leader)) is { State: ReplicaState.Ready } row && row.Spec != noted)
+                new FirstModel(configuration[PathSettings.Data]!, configuration["Mesh:Models"]!).Write(noted = row.Spec);
+            await now.Replaced.WaitAsync(stoppingToken);
+        }
+    }
+}

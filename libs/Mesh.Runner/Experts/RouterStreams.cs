@@ -1,0 +1,127 @@
+using Mesh.Contracts.Steps;
+using Mesh.Contracts.Streams;
+
+namespace Mesh.Runner.Experts;
+
+/// <summary>The open streams of one expert. Each router hears what the others ask of it, and when it leaves. Safe for concurrent use.</summary>
+/// <param name="isAlive">Every frame is a sign of life, so an expert that stands still tells nothing of other routers.</param>
+public sealed class RouterStreams(Func<bool> isAlive)
+{
+    private readonly Lock _gate = new();
+    private readonly List<Member> _members = [];
+    private readonly TaskCompletionSource _released = new(TaskCreationOptions.RunContinuationsAsynchronously), _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private int _sessions;
+    private bool _isLeaving;
+
+    /// <summary>Sessions that the routers have not released.</summary>
+    public int Sessions => Volatile.Read(ref _sessions);
+
+    /// <param name="notices">Null: the router has not asked for notices.</param>
+    public Member Open(FrameSender? notices)
+    {
+        var member = new Member(this, notices);
+        lock (_gate)
+        {
+            _members.Add(member);
+            if (_isLeaving)
+                notices?.Leaving();
+            OnChanged();
+        }
+        return member;
+    }
+
+    /// <summary>Tells the routers that the expert leaves.</summary>
+    /// <returns>Completes when they have released all sessions.</returns>
+    public Task LeaveAsync()
+    {
+        lock (_gate)
+        {
+            if (!_isLeaving)
+                _members.ForEach(member => member.Notices?.Leaving());
+            _isLeaving = true;
+            OnChanged();
+        }
+        return _released.Task;
+    }
+
+    /// <summary>Ends the streams after what is still to be sent, such as the signed heads of the last sessions. For an expert that leaves.</summary>
+    /// <returns>Completes when the routers have read that.</returns>
+    public Task CloseAsync(string reason)
+    {
+        lock (_gate)
+            _members.ForEach(member => member.Notices?.Complete(reason));
+        return _closed.Task;
+    }
+
+    /// <summary>To be called under the lock.</summary>
+    private void OnChanged()
+    {
+        foreach (var member in _members)
+            if (_sessions - member.Sessions is var others && others != member.Told && isAlive())
+                member.Notices?.OtherSessions(member.Told = others);
+        if (_isLeaving && _sessions == 0)
+            _released.TrySetResult();
+        if (_isLeaving && _members.TrueForAll(member => member.Notices is null))
+            _closed.TrySetResult();
+    }
+
+    private void Count(Member member, int change)
+    {
+        lock (_gate)
+        {
+            if (!_members.Contains(member))
+                return;
+            member.Sessions += change;
+            _sessions += change;
+            OnChanged();
+        }
+    }
+
+    private void Share(Member from, ReadOnlySpan<int> prompt)
+    {
+        FrameSender[] others;
+        lock (_gate)
+            others = _members.Count < 2 ? [] : OthersOf(from);
+        if (others.Length == 0 || prompt.Length < PromptMarks.Block || !isAlive())
+            return;
+        Span<ulong> marks = stackalloc ulong[PromptMarks.Max];
+        marks = marks[..PromptMarks.Write(prompt, marks)];
+        foreach (var other in others)
+            other.Prompt(marks);
+    }
+
+    private FrameSender[] OthersOf(Member one) => [.. _members.Where(member => member != one).Select(member => member.Notices).OfType<FrameSender>()];
+
+    private void Remove(Member member)
+    {
+        lock (_gate)
+        {
+            if (_members.Remove(member))
+                _sessions -= member.Sessions;
+            OnChanged();
+        }
+    }
+
+    /// <summary>One router's stream. Its sessions end with it.</summary>
+    public sealed class Member(RouterStreams all, FrameSender? notices) : IDisposable
+    {
+        public FrameSender? Notices => notices;
+
+        public int Sessions { get; set; }
+
+        /// <summary>The number of other sessions that its router knows.</summary>
+        public int Told { get; set; }
+
+        /// <param name="first">The first step of a session.</param>
+        public void OnBegun(StepRequest first)
+        {
+            all.Count(this, 1);
+            if (first.Position == 0)
+                all.Share(this, first.Tokens[..^first.Drafts]);
+        }
+
+        public void OnReleased() => all.Count(this, -1);
+
+        public void Dispose() => all.Remove(this);
+    }
+}

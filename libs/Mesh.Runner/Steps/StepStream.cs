@@ -1,0 +1,274 @@
+using System.Buffers;
+using Mesh.Contracts.Steps;
+using Mesh.Contracts.Streams;
+using Mesh.Runner.Experts;
+
+namespace Mesh.Runner.Steps;
+
+/// <summary>
+/// One direct stream: steps of many sessions in, replies out in whatever order they are done. A session has one step running; a further request waits
+/// for it (its tokens are usually a prefix) and makes its answer moot. When the stream ends, however it ends, its sessions are released.
+/// </summary>
+public sealed class StepStream
+{
+    private const int MostRunning = 1024;
+    private const int MostSessions = 1 << 16;
+    private readonly Lock _gate = new();
+    private readonly Dictionary<SessionId, StepSlot> _running = [];
+    private readonly HashSet<SessionId> _sessions = [];
+    private readonly Stack<StepSlot> _free = [];
+    private readonly TaskCompletionSource _idle = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly FrameSender _sender = new();
+    private readonly HostedExpert _expert;
+    private readonly TimeProvider _time;
+    private readonly Action<StepSlot> _completed;
+    private readonly ISessionSigner? _heads;
+    private readonly int _idleBeats;
+    private readonly RouterStreams.Member _member;
+    private int _finishing;   // steps that are done and not answered yet: they run no more, and the stream does not end before them
+    private bool _ending;
+
+    /// <param name="signer">Signs what is answered, where the router wants that.</param>
+    /// <param name="idleBeats">See <see cref="StreamContract.IdleBeatsHeader"/>.</param>
+    /// <param name="notices">See <see cref="StreamContract.NoticesHeader"/>.</param>
+    public StepStream(
+        HostedExpert expert, TimeProvider time, Func<FrameSender, ISessionSigner>? signer = null, int idleBeats = 1, bool notices = false)
+    {
+        (_expert, _time, _completed, _idleBeats) = (expert, time, Finish, idleBeats);
+        _heads = signer?.Invoke(_sender);
+        _member = expert.Routers.Open(notices ? _sender : null);
+    }
+
+    internal HostedExpert Expert => _expert;
+
+    /// <summary>Serves until the router closes its side, breaks a rule (which it is told) or <paramref name="cancellationToken"/> fires.</summary>
+    /// <returns>Which rule was broken, or null.</returns>
+    internal async Task<string?> RunAsync(Stream input, Stream output, CancellationToken cancellationToken)
+    {
+        using var member = _member;
+        string? fault = null;
+        var sending = _sender.RunAsync(output, cancellationToken);
+        using var heart = new HeartbeatTimer(_time, _idleBeats, IsBusy, _ => Beat());
+        try
+        {
+            var reader = new FrameReader(input);
+            while (await reader.ReadAsync(cancellationToken))
+            {
+                heart.OnStep();
+                Take(reader);
+            }
+        }
+        catch (StreamProtocolException broken)
+        {
+            fault = broken.Message;
+        }
+        finally
+        {
+            await EndAsync(cancel: fault is not null, cancellationToken);
+            _sender.Complete(fault);
+            await sending;
+        }
+        return fault;
+    }
+
+    public bool IsBusy()
+    {
+        lock (_gate)
+            return _running.Count > 0;
+    }
+
+    private void Beat()
+    {
+        if (_expert.IsAlive)
+            _sender.Beat();
+    }
+
+    private void Take(FrameReader frame)
+    {
+        switch (frame.Kind)
+        {
+            case FrameKind.Step:
+                var slot = Rent();
+                var payload = frame.Payload;
+                if (!StepCodec.TryRead(ref payload, slot.Request, out var error))
+                    throw new StreamProtocolException(error!);
+                if (payload.Length > 0)
+                    throw new StreamProtocolException($"{payload.Length} bytes follow the step.");
+                if (_heads is not null)
+                    slot.Asked.Write(frame.Payload);
+                Accept(slot);
+                break;
+            case FrameKind.Release:
+                Release(frame.ReadSession());
+                break;
+            default:
+                throw new StreamProtocolException($"A router must not send {frame.Kind} frames.");
+        }
+    }
+
+    private void Accept(StepSlot slot)
+    {
+        var session = slot.Request.Session;
+        bool isNew, starts;
+        lock (_gate)
+        {
+            if (_running.TryGetValue(session, out var current))
+            {
+                if (current.Next is { } replaced)
+                    Return(replaced);
+                current.Next = slot;
+                return;
+            }
+            if ((isNew = _sessions.Add(session)) && _sessions.Count > MostSessions)
+                throw new StreamProtocolException($"More than {MostSessions} sessions on one stream that were not released.");
+            starts = _running.Count < MostRunning && _running.TryAdd(session, slot);
+        }
+        if (isNew)
+            _member.OnBegun(slot.Request);
+        if (starts)
+        {
+            Start(slot);
+            return;
+        }
+        slot.Reply.Reset(session, slot.Request.Turn, StepStatus.Busy);
+        Answer(slot);
+        lock (_gate)
+            Return(slot);
+    }
+
+    private void Start(StepSlot slot)
+    {
+        try
+        {
+            slot.Awaiter = _expert.StepAsync(slot.Request, slot.Reply, slot.Cancelled).GetAwaiter();
+        }
+        catch (Exception)
+        {
+            slot.Awaiter = ValueTask.FromException(new InvalidOperationException("The step did not start.")).GetAwaiter();
+        }
+        if (slot.Awaiter.IsCompleted)
+            Finish(slot);
+        else
+            slot.Awaiter.UnsafeOnCompleted(slot.Continue);
+    }
+
+    /// <summary>Runs on whatever thread completed the step and must not throw.</summary>
+    private void Finish(StepSlot slot)
+    {
+        var (session, turn) = (slot.Request.Session, slot.Request.Turn);
+        try
+        {
+            slot.Awaiter.GetResult();
+        }
+        catch (Exception)
+        {
+            // Faults are logged where they arise; the router only needs to know that the cache is gone.
+            slot.Reply.Reset(session, turn, _expert.Stopping.IsCancellationRequested ? StepStatus.Refused : StepStatus.Failed);
+        }
+        StepSlot? next;
+        bool released;
+        lock (_gate)
+        {
+            next = slot.Next;
+            released = slot.Released;
+            if (next is null)
+                _running.Remove(session);
+            else
+                _running[session] = next;
+            _finishing++;
+        }
+        if (released)
+            _expert.Release(session);
+        if (next is not null)
+            Start(next);
+        if (next is null && !released)
+            Answer(slot);
+        lock (_gate)
+        {
+            Return(slot);
+            _finishing--;
+            TellIdle();
+        }
+    }
+
+    private void Answer(StepSlot slot)
+    {
+        if (_heads is null)
+            _sender.Send(slot.Reply);
+        else
+            _heads.Answer(slot);
+    }
+
+    /// <summary>To be called under the lock.</summary>
+    private void TellIdle()
+    {
+        if (_ending && _running.Count == 0 && _finishing == 0)
+            _idle.TrySetResult();
+    }
+
+    private void Release(SessionId session)
+    {
+        CancellationTokenSource? running = null;
+        bool wasOpen;
+        lock (_gate)
+        {
+            wasOpen = _sessions.Remove(session);
+            if (_running.TryGetValue(session, out var slot))
+            {
+                slot.Released = true;
+                slot.Next = null;
+                running = slot.TakeCancellation();
+            }
+        }
+        // A worker that stops waits for the head too.
+        if (_heads?.End(session, wasOpen ? _member.OnReleased : null) != true && wasOpen)
+            _member.OnReleased();
+        if (running is null)
+            _expert.Release(session);
+        else
+            running.Cancel();
+    }
+
+    /// <summary>Waits for the running steps, ends them first when nobody will read the answers, and lets go of every session.</summary>
+    private async Task EndAsync(bool cancel, CancellationToken cancellationToken)
+    {
+        lock (_gate)
+        {
+            _ending = true;
+            TellIdle();
+        }
+        await using (cancellationToken.UnsafeRegister(static stream => ((StepStream)stream!).CancelAll(), this))
+        {
+            if (cancel)
+                CancelAll();
+            await _idle.Task;
+        }
+        foreach (var session in _sessions)
+            _expert.Release(session);
+    }
+
+    private void CancelAll()
+    {
+        CancellationTokenSource[] running;
+        lock (_gate)
+        {
+            foreach (var slot in _running.Values)
+                slot.Next = null;
+            running = [.. _running.Values.Select(slot => slot.TakeCancellation())];
+        }
+        foreach (var step in running)
+            step.Cancel();
+    }
+
+    private StepSlot Rent()
+    {
+        lock (_gate)
+            return _free.TryPop(out var slot) ? slot : new StepSlot(_completed);
+    }
+
+    private void Return(StepSlot slot)
+    {
+        slot.Reset();
+        _free.Push(slot);
+    }
+}

@@ -1,0 +1,100 @@
+using Mesh.Contracts.Experts;
+using Mesh.Contracts.Steps;
+using Mesh.Inference.Experts;
+using Mesh.Pools.Replicas;
+using Mesh.Testing;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Router.Api.Tests.Workers.Runners;
+
+/// <summary>What the router's table gets from a runner with llama.cpp, whichever of the three hosts wraps it.</summary>
+public abstract class RunnerContract(RunnerHost host)
+{
+    private static readonly ExpertSpec Spec = RunnerHost.Spec;
+    private static readonly int[] Tokens = [40, 41];
+
+    private DirectoryHost Router => host.Router;
+
+    private Replica Row => Router.Table.Now.Find(new(Spec.Id))!;
+
+    [Fact]
+    public async Task Steps_and_embeddings_are_those_of_the_model_itself()
+    {
+        await using var model = await LlamaExpert.LoadAsync(Spec, new(), NullLogger.Instance, null, default);
+        var (own, served) = (await StepAsync(model), await StepAsync(Row.Connection!));
+        Row.Connection!.Release(served.Session);
+        Assert.Equal(own.Distributions[0].Ids.ToArray(), served.Distributions[0].Ids.ToArray());
+        var vectors = await UntilDoneAsync(() => Router.Actors.EmbedAsync(Row.Id, EmbeddingCodec.Write([Tokens]), default));
+        Assert.Equal(await model.EmbedAsync(Tokens, default), EmbeddingCodec.ReadVectors(vectors, 1)[0], (a, b) => Math.Abs(a - b) < 1e-4);
+    }
+
+    [Fact]
+    public async Task It_reaches_each_state_that_is_wanted()
+    {
+        var stream = Row.Connection!;
+        Router.Residency.Unload([Spec.Id]);
+        await Eventually.HoldsAsync(() => Row is { State: ReplicaState.Inspected, Report: { UsedBytes: 0, Model: not null } });
+        Assert.True(stream.Closed.IsCompleted);
+        using var hold = Router.Residency.Hold([Spec.Id], 0, null);
+        await Eventually.HoldsAsync(() => Row is { State: ReplicaState.Ready, Report.UsedBytes: > 0 });
+    }
+
+    [Fact]
+    public async Task It_pushes_its_sessions_as_they_come_and_go()
+    {
+        await Eventually.HoldsAsync(() => Row.Report is { ActiveSessions: 0 });
+        var (before, reply) = (Row.Report!.Revision, await StepAsync(Row.Connection!));
+        await Eventually.HoldsAsync(() => Row.Report is { ActiveSessions: 1 });
+        Row.Connection!.Release(reply.Session);
+        await Eventually.HoldsAsync(() => Row.Report is { ActiveSessions: 0 });
+        Assert.InRange(before, 1, Row.Report!.Revision - 1);
+    }
+
+    [Fact]
+    public async Task It_sends_the_tokenizer_that_its_card_names_and_the_hash_of_its_files()
+    {
+        var file = await FilePiece.ReceiveAsync((offset, token) => Router.Actors.TokenizerAsync(Row.Id, offset, token), default);
+        Assert.Equal(Row.Card!.TokenizerFile, Api.Workers.TokenizerFolder.HashOf(file));
+        await Eventually.HoldsAsync(async () => await Router.Actors.DigestAsync(Row.Id, default) is { Length: 64 });
+    }
+
+    [Fact]
+    public async Task A_stream_that_is_lost_is_opened_again_and_its_sessions_are_released()
+    {
+        var lost = Row.Connection!;
+        await StepAsync(lost);
+        await Eventually.HoldsAsync(() => Row.Report is { ActiveSessions: 1 });
+        await lost.DisposeAsync();
+        await Eventually.HoldsAsync(() => Row is { State: ReplicaState.Ready, Report.ActiveSessions: 0 } row && row.Connection != lost);
+    }
+
+    [Fact]
+    public async Task A_malformed_call_fails_alone()
+    {
+        await Assert.ThrowsAsync<ExpertUnreachableException>(() => UntilDoneAsync(() => Router.Actors.EmbedAsync(Row.Id, [1, 2, 3], default)));
+        Assert.Equal(ExpertState.Ready, (await Router.Actors.DescribeAsync(Row.Id, default)).State);
+    }
+
+    private static async Task<StepReply> StepAsync(IExpertChannel channel)
+    {
+        var (request, reply) = (new StepRequest(), new StepReply());
+        request.Reset(SessionId.New(), 1, 0);
+        request.Append(Tokens);
+        await channel.StepAsync(request, reply, default).AsTask().WaitAsync(RunnerHost.Limit);
+        Assert.Equal(StepStatus.Ok, reply.Status);
+        return reply;
+    }
+
+    private static async Task<byte[]> UntilDoneAsync(Func<Task<byte[]>> call)
+    {
+        byte[] answer = [];
+        await Eventually.HoldsAsync(async () => (answer = await call()).Length > 0);
+        return answer;
+    }
+
+    public sealed class AsActor(ActorHost host) : RunnerContract(host), IClassFixture<ActorHost>;
+
+    public sealed class InChild(ChildHost host) : RunnerContract(host), IClassFixture<ChildHost>;
+
+    public sealed class BehindTunnel(TunnelHost host) : RunnerContract(host), IClassFixture<TunnelHost>;
+}

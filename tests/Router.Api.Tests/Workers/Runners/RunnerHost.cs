@@ -1,0 +1,147 @@
+using System.Collections.Concurrent;
+using System.Net;
+using System.Net.Sockets;
+using Expert.Worker.Child;
+using Expert.Worker.Joining;
+using Expert.Worker.Tunnels;
+using Mesh.Contracts.Experts;
+using Mesh.Governance.Http;
+using Mesh.Testing;
+using Mesh.Testing.Governance;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.DependencyInjection;
+using Router.Api.Workers.Actors;
+
+namespace Router.Api.Tests.Workers.Runners;
+
+/// <summary>A router's table over one host of a runner, with one model ready.</summary>
+public abstract class RunnerHost : IAsyncLifetime
+{
+    internal static readonly ExpertSpec Spec = WorkerHost.Spec("unix");
+    internal static readonly TimeSpan Limit = TimeSpan.FromMinutes(1);
+
+    internal DirectoryHost Router { get; private set; } = null!;
+
+    internal TemporaryFolder Data { get; } = new();
+
+    public async Task InitializeAsync()
+    {
+        Router = await StartAsync();
+        await Router.ReachesAsync(Spec.Id.Value, ExpertState.Ready);
+    }
+
+    public async Task DisposeAsync()
+    {
+        await (Router?.DisposeAsync() ?? default);
+        await StopAsync();
+        Data.Dispose();
+    }
+
+    private protected abstract Task<DirectoryHost> StartAsync();
+
+    private protected abstract Task StopAsync();
+}
+
+public sealed class ActorHost : RunnerHost
+{
+    private WorkerHost _worker = null!;
+
+    private protected override async Task<DirectoryHost> StartAsync() =>
+        await DirectoryHost.StartAsync(_worker = await WorkerHost.StartAsync(null, "--Mesh:Worker:Standby=false"), Spec.ModelPath);
+
+    private protected override async Task StopAsync()
+    {
+        await _worker.StopAsync();
+        await _worker.DisposeAsync();
+    }
+}
+
+/// <summary>The child's program runs in this process, and its worker never starts.</summary>
+public sealed class ChildHost : RunnerHost
+{
+    private const string Token = "secret";
+
+    private readonly CancellationTokenSource _stop = new();
+    private readonly Mesh.Tool.Serve.PrivatePorts _ports = new();
+    private Task<int>? _running;
+    private ChildCalls? _calls;
+
+    internal int Port { get; private set; }
+
+    internal ConcurrentQueue<string> Log { get; } = [];
+
+    internal void StartChild(ChildStart start)
+    {
+        Port = _ports.Take();
+        _ports.HandOver();
+        var settings = new Dictionary<string, string?> { ["APP_API_TOKEN"] = Token, ["Mesh:Models"] = Spec.ModelPath, ["Mesh:Data"] = Data.Path };
+        _running = new ChildProgram(Port, start, new TaskCompletionSource().Task)
+            .RunAsync(new(settings, new((line, _) => Log.Enqueue(line)), IsMain: false), _stop.Token);
+    }
+
+    private protected override Task<DirectoryHost> StartAsync()
+    {
+        if (_running is null)
+            StartChild(ChildStart.Idle);
+        _calls = new([Port], Token, () => throw new InvalidOperationException("It needs no sidecar."), Limit, TimeProvider.System);
+        return DirectoryHost.StartAsync(null!, Spec.ModelPath, calls: _calls);
+    }
+
+    private protected override async Task StopAsync()
+    {
+        await _stop.CancelAsync();
+        Assert.Equal(0, await _running!.WaitAsync(Limit));
+        _calls?.Dispose();
+        _ports.Dispose();
+    }
+}
+
+public sealed class TunnelHost : RunnerHost
+{
+    private readonly TcpClient _dialled = new() { NoDelay = true };
+    private WorkerHost _gateway = null!;
+    private WebApplication _machine = null!;
+
+    private protected override async Task<DirectoryHost> StartAsync()
+    {
+        var (name, listener, node) = (Spec.Id.Value, new DialledListener(), new FakeNode());
+        node.Configuration = new() { Mesh = "lab", Version = 2, Machines = [new(name, "", [Spec.Id], Own: true)] };
+        _gateway = await WorkerHost.StartAsync(services => services.AddSingleton<IMeshNode>(node), null, ["--Mesh:Worker:Standby=false"]);
+        var options = new JoinOptions(Data.Path, Spec.ModelPath, Data.Path, null, [])
+        {
+            Hooks = new() { Configure = builder => builder.Services.AddSingleton<IMeshNode>(node) },
+        };
+        _machine = JoinedWorker.Build(options, name, [Spec], new(0, 5, 1), new(TimeProvider.System), listener, _ => { });
+        _machine.MapJoined(_ => { });
+        await _machine.StartAsync();
+        using var port = new TcpListener(IPAddress.Loopback, 0);
+        port.Start();
+        await _dialled.ConnectAsync((IPEndPoint)port.LocalEndpoint);
+        var tunnels = _gateway.Services.GetRequiredService<MachineTunnels>();
+        _ = listener.ServeAsync(_dialled.GetStream(), default);
+        _ = tunnels.HoldAsync(node.Configuration.Machines[0], (await port.AcceptTcpClientAsync()).GetStream(), default);
+        var router = await DirectoryHost.StartAsync(_gateway, "", calls: new GatewaySidecar(_gateway, tunnels.Changes));
+        var joined = new ExpertSpec { Id = Spec.Id, ModelPath = ModelSource.OnMachine(name).ModelPath };
+        await router.Directory.GovernAsync(new([], []) { Joined = [new(joined, IsOwn: true)] }, default);
+        return router;
+    }
+
+    private protected override async Task StopAsync()
+    {
+        _dialled.Dispose();
+        await Task.WhenAll(_gateway.StopAsync(), _machine.StopAsync());
+        await _machine.DisposeAsync();
+        await _gateway.DisposeAsync();
+    }
+
+    private sealed class GatewaySidecar(WorkerHost gateway, MachineFeed feed) : LocalSidecar(gateway)
+    {
+        protected override async Task<object?> CallAsync(string type, ReplicaId id, string method, object? argument)
+        {
+            if (argument is not MachinesQuery query)
+                return type == GatewayActorContract.ActorType ? new[] { Shared.Key } : await base.CallAsync(type, id, method, argument);
+            await feed.After(query.Position);
+            return feed.Read(query.Position);
+        }
+    }
+}
