@@ -4,7 +4,6 @@ using Mesh.Inference.Images;
 using Mesh.Inference.Loading;
 using Mesh.Inference.Native;
 using Mesh.Inference.PromptCache;
-using Mesh.Inference.Windows;
 using Microsoft.Extensions.Logging;
 
 namespace Mesh.Inference.Decoding;
@@ -12,9 +11,6 @@ namespace Mesh.Inference.Decoding;
 /// <summary>A context with its K/V cache and the loop that uses it. An expert has one, or several that share the model's weights.</summary>
 internal sealed class DecodeLane : IDisposable
 {
-    /// <summary>No decode is so slow that more is worth waiting for where a batch shall begin at once: a session that is not back by then has ended, or is far away.</summary>
-    private static readonly TimeSpan Gathering = TimeSpan.FromMilliseconds(3);
-
     private readonly AbortFlag _abort = new();
     private readonly DecodeContext _context;
     private readonly DraftModel? _draft;
@@ -45,8 +41,8 @@ internal sealed class DecodeLane : IDisposable
     /// <summary>What its KV cache has grown by, its checkpoints, and what finished sessions left. May be read by any thread.</summary>
     public long GrownBytes => _context.Growth.GrownBytes + (_sequences?.SavedBytes ?? 0);
 
-    /// <summary>Null where nobody turns the phases, or one session is computed at a time.</summary>
-    public IPhase? Phase { get; private set; }
+    /// <summary>Null where one session is computed at a time.</summary>
+    public BatchPolicy? Policy { get; private set; }
 
     public void Start(
         ModelHandle model, ExpertSpec spec, ModelPlan plan, InferenceOptions options, PromptCacheFolder? folder, BatchCost cost, ILogger logger,
@@ -58,8 +54,8 @@ internal sealed class DecodeLane : IDisposable
         var promptCache = folder is null ? null : new PromptCacheTable(folder, _context, sequences, _abort, vocabulary, options.Time);
         var batches = new BatchPlan(new(_context.BatchTokens), options, plan.IsExact, plan.MostOutputs, _context.Speed, cost, _context.Memory);
         var answer = new StepAnswer(_context, vocabulary, model, _draft);
-        Phase = plan.IsExact ? null : options.Phases?.Join(Name);
-        _loop = new(_context, _abort, sequences, promptCache, batches, answer, plan.ContextLength, Window(plan, options), Phase, spec.Id.Value, logger)
+        Policy = plan.IsExact ? null : new(options, plan.Sequences, Name, new(spec.Id.Value));
+        _loop = new(_context, _abort, sequences, promptCache, batches, answer, plan.ContextLength, Policy, spec.Id.Value, logger)
         {
             Images = images,
             Stage = stage is null ? null
@@ -68,14 +64,10 @@ internal sealed class DecodeLane : IDisposable
         _loop.Start();
     }
 
-    /// <summary>None where one session is computed at a time.</summary>
-    private BatchWindow? Window(ModelPlan plan, InferenceOptions options) =>
-        plan.IsExact ? null : options.Window ?? new(TimeProvider.System, plan.Sequences, options.BatchWindow, Gathering, Phase);
-
     /// <summary>The loop first, then the context: it uses it.</summary>
     public void Dispose()
     {
-        Phase?.Dispose();
+        Policy?.Dispose();
         _loop?.Dispose();
         _draft?.Dispose();
         _context.Dispose();

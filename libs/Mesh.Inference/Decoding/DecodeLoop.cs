@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using Mesh.Contracts.Steps;
 using Mesh.Inference.Images;
 using Mesh.Inference.Native;
-using Mesh.Inference.Windows;
 using Microsoft.Extensions.Logging;
 
 namespace Mesh.Inference.Decoding;
@@ -26,9 +25,7 @@ internal sealed partial class DecodeLoop : IDisposable
     private readonly List<StepWork> _waiting = [];
     private readonly List<StepWork> _running = [];
     private readonly AbortFlag _abort;
-    private readonly BatchWindow? _window;
-    private readonly Gathering? _gathering;
-    private readonly IPhase? _phase;
+    private readonly BatchPolicy? _policy;
     private readonly DecodeMetrics _metrics;
     private readonly Thread _thread;
     private readonly Stall _stall = new(TimeProvider.System);
@@ -40,15 +37,14 @@ internal sealed partial class DecodeLoop : IDisposable
 
     public DecodeLoop(
         DecodeContext context, AbortFlag abort, SequenceTable sequences, PromptCacheTable? promptCache, BatchPlan plan, StepAnswer answer, int contextLength,
-        BatchWindow? window, IPhase? phase, string name, ILogger logger)
+        BatchPolicy? policy, string name, ILogger logger)
     {
         (_context, _abort, _sequences, _plan, _answer, _logger) = (context, abort, sequences, plan, answer, logger);
-        (_batch, _promptCache, _window, _phase) = (plan.Batch, promptCache, window, phase);
-        _gathering = window is null ? null : new(window, _inbox.Signal);
+        (_batch, _promptCache, _policy) = (plan.Batch, promptCache, policy);
         _admission = new(_sequences, promptCache, contextLength);
         promptCache?.Wake = () => _inbox.Signal.Set();
-        _sequences.Ended = window is null ? null : sequence => window.Leave(sequence.Id);
-        _metrics = new(name, window);
+        _sequences.Ended = policy is null ? null : policy.OnLeft;
+        _metrics = new(name);
         _thread = new(Run) { IsBackground = true, Name = $"decode {name}" };
     }
 
@@ -72,9 +68,6 @@ internal sealed partial class DecodeLoop : IDisposable
 
     /// <summary>How long the steps under way have not moved, as seen by those who asked before.</summary>
     public TimeSpan Stalled => _stall.Of((_abort.Pulse, DecodedTokens), IsIdle || Stage is { IsStarved: true });
-
-    /// <summary>What waits for the sessions of a batch; null where each is computed alone.</summary>
-    public BatchWindow? Window => _window;
 
     public void Start() => _thread.Start();
 
@@ -163,7 +156,8 @@ internal sealed partial class DecodeLoop : IDisposable
         _inbox.Close();
     }
 
-    private bool Waits() => Stage?.Waits(_running, _sequences.Active, _inbox.Signal) ?? (!_draining && _gathering?.Waits(_running) is true);
+    private bool Waits() =>
+        Stage?.Waits(_running, _sequences.Active, _inbox.Signal) ?? (!_draining && _policy?.Waits(_running, _inbox.Signal) is true);
 
     private void Admit()
     {
@@ -203,7 +197,7 @@ internal sealed partial class DecodeLoop : IDisposable
                 return false;
             case StepStatus.Ok:
                 _running.Add(work);
-                _window?.Arrive(work.Sequence!.Id, work.Enqueued);
+                _policy?.OnAdmitted(work);
                 work.Stage?.OnAdvanced(work.Next);
                 if (work.Next == work.End)
                     AnswerFromCache(work);
@@ -233,7 +227,7 @@ internal sealed partial class DecodeLoop : IDisposable
             if (work.Sequence is { } sequence)
             {
                 sequence.IsBusy = false;
-                _window?.Leave(sequence.Id);
+                _policy?.OnLeft(sequence);
             }
             work.CompleteCancelled();
         }
@@ -265,8 +259,7 @@ internal sealed partial class DecodeLoop : IDisposable
         // Before the count: a cancellation that comes between is handled after this batch, a spurious abort only repeats it.
         _abort.Lower(unless: _stopping);
         Volatile.Write(ref _liveInBatch, _plan.Works);
-        _window?.BeginDecode(_plan.Works);
-        _phase?.OnBegun();
+        _policy?.OnBegun(_plan.Works);
         var begun = DecodeMetrics.Begin();
         var result = Compute();
         Stage?.OnComputed();
@@ -275,7 +268,7 @@ internal sealed partial class DecodeLoop : IDisposable
         switch (result)
         {
             case DecodeResult.Ok:
-                _metrics.End(begun, _batch.Count, _plan.Works);
+                _metrics.End(begun, _batch.Count);
                 _decodedTokens += _batch.Count;
                 Collect();
                 Volatile.Write(ref _allocatedBytes, GC.GetAllocatedBytesForCurrentThread());
@@ -327,7 +320,7 @@ internal sealed partial class DecodeLoop : IDisposable
 
     private void Collect()
     {
-        _window?.EndDecode();
+        _policy?.OnComputed(_plan.Works);
         for (var i = _running.Count - 1; i >= 0; i--)
         {
             var work = _running[i];
@@ -365,11 +358,11 @@ internal sealed partial class DecodeLoop : IDisposable
         if (!keep)
         {
             _sequences.Rewinder.Clear(sequence);
-            _window?.Leave(sequence.Id);
+            _policy?.OnLeft(sequence);
         }
         else
         {
-            _window?.Answer(sequence.Id);
+            _policy?.OnAnswered(sequence);
             _promptCache?.Computed(sequence, work.CacheEntryLength);
         }
         // An abort inside an image loses the sequence. For the step that asked for the abort, that is no failure.

@@ -5,7 +5,7 @@ using Mesh.Inference.Windows;
 namespace Mesh.Inference.Decoding;
 
 /// <summary>What one expert's decode loop tells a collector: meter <c>Mesh.Inference</c>. Costs a comparison where nobody listens.</summary>
-internal readonly struct DecodeMetrics(string expert, BatchWindow? window)
+internal readonly struct DecodeMetrics(string expert)
 {
     private static readonly Meter Meter = new("Mesh.Inference");
     private static readonly Histogram<double> Duration = Meter.CreateHistogram(
@@ -26,15 +26,17 @@ internal readonly struct DecodeMetrics(string expert, BatchWindow? window)
 
     public static long Begin() => Duration.Enabled ? Stopwatch.GetTimestamp() : 0;
 
-    public void End(long begun, int tokens, int sessions)
+    public void End(long begun, int tokens)
     {
         if (begun != 0)
             Duration.Record(Stopwatch.GetElapsedTime(begun).TotalMilliseconds, _expert);
         Batch.Record(tokens, _expert);
-        if (window is null)
-            return;
+    }
+
+    public void Record(WindowState window, int sessions)
+    {
         Sessions.Record(sessions, _expert, Policies[(int)window.Policy]);
-        if (window.Trial is { Trials: > 0 } trial)
-            Gain.Record(trial.Gain, _expert);
+        if (window.Trials > 0)
+            Gain.Record(window.Gain, _expert);
     }
 }

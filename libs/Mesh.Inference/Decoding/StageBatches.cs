@@ -34,7 +34,7 @@ internal sealed class StageBatches(StageRole role, TokenTable? tokens, BatchBuff
             return signal.WaitOne();
         if (!isExact && shortSteps == Ready.Count && _groups.TimeToWait(shortSteps, sessions, role.Stages) is { Ticks: > 0 } left)
         {
-            Gathering.Pause(signal, left);
+            BatchPolicy.Pause(signal, left);
             return true;
         }
         _groups.OnBatch();

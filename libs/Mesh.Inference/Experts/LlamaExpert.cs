@@ -102,10 +102,7 @@ public sealed class LlamaExpert : IExpertChannel, IAsyncDisposable
     public TimeSpan Stalled => _lanes.Select(lane => lane.Loop.Stalled - (_model.Weights.IsOnGpu ? GpuBatch : default)).Append(TimeSpan.Zero).Max();
 
     /// <summary>What the batch windows do now, lane by lane; empty where each session is computed alone.</summary>
-    public IEnumerable<WindowState> Windows => _lanes
-        .Select(lane => lane.Loop.Window)
-        .OfType<BatchWindow>()
-        .Select(window => new WindowState(window.Policy, window.Trial?.Gain ?? 0, window.Trial?.Trials ?? 0, window.MeanBatch));
+    public IEnumerable<WindowState> Windows => _lanes.Select(lane => lane.Policy?.State).OfType<WindowState>();
 
     /// <summary>The first lane's window and phase, for a status page; null where batches begin at once anyway.</summary>
     public Alignment? Alignment
@@ -115,7 +112,7 @@ public sealed class LlamaExpert : IExpertChannel, IAsyncDisposable
             if (_model.Options.BatchWindow == WindowPolicy.AtOnce || !Windows.Any())
                 return null;
             var window = Windows.First();
-            var phase = _lanes[0].Phase?.Now;
+            var phase = _lanes[0].Policy!.Phase;
             return new(
                 JsonNamingPolicy.SnakeCaseLower.ConvertName(window.Policy.ToString()), window.Trials > 0 ? window.Gain : null, window.MeanBatch,
                 phase?.Turn, phase?.Period.TotalMilliseconds, phase?.Order);
