@@ -7,6 +7,9 @@ namespace Mesh.Contracts.Servers;
 /// <param name="MaxTokens">1 or more. It may exceed the room in the context.</param>
 public sealed record ServerRequest(string Model, int MaxTokens)
 {
+    /// <summary>A router asks for so many tokens if the client gave no limit. From this number on, a server may apply its own.</summary>
+    public const int DefaultMaxTokens = 131_072;
+
     /// <summary>Empty if there is a <see cref="Prompt"/>.</summary>
     public IReadOnlyList<ServerMessage> Messages { get; init; } = [];
 

@@ -77,7 +77,7 @@ internal static partial class Faults
     [GeneratedRegex(@"maximum context length|(exceeds|longer than|larger than|greater than) the (\w+ )?(context|model length)|too large to process|context length (of|is) only")]
     private static partial Regex OfLength();
 
-    [GeneratedRegex(@"(?:request \(|input \(|resulted in |has |at least |the first |requested (?!\d+ output))(\d+) (?:input )?tokens")]
+    [GeneratedRegex(@"(?:request \(|input \(|resulted in |has |contains |at least |the first |requested (?!\d+ output))(\d+) (?:input )?tokens")]
     private static partial Regex Tokens();
 
     [GeneratedRegex(@"(?:context length (?:is |of )(?:only )?|context size \(|batch size: )(\d+)")]

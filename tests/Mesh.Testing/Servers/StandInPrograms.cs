@@ -20,6 +20,8 @@ public static class StandInPrograms
         server.Routes["/v1/models"] = call => call.JsonAsync(new { data = server.Models.Select(id => new { id, owned_by = "vllm", max_model_len = ContextLength }) });
         server.Routes[StandInServer.Chat] = server.Routes["/v1/completions"] = call => (TokensOf(call), (int?)call.Body["max_tokens"]) switch
         {
+            (_, > ContextLength and var max) =>
+                call.ErrorAsync(400, $"max_tokens={max} cannot be greater than max_model_len={ContextLength}."),
             (var tokens and >= ContextLength, _) =>
                 call.ErrorAsync(400, $"This model's maximum context length is {ContextLength} tokens. However, your request has {tokens} input tokens."),
             var (tokens, max) when max > ContextLength - tokens => call.ErrorAsync(400, $"'max_tokens' or 'max_completion_tokens' is too large: {max}. "
@@ -48,6 +50,23 @@ public static class StandInPrograms
             ? AnswerAsync(call, $"{Common} repeat_penalty ttl", "reasoning_content")
             : call.JsonAsync(new { error = $"Trying to keep the first {TokensOf(call)} tokens. The model is loaded with context length of only {ContextLength} tokens." }, 400);
         server.Routes["/v1/embeddings"] = EmbedAsync;
+        return server;
+    }
+
+    /// <summary>A proxy has a list of its own, which names neither the program nor the context.</summary>
+    public static StandInServer BehindProxy(this StandInServer server)
+    {
+        server.Routes["/v1/models"] = call => call.JsonAsync(new { data = server.Models.Select(id => new { id, owned_by = "openai" }) });
+        return server;
+    }
+
+    /// <summary>Lists the model "tuned" as vLLM and SGLang list a LoRA adapter.</summary>
+    public static StandInServer WithAdapter(this StandInServer server, string owner)
+    {
+        server.Routes["/v1/models"] = call => call.WriteAsync($$"""
+            {"data":[{"id":"model","owned_by":"{{owner}}","parent":null,"max_model_len":{{ContextLength}}},
+                     {"id":"tuned","owned_by":"{{owner}}","parent":"model","max_model_len":null}]}
+            """);
         return server;
     }
 

@@ -11,11 +11,14 @@ internal sealed class ChunkParser(ServerRequest request) : AnswerParser(request)
     private readonly PendingTokens _tokens = new(request);
     private ServerUsage? _usage;
     private bool? _isCut;
-    private int _callIndex = -1;
+    private int _callIndex = -1, _written;
     private string _callId = "";
 
     /// <summary>Of a call whose arguments have not begun. It may come in pieces.</summary>
     private string? _name;
+
+    /// <summary>The server did not get the request's limit. So the answer is cut here, where a chunk counts as one token.</summary>
+    public bool AppliesLimit { get; set; }
 
     public override void Finish()
     {
@@ -50,7 +53,14 @@ internal sealed class ChunkParser(ServerRequest request) : AnswerParser(request)
         _tokens.Read(choice.Exists() ? choice.At("logprobs") : chunk.At("completion_probabilities"));
         var text = (delta.Exists() ? delta.At("content") : choice.Exists() ? choice.At("text") : chunk.At("content")).StrictText() + delta.At("refusal").StrictText();
         var reasoning = (delta.At("reasoning_content").Exists() ? delta.At("reasoning_content") : delta.At("reasoning")).StrictText();
-        var tokens = text.Length + reasoning.Length > 0 || delta.At("tool_calls").First().Exists() ? _tokens.Take() : null;
+        var hasToken = text.Length + reasoning.Length > 0 || delta.At("tool_calls").First().Exists();
+        if (hasToken && AppliesLimit && ++_written > Request.MaxTokens)
+        {
+            _isCut = true;
+            Finish();
+            return;
+        }
+        var tokens = hasToken ? _tokens.Take() : null;
         Add(new(ServerEventKind.Reasoning, reasoning) { Usage = _usage });
         Add(new(ServerEventKind.Text, text) { Usage = _usage, Tokens = tokens });
         foreach (var call in delta.At("tool_calls").Items())

@@ -14,8 +14,16 @@ internal abstract class OpenAIProgram(ServerHttp http, OptionTable options, stri
 
     protected virtual bool Ranks => true;
 
-    public override async Task<IReadOnlyList<KnownModel>> ListAsync(CancellationToken cancellationToken) =>
-        [.. (await Http.GetAsync("v1/models", cancellationToken)).At("data").Models().Select(entry => new KnownModel(ModelOf(entry)))];
+    public override async Task<IReadOnlyList<KnownModel>> ListAsync(CancellationToken cancellationToken)
+    {
+        var entries = (await Http.GetAsync("v1/models", cancellationToken)).At("data").Models().ToArray();
+        var byName = entries.Select(ModelOf).ToLookup(model => model.Name);
+        return [.. entries.Select(entry => (ModelOf(entry), byName[entry.At("parent").Text()].FirstOrDefault()) switch
+        {
+            ({ ContextLength: 0 } model, { } parent) => new Adapter(model with { ContextLength = parent.ContextLength }),
+            var (model, _) => new KnownModel(model),
+        })];
+    }
 
     public override async Task<ServerVectors> EmbedAsync(ServerTexts request, CancellationToken cancellationToken)
     {
@@ -86,21 +94,34 @@ internal abstract class OpenAIProgram(ServerHttp http, OptionTable options, stri
     /// <summary>vLLM refuses a limit above the room in the context, and so do others. Without a limit they fill that room, which is then the smaller one.</summary>
     protected async Task<OpenAnswer> OpenWithinRoomAsync(ServerRequest request, ServerModel model, JsonObject body, ChunkParser parser, CancellationToken cancellationToken)
     {
-        if (model.ContextLength == 0 || request.MaxTokens < model.ContextLength)
+        int? room = null;
+        if (request.Prompt is not null || SendsLimit(request, model))
             try
             {
                 return await Http.OpenAsync(PathOf(request), body, parser, cancellationToken);
             }
-            catch (ApiException fault) when (fault.Code == Faults.TooLong || fault.Message.Contains("max_tokens is too large", StringComparison.Ordinal))
+            catch (ApiException refusal) when (TokenLimit.MayBeTooHigh(refusal))
             {
                 // If the prompt alone is too long, the next reply says so.
+                room = TokenLimit.RoomOf(refusal);
             }
-        // If it were left out, a text would get 16 tokens.
-        body["max_tokens"] = null;
+        // Without the field, a text would get 16 tokens. vLLM takes null there, and SGLang only a number.
+        if (request.Prompt is null)
+            body.Remove("max_tokens");
+        else
+            body["max_tokens"] = room;
+        parser.AppliesLimit = true;
         return await Http.OpenAsync(PathOf(request), body, parser, cancellationToken);
     }
+
+    /// <summary>A chat has no limit if the client gave none, or if the context ends first.</summary>
+    protected virtual bool SendsLimit(ServerRequest request, ServerModel model) =>
+        request.MaxTokens < ServerRequest.DefaultMaxTokens && (model.ContextLength == 0 || request.MaxTokens < model.ContextLength);
 
     /// <summary>vLLM has only the routes that its model can serve.</summary>
     private static bool LacksRoute(JsonReply reply) =>
         reply.Status == 404 && (reply.Body.At("detail").Text() == "Not Found" || reply.Body.At("error").At("message").Text() == "Not Found");
+
+    /// <summary>A LoRA adapter. vLLM and SGLang list it with a parent, and without a context of its own.</summary>
+    protected sealed record Adapter(ServerModel Listed) : KnownModel(Listed);
 }
