@@ -31,9 +31,17 @@ internal static class Detection
             return new LmStudioProgram(http, isOld: false);
         if ((await ProbeAsync("api/v0/models")).At("data").First().At("compatibility_type").Exists())
             return new LmStudioProgram(http, isOld: true);
-        // Its list may be open to all. A chat without a model and messages tests the key, and computes nothing.
-        if (await http.AskAsync("v1/chat/completions", [], cancellationToken) is { Status: 401 or 403 } refusal)
-            refusal.Expect();
+        try
+        {
+            // Its list may be open to all. A chat without a model and messages tests the key, and computes nothing.
+            if (await http.AskAsync("v1/chat/completions", [], cancellationToken) is { Status: 401 or 403 } refusal)
+                refusal.Expect();
+        }
+        catch (HttpRequestException fault) when (fault.InnerException is IOException)
+        {
+            // mlx-lm closes the connection instead. If the server has died, its list fails next.
+            return new CompatibleProgram(http) { NeedsLimit = true };
+        }
         return new CompatibleProgram(http);
 
         // A passing failure must not make a known program look like an unknown one.

@@ -45,6 +45,8 @@ internal static partial class Faults
         if (status == 503 && text == "Loading model")
             return new ServerException("It is still loading its model.");
         var isOfRequest = status is >= 400 and < 500 and not (402 or 404 or 405 or 407 or 408 or 429 or 499) && !FailedLoad().IsMatch(text);
+        // mlx-lm answers so when it cannot render a prompt. The words are the template's own, so only the other causes can be listed.
+        isOfRequest |= status == 404 && body.At("error").Text().Length > 0 && !FailedLoad().IsMatch(text) && !Missing().IsMatch(text);
         if (field is not null && (isOfRequest || status == 500) && Overflow(body, text, field) is { } overflow)
             return overflow;
         if (field is null || !(isOfRequest || status == 501 || (status == 500 && OfRequest().IsMatch(text))))
@@ -90,4 +92,9 @@ internal static partial class Faults
     /// <summary>LM Studio and llama-server's router give these the status 400.</summary>
     [GeneratedRegex("^(failed to load model|model is not loaded|no models loaded|model '[^']*' not found)", RegexOptions.IgnoreCase)]
     private static partial Regex FailedLoad();
+
+    /// <summary>A route or a model is missing, or mlx-lm cannot load the model.</summary>
+    [GeneratedRegex(@"not.?found|cannot find|no such|not exist|endpoint|route|unknown model|model type|\d parameters|safetensors|metal",
+        RegexOptions.IgnoreCase)]
+    private static partial Regex Missing();
 }

@@ -31,6 +31,8 @@ public sealed class StandInServer : IAsyncDisposable
     /// <summary>If set, every POST needs it.</summary>
     public string? Key { get; set; }
 
+    public Func<StandInCall, Task> OnEmptyBody { get; set; } = call => call.ErrorAsync(400, "The body is empty.");
+
     /// <summary>By path. The route "*" takes the rest.</summary>
     public ConcurrentDictionary<string, Func<StandInCall, Task>> Routes { get; } = [];
 
@@ -61,7 +63,7 @@ public sealed class StandInServer : IAsyncDisposable
         if (isPost && Key is not null && context.Request.Headers.Authorization != $"Bearer {Key}")
             await call.ErrorAsync(401, "Invalid key");
         else if (isPost && call.Body.Count == 0)
-            await call.ErrorAsync(400, "The body is empty.");
+            await OnEmptyBody(call);
         else
         {
             Calls.Enqueue(call);

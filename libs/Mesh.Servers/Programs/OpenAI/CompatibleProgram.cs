@@ -11,6 +11,9 @@ internal class CompatibleProgram(ServerHttp http, OptionTable options, string na
     {
     }
 
+    /// <summary>Without a limit, mlx-lm ends an answer after 512 tokens.</summary>
+    public bool NeedsLimit { get; init; }
+
     protected override string[] ReasoningFields => [];
 
     protected override bool Ranks => false;
@@ -23,6 +26,8 @@ internal class CompatibleProgram(ServerHttp http, OptionTable options, string na
             body[Refusals.Effort] = effort;
         return OpenWithinRoomAsync(request, model.Listed, body, parser, cancellationToken);
     }
+
+    protected override bool SendsLimit(ServerRequest request, ServerModel model) => NeedsLimit || base.SendsLimit(request, model);
 
     /// <summary>Refuses what OpenAI's API has no field for.</summary>
     protected ChunkParser Prepare(ServerRequest request, ServerModel model, bool takesEffort)
