@@ -108,14 +108,10 @@ public abstract class ServerContract(string program) : IDisposable
         Assert.NotEmpty((await server.AllAsync(ask with { Variables = new() { ["enable_thinking"] = true } })).Text(ServerEventKind.Reasoning));
         await server.RefusesAsync("continue_final_message", ask with { Continues = true, Messages = [.. ask.Messages, new("assistant", ["a"]) { Reasoning = "b" }] });
         ask = ask with { Variables = new() { ["enable_thinking"] = false } };
-        if (program == "LM Studio")
-        {
-            await server.RefusesAsync("enable_thinking", ask);
-            return;
-        }
         var events = await server.AllAsync(ask with { MaxTokens = 5 });
         Assert.Empty(events.Text(ServerEventKind.Reasoning));
-        Assert.Equal(events[2..].Text(), await server.TextAsync(ask.After(events[..2].Text()) with { MaxTokens = 3 }));
+        if (program != "LM Studio")
+            Assert.Equal(events[2..].Text(), await server.TextAsync(ask.After(events[..2].Text()) with { MaxTokens = 3 }));
     }
 
     [SkippableFact]

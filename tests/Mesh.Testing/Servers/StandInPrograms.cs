@@ -32,8 +32,9 @@ public static class StandInPrograms
         return server;
     }
 
-    public static StandInServer AsLmStudio(this StandInServer server)
+    public static StandInServer AsLmStudio(this StandInServer server, string byDefault = "on", string options = "off on")
     {
+        var reasoning = new { @default = byDefault, allowed_options = options.Split(' ') };
         server.Routes["*"] = call => call.JsonAsync(new { error = $"Unexpected endpoint or method. (GET {call.Path})" });
         server.Routes["/api/v1/models"] = call => call.JsonAsync(new
         {
@@ -42,12 +43,12 @@ public static class StandInPrograms
                 key,
                 type = key == "embeds" ? "embedding" : "llm",
                 loaded_instances = new[] { new { id = key, config = new { context_length = ContextLength, parallel = 4 } } },
-                capabilities = new { vision = key == "sees", reasoning = key == "reasons" ? new { @default = "on" } : null },
+                capabilities = new { vision = key == "sees", reasoning = key == "reasons" ? reasoning : null },
             }),
         });
         server.Routes["/api/v1/models/unload"] = call => call.JsonAsync(call.Body);
         server.Routes[StandInServer.Chat] = server.Routes["/v1/completions"] = call => TokensOf(call) < ContextLength
-            ? AnswerAsync(call, $"{Common} repeat_penalty ttl", "reasoning_content")
+            ? AnswerAsync(call, $"{Common} repeat_penalty ttl reasoning_effort", "reasoning_content")
             : call.JsonAsync(new { error = $"Trying to keep the first {TokensOf(call)} tokens. The model is loaded with context length of only {ContextLength} tokens." }, 400);
         server.Routes["/v1/embeddings"] = EmbedAsync;
         return server;
@@ -92,7 +93,8 @@ public static class StandInPrograms
             await call.AnswerAsync("{\"city\":", "\"Rome\"}");
         else
         {
-            if (model == "reasons" && (bool?)body["chat_template_kwargs"]?["enable_thinking"] != false)
+            var isOff = (bool?)body["chat_template_kwargs"]?["enable_thinking"] == false || (string?)body["reasoning_effort"] == "none";
+            if (model == "reasons" && !isOff)
                 await call.DeltaAsync(new JsonObject { [reasoningField] = "Well." });
             var written = (bool?)body["continue_final_message"] == true ? content!.ToString().Length : 0;
             await call.AnswerAsync([.. Answer.SkipWhile(piece => (written -= piece.Length) >= 0).TakeWhile(piece => piece != (string?)body["stop"]?[0])]);
