@@ -9,9 +9,9 @@ namespace Mesh.Servers.Fields;
 internal sealed class OptionTable(string names)
 {
     private const string Common = "temperature top_p seed", Penalties = "presence_penalty frequency_penalty";
-    private const string OfLlamaCpp = $"{Common} {Penalties} top_k min_p typical_p repeat_penalty repeat_last_n";
+    private const string OfLlamaCpp = $"{Common} {Penalties} top_k min_p repeat_penalty repeat_last_n";
     private const string OfLlamaServer = $"{OfLlamaCpp} logit_bias ignore_eos dry_multiplier dry_base dry_allowed_length dry_penalty_last_n dry_sequence_breakers "
-        + "xtc_probability xtc_threshold dynatemp_range dynatemp_exponent mirostat mirostat_tau mirostat_eta";
+        + "typical_p xtc_probability xtc_threshold dynatemp_range dynatemp_exponent mirostat mirostat_tau mirostat_eta";
 
     /// <summary>Stands for the whole context where its length is unknown.</summary>
     private const int MaxWindow = 1 << 20;
@@ -29,6 +29,8 @@ internal sealed class OptionTable(string names)
     public static OptionTable Mesh { get; } = new($"{OfLlamaServer} top_a min_tokens stop_token_ids skip_special_tokens") { BiasesTexts = true };
 
     public static OptionTable Ollama { get; } = new($"{OfLlamaCpp} num_ctx") { IsLlamaCpp = true };
+
+    public static OptionTable OllamaWithTypicalP { get; } = new($"{OfLlamaCpp} typical_p num_ctx") { IsLlamaCpp = true };
 
     /// <summary>Ollama's own engine accepts the penalties and ignores them.</summary>
     public static OptionTable OllamaEngine { get; } = new($"{Common} top_k min_p num_ctx") { IsLlamaCpp = true };

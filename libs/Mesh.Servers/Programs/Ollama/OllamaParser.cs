@@ -7,18 +7,28 @@ namespace Mesh.Servers.Programs.Ollama;
 /// <summary>Reads the lines of <c>/api/chat</c> and <c>/api/generate</c>.</summary>
 internal sealed class OllamaParser(ServerRequest request) : AnswerParser(request)
 {
-    /// <summary>After so many equal tokens, Ollama ends the reply without a last line. That is no failure of the server.</summary>
+    /// <summary>After so many equal tokens, Ollama before 0.34 ends the reply without a last line. The server has not failed.</summary>
     private const int MaxRepeats = 30;
     private readonly PendingTokens _tokens = new(request);
     private string _last = "";
     private int _repeats, _written;
+    private bool _endsAtRepeats;
 
-    public override void Finish() => Add(_repeats >= MaxRepeats ? new(ServerEventKind.End, "") { IsCut = true } : throw Faults.Truncated());
+    /// <summary>Notes whether this is the error with which later versions end a run of equal tokens.</summary>
+    public bool EndsAtRepeats(string error) => _endsAtRepeats = error.Contains("token repeat limit", StringComparison.Ordinal);
+
+    public override void Finish() =>
+        Add(_endsAtRepeats || _repeats >= MaxRepeats ? new(ServerEventKind.End, "") { IsCut = true } : throw Faults.Truncated());
 
     protected override void Read(ReadOnlyMemory<byte> line)
     {
         using var document = JsonDocument.Parse(line);
         var chunk = document.RootElement;
+        if (EndsAtRepeats(chunk.At("error").Text()))
+        {
+            Finish();
+            return;
+        }
         if (chunk.At("error").Exists())
             throw ErrorOf(chunk);
         var message = chunk.At("message");

@@ -16,6 +16,7 @@ internal sealed class OllamaProgram(ServerHttp http, Version? version) : ServerP
     ];
 
     private static readonly Version RefusesLongPrompts = new(0, 12, 6), RendersImageMarks = new(0, 23, 4), RunsLlamaServer = new(0, 30), FormatsWithoutReasoning = new(0, 31, 2);
+    private static readonly Version RefusesTypicalP = new(0, 34, 1);
     private readonly OllamaModels _models = new(http);
 
     public Version? Version => version;
@@ -40,7 +41,15 @@ internal sealed class OllamaProgram(ServerHttp http, Version? version) : ServerP
                 Refusals.Schema, "enforce a schema unless this model reasons first", request.Thinks() == false ? "Turn reasoning on" : "Turn reasoning off");
         }
         parser.Check += Refuse.BeyondBudget(request);
-        return await Http.OpenAsync(body.ContainsKey("prompt") ? "api/generate" : "api/chat", body, parser, cancellationToken);
+        try
+        {
+            return await Http.OpenAsync(body.ContainsKey("prompt") ? "api/generate" : "api/chat", body, parser, cancellationToken);
+        }
+        catch (ServerException fault) when (parser.EndsAtRepeats(fault.Message))
+        {
+            // Ollama had held all tokens back, as it does inside a call. So the answer is empty.
+            return new(new(), parser);
+        }
     }
 
     public override async Task<ServerVectors> EmbedAsync(ServerTexts request, CancellationToken cancellationToken)
@@ -95,13 +104,17 @@ internal sealed class OllamaProgram(ServerHttp http, Version? version) : ServerP
     private JsonObject BodyOf(ServerRequest request, OllamaModel model)
     {
         var isEngine = !model.IsGguf || (version < RunsLlamaServer && !model.HasProjector && EngineFamilies.Contains(model.Listed.Architecture));
-        var options = (isEngine ? OptionTable.OllamaEngine : OptionTable.Ollama).Translate(request.Options, model.Listed.ContextLength, Refuse);
+        var table = isEngine ? OptionTable.OllamaEngine : version < RefusesTypicalP ? OptionTable.OllamaWithTypicalP : OptionTable.Ollama;
+        var options = table.Translate(request.Options, model.Listed.ContextLength, Refuse);
         options["num_predict"] = request.MaxTokens;
         if (request.Stops.Count > 0)
             options["stop"] = ClientJson.Texts(request.Stops.Union(model.Stops));
         var body = Begin(request.Model, request.KeepAlive);
         // By default, Ollama cuts into a long message, and forgets the prompt when the context is full.
-        (body["options"], body["truncate"], body["shift"]) = (options, false, false);
+        (body["options"], body["truncate"]) = (options, false);
+        // Later versions load the model again whenever a request differs in this from the one before, as those of other clients would.
+        if (version < RunsLlamaServer)
+            body["shift"] = false;
         if (request.Prompt is null)
             body["messages"] = OllamaMessages.Of(request.Messages.SkipLast(request.Continues ? 1 : 0), PlacesImages(model));
         else
