@@ -21,6 +21,8 @@ internal static class Detection
             return new LlamaProgram(http);
         if (owner == "vllm")
             return new VllmProgram(http);
+        if (owner == "sglang")
+            return new SglangProgram(http);
         // KoboldCpp imitates a part of Ollama's API.
         if (owner != "koboldcpp" && (await ProbeAsync("api/version")).At("version").Text() is { Length: > 0 } text && (await ProbeAsync("api/ps")).At("models").Exists())
         {

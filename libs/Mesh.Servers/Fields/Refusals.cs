@@ -30,6 +30,10 @@ internal sealed class Refusals(string program)
         };
     }
 
+    /// <summary>For a field that a program may ignore. Only the answer shows whether the model reasons.</summary>
+    public Action<ServerEvent> AnyReasoning(string field) =>
+        piece => If(piece is { Kind: ServerEventKind.Reasoning } or { Text: "<think>" }, field);
+
     public void ContinuingIf(bool isRefused, string what) => If(isRefused, Continues, $"continue {what}", "End with a user's message");
 
     /// <summary>For a program that takes such a message as the start of its answer.</summary>

@@ -76,13 +76,13 @@ internal static partial class Faults
             : ApiErrors.Invalid(field, $"Your input exceeds the context window of this model. Please reduce its length. The model's server says: {text}", TooLong);
     }
 
-    [GeneratedRegex(@"maximum context length|(exceeds|longer than|larger than|greater than) the (\w+ )?(context|model length)|too large to process|context length (of|is) only")]
+    [GeneratedRegex(@"maximum context length|(exceeds|longer than|larger than|greater than) the ([\w']+ )?(context|model length)|too large to process|context length (of|is) only")]
     private static partial Regex OfLength();
 
     [GeneratedRegex(@"(?:request \(|input \(|resulted in |has |contains |at least |the first |requested (?!\d+ output))(\d+) (?:input )?tokens")]
     private static partial Regex Tokens();
 
-    [GeneratedRegex(@"(?:context length (?:is |of )(?:only )?|context size \(|batch size: )(\d+)")]
+    [GeneratedRegex(@"(?:context length (?:is |of )(?:only )?|context (?:size|length) \(|batch size: )(\d+)")]
     private static partial Regex Limit();
 
     [GeneratedRegex(@"jinja|^template:|mmproj|image input|image: unknown format|(load|decode|process) (image|inputs)|only supports one image|json schema|parse grammar"

@@ -14,12 +14,15 @@ public sealed class RunningPrograms : IAsyncLifetime
 
     public StandInServer Vllm { get; private set; } = null!;
 
+    public StandInServer Sglang { get; private set; } = null!;
+
     public StandInServer LmStudio { get; private set; } = null!;
 
     public async Task InitializeAsync()
     {
         (Vllm, LmStudio) = ((await StandInServer.StartAsync()).AsVllm(), (await StandInServer.StartAsync()).AsLmStudio());
-        Vllm.Models = LmStudio.Models = [.. ServerModels.All];
+        Sglang = (await StandInServer.StartAsync()).AsSglang();
+        Vllm.Models = Sglang.Models = LmStudio.Models = [.. ServerModels.All];
     }
 
     public async Task<LlamaServer> LlamaAsync(string model)
@@ -41,7 +44,7 @@ public sealed class RunningPrograms : IAsyncLifetime
 
     public async Task DisposeAsync()
     {
-        foreach (var server in new IAsyncDisposable?[] { Vllm, LmStudio, _ollama }.Concat(_llamas.Values).OfType<IAsyncDisposable>())
+        foreach (var server in new IAsyncDisposable?[] { Vllm, Sglang, LmStudio, _ollama }.Concat(_llamas.Values).OfType<IAsyncDisposable>())
             await server.DisposeAsync();
         _folder.Dispose();
     }

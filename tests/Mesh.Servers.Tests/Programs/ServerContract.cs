@@ -104,7 +104,7 @@ public abstract class ServerContract(string program) : IDisposable
     public async Task Reasoning_is_kept_apart_and_is_turned_off_on_request()
     {
         var (server, ask) = await OpenAsync("reasons");
-        Assert.Equal(program != "vLLM", (await ListedAsync(ask)).Reasons);
+        Assert.Equal(program is not ("vLLM" or "SGLang"), (await ListedAsync(ask)).Reasons);
         Assert.NotEmpty((await server.AllAsync(ask with { Variables = new() { ["enable_thinking"] = true } })).Text(ServerEventKind.Reasoning));
         await server.RefusesAsync("continue_final_message", ask with { Continues = true, Messages = [.. ask.Messages, new("assistant", ["a"]) { Reasoning = "b" }] });
         ask = ask with { Variables = new() { ["enable_thinking"] = false } };
@@ -131,7 +131,7 @@ public abstract class ServerContract(string program) : IDisposable
     public async Task Vectors_come_in_order_and_have_length_1()
     {
         var (server, ask) = await OpenAsync("embeds");
-        Assert.Equal(program != "vLLM", (await ListedAsync(ask)).EmbeddingsOnly);
+        Assert.Equal(program is not ("vLLM" or "SGLang"), (await ListedAsync(ask)).EmbeddingsOnly);
         var many = await server.EmbedAsync(new(ask.Model, ["Rome", .. Enumerable.Repeat("the sea", 33)]), default);
         var rome = (await server.EmbedAsync(new(ask.Model, ["Rome"]), default)).Vectors[0];
         Assert.True(many is { Vectors.Count: 34, Tokens: > 0 });

@@ -18,7 +18,7 @@ public sealed class TokenLimitTests : ScriptedTest
     [InlineData(1023), InlineData(32_000), InlineData(ServerRequest.DefaultMaxTokens)]
     public async Task A_limit_above_an_unlisted_context_is_no_error(int limit)
     {
-        foreach (var become in new[] { StandInPrograms.AsVllm })
+        foreach (var become in new[] { StandInPrograms.AsVllm, StandInPrograms.AsSglang })
         {
             become(Server).BehindProxy();
             Assert.Contains("Rome", await Client.TextAsync(Ask.Greedy(maxTokens: limit)));

@@ -2,7 +2,7 @@ using System.Text.Json.Nodes;
 
 namespace Mesh.Testing.Servers;
 
-/// <summary>vLLM and LM Studio, as their documents describe them. A model named "reasons" reasons, and one named "sees" takes images.</summary>
+/// <summary>vLLM, SGLang and LM Studio, after their sources or documents. A model named "reasons" reasons, and one named "sees" takes images.</summary>
 public static class StandInPrograms
 {
     public const int ContextLength = 1024;
@@ -10,8 +10,10 @@ public static class StandInPrograms
     private const string Common = "model messages prompt max_tokens stream stream_options stop temperature top_p top_k seed presence_penalty frequency_penalty logit_bias "
         + "tools tool_choice parallel_tool_calls response_format logprobs top_logprobs";
 
-    private const string OfVllm = $"{Common} min_p repetition_penalty ignore_eos min_tokens stop_token_ids skip_special_tokens chat_template_kwargs reasoning_effort "
-        + "continue_final_message add_generation_prompt structured_outputs guided_grammar thinking_token_budget";
+    private const string Extended = $"{Common} min_p repetition_penalty ignore_eos min_tokens stop_token_ids skip_special_tokens "
+        + "chat_template_kwargs reasoning_effort continue_final_message";
+
+    private const string OfVllm = $"{Extended} add_generation_prompt structured_outputs guided_grammar thinking_token_budget";
 
     private static readonly string[] Answer = ["The", " capital", " is", " Rome", "."];
 
@@ -28,6 +30,17 @@ public static class StandInPrograms
                 + $"This model's maximum context length is {ContextLength} tokens and your request has {tokens} input tokens."),
             _ => AnswerAsync(call, OfVllm, "reasoning"),
         };
+        server.Routes["/v1/embeddings"] = EmbedAsync;
+        return server;
+    }
+
+    public static StandInServer AsSglang(this StandInServer server)
+    {
+        server.Routes["/v1/models"] = call =>
+            call.JsonAsync(new { data = server.Models.Select(id => new { id, owned_by = "sglang", max_model_len = ContextLength }) });
+        server.Routes[StandInServer.Chat] = server.Routes["/v1/completions"] = call => RefusalOfSglang(call) is { } message
+            ? call.JsonAsync(new { @object = "error", message, code = 400 }, 400)
+            : AnswerAsync(call, $"{Extended} ebnf lora_path", "reasoning_content");
         server.Routes["/v1/embeddings"] = EmbedAsync;
         return server;
     }
@@ -70,6 +83,19 @@ public static class StandInPrograms
             """);
         return server;
     }
+
+    private static string? RefusalOfSglang(StandInCall call) => (call.Path, TokensOf(call), (long?)call.Body["max_tokens"]) switch
+    {
+        (not StandInServer.Chat, _, null) => "max_tokens: Input should be a valid integer",
+        (StandInServer.Chat, _, > ContextLength and var max) =>
+            $"max_completion_tokens is too large: {max}.This model supports at most {ContextLength} completion tokens.",
+        (_, >= ContextLength and var tokens, _) =>
+            $"The input ({tokens} tokens) is longer than the model's context length ({ContextLength} tokens).",
+        var (_, tokens, max) when tokens + max >= ContextLength =>
+            $"Requested token count exceeds the model's maximum context length of {ContextLength} tokens. You requested a total of "
+            + $"{tokens + max} tokens: {tokens} tokens from the input messages and {max} tokens for the completion.",
+        _ => null,
+    };
 
     private static int TokensOf(StandInCall call) => (call.Body["messages"] ?? call.Body["prompt"])!.ToJsonString().Split(' ').Length;
 

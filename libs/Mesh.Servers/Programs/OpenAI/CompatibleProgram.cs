@@ -38,10 +38,6 @@ internal class CompatibleProgram(ServerHttp http, OptionTable options, string na
         Refuse.If(request is { Prompt: not null, Schema: not null }, Refusals.Schema, "apply it outside a chat");
         Refuse.OtherVariables(request);
         var field = request.Thinks() == false ? Refusals.Thinking : takesEffort || request.Effort() is null ? null : Refusals.Effort;
-        // Only the answer shows whether the model reasons.
-        return new(request)
-        {
-            Check = field is null ? Refuse.BeyondBudget(request) : piece => Refuse.If(piece is { Kind: ServerEventKind.Reasoning } or { Text: "<think>" }, field),
-        };
+        return new(request) { Check = field is null ? Refuse.BeyondBudget(request) : Refuse.AnyReasoning(field) };
     }
 }

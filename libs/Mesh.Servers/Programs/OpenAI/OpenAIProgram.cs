@@ -94,7 +94,7 @@ internal abstract class OpenAIProgram(ServerHttp http, OptionTable options, stri
     /// <summary>vLLM refuses a limit above the room in the context, and so do others. Without a limit they fill that room, which is then the smaller one.</summary>
     protected async Task<OpenAnswer> OpenWithinRoomAsync(ServerRequest request, ServerModel model, JsonObject body, ChunkParser parser, CancellationToken cancellationToken)
     {
-        int? room = null;
+        ApiException? first = null;
         if (request.Prompt is not null || SendsLimit(request, model))
             try
             {
@@ -103,15 +103,23 @@ internal abstract class OpenAIProgram(ServerHttp http, OptionTable options, stri
             catch (ApiException refusal) when (TokenLimit.MayBeTooHigh(refusal))
             {
                 // If the prompt alone is too long, the next reply says so.
-                room = TokenLimit.RoomOf(refusal);
+                first = refusal;
             }
         // Without the field, a text would get 16 tokens. vLLM takes null there, and SGLang only a number.
         if (request.Prompt is null)
             body.Remove("max_tokens");
         else
-            body["max_tokens"] = room;
+            body["max_tokens"] = TokenLimit.RoomOf(first!);
         parser.AppliesLimit = true;
-        return await Http.OpenAsync(PathOf(request), body, parser, cancellationToken);
+        try
+        {
+            return await Http.OpenAsync(PathOf(request), body, parser, cancellationToken);
+        }
+        catch (ApiException refusal) when (first is not null && refusal.Code != Faults.TooLong && TokenLimit.IsNamedIn(refusal))
+        {
+            // The server needs a number, so its first refusal is the one that concerns the client.
+            throw first;
+        }
     }
 
     /// <summary>A chat has no limit if the client gave none, or if the context ends first.</summary>

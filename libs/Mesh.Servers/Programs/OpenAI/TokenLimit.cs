@@ -9,7 +9,9 @@ internal static partial class TokenLimit
 {
     /// <summary>True also if the prompt alone is too long, since many servers use the same words for both.</summary>
     public static bool MayBeTooHigh(ApiException refusal) =>
-        refusal.Code == Faults.TooLong || (Field().IsMatch($"{refusal.Parameter} {refusal.Message}") && Excess().IsMatch(refusal.Message));
+        refusal.Code == Faults.TooLong || (IsNamedIn(refusal) && Excess().IsMatch(refusal.Message));
+
+    public static bool IsNamedIn(ApiException refusal) => Field().IsMatch($"{refusal.Parameter} {refusal.Message}");
 
     /// <summary>The limit that fits, if the refusal is SGLang's. Some of its versions keep one token free.</summary>
     public static int? RoomOf(ApiException refusal) => Counts().Match(refusal.Message) is { Success: true, Groups: var counts }

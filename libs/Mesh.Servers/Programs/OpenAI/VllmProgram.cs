@@ -18,18 +18,9 @@ internal sealed class VllmProgram(ServerHttp http) : OpenAIProgram(http, OptionT
         // Many templates trim a message.
         Refuse.ContinuingIf(request is { Continues: true, Messages: [.., { Texts: [var text] }] } && text != text.Trim(), "a text that begins or ends with white space");
         var body = BodyOf(request, model.Listed, request.Schema is null ? null : SchemaSupport.Read(request, Refuse, isVllm: true));
-        AddTemplateFields(body, request);
-        if (body.Remove("repeat_penalty", out var penalty))
-            body["repetition_penalty"] = penalty;
-        if (OptionTable.Number(body["top_k"]) == 0)
-            body["top_k"] = -1;
+        AddSharedFields(body, request);
         if (request.Grammar is not null)
             (body["structured_outputs"], body["guided_grammar"]) = (new JsonObject { ["grammar"] = request.Grammar }, request.Grammar);
-        // gpt-oss has no template there.
-        if (request.Effort() is "low" or "medium" or "high")
-            body[Refusals.Effort] = request.Effort();
-        if (request.WantsEarlyUsage)
-            body["stream_options"]!["continuous_usage_stats"] = true;
         if (request.ReasoningBudget == 0 || request.LimitsReasoning())
             body["thinking_token_budget"] = request.ReasoningBudget;
         var parser = new ChunkParser(request);
@@ -44,5 +35,20 @@ internal sealed class VllmProgram(ServerHttp http) : OpenAIProgram(http, OptionT
             parser.Check = Refuse.BeyondBudget(request);
             return await OpenWithinRoomAsync(request, model.Listed, body, parser, cancellationToken);
         }
+    }
+
+    /// <summary>The fields that SGLang has too.</summary>
+    public static void AddSharedFields(JsonObject body, ServerRequest request)
+    {
+        AddTemplateFields(body, request);
+        if (body.Remove("repeat_penalty", out var penalty))
+            body["repetition_penalty"] = penalty;
+        if (OptionTable.Number(body["top_k"]) == 0)
+            body["top_k"] = -1;
+        // gpt-oss has no template there.
+        if (request.Effort() is "low" or "medium" or "high")
+            body[Refusals.Effort] = request.Effort();
+        if (request.WantsEarlyUsage)
+            body["stream_options"]!["continuous_usage_stats"] = true;
     }
 }
