@@ -1,6 +1,7 @@
 using System.IO.Compression;
 using System.Reflection.PortableExecutable;
 using System.Security.Cryptography;
+using System.Text;
 using System.Text.RegularExpressions;
 using Mesh.EndToEnd.Tests.Packages;
 using Mesh.Inference.Tests.Native;
@@ -22,6 +23,13 @@ public sealed partial class ArchiveContentTests : IDisposable
         "bench/answers/kept-back.jsonl", "bench/learning/table.json", "LICENSE", "THIRD-PARTY-NOTICES", "npmrc",
     ];
 
+    /// <summary>The parts of paths also fit an archive that another checkout has made.</summary>
+    private static readonly string[] BuildPaths =
+    [
+        $"{Path.TrimEndingDirectorySeparator(Checkout.Root)}/", "/artifacts/archive-build/", "/libs/Mesh.",
+        Environment.GetEnvironmentVariable("NUGET_PACKAGES") is { Length: > 0 } packages ? packages : "/.nuget/packages/",
+    ];
+
     private readonly TemporaryFolder _folder = new();
 
     public static TheoryData<string> Platforms { get; } = [.. AllPackages.Platforms];
@@ -41,6 +49,7 @@ public sealed partial class ArchiveContentTests : IDisposable
         Assert.Empty(Data.Except(files));
         Assert.Equal(["mesh.runtimeconfig.json"], files.Where(file => file.EndsWith("runtimeconfig.json", StringComparison.Ordinal)));
         Assert.DoesNotContain(files, file => Unwanted().IsMatch(file));
+        Assert.Empty(files.SelectMany(BuildPathsIn));
         var notices = File.ReadAllText(Path.Combine(Root, "THIRD-PARTY-NOTICES"));
         Assert.All(["llama.cpp", "Microsoft.NETCore.App.Runtime", "libsodium", "libwebp", "Dapr.Client", "Apache License", "DOMPurify"], part => Assert.Contains(part, notices));
         Assert.All(["mesh.dll", "Router.Api.dll", "Mesh.Inference.dll"], file => Assert.NotEqual(0, Headers(file).CorHeader!.ManagedNativeHeaderDirectory.Size));
@@ -69,6 +78,14 @@ public sealed partial class ArchiveContentTests : IDisposable
             if (ReadInt32LittleEndian(file[at..]) == 0x1D)
                 return true;
         return false;
+    }
+
+    private IEnumerable<string> BuildPathsIn(string file)
+    {
+        var bytes = Bytes(file);
+        return BuildPaths.Where(path => Has(Encoding.UTF8, path) || Has(Encoding.Unicode, path)).Select(path => $"{file}: {path}");
+
+        bool Has(Encoding encoding, string path) => bytes.AsSpan().IndexOf(encoding.GetBytes(path)) >= 0;
     }
 
     private byte[] Bytes(string file) => File.ReadAllBytes(Path.Combine(Root, file));
