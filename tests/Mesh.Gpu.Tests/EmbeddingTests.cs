@@ -35,7 +35,9 @@ public sealed class EmbeddingTests
         // The expert's own context has read the warm-up's token, and a longer text replaces one of its buffers. Mesa 22's software device then corrupts the heap,
         // because it still binds the old buffer, which no shader uses.
         var plan = gpu.Model.Plan;
-        using var embedder = new Embedder(gpu.Model.Weights, plan.Embeddings, plan.ContextLength, 1, new(1, true, CoreTable.Open(null, NullLogger.Instance).Join()));
+        using var embedder = new Embedder(
+            gpu.Model.Weights, plan.Embeddings, plan.ContextLength, 1, new(1, true, CoreTable.Open(null, NullLogger.Instance).Join()),
+            new(() => { }, TimeProvider.System, NullLogger.Instance));
         AssertSame(embedder.Embed(text), await cpu.EmbedAsync(text), await cpu.EmbedAsync(other));
     }
 

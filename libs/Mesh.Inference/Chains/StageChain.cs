@@ -66,7 +66,13 @@ public sealed class StageChain : IAsyncDisposable
     /// <summary>As <see cref="Contracts.Experts.IExpertChannel.StepAsync"/>, for a step with tokens.</summary>
     /// <returns>False: the chain has broken, and the reply says nothing.</returns>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    public async ValueTask<bool> StepAsync(StepRequest request, StepReply reply, CancellationToken cancellationToken)
+    public async ValueTask<bool> StepAsync(StepRequest request, StepReply reply, CancellationToken cancellationToken) =>
+        // A stage whose decode has failed has a new context by now, and needs its input again.
+        await TryStepAsync(request, reply, cancellationToken)
+        && (reply.Status != StepStatus.Failed || await TryStepAsync(request, reply, cancellationToken));
+
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    private async ValueTask<bool> TryStepAsync(StepRequest request, StepReply reply, CancellationToken cancellationToken)
     {
         ChainStep? step;
         ValueTask<bool> answer;

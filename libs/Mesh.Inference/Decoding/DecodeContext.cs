@@ -90,6 +90,9 @@ internal sealed class DecodeContext : IDisposable
     /// <summary>Threads of the last decode. May be read by any thread.</summary>
     public int Threads { get; private set; } = 1;
 
+    /// <summary>A decode has failed, or a growing cache was lost. Nothing is computed until <see cref="Renew"/>.</summary>
+    public bool HasFailed { get => field || _last.IsClosed; private set; }
+
     /// <summary>The number under which a batch names a sequence.</summary>
     public int NumberOf(int sequence) => _plan.IsExact ? sequence - (sequence < FirstStreams ? 0 : 1 << BitOperations.Log2((uint)sequence)) : sequence;
 
@@ -157,6 +160,8 @@ internal sealed class DecodeContext : IDisposable
     /// <returns>Aborted also where its threads were kept from their cores: the same batch then gets fewer.</returns>
     public DecodeResult Decode(BatchBuffer batch, int works, int sequence)
     {
+        if (HasFailed)
+            return DecodeResult.ComputeFailed;
         _last = ContextOf(sequence);
         var (threads, limit) = _choice.Begin(batch.Count);
         // What an ended batch leaves of a recurrent state nobody knows. And an image would have to begin again.
@@ -172,6 +177,7 @@ internal sealed class DecodeContext : IDisposable
             _last.SetCausal(false);
         _tap?.Begin();
         var result = _last.Decode(batch.Native);
+        HasFailed = _last.HasFailed;
         if (seesAhead)
             _last.SetCausal(true);
         var took = Stopwatch.GetElapsedTime(begun);
@@ -213,6 +219,22 @@ internal sealed class DecodeContext : IDisposable
     {
         var (cells, sequences) = Growth.ClaimFirst(tokens);
         TryResize(cells, sequences, () => Replace(cells, sequences, saved: null));
+    }
+
+    /// <summary>Replaces its contexts by empty ones of the same size.</summary>
+    /// <exception cref="ModelLoadException">They cannot be made.</exception>
+    public void Renew()
+    {
+        _contexts.ForEach(context => context.Dispose());
+        if (!_plan.IsExact)
+            Fill(Cells, Sequences, saved: null);
+        else
+            for (int i = 0, first = 0; i < _contexts.Count; first = FirstStreams << i++)
+            {
+                var streams = Math.Min(Sequences, FirstStreams << i) - first;
+                _contexts[i] = Create(streams * _plan.ContextLength, streams);
+            }
+        (_last, HasFailed) = (_contexts[0], false);
     }
 
     /// <summary>The contexts first, then their threads and adapters: they use them.</summary>

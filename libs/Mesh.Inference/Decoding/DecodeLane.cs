@@ -13,17 +13,20 @@ internal sealed class DecodeLane : IDisposable
 {
     private readonly AbortFlag _abort = new();
     private readonly DecodeContext _context;
+    private readonly DecodeFaults _faults;
     private readonly DraftModel? _draft;
     private SequenceTable? _sequences;
     private DecodeLoop? _loop;
 
     /// <param name="name">Its own among the phases.</param>
-    public DecodeLane(ModelHandle model, ExpertSpec spec, ModelPlan plan, InferenceOptions options, string name, ILogger logger, LlamaModel? draft = null)
+    public DecodeLane(
+        ModelHandle model, ExpertSpec spec, ModelPlan plan, InferenceOptions options, string name, DecodeFaults faults, ILogger logger,
+        LlamaModel? draft)
     {
-        (Name, _context) = (name, new(model, spec, plan, options, _abort, logger));
+        (Name, _faults, _context) = (name, faults, new(model, spec, plan, options, _abort, logger));
         try
         {
-            _draft = draft is null ? null : new(draft, Native.Vocabulary.llama_vocab_n_tokens(model.Vocabulary), _context.Place, logger);
+            _draft = draft is null ? null : new(draft, Native.Vocabulary.llama_vocab_n_tokens(model.Vocabulary), _context.Place, faults, logger);
         }
         catch
         {
@@ -57,6 +60,7 @@ internal sealed class DecodeLane : IDisposable
         Policy = plan.IsExact ? null : new(options, plan.Sequences, Name, new(spec.Id.Value));
         _loop = new(_context, _abort, sequences, promptCache, batches, answer, plan.ContextLength, Policy, spec.Id.Value, logger)
         {
+            Faults = _faults,
             Images = images,
             Stage = stage is null ? null
                 : new(stage, stage.Facts.IsFirst ? TokenTable.Open(plan.File) : null, batches.Batch, plan.IsExact, model.HasGridPositions),

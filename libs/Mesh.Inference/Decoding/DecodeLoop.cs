@@ -48,6 +48,8 @@ internal sealed partial class DecodeLoop : IDisposable
         _thread = new(Run) { IsBackground = true, Name = $"decode {name}" };
     }
 
+    public required DecodeFaults Faults { get; init; }
+
     /// <summary>Null where the expert has no projector.</summary>
     public ImageCache? Images { get; init; }
 
@@ -137,8 +139,11 @@ internal sealed partial class DecodeLoop : IDisposable
         {
             try
             {
-                Admit();
-                if (_running.Count == 0)
+                if (!_context.HasFailed)
+                    Admit();
+                if (_context.HasFailed)
+                    Recover();
+                else if (_running.Count == 0)
                     _inbox.Signal.WaitOne();
                 else if (!Waits())
                     Decode();
@@ -146,10 +151,12 @@ internal sealed partial class DecodeLoop : IDisposable
             catch (Exception fault)
             {
                 LogFault(_logger, fault);
-                FinishAll(StepStatus.Failed);
+                if (!_context.HasFailed)
+                    FinishAll(StepStatus.Failed);
             }
         }
-        Admit();
+        if (!_context.HasFailed)
+            Admit();
         FinishAll(StepStatus.Refused);
         foreach (var work in _waiting)
             work.Complete(StepStatus.Refused);
@@ -178,9 +185,11 @@ internal sealed partial class DecodeLoop : IDisposable
         }
     }
 
-    /// <summary>False when it must wait for an earlier step of the same session.</summary>
+    /// <summary>False when it must wait for an earlier step of the same session, or for a new context.</summary>
     private bool TryAdmit(StepWork work)
     {
+        if (_context.HasFailed)
+            return false;
         StepStatus? admitted;
         try
         {
@@ -280,9 +289,9 @@ internal sealed partial class DecodeLoop : IDisposable
                 LogNoRoom(_logger, _batch.Count);
                 Finish(_running.FindLastIndex(w => w.BatchCount > 0), StepStatus.Busy, keep: false);
                 break;
-            default:
+            case DecodeResult.InvalidBatch:
                 LogDecodeFailed(_logger, result);
-                Fail();
+                FinishAll(StepStatus.Failed);
                 break;
         }
     }
@@ -312,10 +321,25 @@ internal sealed partial class DecodeLoop : IDisposable
         }
     }
 
-    private void Fail()
+    /// <summary>The running steps are admitted again. A prompt is then read anew, and a later step asks its router for the text.</summary>
+    private void Recover()
     {
-        FinishAll(StepStatus.Failed);
-        _sequences.AfterFailure();
+        _sequences.Forget();
+        if (!Faults.TryRenew(this, _context.Renew))
+            _stopping = true;
+        foreach (var work in Enumerable.Reverse(_running))
+        {
+            work.Sequence!.IsBusy = false;
+            _policy?.OnLeft(work.Sequence);
+            var hasEnded = work.Sequence.Session != work.Request.Session;
+            work.Reset();
+            // A stage has used up its input, so its chain must send the prompt again. A released session must not begin again.
+            if (hasEnded || work is { Stage: not null, Request.Position: 0 })
+                work.Complete(StepStatus.Failed);
+            else
+                _waiting.Insert(0, work);
+        }
+        _running.Clear();
     }
 
     private void Collect()

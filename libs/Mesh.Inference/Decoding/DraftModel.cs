@@ -17,6 +17,7 @@ internal sealed class DraftModel : IDisposable
     private const int CatchUpTokens = 128;
 
     private readonly DecodeContext _context;
+    private readonly DecodeFaults _faults;
     private readonly BatchBuffer _batch;
     private readonly DraftChoice _choice = new();
     private readonly SparseDistribution _listed = new();
@@ -26,8 +27,9 @@ internal sealed class DraftModel : IDisposable
     private readonly int _vocabulary, _targetVocabulary, _contextLength;
 
     /// <param name="place">The lane's: both models take turns on the same cores.</param>
-    public DraftModel(LlamaModel model, int targetVocabulary, CoreTable.Place place, ILogger logger)
+    public DraftModel(LlamaModel model, int targetVocabulary, CoreTable.Place place, DecodeFaults faults, ILogger logger)
     {
+        _faults = faults;
         _context = new(model.Weights, model.Spec, model.Plan, model.Options, new(), logger, place);
         _batch = new(Math.Min(CatchUpTokens, _context.BatchTokens));
         _held = [.. Enumerable.Range(0, model.Plan.Sequences).Select(_ => new List<int>())];
@@ -70,6 +72,12 @@ internal sealed class DraftModel : IDisposable
     /// <summary>Decodes what the sequence lacks of the text. True: the logits after the text are there.</summary>
     private bool Read(int sequence, CacheScope scope)
     {
+        if (_context.HasFailed)
+        {
+            Array.ForEach(_held, tokens => tokens.Clear());
+            if (!_faults.TryRenew(this, _context.Renew))
+                return false;
+        }
         while (sequence >= _context.Sequences)
             if (!_context.Grow(_context.Cells, _context.Growth.MoreSequences()))
                 return false;

@@ -143,12 +143,13 @@ internal sealed class SequenceTable : IDisposable
     /// <inheritdoc cref="Rewinder.PinDraftWindows"/>
     public bool PinDraftWindows(int batchTokens) => Rewinder.PinDraftWindows(_sequences.AsSpan(0, _context.Sequences), batchTokens);
 
-    /// <summary>A decode that has failed may have left any recurrent state wrong, also of a sequence that took no part.</summary>
-    public void AfterFailure()
+    /// <summary>For a new context after a failure. What was saved goes too: an earlier decode may have failed unnoticed.</summary>
+    public void Forget()
     {
-        if (_context.Memory.IsRecurrent)
-            foreach (var sequence in _sequences.AsSpan(0, _context.Sequences))
-                Rewinder.Clear(sequence);
+        foreach (var sequence in _sequences)
+            sequence.Truncate(0);
+        _kept?.Limit(-1);
+        Rewinder.Limit(-1);
     }
 
     public void Dispose()

@@ -76,18 +76,23 @@ internal sealed class StepWork : IValueTaskSource, IThreadPoolWorkItem
     public ValueTask Begin(DecodeLoop loop, StepRequest request, StepReply reply, CancellationToken cancellationToken)
     {
         (_loop, Request, Reply, _token) = (loop, request, reply, cancellationToken);
-        // However it ends, the reply says whose it is.
-        reply.Reset(request.Session, request.Turn);
-        Sequence = null;
         _cancelled = _wasCancelled = false;
         Enqueued = Stopwatch.GetTimestamp();
-        (Continuing, BatchCount, CacheLoad, CacheEntryLength) = (0, 0, null, 0);
-        Checkpoints.Clear();
+        Reset();
         var task = new ValueTask(this, _source.Version);
         loop.Enqueue(this);
         // After it is queued: a token that is cancelled already calls back right here.
         _registration = cancellationToken.UnsafeRegister(static work => ((StepWork)work!).Cancel(), this);
         return task;
+    }
+
+    /// <summary>Makes it ready for admission.</summary>
+    public void Reset()
+    {
+        // However it ends, the reply says whose it is.
+        Reply.Reset(Request.Session, Request.Turn);
+        (Sequence, InBatch, Continuing, BatchCount, CacheLoad, CacheEntryLength) = (null, false, 0, 0, null, 0);
+        Checkpoints.Clear();
     }
 
     /// <returns>False: the next position is a cell, and its embeddings are not here.</returns>

@@ -14,7 +14,8 @@ namespace Mesh.Inference.Experts;
 /// A decoder reads a text in pieces, which are pooled here; an encoder must see it whole, and llama.cpp pools.
 /// </summary>
 /// <param name="maxThreads">Threads that a decode may get.</param>
-internal sealed class Embedder(ModelHandle model, EmbeddingFacts facts, int contextLength, int maxThreads, ThreadChoice threads) : IDisposable
+internal sealed class Embedder(
+    ModelHandle model, EmbeddingFacts facts, int contextLength, int maxThreads, ThreadChoice threads, DecodeFaults faults) : IDisposable
 {
     /// <summary>llama.cpp computes the logits of every token too: for the largest vocabularies a piece of this length takes 130 MB, twice.</summary>
     private const int Piece = 128;
@@ -77,7 +78,16 @@ internal sealed class Embedder(ModelHandle model, EmbeddingFacts facts, int cont
         await _turn.WaitAsync(cancellationToken);
         try
         {
-            return await Task.Run(work, cancellationToken);
+            while (true)
+                try
+                {
+                    return await Task.Run(work, cancellationToken);
+                }
+                catch (InvalidOperationException) when (_context is { HasFailed: true })
+                {
+                    if (!faults.TryRenew(this, Free))
+                        throw;
+                }
         }
         finally
         {

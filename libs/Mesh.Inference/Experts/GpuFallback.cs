@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Mesh.Contracts.Experts;
 using Mesh.Inference.Gguf;
 using Mesh.Inference.Loading;
@@ -13,12 +14,25 @@ internal static partial class GpuFallback
     /// <summary>The limit for the first token on a GPU. The wait is long because a driver may compile the kernels first.</summary>
     public static readonly TimeSpan WarmUpTimeout = TimeSpan.FromMinutes(10);
 
+    /// <summary>After this, the program that took the GPU's memory may be gone.</summary>
+    private static readonly TimeSpan SetbackTime = TimeSpan.FromHours(1);
+
+    /// <summary>The models that broke on a GPU, by the id of their weights.</summary>
+    private static readonly ConcurrentDictionary<string, (LayerWish Next, int Layers, DateTimeOffset Until)> Setbacks = [];
+
+    /// <summary>The next loads of this model get fewer layers.</summary>
+    public static void OnBroken(LlamaModel model)
+    {
+        if (model.Gpu.Layers > 0)
+            Setbacks[model.Plan.Header.Weights.Id] = (model.Gpu.Fewer, model.Gpu.Layers, model.Options.Time.GetUtcNow() + SetbackTime);
+    }
+
     /// <inheritdoc cref="LlamaExpert.LoadAsync"/>
     public static async Task<LlamaExpert> LoadAsync(ExpertSpec spec, InferenceOptions options, ILogger logger, IProgress<float>? progress, CancellationToken cancellationToken)
     {
         var plan = await LlamaModel.OnThreadOfItsOwn(() => ExpertPlan.Make(spec, options), cancellationToken);
         using var work = plan.Wish.Max > 0 ? plan.Crashes?.Enter() ?? default : default;
-        for (var (wish, reason) = (plan.Wish, plan.CpuReason); ;)
+        for (var (wish, reason) = FirstWish(plan); ;)
         {
             var attempt = new GpuLoad(plan, wish, reason);
             try
@@ -33,7 +47,7 @@ internal static partial class GpuFallback
             }
             catch (ModelLoadException fault) when (attempt.Layers > 0)
             {
-                (wish, reason) = (wish.After(attempt.Layers, attempt.Placement.CpuExpertBlocks > 0), $"Loading with {attempt.Layers} layers on the GPU failed: {fault.Message}");
+                (wish, reason) = (attempt.Fewer, $"Loading with {attempt.Layers} layers on the GPU failed: {fault.Message}");
             }
             catch (TimeoutException)
             {
@@ -57,6 +71,12 @@ internal static partial class GpuFallback
             throw;
         }
     }
+
+    private static (LayerWish, string?) FirstWish(ExpertPlan plan) =>
+        Setbacks.TryGetValue(plan.Model.Header.Weights.Id, out var setback)
+        && plan.Options.Time.GetUtcNow() < setback.Until && setback.Next.Max < plan.Wish.Max
+            ? (setback.Next, $"Decodes failed with {setback.Layers} layers on the GPU.")
+            : (plan.Wish, plan.CpuReason);
 
     private static void Report(ILogger logger, string model, Offload offload, string reason)
     {

@@ -42,12 +42,15 @@ public sealed class LlamaExpert : IExpertChannel, IAsyncDisposable
         (_model, _ownsModel, Expert) = (model, ownsModel, spec.Id);
         _lanes = new DecodeLane[plan.Lanes];
         _table = new(plan.Lanes);
+        var faults = new DecodeFaults(() => GpuFallback.OnBroken(model), options.Time, logger);
+        Broken = faults.Broken;
         try
         {
             for (var i = 0; i < _lanes.Length; i++)
-                _lanes[i] = new(model.Weights, spec, plan, options, plan.Lanes == 1 ? spec.Id.Value : $"{spec.Id}/{i}", logger, model.Draft);
+                _lanes[i] = new(model.Weights, spec, plan, options, plan.Lanes == 1 ? spec.Id.Value : $"{spec.Id}/{i}", faults, logger, model.Draft);
             _embedder = new(
-                model.Weights, plan.Embeddings, plan.ContextLength, plan.Threads, new(plan.Threads, !plan.SharesCores, CoreTable.Open(options.CoresFile, logger).Join()));
+                model.Weights, plan.Embeddings, plan.ContextLength, plan.Threads,
+                new(plan.Threads, !plan.SharesCores, CoreTable.Open(options.CoresFile, logger).Join()), faults);
             var speed = model.Speed ??= plan.Embeddings.IsEncoder ? WarmUp.Run(_embedder) : WarmUp.Run(_lanes[0].Context, model.Weights.IsOnGpu);
             Card = model.Card with
             {
@@ -77,6 +80,12 @@ public sealed class LlamaExpert : IExpertChannel, IAsyncDisposable
     }
 
     public ExpertId Expert { get; }
+
+    /// <summary>
+    /// Completes with the reason when decodes fail even in a new context. The expert may refuse all steps then. Dispose it and load it
+    /// again: in this process, it then gets fewer layers on the GPU. The task never faults, and never completes for a sound expert.
+    /// </summary>
+    public Task<string> Broken { get; }
 
     /// <summary>What was loaded, and a first guess of its speed.</summary>
     public ModelCard Card { get; }

@@ -41,7 +41,14 @@ internal static class WarmUp
     public static Speed Run(Embedder embedder)
     {
         var start = Stopwatch.GetTimestamp();
-        embedder.Embed([0]);
+        try
+        {
+            embedder.Embed([0]);
+        }
+        catch (InvalidOperationException fault)
+        {
+            throw new ModelLoadException($"The model loads but does not run: {fault.Message}", fault);
+        }
         return Since(start);
     }
 

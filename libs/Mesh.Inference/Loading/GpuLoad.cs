@@ -14,6 +14,9 @@ internal sealed class GpuLoad(ExpertPlan plan, LayerWish wish, string? reason) :
 
     public LayerWish Wish => wish;
 
+    /// <summary>For the next attempt, if this one fails.</summary>
+    public LayerWish Fewer => wish.After(Layers, Placement.CpuExpertBlocks > 0);
+
     public GpuMemory Memory => _memory;
 
     /// <summary>Known once the weights are placed.</summary>

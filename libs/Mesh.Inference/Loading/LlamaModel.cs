@@ -61,6 +61,8 @@ public sealed class LlamaModel : IDisposable
 
     internal InferenceOptions Options { get; }
 
+    internal GpuLoad Gpu => _gpu;
+
     internal ModelHandle Weights => _weights.Model;
 
     /// <summary>The card of its experts, without speeds.</summary>

@@ -38,14 +38,19 @@ internal sealed unsafe partial class ContextHandle() : SafeHandle(0, ownsHandle:
 
     public nint Memory => llama_get_memory(this);
 
+    /// <summary>A decode has failed in it, through no fault of the batch. Nothing that it holds can be trusted.</summary>
+    public bool HasFailed { get; private set; }
+
     /// <summary>Returns when the batch is computed, also on a GPU, so that its time can be measured.</summary>
     public DecodeResult Decode(Batch batch)
     {
         using var work = _model!.Crashes?.Enter() ?? default;
-        var result = llama_decode(this, batch);
+        var failures = LlamaLog.GpuFailures;
+        var result = _model.BeforeDecode?.Invoke(this, batch) ?? llama_decode(this, batch);
         if (_model.IsOnGpu)
             llama_synchronize(this);
-        return result;
+        HasFailed |= result < DecodeResult.InvalidBatch || LlamaLog.GpuFailures != failures;
+        return HasFailed ? DecodeResult.ComputeFailed : result;
     }
 
     /// <summary>The logits row of a batch entry whose output flag was set; valid until the next decode.</summary>

@@ -21,6 +21,10 @@ internal static unsafe partial class LlamaLog
     [ThreadStatic]
     private static List<string>? t_errors;
 
+    /// <summary>How many failed command buffers Metal has reported on this thread. Their own decode still returns success.</summary>
+    [field: ThreadStatic]
+    public static int GpuFailures { get; private set; }
+
     public static ILogger? Logger { get => s_logger; set => s_logger = value; }
 
     /// <summary>This thread's first errors since it last asked, to explain a call that only says it failed. The first names the cause, and later ones what it broke.</summary>
@@ -60,6 +64,8 @@ internal static unsafe partial class LlamaLog
                     return;
                 var line = Line.ToString().TrimEnd();
                 Line.Clear();
+                if (s_level == Error && line.Contains("error: command buffer", StringComparison.Ordinal))
+                    GpuFailures++;
                 if (s_level == Error && line.Length > 0 && (t_errors ??= []).Count < MaxErrors)
                     t_errors.Add(string.Concat(line.TrimEnd('.').Take(MaxErrorLength).Select(letter => char.IsControl(letter) ? ' ' : letter)));
                 if (s_logger is { } logger && line.Length > 0)

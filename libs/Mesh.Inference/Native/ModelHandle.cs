@@ -25,6 +25,9 @@ internal sealed unsafe partial class ModelHandle() : SafeHandle(0, ownsHandle: t
     /// <summary>Set where it has layers on a GPU, and crashes are remembered.</summary>
     public GpuCrashes.Watch? Crashes { get; set; }
 
+    /// <summary>Lets tests play a failing device. It runs before each decode, and a result takes the place of that decode.</summary>
+    public Func<ContextHandle, Batch, DecodeResult?>? BeforeDecode { get; set; }
+
     /// <param name="progress">Gets 0 to 1; answering false cancels.</param>
     /// <param name="split">Null: all stays with the CPU.</param>
     /// <exception cref="ModelLoadException">llama.cpp refused the file, or loading was cancelled.</exception>
@@ -44,6 +47,8 @@ internal sealed unsafe partial class ModelHandle() : SafeHandle(0, ownsHandle: t
     {
         LlamaLibrary.EnsureLoaded();
         var gpus = (split ??= WeightsSplit.Cpu).Gpus;
+        if (gpus.Count > 0)
+            NativeExceptions.MakeFatal();
         // Without a list, even an empty one, llama.cpp prepares every GPU, takes memory there and computes long prompts there.
         var lists = (DeviceLists*)NativeMemory.AllocZeroed((nuint)sizeof(DeviceLists));
         for (var i = 0; i < gpus.Count; i++)
