@@ -12,6 +12,7 @@ internal sealed class ThreadTrial(double fastShare = 1)
     private const int Classes = 16;       // of batches, by the logarithm of their tokens
     private const int Decodes = 3;        // of a trial
     private const double Often = 1 / 16.0, Rarely = 1 / 512.0;   // of the time, for trials: less and less while they change nothing
+    private const double Soon = 1 / 4.0;  // the same, after a step down on crowded cores: what crowds them is mostly short, as in a start
     private const double Worth = 0.95;    // of the time so far
     private const double Slow = 1.5;      // times the mean: as many such decodes in a row as a trial has begin one
     private const double Lost = 2;        // times the mean: a trial ends at once
@@ -25,7 +26,7 @@ internal sealed class ThreadTrial(double fastShare = 1)
 
     private int _share, _level = fastShare < 1 ? 1 : 0, _tried, _left, _slow, _single, _pause = Decodes;
     private double _budget = Often, _spent, _ratio, _crowded;
-    private bool _more;
+    private bool _more, _beganCrowded;
 
     private bool IsCrowded => _crowded > 0.5;
 
@@ -92,7 +93,7 @@ internal sealed class ThreadTrial(double fastShare = 1)
 
     private void Begin()
     {
-        _spent = 0;
+        (_spent, _beganCrowded) = (0, IsCrowded);
         var (canMore, canLess) = (_level > 0, ThreadsAt(_level) > (IsCrowded ? 1 : 3));
         _tried = canMore && (_more || !canLess) ? _level - 1 : _level + 1;
         (_left, _ratio) = (canMore || canLess ? Decodes : 0, 0);
@@ -104,9 +105,10 @@ internal sealed class ThreadTrial(double fastShare = 1)
         if (--_left > 0 && ratio < Lost)
             return;
         var isBetter = _left == 0 && _ratio / Decodes < Worth;
-        _left = 0;
-        _more = isBetter == _tried < _level;
-        _budget = isBetter ? Often : Math.Max(_budget / 2, Rarely);
+        (_left, _spent) = (0, 0);
+        var givesWay = isBetter && _tried > _level && _beganCrowded;
+        _more = givesWay || isBetter == _tried < _level;
+        _budget = givesWay ? Soon : isBetter ? Often : Math.Max(_budget / 2, Rarely);
         if (!isBetter)
             return;
         _level = _tried;

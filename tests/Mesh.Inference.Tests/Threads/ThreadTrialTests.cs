@@ -32,6 +32,20 @@ public sealed class ThreadTrialTests
     public void One_computes_from_the_first_answer_on_where_another_program_had_a_core_before() =>
         Assert.InRange(ShareWith(2, 40, _ => 1, (threads, _) => threads == 1 ? 0.015 : 0.24), 0.9, 1);
 
+    [Theory, InlineData(2), InlineData(8)]
+    public void A_short_crowd_does_not_cost_an_answer_its_threads(int cores)
+    {
+        var fewer = 0;
+        for (var n = 0; n < 96; n++)
+        {
+            var threads = _trial.Choose(cores, 1);
+            var isCrowded = n < 5 && threads == cores;
+            _trial.Learn(1, isCrowded ? 0.08 : 0.04 / threads, isCrowded);
+            fewer += threads < cores ? 1 : 0;
+        }
+        Assert.InRange(fewer, 1, 20);
+    }
+
     [Fact]
     public void One_thread_is_not_tried_while_two_have_their_cores()
     {
