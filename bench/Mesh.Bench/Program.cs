@@ -27,7 +27,8 @@ internal static class Program
 {
     private static readonly Verb[] Verbs =
     [
-        new("peer", "[rounds] [model...] [--gpu]", "The mesh with one expert and llama-server with the same model, started in turns.", PeerBench.Help, PeerBench.RunAsync),
+        new("peer", "[rounds] [model...] [--quick] [--gpu]",
+            "The mesh with one expert and llama-server with the same model, started in turns.", PeerBench.Help, PeerBench.RunAsync),
         new("switch", "[rounds] [first] [second]", "Switching between two models, against starting llama-server on each.", SwitchBench.Help, SwitchBench.RunAsync),
         new("images", "[rounds]", "The first token after an image, against llama-server with the same projector.", ImageBench.Help, ImageBench.RunAsync),
         new("split", "[model] [MB] [parts...]", "A model in two stages, against the whole model and llama-server's RPC.", SplitBench.Help, SplitBench.RunAsync),

@@ -12,9 +12,10 @@ internal static class PeerBench
         Each server runs alone with its defaults, except that llama-server's context window is limited to the mesh's 8,192 tokens. Tokens per second include the prompt.
         The mesh is `mesh serve`. It is also started with plain `dotnet run`, and llama-server with n-gram drafting. Figures are medians of the rounds, with the lowest and highest.
         It needs llama-server on the PATH, or the command that starts it in MESH_PEER.
-        rounds: 1 to 50, default 3. model: GGUF files; default MESH_BENCH_MODEL.
+        rounds: 1 to 50, default 5. model: GGUF files; default MESH_BENCH_MODEL, else SmolLM2 and llama-1b.
         llama-1b, llama-8b, qwen-0.6b, qwen-4b, qwen35-2b (hybrid) and gemma3-1b (sliding window) name random weights of that shape.
         They need ../shared/families, which is not in the repository.
+        --quick: only the start, the first and the warm speed, and the first token after a rest. It takes the mesh as last built.
         --gpu: all layers on the GPU on both sides. It needs a llama-server that is built for the GPU.
         """;
 
@@ -26,8 +27,9 @@ internal static class PeerBench
     private static readonly Row[] Rows =
     [
         new(UserRound.Known, "1.3 times", (ours, theirs) => ours <= 1.3 * theirs),
-        new(UserRound.Warm, "0.9", (ours, theirs) => ours >= 0.9 * theirs),
-        new(UserRound.Cold, "0.9", (ours, theirs) => ours >= 0.9 * theirs),
+        new(UserRound.Rested, "10 ms more", (ours, theirs) => ours <= theirs + 10),
+        new(UserRound.Warm, "0.97", (ours, theirs) => ours >= 0.97 * theirs),
+        new(UserRound.Cold, "0.95", (ours, theirs) => ours >= 0.95 * theirs),
         new(UserRound.Cold, Ours: PlainRun),
         new(UserRound.Tenth, "0.95", (ours, theirs) => ours >= 0.95 * theirs),
         new(UserRound.TenthRead, "no more", (ours, theirs) => ours <= theirs),
@@ -48,26 +50,30 @@ internal static class PeerBench
 
     public static async Task<int> RunAsync(string[] arguments)
     {
-        var gpu = arguments.Contains("--gpu");
-        arguments = [.. arguments.Where(a => a != "--gpu")];
-        var rounds = arguments.Number(0, "rounds", 1, 50, 3);
+        var (gpu, isQuick) = (arguments.Contains("--gpu"), arguments.Contains("--quick"));
+        arguments = [.. arguments.Where(a => a is not ("--gpu" or "--quick"))];
+        var rounds = arguments.Number(0, "rounds", 1, 50, 5);
         var models = new List<string>();
-        foreach (var name in arguments.Length > 1 ? arguments[1..] : [Models.Larger])
+        var isNamed = Environment.GetEnvironmentVariable(Models.Variable) is { Length: > 0 };
+        foreach (var name in arguments.Length > 1 ? arguments[1..] : isNamed ? [Models.Larger] : [Models.Larger, Shapes[0]])
             models.Add(await ModelAsync(name));
         await PeerServer.CheckAsync(Command);
         if (gpu)
             await PeerGpu.CheckAsync(Command);
-        await Server.BuildAsync();
-        await Server.BuildAsync("AppHost");
+        if (!isQuick)
+        {
+            await Server.BuildAsync();
+            await Server.BuildAsync("AppHost");
+        }
         foreach (var model in models)
-            Print(model, rounds, await MeasureAsync(model, rounds, gpu));
+            Print(model, rounds, await MeasureAsync(model, rounds, gpu, isQuick));
         return 0;
     }
 
     /// <param name="name">A file, or a size for random weights.</param>
     public static async Task<string> ModelAsync(string name) => Shapes.Contains(name) ? await FullSize.MakeAsync(name) : Arguments.File(name);
 
-    private static async Task<ILookup<(string Side, string Figure), double>> MeasureAsync(string model, int rounds, bool gpu)
+    private static async Task<ILookup<(string Side, string Figure), double>> MeasureAsync(string model, int rounds, bool gpu, bool isQuick)
     {
         var figures = new List<(string Side, string Figure, double Value)>();
         var isTrained = Path.GetDirectoryName(model) != FullSize.Folder;
@@ -78,8 +84,10 @@ internal static class PeerBench
             for (var round = 1; round <= rounds; round++)
             {
                 Progress.Say($"{Path.GetFileName(model)}: round {round} of {rounds}");
-                await TurnAsync(Mesh, Server.Mesh, user => user.UseAsync(isTrained));
-                await TurnAsync(Peer, port => PeerServer.CommandOf(Command, model, port, gpu), user => user.UseAsync(isTrained));
+                await TurnAsync(Mesh, Server.Mesh, user => UseAsync(user, Server.Settling));
+                await TurnAsync(Peer, port => PeerServer.CommandOf(Command, model, port, gpu), user => UseAsync(user, TimeSpan.Zero));
+                if (isQuick)
+                    continue;
                 if (isTrained)
                     await TurnAsync(Drafting, port => [.. PeerServer.CommandOf(Command, model, port, gpu), "--spec-default"], user => user.RewriteAsync());
                 await TurnAsync(PlainRun, _ => Run, _ => Task.CompletedTask);
@@ -89,6 +97,13 @@ internal static class PeerBench
         finally
         {
             File.Delete(catalogue);
+        }
+
+        async Task UseAsync(UserRound user, TimeSpan settling)
+        {
+            await user.WarmAsync(settling);
+            if (!isQuick)
+                await user.UseAsync(isTrained);
         }
 
         async Task TurnAsync(string side, Func<int, string[]> command, Func<UserRound, Task> use)

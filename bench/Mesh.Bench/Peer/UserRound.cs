@@ -10,6 +10,7 @@ internal sealed class UserRound(Server server, long modelBytes, Action<string, d
     public const string Start = "from the start to an answer, s", Cold = "tokens/s, first answer after the start", Warm = "tokens/s, warm",
         Known = "first token behind a known system text, ms", Rewrite = "tokens/s, rewriting a given text", Code = "tokens/s, asked to rewrite code",
         Tenth = "tokens/s, tenth turn of a conversation", TenthRead = "prompt tokens computed in the tenth turn",
+        Rested = "first token of a cached prompt after 15 idle seconds, ms",
         Eight = "tokens/s, eight at once", Memory = "private memory of all processes, MB", Idle = "idle, % of a core";
 
     private const string Text = "The old mill stands at the bend of the river, a short walk from the village. It was built of grey stone more than two hundred years ago, and for "
@@ -22,7 +23,7 @@ internal sealed class UserRound(Server server, long modelBytes, Action<string, d
     private static readonly string[] Fields = ["weight", "price", "volume", "length"], Names = ["result", "amount", "value"];
     private static readonly string Functions =
         string.Concat(Fields.Select(n => $"def {n}_of(items):\n    total = 0\n    for item in items:\n        total = total + item.{n}\n    return total\n\n"));
-    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(10), Rest = TimeSpan.FromSeconds(15);
 
     private readonly int _tokens = (int)Math.Clamp(4e10 / modelBytes, 12, 96);
 
@@ -33,11 +34,20 @@ internal sealed class UserRound(Server server, long modelBytes, Action<string, d
     }
 
     /// <summary>After <see cref="StartAsync"/>.</summary>
+    /// <param name="settling">How long the server goes on starting after its first answer.</param>
+    public async Task WarmAsync(TimeSpan settling)
+    {
+        await Task.Delay(settling);
+        add(Warm, _tokens / await MedianAsync(3, n => server.AskAsync($"Write about day {n}.", _tokens)));
+        await server.AskAsync("Hi", 1);
+        await Task.Delay(Rest);
+        add(Rested, 1000 * await server.AskAsync("Hi", 1));
+    }
+
+    /// <summary>After <see cref="WarmAsync"/>.</summary>
     /// <param name="isTrained">Random weights rewrite nothing.</param>
     public async Task UseAsync(bool isTrained)
     {
-        await Task.Delay(Server.Settling);
-        add(Warm, _tokens / await MedianAsync(5, n => server.AskAsync($"Write about day {n}.", _tokens)));
         await server.AskAsync("Begin.", 1, Rules);
         add(Known, 1000 * await MedianAsync(5, n => server.AskAsync($"Write about night {n}.", 1, Rules)));
         if (isTrained)
