@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using System.Text;
 using Mesh.Platform.Catalog;
 
 namespace Mesh.Inference.Gguf;
@@ -133,6 +135,18 @@ internal sealed class GgufFile
     public IReadOnlyList<string>? Strings(string key) => _values.GetValueOrDefault(key) as GgufStrings;
 
     public GgufArray? Array(string key) => _values.GetValueOrDefault(key) as GgufArray;
+
+    /// <summary>Equal for files that agree in all entries whose keys begin so.</summary>
+    public string DigestOf(string keys) => Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(string.Concat(
+        from entry in _values
+        where entry.Key.StartsWith(keys, StringComparison.Ordinal)
+        let text = entry.Value switch
+        {
+            GgufStrings strings => strings.Digest,
+            GgufArray array => $"{array.Type} {Convert.ToHexString(SHA256.HashData(array.Bytes))}",
+            var other => $"{other}",
+        }
+        select $"{entry.Key.Length} {entry.Key} {entry.Value?.GetType().Name} {text.Length} {text}"))));
 
     /// <summary>Per-layer values (heads of layer 0, 1, ...) count as their greatest.</summary>
     private static long MaxOf(GgufArray array) =>

@@ -20,7 +20,8 @@ internal static class DetailsReader
 
     /// <param name="file">With its vocabulary.</param>
     public static bool Infills(GgufFile file) => Array.TrueForAll(InfillTokens, token =>
-        token.Keys.Any(key => file.Number($"tokenizer.ggml.{key}_token_id") is not null) || file.Strings("tokenizer.ggml.tokens")?.Any(token.Texts.Contains) is true);
+        token.Keys.Any(key => file.Number($"tokenizer.ggml.{key}_token_id") is not null)
+        || (file.Strings("tokenizer.ggml.tokens") is GgufStrings tokens && token.Texts.Any(tokens.Has)));
 
     /// <param name="template">In place of the file's own.</param>
     public static ModelDetails Read(ModelHeader header, string? template)

@@ -1,5 +1,4 @@
 using System.Runtime.Intrinsics.X86;
-using Mesh.Inference.Gguf;
 using Mesh.Inference.Native;
 
 namespace Mesh.Inference.Loading;
@@ -28,8 +27,8 @@ internal static class KernelChoice
     {
         try
         {
-            var file = GgufFile.Read(modelPath);
-            var length = ModelFacts.Read(file).HeadLength(file);
+            var header = ModelHeader.Of(modelPath, TimeProvider.System);
+            var length = header.Facts.HeadLength(header.File);
             return length % WideHead != 0 && length % NarrowHead == 0;
         }
         catch (ModelLoadException)

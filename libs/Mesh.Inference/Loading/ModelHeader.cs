@@ -1,5 +1,3 @@
-using System.Security.Cryptography;
-using System.Text;
 using Mesh.Contracts.Experts;
 using Mesh.Inference.Gguf;
 using Mesh.Inference.Tokenizer;
@@ -15,7 +13,6 @@ internal sealed record ModelHeader(GgufFile File, ModelFacts Facts, EmbeddingFac
     private static readonly TimeSpan DateResolution = TimeSpan.FromSeconds(2);
 
     private static readonly Memo<ModelHeader> Headers = new();
-    private static readonly Memo<VocabularyHashes> Vocabularies = new();
     private static readonly Memo<string> TokenizerFiles = new();
     private static readonly Memo<bool> Infilling = new();
 
@@ -51,11 +48,9 @@ internal sealed record ModelHeader(GgufFile File, ModelFacts Facts, EmbeddingFac
         if (facts.Architecture is "t5" or "t5encoder")
             throw new ModelLoadException($"A model of architecture '{facts.Architecture}' does not generate text.");
         var embeddings = EmbeddingFacts.Read(file, facts.Architecture);
-        var hashes = Vocabularies.Get(
-            DigestOf(file, GgufFile.VocabularyKeys),
-            () => new(TokenizerFingerprint.Compute(file), TokenizerFingerprint.OfOrdinaryTokens(file), TokenizerFingerprint.OfFamily(file)));
+        var hashes = TokenizerFingerprint.Of(file);
         var tokenizer = VocabularyFile.Of(file);
-        var tokenizerHash = TokenizerFiles.Get(DigestOf(file, "tokenizer.") + Convert.ToHexString(tokenizer.Head), tokenizer.ComputeHash);
+        var tokenizerHash = TokenizerFiles.Get(file.DigestOf("tokenizer.") + Convert.ToHexString(tokenizer.Head), tokenizer.ComputeHash);
         var weights = new WeightsFile(stamp.Id, file.Length, stamp.Modified, facts.Architecture, Quantization.Of(file), EmbeddingFacts.LengthOf(file, facts))
         {
             HasRawEmbeddings = EmbeddingFacts.AreRawInOllama(file, facts.Architecture),
@@ -66,19 +61,4 @@ internal sealed record ModelHeader(GgufFile File, ModelFacts Facts, EmbeddingFac
             Infills = Infilling.Get(tokenizerHash, () => DetailsReader.Infills(file)),
         };
     }
-
-    /// <summary>Equal for files that agree in all entries whose keys begin so.</summary>
-    private static string DigestOf(GgufFile file, string keys) => Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(string.Concat(
-        from entry in file.Values
-        where entry.Key.StartsWith(keys, StringComparison.Ordinal)
-        let text = entry.Value switch
-        {
-            GgufStrings strings => strings.Digest,
-            GgufArray array => $"{array.Type} {Convert.ToHexString(SHA256.HashData(array.Bytes))}",
-            var other => $"{other}",
-        }
-        select $"{entry.Key.Length} {entry.Key} {entry.Value?.GetType().Name} {text.Length} {text}"))));
 }
-
-/// <summary>Those of <see cref="TokenizerFingerprint"/>.</summary>
-internal sealed record VocabularyHashes(string Fingerprint, string OrdinaryTokens, string Family);

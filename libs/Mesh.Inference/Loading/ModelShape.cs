@@ -12,7 +12,7 @@ public sealed record ModelShape(string Architecture, int Layers, int Width, stri
     {
         var file = GgufFile.Read(path);
         var facts = ModelFacts.Read(file);
-        return new(facts.Architecture, facts.Layers, facts.Embedding, TokenizerFingerprint.OfOrdinaryTokens(file));
+        return new(facts.Architecture, facts.Layers, facts.Embedding, TokenizerFingerprint.Of(file).OrdinaryTokens);
     }
 
     public override string ToString() => $"{Architecture} with {Layers} layers of {Width} and the tokenizer {OrdinaryTokens[..8]}";

@@ -26,9 +26,7 @@ public sealed unsafe class ModelTokenizer : ITokenizer, IDisposable
     private ModelTokenizer(GgufFile file, ModelHandle model, string? chatTemplate, TimeProvider time, string name)
     {
         (_name, _model, _vocabulary) = (name, model, model.Vocabulary);
-        Fingerprint = TokenizerFingerprint.Compute(file);
-        OrdinaryTokens = TokenizerFingerprint.OfOrdinaryTokens(file);
-        Family = TokenizerFingerprint.OfFamily(file);
+        (Fingerprint, OrdinaryTokens, Family) = TokenizerFingerprint.Of(file);
         PromptFormat = TokenizerFingerprint.OfPrompts(file, Fingerprint, chatTemplate);
         _pair = new(this, _vocabulary, file.Text("tokenizer.chat_template.rerank"));
         _infill = new(this, _vocabulary);

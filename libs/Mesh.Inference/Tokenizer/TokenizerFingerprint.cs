@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using System.Text;
+using System.Text.Unicode;
 using Mesh.Inference.Gguf;
 
 namespace Mesh.Inference.Tokenizer;
@@ -18,7 +19,14 @@ internal static class TokenizerFingerprint
 
     private static readonly string[] Flags = ["add_bos_token", "add_eos_token", "add_space_prefix"];
 
-    public static string Compute(GgufFile file)
+    private static readonly Memo<VocabularyHashes> Known = new();
+
+    /// <summary>A process hashes a vocabulary once for all files that have it.</summary>
+    public static VocabularyHashes Of(GgufFile file) => Known.Get(
+        file.DigestOf(GgufFile.VocabularyKeys),
+        () => new(Compute(file), OfOrdinaryTokens(file, withCount: true), OfOrdinaryTokens(file, withCount: false)));
+
+    private static string Compute(GgufFile file)
     {
         using var hash = new BufferedHash();
         Add(hash, file.Text("tokenizer.ggml.model") ?? "");
@@ -38,11 +46,7 @@ internal static class TokenizerFingerprint
     /// As above, over what makes the same ids mean the same text: the ordinary tokens, their places, and the merges. A base model and its instruct version
     /// agree in these, and differ in which tokens end a text or pad it, and in the names of some control tokens.
     /// </summary>
-    public static string OfOrdinaryTokens(GgufFile file) => OfOrdinaryTokens(file, withCount: true);
-
-    /// <summary>As <see cref="OfOrdinaryTokens(GgufFile)"/>, whatever the vocabulary is padded to: the sizes of Qwen2.5 have 151,936 or 152,064 tokens.</summary>
-    public static string OfFamily(GgufFile file) => OfOrdinaryTokens(file, withCount: false);
-
+    /// <param name="withCount">False for a family: the sizes of Qwen2.5 are padded to 151,936 or 152,064 tokens.</param>
     private static string OfOrdinaryTokens(GgufFile file, bool withCount)
     {
         using var hash = new BufferedHash();
@@ -56,7 +60,7 @@ internal static class TokenizerFingerprint
             if (id < types.Length && types[id] is not (Normal or SingleByte))
                 continue;
             hash.Add(id);
-            Add(hash, tokens[id]);
+            Add(hash, (GgufStrings)tokens, id);
         }
         AddAll(hash, file.Strings("tokenizer.ggml.merges"));
         return hash.Finish();
@@ -79,12 +83,15 @@ internal static class TokenizerFingerprint
     private static void AddAll(BufferedHash hash, IReadOnlyList<string>? items)
     {
         hash.Add(items?.Count ?? 0);
-        foreach (var item in items ?? [])
-            Add(hash, item);
+        if (items is GgufStrings strings)
+            for (var i = 0; i < strings.Count; i++)
+                Add(hash, strings, i);
     }
 
-    private static void Add(BufferedHash hash, string text) =>
-        Add(hash, Encoding.UTF8.TryGetBytes(text, hash.Scratch, out var length) ? hash.Scratch.AsSpan(0, length) : Encoding.UTF8.GetBytes(text));
+    private static void Add(BufferedHash hash, GgufStrings strings, int index) =>
+        Add(hash, strings.BytesOf(index) is var bytes && Utf8.IsValid(bytes) ? bytes : Encoding.UTF8.GetBytes(strings[index]));
+
+    private static void Add(BufferedHash hash, string text) => Add(hash, Encoding.UTF8.GetBytes(text));
 
     private static void Add(BufferedHash hash, ReadOnlySpan<byte> bytes)
     {
@@ -98,8 +105,6 @@ internal static class TokenizerFingerprint
         private readonly IncrementalHash _hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         private readonly byte[] _buffer = new byte[1 << 14];
         private int _count;
-
-        public byte[] Scratch { get; } = new byte[256];
 
         public void Add(int number) => Add(MemoryMarshal.AsBytes(new ReadOnlySpan<int>(in number)));
 
@@ -129,3 +134,6 @@ internal static class TokenizerFingerprint
         }
     }
 }
+
+/// <summary>Those of <see cref="TokenizerFingerprint"/>.</summary>
+internal sealed record VocabularyHashes(string Fingerprint, string OrdinaryTokens, string Family);

@@ -13,7 +13,7 @@ public sealed class VocabularyFacts
     private VocabularyFacts(GgufFile file)
     {
         _size = VocabularyFile.TokensOf(file).Count;
-        (_fingerprint, _ordinaryTokens, _family) = (TokenizerFingerprint.Compute(file), TokenizerFingerprint.OfOrdinaryTokens(file), TokenizerFingerprint.OfFamily(file));
+        (_fingerprint, _ordinaryTokens, _family) = TokenizerFingerprint.Of(file);
         _promptFormat = TokenizerFingerprint.OfPrompts(file, _fingerprint, null);
     }
 
