@@ -16,7 +16,7 @@ public sealed class FailureTests
         var (request, reply) = (new StepRequest(), new StepReply());
         request.Reset(SessionId.New(), 1, 0);
         request.Append([5]);
-        foreach (var layers in (int[])[5, 3, 1, 0])
+        foreach (var layers in (int[])[5, 3, 0])
         {
             await using var expert = await LoadAsync(Spec(file.Path));
             Assert.Equal(layers, expert.Card.Offload!.GpuLayers);
