@@ -10,7 +10,7 @@ permissions:
 jobs:
   archives:
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    timeout-minutes: 120
     steps:
       - uses: actions/checkout@v5
         with:

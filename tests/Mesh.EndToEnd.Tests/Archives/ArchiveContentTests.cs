@@ -14,6 +14,8 @@ namespace Mesh.EndToEnd.Tests.Archives;
 [Trait("Tier", "Full")]
 public sealed partial class ArchiveContentTests : IDisposable
 {
+    private const string Image = "mesh.r2r.dll";
+
     /// <summary>The libraries that install.ps1 looks for.</summary>
     internal static readonly string[] VisualCpp = ["msvcp140.dll", "vcruntime140.dll", "vcruntime140_1.dll"];
 
@@ -52,9 +54,12 @@ public sealed partial class ArchiveContentTests : IDisposable
         Assert.Empty(files.SelectMany(BuildPathsIn));
         var notices = File.ReadAllText(Path.Combine(Root, "THIRD-PARTY-NOTICES"));
         Assert.All(["llama.cpp", "Microsoft.NETCore.App.Runtime", "libsodium", "libwebp", "Dapr.Client", "Apache License", "DOMPurify"], part => Assert.Contains(part, notices));
-        Assert.All(["mesh.dll", "Router.Api.dll", "Mesh.Inference.dll"], file => Assert.NotEqual(0, Headers(file).CorHeader!.ManagedNativeHeaderDirectory.Size));
+        Assert.Contains(Image, files);
+        Assert.All(["mesh.dll", "Router.Api.dll", "Mesh.Inference.dll", "System.Private.CoreLib.dll"], file => Assert.True(IsInImage(file)));
+        Assert.All(["OpenAI.dll", "System.Private.Xml.dll"], file => Assert.False(IsInImage(file)));
 
-        string[] native = [.. files.Where(file => !IsAssembly(file) && NativeHeader.PlatformsOf(Bytes(file)).Length > 0)];
+        string[] native = [.. files.Where(file => file != Image && !IsAssembly(file)
+            && NativeHeader.PlatformsOf(Bytes(file)).Length > 0)];
         Assert.All(native, file => Assert.Contains(platform, NativeHeader.PlatformsOf(Bytes(file))));
         string[] needed = [@"^mesh(\.exe)?$", "coreclr", "clrjit", "e_sqlite3", "sodium", @"^llama/(lib)?llama\.", "^llama/.*ggml-cpu", "^encoder/.*mtmd", "^encoder/skia/"];
         Assert.All(needed, pattern => Assert.Contains(native, file => Regex.IsMatch(file, pattern)));
@@ -87,6 +92,9 @@ public sealed partial class ArchiveContentTests : IDisposable
 
         bool Has(Encoding encoding, string path) => bytes.AsSpan().IndexOf(encoding.GetBytes(path)) >= 0;
     }
+
+    /// <summary>An assembly names the image that holds its compiled code.</summary>
+    private bool IsInImage(string file) => Bytes(file).AsSpan().IndexOf(Encoding.UTF8.GetBytes(Image)) >= 0;
 
     private byte[] Bytes(string file) => File.ReadAllBytes(Path.Combine(Root, file));
 
