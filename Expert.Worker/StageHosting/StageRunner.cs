@@ -115,7 +115,10 @@ internal sealed class StageRunner(
             await (old?.DropAsync() ?? Task.CompletedTask);
             open = new(file.Path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
             await (models.Evict?.Invoke(cancellationToken) ?? Task.CompletedTask);
-            var stage = new RunningStage(host, file, open, await OpenAsync(order, file, cancellationToken), OnFreed, time);
+            var expert = await OpenAsync(order, file, cancellationToken);
+            var stage = new RunningStage(host, file, open, expert, OnFreed, time);
+            // Its worker then builds the chain anew, as after any lost stage.
+            _ = expert.Broken.ContinueWith(_ => stage.DropAsync(), TaskScheduler.Default);
             lock (_gate)
                 return _stages[order.Expert] = stage;
         }

@@ -132,7 +132,18 @@ public sealed partial class ModelRunner
         if (backend.Card is { ContextLimit: ContextLimit.Memory, ContextLength: < ShortContext })
             LogShortContext(spec.Id, backend.Card.ContextLength, Sizes.Of(mostBytes));
         WarnOfProjector(expert, backend.Card);
+        if (backend.Broken is { } broken)
+            _ = ReloadAsync(expert, broken);
         return backend;
+    }
+
+    /// <summary>Its streams end, so the routers' answers wait for the load as they do for a worker that has died.</summary>
+    private async Task ReloadAsync(HostedExpert expert, Task broken)
+    {
+        await broken.WaitAsync(expert.Stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        lock (_gate)
+            if (Find(expert.Spec.Id) == expert && !_draining)
+                Replace(expert, expert.Spec, isWanted: !expert.IsLeaving).InheritExpiry(expert);
     }
 
     private async Task FreeAsync(HostedExpert expert)

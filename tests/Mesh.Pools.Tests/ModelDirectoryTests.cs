@@ -72,6 +72,7 @@ public sealed class ModelDirectoryTests : IAsyncLifetime
         _mesh.Models.Unload("other");
         await _mesh.UntilAsync(() => _mesh.Row("other").State == ReplicaState.Inspected);
         _mesh.Residency.Preload(ExpertId.Parse("other"), evicts: false);
+        await _mesh.Table.Settled;
         await Assert.ThrowsAsync<NotReadyException>(() => LeaseAsync("other", Write with { Waits = false }));
         using var lease = await LeaseAsync("other", Write);
         var waiting = lease.LoadAsync(1, 1, default).AsTask();

@@ -27,6 +27,9 @@ public interface IExpertBackend : IAsyncDisposable
     /// <summary>How its batches fall together with others'; null where they are not aligned.</summary>
     Alignment? Alignment => null;
 
+    /// <summary>See <see cref="LlamaExpert.Broken"/>. Null: it never breaks.</summary>
+    Task? Broken => null;
+
     /// <inheritdoc cref="IExpertChannel.StepAsync"/>
     ValueTask StepAsync(StepRequest request, StepReply reply, CancellationToken cancellationToken);
 

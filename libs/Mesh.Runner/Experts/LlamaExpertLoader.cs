@@ -158,6 +158,8 @@ public sealed class LlamaExpertLoader : IExpertLoader, IDisposable
 
         public TimeSpan Stalled => expert.Stalled;
 
+        public Task Broken => expert.Broken;
+
         public Alignment? Alignment => expert.Alignment;
 
         public ValueTask StepAsync(StepRequest request, StepReply reply, CancellationToken cancellationToken) =>

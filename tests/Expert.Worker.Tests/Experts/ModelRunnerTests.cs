@@ -14,7 +14,7 @@ public sealed class ModelRunnerTests
     {
         await using var worker = await WorkerApp.StartAsync();
         var expert = await worker.LoadAsync(Checkout.Spec("unix"));
-        var status = expert.Describe("worker-1", "http://127.0.0.1:1/");
+        var status = expert.Describe();
         Assert.Equal((ExpertState.Ready, null), (status.State, status.Reason));
         Assert.Equal(512, status.Model!.ContextLength);
         Assert.Equal(64, status.Model.TokenizerFingerprint.Length);

@@ -27,6 +27,9 @@ internal sealed class InstantLoader : IExpertLoader
 
     public Func<ExpertId, Task> LoadGate { get; set; } = _ => Task.CompletedTask;
 
+    /// <summary>Of the experts that are loaded from now on.</summary>
+    public Task? Broken { get; set; }
+
     public ModelCard Inspect(ExpertSpec spec, long mostBytes) => new()
     {
         Name = spec.Id.Value,
@@ -54,6 +57,8 @@ internal sealed class InstantLoader : IExpertLoader
         public ModelCard Card { get; } = loader.Inspect(spec, 0) with { TokensPerSecond = 1, PromptTokensPerSecond = 1 };
 
         public ExpertSpeed? Speed => loader.Speed;
+
+        public Task? Broken { get; } = loader.Broken;
 
         public int ActiveSessions => 0;
 

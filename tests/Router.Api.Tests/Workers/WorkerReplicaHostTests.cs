@@ -156,6 +156,24 @@ public sealed class WorkerReplicaHostTests
     }
 
     [Fact]
+    public async Task An_answer_goes_on_while_a_model_whose_decodes_keep_failing_is_loaded_again()
+    {
+        var (broken, unix) = (new TaskCompletionSource(), ExpertId.Parse("unix"));
+        var loader = new InstantLoader { Broken = broken.Task };
+        await using var worker = await WorkerHost.StartAsync(loader);
+        await using var host = await DirectoryHost.StartAsync(worker, Checkout.Model("unix"));
+        await host.HasPeersAsync("unix");
+        var (first, tokens) = (worker.Experts.Find(unix)!, 0);
+        var loop = new EnsembleTokenLoop(host.Family, new(), TimeProvider.System, NullLogger<EnsembleTokenLoop>.Instance);
+        loader.Broken = null;
+        await foreach (var _ in loop.RunAsync(new() { Prompt = new[] { 1 }, EndTokens = new HashSet<int>(), MaxTokens = 4, Only = unix }))
+            if (++tokens == 1 && broken.TrySetResult())
+                await Eventually.HoldsAsync(() => !first.HasStreams);
+        Assert.Equal(4, tokens);
+        Assert.NotSame(first, worker.Experts.Find(unix));
+    }
+
+    [Fact]
     public async Task A_stream_that_works_outlives_the_sidecar()
     {
         await using var worker = await WorkerHost.StartAsync(new InstantLoader());
