@@ -22,12 +22,12 @@ internal sealed class LinkCalls(IServiceProvider services, OwnProfile profile, E
             {
                 [WorkerActorContract.Profile, ..] => await profile.ReadAsync(),
                 [WorkerActorContract.Follow, ..] =>
-                    await profile.FollowAsync(JsonSerializer.Deserialize<NewsQuery>(body, JsonSerializerOptions.Web)!, cancellationToken),
+                    await profile.FollowAsync(JsonSerializer.Deserialize<NewsQuery>(body, RunnerJson.Default.Options)!, cancellationToken),
                 [var name, var id, var type] when typeof(ExpertHandler).GetMethod(name) is { } method =>
                     await CallAsync(new(ExpertId.Parse(id), type), method, body, cancellationToken),
                 _ => throw new ArgumentException("The runner has no such method."),
             };
-            return ("", JsonSerializer.SerializeToUtf8Bytes(result, JsonSerializerOptions.Web));
+            return ("", JsonSerializer.SerializeToUtf8Bytes(result, RunnerJson.Default.Options));
         }
         catch (Exception fault)
         {
@@ -37,7 +37,7 @@ internal sealed class LinkCalls(IServiceProvider services, OwnProfile profile, E
 
     private async Task<object?> CallAsync(ExpertOwners.Owner owner, MethodInfo method, byte[] body, CancellationToken cancellationToken)
     {
-        object?[] arguments = [.. method.GetParameters().Select(one => JsonSerializer.Deserialize(body, one.ParameterType, JsonSerializerOptions.Web))];
+        object?[] arguments = [.. method.GetParameters().Select(one => JsonSerializer.Deserialize(body, one.ParameterType, RunnerJson.Default.Options))];
         // No specification outlives the child. So a model that needs no download counts as known, and is listed in a halted mesh too.
         var known = arguments is [ExpertSpec spec] && !NeedsDownload(spec) ? spec : null;
         var actor = _actors.GetOrAdd($"{owner.Expert} {owner.ActorType}", _ => new());

@@ -23,7 +23,7 @@ internal sealed class ChildCalls(IReadOnlyList<int> ports, string token, Func<IA
         if (type == WorkerActorContract.ActorType)
             return (T)(object)(await Task.WhenAll(ports.Select(port => ProfileAsync(port, id, cancellationToken)))).OfType<WorkerProfile>().ToArray();
         return _portOfType.TryGetValue(type, out var port)
-            ? JsonSerializer.Deserialize<T>(await CallAsync(port, type, id, method, argument, cancellationToken), JsonSerializerOptions.Web)!
+            ? JsonSerializer.Deserialize<T>(await CallAsync(port, type, id, method, argument, cancellationToken), RunnerJson.Default.Options)!
             : await sidecar().AskAsync<T>(type, id, method, argument, cancellationToken);
     }
 
@@ -44,7 +44,7 @@ internal sealed class ChildCalls(IReadOnlyList<int> ports, string token, Func<IA
         try
         {
             var told = await CallAsync(port, WorkerActorContract.ActorType, id, WorkerActorContract.Profile, null, cancellationToken);
-            var profile = JsonSerializer.Deserialize<WorkerProfile>(told, JsonSerializerOptions.Web)!;
+            var profile = JsonSerializer.Deserialize<WorkerProfile>(told, RunnerJson.Default.Options)!;
             _portOfType[ExpertActorContract.ActorTypeOn(profile.Key)] = _portOfType[WorkerActorContract.ActorTypeOn(profile.Key)] = port;
             return profile;
         }
@@ -58,7 +58,7 @@ internal sealed class ChildCalls(IReadOnlyList<int> ports, string token, Func<IA
     {
         // No sidecar cuts this call short, so it stays open while the mesh sleeps.
         var query = argument is NewsQuery asked ? asked with { Wait = IdlePace.MaxWithoutStream } : null;
-        var body = argument is null ? [] : JsonSerializer.SerializeToUtf8Bytes(query ?? argument, JsonSerializerOptions.Web);
+        var body = argument is null ? [] : JsonSerializer.SerializeToUtf8Bytes(query ?? argument, RunnerJson.Default.Options);
         using var deadline = new CancellationTokenSource(timeout + (query?.Wait ?? TimeSpan.Zero), time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
         RunnerLink? link = null;

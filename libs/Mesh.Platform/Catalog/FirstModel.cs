@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Streams;
 using Mesh.Platform.Files;
 
 namespace Mesh.Platform.Catalog;
@@ -24,7 +25,7 @@ public sealed class FirstModel(string data, string models)
         try
         {
             return File.Exists(_path) && TextFile.Read(_path, MaxBytes) is var note && note.StartsWith(Heading, StringComparison.Ordinal)
-                ? JsonSerializer.Deserialize<ExpertSpec>(note.AsSpan(Heading.Length), JsonSerializerOptions.Web)
+                ? JsonSerializer.Deserialize<ExpertSpec>(note.AsSpan(Heading.Length), RunnerJson.Default.Options)
                 : ModelCatalog.Read(models, Environment.CurrentDirectory) is [var only] ? only : null;
         }
         catch (Exception fault) when (fault is IOException or UnauthorizedAccessException or InvalidDataException or JsonException or CatalogException)
@@ -37,7 +38,7 @@ public sealed class FirstModel(string data, string models)
     public void Write(ExpertSpec leader) => BestEffort.Try(() =>
     {
         var local = leader.Source.Kind is SourceKind.File or SourceKind.Hub ? leader : null;
-        File.WriteAllText(_path, Heading + JsonSerializer.Serialize(local, JsonSerializerOptions.Web));
+        File.WriteAllText(_path, Heading + JsonSerializer.Serialize(local, RunnerJson.Default.Options));
         return _path;
     });
 }
