@@ -45,7 +45,7 @@ internal static class AggregateEndpoint
     private static async Task<(int Common, int Padded)> VocabularySizesAsync(ModelDirectory models, string name, CancellationToken cancellationToken)
     {
         using var model = await models.LeaseAsync(name, new(ModelUse.Inspect), cancellationToken);
-        int[] sizes = [model.Tokenizer.VocabularySize, .. model.Cards.Select(card => card.VocabularySize)];
+        int[] sizes = [model.RequireTokenizer().VocabularySize, .. model.Cards.Select(card => card.VocabularySize)];
         return (sizes.Min(), sizes.Max());
     }
 

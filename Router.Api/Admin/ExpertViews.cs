@@ -33,7 +33,7 @@ internal sealed class ExpertViews(ExpertDirectory experts, ModelDirectory models
     {
         { Server.Models.Count: > 1 } when experts.ExamplesOf(status.Id).Count > 0 || status.ServerExamples is not null =>
             ["Its examples are not used, because it has several models. Give them to one, as server:URL#MODEL."],
-        { Model.IsOnServer: true } when models.Default.IsOnServer && experts.ExamplesOf(status.Id).Count > 0 =>
+        { Model.IsOnServer: true } when models.Default.Tokenizers is null && experts.ExamplesOf(status.Id).Count > 0 =>
             ["Its examples are not used, because the mesh runs no model of its own that could read questions. Add a small one."],
         _ => [],
     };

@@ -8,7 +8,7 @@ internal static class ModelNotes
     /// <summary>Those that only its header shows.</summary>
     public static IEnumerable<string> OfHeader(ModelCard? card, IReadOnlyList<ModelTag> tags)
     {
-        if (card is not { EmbeddingsOnly: false, IsJoined: false, IsOnServer: false })
+        if (card is not { EmbeddingsOnly: false } || !new ModelSource(card.ModelPath).RunsOnWorker)
             yield break;
         if (card.PromptFormat is null)
             yield return "It has no chat template, so it reads conversations in that of its family's first model, or else in ChatML. "

@@ -62,7 +62,7 @@ internal static class StatusEndpoints
 
     private static PoolView View(ModelPool pool, PoolGovernance governance, ILookup<ModelPool, string> members)
     {
-        var (sessions, tokenizer) = (governance.Of(pool), pool.Tokenizers.Fingerprint);
+        var (sessions, tokenizer) = (governance.Of(pool), pool.Fingerprint);
         var current = sessions.Routing.Current;
         var (phase, gate) = (sessions.PhaseOf(current, current.Control), sessions.Routing.GateFor(current.Control, tokenizer));
         return new(

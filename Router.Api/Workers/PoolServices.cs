@@ -10,7 +10,6 @@ using Mesh.Pools.Memory;
 using Mesh.Pools.Questions;
 using Mesh.Pools.Queueing;
 using Mesh.Pools.Replicas;
-using Mesh.Pools.Servers;
 using Mesh.Pools.Table;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
@@ -69,8 +68,7 @@ internal static class PoolServices
     {
         var (options, time, embedder) = (Limits(provider), provider.GetRequiredService<TimeProvider>(), provider.GetRequiredService<IEmbedder>());
         var experts = provider.GetRequiredService<ExpertDirectory>();
-        ITokenizerSource tokenizers = family.IsOnServer
-            ? new PieceLists()
+        var tokenizers = family.IsOnServer ? null
             : new TokenizerSource(family, provider.GetRequiredService<ITokenizerFiles>(), provider.GetRequiredService<ILogger<TokenizerSource>>());
         return new()
         {

@@ -17,7 +17,8 @@ internal sealed class TokenizerWarmer(ExpertDirectory experts, IPoolSource pools
             {
                 tried = next;
                 // The first request meets a failure again, and is told.
-                await pools.All[0].Tokenizers.PrepareAsync(null, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await (pools.All[0].Tokenizers?.PrepareAsync(null, stoppingToken) ?? Task.CompletedTask)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
             await now.Replaced.WaitAsync(stoppingToken);
         }

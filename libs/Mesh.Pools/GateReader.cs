@@ -17,7 +17,7 @@ namespace Mesh.Pools;
 /// </summary>
 /// <param name="timeout">How long an answer waits for a reader that finishes nothing.</param>
 public sealed partial class GateReader(
-    IEmbedder embedder, ITokenizerSource tokenizers, ExampleRoll examples, ProfileFolder profiles, TimeSpan timeout, TimeProvider time, ILogger<GateReader> log) : IDisposable
+    IEmbedder embedder, ITokenizerSource? tokenizers, ExampleRoll examples, ProfileFolder profiles, TimeSpan timeout, TimeProvider time, ILogger<GateReader> log) : IDisposable
 {
     /// <summary>Pairs of a gate and its reader that are remembered: the pool's, a canary's, and some that requests name.</summary>
     private const int MaxKeepers = 4;
@@ -36,7 +36,7 @@ public sealed partial class GateReader(
     /// <summary>Begins to place new examples, so that the first question of their field need not wait.</summary>
     public void Prepare(ModelPool pool, RoutingSnapshot routing)
     {
-        if (examples.Current is var roll && ReaderName(routing, roll, tokenizers.Fingerprint) is { } name
+        if (tokenizers is not null && examples.Current is var roll && ReaderName(routing, roll, tokenizers.Fingerprint) is { } name
             && Trusted(pool, name) is { } reader && tokenizers.IsPrepared(reader.Card))
             Update(pool, reader, TrainedOf(routing, reader.Tokenizer), roll);
     }
@@ -53,7 +53,7 @@ public sealed partial class GateReader(
             name = roll.ListedReader ?? name;
         if (!(writers.Length > 1 && trained is not null) && !roll.All.Any(one => one.Expert != name && MayAnswer(one.Expert)))
             return Reading.None;
-        if (Array.Find(writers, peer => peer.Id == name) is not { Card: { IsSplit: false, IsOnServer: false } } reader)
+        if (Array.Find(writers, peer => peer.Id == name) is not { Card.GivesStates: true } reader || tokenizers is null)
         {
             LogUnread(name, "It is not ready, is split, or takes no part in this answer.");
             return Reading.None;
@@ -125,7 +125,7 @@ public sealed partial class GateReader(
                 _keepers.RemoveAt(0);
             }
         }
-        return (keeper, keeper.Update(roll.All, new(_batches, () => Trusted(pool, name), tokenizers.Of(name, reader.Card), pool.Queue)));
+        return (keeper, keeper.Update(roll.All, new(_batches, () => Trusted(pool, name), tokenizers!.Of(name, reader.Card), pool.Queue)));
     }
 
     [LoggerMessage(LogLevel.Warning, "The gate's reader {Reader} failed to read a question, so experts are selected without it: {Reason}")]

@@ -40,7 +40,7 @@ internal sealed class LineupSource(ExpertDirectory experts, IPoolSource pools, I
         var routing = Routing;
         return new(
             routing.Options.Gate == GateKind.Learned && !rules.AnswersAlone(Pool),
-            routing.GateModel?.Tokenizer == Pool.Tokenizers.Fingerprint ? routing.GateModel : null,
+            routing.GateModel?.Tokenizer == Pool.Fingerprint ? routing.GateModel : null,
             (expert, leader) => ratings?.IsRatedAbove(routing, expert, leader) == true);
     }
 }

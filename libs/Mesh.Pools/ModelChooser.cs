@@ -97,7 +97,7 @@ internal sealed class ModelChooser(
     /// <param name="expert">Null for an ensemble.</param>
     public bool IsPending(ExpertId? expert) => expert is { } id
         ? experts.IsLoading(id) && experts.Find(id) is { Model: null }
-        : experts.IsStarting || (pools.All[0].Tokenizers.Fingerprint is null && experts.List().Any(e => e.Model is null && experts.IsLoading(e.Id)));
+        : experts.IsStarting || (pools.All[0].Fingerprint is null && experts.List().Any(e => e.Model is null && experts.IsLoading(e.Id)));
 
     /// <summary>Those that write and may take part, in the order of the catalogue or the ensemble.</summary>
     /// <param name="ensemble">Null for the default one.</param>
@@ -253,7 +253,8 @@ internal sealed class ModelChooser(
     {
         // A joined machine's encoder would read everybody's texts, so it embeds only under its own name.
         // A model that somebody adds to a server must not change the vectors of a mesh that runs its own.
-        var own = experts.ListOwn().Where(e => e.Model is not { IsOnServer: true } || pools.All[0].IsOnServer).Select(e => e.Id).Where(name => experts.ExpertOf(name) == name);
+        var own = experts.ListOwn().Where(e => e.Model is not { IsOnServer: true } || pools.All[0].Tokenizers is null)
+            .Select(e => e.Id).Where(name => experts.ExpertOf(name) == name);
         var encoders = (ensemble?.Experts ?? own).Select(Replicas.Member).OfType<ExpertStatus>().Where(e => e.Model is { EmbeddingsOnly: true });
         // Stored vectors must stay valid when a stronger model comes into a folder.
         var pool = experts.Now.Families.FirstListed is { } first ? PoolOf(first) : pools.All[0];

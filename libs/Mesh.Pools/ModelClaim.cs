@@ -34,7 +34,7 @@ internal sealed class ModelClaim(
     public TimeSpan? KeepAlive => keepAlive;
 
     /// <inheritdoc cref="ModelLease.Advice"/>
-    public MakerAdvice? Advice => Members is [{ Model.IsOnServer: false } first, ..] && experts.Now.Find(new(first.Id)) is { } row
+    public MakerAdvice? Advice => Members is [{ Model: not null } first, ..] && experts.Now.Find(new(first.Id)) is { } row
         ? FileNames.StemsOf(row).Append(experts.NameOf(first.Id)).Select(MakerAdvice.For).FirstOrDefault(advice => advice is not null)
         : null;
 

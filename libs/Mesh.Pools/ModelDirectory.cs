@@ -132,7 +132,7 @@ public sealed class ModelDirectory(
         }
         Unload(model);
         await experts.Settled;
-        if (!PoolOf(Describe(Find(model))).IsOnServer)
+        if (PoolOf(Describe(Find(model))).Tokenizers is not null)
             return;
         using var lease = await LeaseAsync(model, new(ModelUse.Inspect), cancellationToken);
         await lease.UnloadAtServersAsync(cancellationToken);
@@ -160,7 +160,9 @@ public sealed class ModelDirectory(
         {
             if (!needs.Waits && claim.IsLoading)
                 throw choice.IsAlone ? ModelChooser.NotReady(choice.Members[0]) : ModelChooser.StillLoading();
-            var (tokenizers, first) = (choice.Pool.Tokenizers, choice.Members is [var one, ..] && !HasCommonTemplate(choice) ? one : null);
+            if (choice.Pool.Tokenizers is not { } tokenizers)
+                return new(claim, null, rules, time);
+            var first = choice.Members is [var one, ..] && !HasCommonTemplate(choice) ? one : null;
             if (!tokenizers.IsPrepared(first?.Model))
             {
                 if (needs.Use != ModelUse.Inspect)

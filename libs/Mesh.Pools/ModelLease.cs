@@ -25,7 +25,7 @@ public sealed class ModelLease : IDisposable
     private IRoutingSource? _routing;
     private QueueSlot? _slot;
 
-    internal ModelLease(ModelClaim claim, ITokenizer tokenizer, IPoolRules rules, TimeProvider time) =>
+    internal ModelLease(ModelClaim claim, ITokenizer? tokenizer, IPoolRules rules, TimeProvider time) =>
         (_claim, Tokenizer, _rules, _time, Wanted) = (claim, tokenizer, rules, time, claim.Wanted);
 
     public ModelPool Pool => _claim.Choice.Pool;
@@ -45,10 +45,8 @@ public sealed class ModelLease : IDisposable
     /// <summary>Set from the moment at which a weaker expert takes the leader's place.</summary>
     public FallbackReport? Fallback => _claim.Fallback;
 
-    public ITokenizer Tokenizer { get; }
-
-    /// <inheritdoc cref="ModelPool.IsOnServer"/>
-    public bool IsOnServer => Pool.IsOnServer;
+    /// <summary>Null for a model of other servers, which reads and writes text.</summary>
+    public ITokenizer? Tokenizer { get; }
 
     /// <summary>The request has images, and its experts see them.</summary>
     public bool Sees => Wanted.Projector is not null;
@@ -63,7 +61,7 @@ public sealed class ModelLease : IDisposable
     public ModelTag? Tag => _claim.Choice.Tag;
 
     /// <summary>For its leader or first expert. Null for an unknown model, and for one on another server, which has its own defaults.</summary>
-    public MakerAdvice? Advice => _claim.Advice;
+    public MakerAdvice? Advice => Tokenizer is null ? null : _claim.Advice;
 
     /// <summary>Of the experts that would answer, loaded or not.</summary>
     public IEnumerable<ModelCard> Cards => _claim.Members.Select(e => e.Model!);
@@ -82,6 +80,10 @@ public sealed class ModelLease : IDisposable
 
     /// <summary>The ensemble is too large to be considered whole.</summary>
     public bool NeedsDraw => _claim.Choice.IsPartial;
+
+    /// <summary>For work that cannot be done without token ids.</summary>
+    /// <exception cref="ApiException">Invalid: the model has no <see cref="Tokenizer"/>.</exception>
+    public ITokenizer RequireTokenizer() => Tokenizer ?? throw ApiErrors.NoTokenizer("model");
 
     /// <summary>Of a large ensemble, draws the experts that this request considers. Before <see cref="LoadAsync"/>; without it they are the first ones.</summary>
     /// <param name="options">The settings that the request is answered with.</param>
@@ -157,9 +159,14 @@ public sealed class ModelLease : IDisposable
             }
     }
 
-    /// <summary>As the other overload, for a model that <see cref="IsOnServer"/>.</summary>
+    /// <summary>As the other overload, for a model without a <see cref="Tokenizer"/>.</summary>
     /// <param name="texts">Its model is ignored: each server has its own name for it.</param>
-    public async Task<ServerVectors> EmbedAsync(ServerTexts texts, CancellationToken cancellationToken)
+    public Task<ServerVectors> EmbedAsync(ServerTexts texts, CancellationToken cancellationToken) => AskServersAsync(
+        at => at.Server.EmbedAsync(texts with { Model = at.Model, KeepAlive = _claim.KeepAlive }, at.Stopped), cancellationToken);
+
+    /// <summary>Takes a place in the queue, and asks the model's servers until one succeeds.</summary>
+    /// <exception cref="ApiException">As <see cref="EnterAsync"/>, or all have refused or failed.</exception>
+    public async Task<T> AskServersAsync<T>(Func<ServerAttempt, Task<T>> ask, CancellationToken cancellationToken)
     {
         await LoadAsync(0, 0, cancellationToken);
         using var slot = await EnterAsync(1, isBackground: false, cancellationToken);
@@ -169,7 +176,7 @@ public sealed class ModelLease : IDisposable
             using var attempt = servers.Next(stop.Token);
             try
             {
-                return await attempt.Server.EmbedAsync(texts with { Model = attempt.Model, KeepAlive = _claim.KeepAlive }, attempt.Stopped);
+                return await ask(attempt);
             }
             catch (Exception fault) when (!stop.IsCancellationRequested && ServerChoice.IsOfServer(fault))
             {
@@ -182,7 +189,7 @@ public sealed class ModelLease : IDisposable
         }
     }
 
-    /// <summary>Has the servers of a model that <see cref="IsOnServer"/> free its memory.</summary>
+    /// <summary>Has the model's servers free its memory.</summary>
     /// <exception cref="ApiException">One of them cannot do that, or has failed.</exception>
     public async Task UnloadAtServersAsync(CancellationToken cancellationToken)
     {

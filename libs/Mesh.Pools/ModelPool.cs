@@ -4,7 +4,6 @@ using Mesh.Ensemble.Routing;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Pools.Experts;
 using Mesh.Pools.Queueing;
-using Mesh.Pools.Servers;
 
 namespace Mesh.Pools;
 
@@ -20,7 +19,11 @@ public sealed class ModelPool : IDisposable
     /// <summary>Those that are ready.</summary>
     public required IExpertPool Experts { get; init; }
 
-    public required ITokenizerSource Tokenizers { get; init; }
+    /// <summary>Null for a model of other servers. It takes whole requests, so the token loop and the embedder are not used.</summary>
+    public required ITokenizerSource? Tokenizers { get; init; }
+
+    /// <summary>Of the common tokenizer. Null until a header is read, and empty without a tokenizer.</summary>
+    public string? Fingerprint => Tokenizers is null ? "" : Tokenizers.Fingerprint;
 
     /// <summary>Its own settings and gate. What people decide goes over them, see <see cref="IPoolRules"/>.</summary>
     public required RoutingSnapshot Settings { get; init; }
@@ -29,9 +32,6 @@ public sealed class ModelPool : IDisposable
     public required ITokenLoop Loop { get; init; }
     public required IEmbedder Embedder { get; init; }
     public required GenerationQueue Queue { get; init; }
-
-    /// <summary>Its one expert runs on other servers, so its token loop and its embedder are not used.</summary>
-    public bool IsOnServer => Tokenizers is PieceLists;
 
     /// <summary>The experts that could write an answer now, each as its first replica that may.</summary>
     public IEnumerable<ExpertPeer> Writers(RoutingSnapshot routing) => routing.Experts.WritersOf(Experts);

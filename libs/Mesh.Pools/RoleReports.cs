@@ -40,7 +40,7 @@ public sealed class RoleReports
         { IsTooLarge: true } or { MissingBytes: > 0 } => (MemberRole.None, "It does not fit into memory."),
         { Model.EmbeddingsOnly: true } => (MemberRole.None, "It is for embeddings only."),
         var status when status?.Model is null || !_chooser.Replicas.CanAnswer(expert) => (MemberRole.None, "It cannot answer now."),
-        _ when _experts.ExamplesOf(expert).Count > 0 && !_experts.IsUntrusted(expert) && !_chooser.Lineups.Pool.IsOnServer =>
+        _ when _experts.ExamplesOf(expert).Count > 0 && !_experts.IsUntrusted(expert) && _chooser.Lineups.Pool.Tokenizers is not null =>
             (MemberRole.Specialist, "It answers the questions that are like its examples."),
         { Model.IsOnServer: true } => (MemberRole.None, "It runs on another server, so its tokens cannot be mixed."),
         _ => (MemberRole.None, $"It is of another family than {Leader}."),

@@ -40,9 +40,9 @@ internal sealed class AnswerPlanner(ModelDirectory models, IRoutingFilter[] filt
         try
         {
             request = TagDefaults.Apply(request, model, defaultTokens);
-            if (request.Input is AnswerInput.Chat chat && !model.IsOnServer)
+            if (request.Input is AnswerInput.Chat chat && model.Tokenizer is not null)
             {
-                var form = ThinkingDefaults.Apply(settings.Form, model).After(chat.Turns, model.Tokenizer);
+                var form = ThinkingDefaults.Apply(settings.Form, model).After(chat.Turns, model.RequireTokenizer());
                 request = request with { Settings = request.Settings with { Form = form } };
             }
             ImageRefusal.Check(request.Input.Images, model);
@@ -54,7 +54,7 @@ internal sealed class AnswerPlanner(ModelDirectory models, IRoutingFilter[] filt
             }
             var maxTokens = request.Settings.MaxTokens ?? Math.Min(request.DefaultMaxTokens, defaultTokens);
             request = AddedTextCheck.Apply(request, model, maxTokens);
-            if (model.IsOnServer)
+            if (model.Tokenizer is null)
             {
                 var forServers = ServerRequests.Of(request);
                 CheckCount(settings, model, forServers.Count);
@@ -108,7 +108,7 @@ internal sealed class AnswerPlanner(ModelDirectory models, IRoutingFilter[] filt
 
     private static void Check(AnswerRequest request, ModelLease model, IReadOnlyList<int[]> prompts)
     {
-        var (settings, field, size) = (request.Settings, request.Input.Field, model.Tokenizer.VocabularySize);
+        var (settings, field, size) = (request.Settings, request.Input.Field, model.RequireTokenizer().VocabularySize);
         if (prompts.Any(p => p.Length == 0))
             throw ApiErrors.Invalid(field, $"Invalid '{field}': it has no tokens.", "empty_prompt");
         if (prompts.Any(p => ImageCells.IsCell(p[^1])))

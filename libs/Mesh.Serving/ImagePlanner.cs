@@ -33,7 +33,7 @@ internal sealed class ImagePlanner(IImageLoader loader, int? maxImageTokens, Tim
         foreach (var (part, (file, fault)) in input.Images.Zip(loaded))
         {
             var read = file is null ? null
-                : model.IsOnServer ? part with { Tokens = [] } : await TokenizeAsync(file, part, model, readers, cancellationToken);
+                : model.Tokenizer is null ? part with { Tokens = [] } : await TokenizeAsync(file, part, model, readers, cancellationToken);
             // A replica's own words must not get into the prompt.
             planned.Enqueue(read ?? part with { Source = new InvalidImage(part.Source.Path, fault ?? "Its file is broken or cut off.") });
             if (read is not null)
@@ -59,7 +59,7 @@ internal sealed class ImagePlanner(IImageLoader loader, int? maxImageTokens, Tim
     {
         var replicas = model.Pool.Experts.Peers.Where(model.Routing.Current.Experts.Admits).ToArray();
         var limit = ImageBudget.Of(part.Detail, maxImageTokens, Array.ConvertAll(replicas, peer => peer.Card.Projector?.ImageTokens));
-        var key = (model.Wanted.Projector + model.Tokenizer.Fingerprint, file.Hash, limit);
+        var key = (model.Wanted.Projector + model.RequireTokenizer().Fingerprint, file.Hash, limit);
         if (_known.TryGetValue(key, out var known))
             return part with { Tokens = known, MaxTokens = limit };
         var reason = "No expert that sees images is ready.";
@@ -92,7 +92,7 @@ internal sealed class ImagePlanner(IImageLoader loader, int? maxImageTokens, Tim
         try
         {
             var tokens = await ImageChannel.TokenizeAsync(replica.Channel, file, limit, stop.Token);
-            return ImageCells.End(tokens) > 0 && ImageCells.IndexOfUnknown(tokens, model.Tokenizer.VocabularySize) < 0 ? tokens
+            return ImageCells.End(tokens) > 0 && ImageCells.IndexOfUnknown(tokens, model.RequireTokenizer().VocabularySize) < 0 ? tokens
                 : throw new ExpertUnreachableException(replica.Replica.Name, "It gave invalid tokens for an image.");
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)

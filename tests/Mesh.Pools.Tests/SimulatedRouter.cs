@@ -123,7 +123,7 @@ internal class SimulatedRouter : IPoolSource, IPoolRules, IEmbedder, ISpecStore,
 
     /// <summary>A reader that knows only which words a text has.</summary>
     public Task<float[][][]> StatesAsync(ExpertPeer expert, IReadOnlyList<int[]> texts, CancellationToken cancellationToken) =>
-        Task.FromResult(texts.Select(text => Enumerable.Repeat(WordStates.Of(All[0].Tokenizers.Current.Decode(text)), text.Length).ToArray()).ToArray());
+        Task.FromResult(texts.Select(text => Enumerable.Repeat(WordStates.Of(All[0].Tokenizers!.Current.Decode(text)), text.Length).ToArray()).ToArray());
 
     Task<StoredExperts> ISpecStore.LoadAsync(CancellationToken cancellationToken) => Task.FromResult(_stored);
 

@@ -31,7 +31,7 @@ public sealed class ModelServerTests : IAsyncLifetime
         int[] running = [];
         _sink.OnGrown = () => running = [.. _mesh.Models.Pools.Select(pool => pool.Queue.Running)];
         await AnswerAsync(Ask() with { Model = model, Stream = true });
-        Assert.Equal(prompt, _sink.Completion.Tokenizer.Decode(_sink.Completion.Prompts[0].AsSpan()));
+        Assert.Equal(prompt, _sink.Completion.Tokenizer!.Decode(_sink.Completion.Prompts[0].AsSpan()));
         Assert.Equal(model == "mesh" ? [1, 0] : [0, 1], running);
     }
 

@@ -39,7 +39,7 @@ public sealed class PartRouterTests : IAsyncLifetime
         await AnswerAsync(settings => settings with { Kind = RequestKind.Preview });
         var completion = _watcher.Completion!;
         Assert.Equal((2, 0), (_watcher.Routed.Count, completion.Choices[0].Parts.Count));
-        Assert.Equal($"B[user] {First}", completion.Tokenizer.Decode(completion.Prompts[0].AsSpan()));
+        Assert.Equal($"B[user] {First}", completion.Tokenizer!.Decode(completion.Prompts[0].AsSpan()));
     }
 
     [Fact]
@@ -78,15 +78,15 @@ public sealed class PartRouterTests : IAsyncLifetime
     {
         public async IAsyncEnumerable<AnswerEvent.Grown> WriteAsync(ChoiceRequest request, [EnumeratorCancellation] CancellationToken cancellationToken)
         {
-            foreach (var token in request.Run.Model.Tokenizer.Encode(request.Run.Plan.Question!))
+            foreach (var token in request.Run.Model.Tokenizer!.Encode(request.Run.Plan.Question!))
             {
                 await Task.Yield();
-                request.Choice.Add(new(token, 0, FinishReason.None));
+                request.Choice.Add(new(new(token, 0, FinishReason.None)));
                 yield return new(request.Choice);
             }
             if (!request.IsLast)
                 yield break;
-            request.Choice.Add(new(request.Run.Model.Tokenizer.End, 0, FinishReason.Stop));
+            request.Choice.Add(new(new(request.Run.Model.Tokenizer!.End, 0, FinishReason.Stop)));
             yield return new(request.Choice);
         }
 

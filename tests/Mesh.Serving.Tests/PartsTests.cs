@@ -28,7 +28,7 @@ public sealed class PartsTests : IAsyncLifetime
         var (completion, _) = await AnswerAsync(question);
         Assert.Equal([expert], WritersOf(completion));
         Assert.Empty(completion.Choices[0].Parts);
-        Assert.StartsWith(expert == "stars" ? "B[user]" : "A[user]", completion.Tokenizer.Decode(completion.Prompts[0].AsSpan()));
+        Assert.StartsWith(expert == "stars" ? "B[user]" : "A[user]", completion.Tokenizer!.Decode(completion.Prompts[0].AsSpan()));
     }
 
     [Fact]
@@ -103,7 +103,7 @@ public sealed class PartsTests : IAsyncLifetime
         var form = new AnswerForm(Tools: new([tool], ToolMode.Auto, Parallel: false));
         var (completion, _) = await AnswerAsync($"{Garden} beans? {Stars} Mars?", settings => settings with { Form = form });
         Assert.Empty(completion.Choices[0].Parts);
-        Assert.Contains($"{Garden} beans? {Stars} Mars?", completion.Tokenizer.Decode(completion.Prompts[0].AsSpan()));
+        Assert.Contains($"{Garden} beans? {Stars} Mars?", completion.Tokenizer!.Decode(completion.Prompts[0].AsSpan()));
     }
 
     [Fact]
@@ -156,7 +156,7 @@ public sealed class PartsTests : IAsyncLifetime
     {
         public ValueTask RouteAsync(AnswerRun run, CancellationToken cancellationToken)
         {
-            prompts.Add((run.Model.Pool.Family, run.Model.Tokenizer.Decode(run.Plan.Prompts[0].AsSpan())));
+            prompts.Add((run.Model.Pool.Family, run.Model.Tokenizer!.Decode(run.Plan.Prompts[0].AsSpan())));
             return default;
         }
     }

@@ -34,7 +34,7 @@ internal static class MessageEndpoints
         using var model = await models.LeaseAsync(request.Settings.Model, needs, context.RequestAborted);
         var turns = await server.TokenizeImagesAsync(chat.Turns, model, context.RequestAborted);
         var form = ThinkingDefaults.Apply(request.Settings.Form, model);
-        var prompt = ChatPrompt.Encode(model.Tokenizer, TagDefaults.Turns(turns, model), form, chat.End);
+        var prompt = ChatPrompt.Encode(model.RequireTokenizer(), TagDefaults.Turns(turns, model), form, chat.End);
         await context.SendJsonAsync(json =>
         {
             json.WriteStartObject();

@@ -113,7 +113,7 @@ internal sealed class LlamaFormat(bool listProbabilities, ResponseFields? fields
         var (settings, sampling) = (completion.Settings, completion.Settings.Sampling);
         json.WriteStartObject("generation_settings"u8);
         // Another server has defaults of its own, and does not tell them.
-        if (!completion.IsFromServer)
+        if (completion.Tokenizer is not null)
             SamplingJson.Write(json, sampling);
         json.WriteNumber("n_predict"u8, settings.MaxTokens ?? -1);
         json.WriteNumber("max_tokens"u8, settings.MaxTokens ?? -1);

@@ -39,9 +39,9 @@ internal static class LlamaProps
             json.WriteBoolean("audio"u8, false);
             json.WriteEndObject();
             json.WriteString("media_marker"u8, "<__media__>"u8);
-            json.WriteString("chat_template"u8, tokenizer.ChatTemplate);
-            json.WriteString("bos_token"u8, TextOf(tokenizer, tokenizer.Begin));
-            json.WriteString("eos_token"u8, TextOf(tokenizer, tokenizer.End));
+            json.WriteString("chat_template"u8, tokenizer?.ChatTemplate ?? "");
+            json.WriteString("bos_token"u8, TextOf(tokenizer, tokenizer?.Begin));
+            json.WriteString("eos_token"u8, TextOf(tokenizer, tokenizer?.End));
             json.WriteEndObject();
         });
     }
@@ -76,7 +76,7 @@ internal static class LlamaProps
             var turns = ChatMessages.Read(body);
             var images = turns.SelectMany(turn => turn.Images).ToList();
             using var model = await models.LeaseAsync(reader.ReadModel(body), new(ModelUse.Inspect) { HasImages = images.Count > 0 }, context.RequestAborted);
-            var tokenizer = model.Tokenizer;
+            var tokenizer = model.RequireTokenizer();
             ImageRefusal.Check(images, model);
             if (model.Sees)
                 turns = [.. turns.Select(turn => turn.WithMarkers(_ => LlamaPrompts.MediaMarker))];
@@ -91,5 +91,5 @@ internal static class LlamaProps
         });
     }
 
-    private static string TextOf(ITokenizer tokenizer, int token) => token >= 0 ? tokenizer.DecodeWhole([token]) : "";
+    private static string TextOf(ITokenizer? tokenizer, int? token) => token is >= 0 and var id ? tokenizer!.DecodeWhole([id]) : "";
 }

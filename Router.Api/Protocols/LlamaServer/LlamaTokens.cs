@@ -20,7 +20,7 @@ internal static class LlamaTokens
         {
             var body = new JsonFields(document.RootElement);
             using var model = await models.LeaseAsync(reader.ReadModel(body), new(ModelUse.Inspect), context.RequestAborted);
-            tokenizer = model.Tokenizer;
+            tokenizer = model.RequireTokenizer();
             withPieces = body.Flag("with_pieces");
             var text = body.TryGet("content", out var content) ? LlamaPrompts.ReadOne(content, "content") : new("content", [("", 0)]);
             tokens = (text with { ReadsMarkup = body.Flag("parse_special", otherwise: true) }).Encode(tokenizer, body.Flag("add_special"));
@@ -46,7 +46,7 @@ internal static class LlamaTokens
         {
             var body = new JsonFields(document.RootElement);
             using var model = await models.LeaseAsync(reader.ReadModel(body), new(ModelUse.Inspect), context.RequestAborted);
-            var tokenizer = model.Tokenizer;
+            var tokenizer = model.RequireTokenizer();
             text = body.Array("tokens", TokenIds.Max) is { } tokens ? tokenizer.DecodeWhole(TokenIds.Read(tokens, "tokens", tokenizer.VocabularySize)) : "";
         }
         await context.SendJsonAsync(json =>

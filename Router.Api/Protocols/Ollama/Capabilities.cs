@@ -10,8 +10,11 @@ internal static class Capabilities
     public const string Thinking = "thinking", Insert = "insert";
     private const string Embedding = "embedding";
 
-    public static List<string> Of(ModelLease model, bool sees = false)
+    /// <summary>Null where the mesh has no template to ask.</summary>
+    public static List<string>? Of(ModelLease model, bool sees = false)
     {
+        if (model.Tokenizer is null)
+            return null;
         if (model.Card?.EmbeddingsOnly == true)
             return [Embedding];
         var (hasTools, thinks) = OfTemplate(model.Tokenizer);

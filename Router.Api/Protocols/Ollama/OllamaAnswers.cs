@@ -75,7 +75,7 @@ internal sealed class OllamaAnswers(Responder responder, ModelDirectory models, 
     {
         using var lease = await models.LeaseAsync(settings.Model, new(ModelUse.Inspect, settings.Ensemble?.Experts), cancellationToken);
         // Not every server tells what its models can do, but each refuses what they cannot.
-        if (!lease.IsOnServer && !Capabilities.Of(lease).Contains(capability))
+        if (Capabilities.Of(lease)?.Contains(capability) == false)
             throw OllamaErrors.Lacks(settings.Model, capability);
     }
 }

@@ -68,7 +68,7 @@ internal sealed class OllamaEmbeddings(ModelDirectory models, AnswerBuffers buff
     private async Task<Result> EmbedAsync(Request request, bool mayBeRaw, CancellationToken cancellationToken)
     {
         using var model = await models.LeaseAsync(request.Model, request.Needs, cancellationToken);
-        if (model.IsOnServer && request.Inputs.Texts.Count > 0)
+        if (model.Tokenizer is null && request.Inputs.Texts.Count > 0)
         {
             var askedAt = time.GetTimestamp();
             var (vectors, tokens) = await model.EmbedAsync(request.Inputs.ForServer() with { IsRaw = mayBeRaw }, cancellationToken);

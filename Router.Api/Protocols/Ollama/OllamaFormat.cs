@@ -124,7 +124,7 @@ internal sealed class OllamaFormat(CompletionSettings asked, bool isChat, bool h
         {
             json.WriteStartArray("context"u8);
             // An image has no ids that a later request could send, and an expert of another family may have answered it.
-            var hasNoIds = completion.IsFromServer || completion.IsOfAnyFamily || ImageCells.End(completion.PromptOf(choice)) > 0;
+            var hasNoIds = completion.Tokenizer is null || completion.IsOfAnyFamily || ImageCells.End(completion.PromptOf(choice)) > 0;
             foreach (var token in hasNoIds ? [] : completion.OriginalPromptOf(choice).Concat(_tokens))
                 json.WriteNumberValue(token);
             json.WriteEndArray();

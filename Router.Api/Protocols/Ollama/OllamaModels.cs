@@ -51,7 +51,7 @@ internal sealed class OllamaModels(ModelDirectory models, Residency residency, R
         using var lease = await models.LeaseAsync(name, new(ModelUse.Inspect), context.RequestAborted);
         // By now the headers are read.
         var model = models.Describe(models.Find(name));
-        var (tag, capabilities) = (lease.Tag, lease.IsOnServer ? Capabilities.Of(model) : Capabilities.Of(lease, model.Sees));
+        var (tag, capabilities) = (lease.Tag, Capabilities.Of(lease, model.Sees) ?? Capabilities.Of(model));
         var (template, parameters) = (ShownSetup.Template(lease, capabilities), ShownSetup.Parameters(lease, model.ContextLength));
         await context.SendJsonAsync(json =>
         {
@@ -61,7 +61,7 @@ internal sealed class OllamaModels(ModelDirectory models, Residency residency, R
             json.WriteString("modelfile"u8, tag is null ? Modelfile.Of(Tagged(model.Name), template, parameters) : Modelfile.Of(tag));
             WriteTag(json, tag);
             WriteDetails(json, model, tag);
-            WriteInfo(json, model, lease.Tokenizer.VocabularySize);
+            WriteInfo(json, model, lease.Tokenizer?.VocabularySize ?? 0);
             WriteTexts(json, "capabilities"u8, capabilities);
             if (model.Sees)
             {
@@ -106,7 +106,8 @@ internal sealed class OllamaModels(ModelDirectory models, Residency residency, R
     private void WriteDetails(Utf8JsonWriter json, ServedModel model, ModelTag? tag)
     {
         var (files, architectures) = (FilesOf(model), ArchitecturesOf(model));
-        var modified = tag?.Modified ?? files.Max(card => card.IsOnServer ? null : card.Weights?.Modified) ?? DateTimeOffset.FromUnixTimeSeconds(clock.StartedUnixSeconds);
+        var modified = tag?.Modified ?? files.Select(card => card.Weights?.Modified).Where(at => at != DateTimeOffset.UnixEpoch).Max()
+            ?? DateTimeOffset.FromUnixTimeSeconds(clock.StartedUnixSeconds);
         json.WriteString("modified_at"u8, modified.UtcDateTime);
         json.WriteStartObject("details"u8);
         json.WriteString("parent_model"u8, tag?.Parent ?? "");

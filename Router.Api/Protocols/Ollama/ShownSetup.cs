@@ -19,7 +19,7 @@ internal static class ShownSetup
         if (model.Card?.EmbeddingsOnly == true)
             return "";
         var ofTag = model.Tag is { UsesTemplate: true } tag ? tag.Template : null;
-        var template = ofTag ?? model.Tokenizer.ChatTemplate;
+        var template = ofTag ?? model.Tokenizer?.ChatTemplate ?? "";
         var missing = string.Join(' ', Variables
             .Where(one => capabilities.Contains(one.Capability) && !template.Contains(one.Variable, StringComparison.Ordinal))
             .Select(one => "{{ " + one.Variable + " }}"));
@@ -38,7 +38,7 @@ internal static class ShownSetup
             lines.RemoveAll(line => line.StartsWith($"{Context} ", StringComparison.Ordinal));
             lines.Add($"{Context,-30} {Math.Min(served, model.Tag?.Parameters.ContextLength ?? served)}");
         }
-        if (model is { Tag: null, IsOnServer: false, Card: not { EmbeddingsOnly: true } })
+        if (model is { Tag: null, Tokenizer: not null, Card: not { EmbeddingsOnly: true } })
             lines.AddRange(StopsOf(model.Tokenizer).Select(stop => $"{"stop",-30} \"{Modelfile.Escaped(stop)}\""));
         return string.Join('\n', lines);
     }

@@ -25,7 +25,7 @@ internal static class ModelEndpoints
     private static Task ListAsync(HttpContext context, ModelDirectory models, RouterClock clock) => context.SendJsonAsync(json =>
     {
         (string Name, ServedModel Model)[] listed = [.. models.List()
-            .Where(model => !(OtherMeshes.Sent(context.Request) && (model.Consensus is not null || models.PoolOf(model).IsOnServer)))
+            .Where(model => !(OtherMeshes.Sent(context.Request) && (model.Consensus is not null || models.PoolOf(model).Tokenizers is null)))
                 .SelectMany(model =>
             model.Aliases.Prepend(model.Name).DistinctBy(name => name.Contains(':') ? name : $"{name}:latest").Select(name => (name, model)))];
         json.WriteStartObject();

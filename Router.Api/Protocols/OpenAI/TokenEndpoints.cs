@@ -41,7 +41,7 @@ internal static class TokenEndpoints
             if (turns.Any(turn => turn.Images.Count > 0))
                 needs = needs with { HasImages = true, OwnMachines = OwnMachines.AreDemanded(body, context.Request) };
             using var model = await models.LeaseAsync(body.Text("model", 256), needs, context.RequestAborted);
-            tokenizer = model.Tokenizer;
+            tokenizer = model.RequireTokenizer();
             pieces = body.Flag("with_pieces");
             tokens = body.Has("messages")
                 ? EncodeChat(model, await server.TokenizeImagesAsync(turns, model, context.RequestAborted), body)
@@ -64,7 +64,7 @@ internal static class TokenEndpoints
     }
 
     private static int[] EncodeChat(ModelLease model, IReadOnlyList<ChatTurn> turns, in JsonFields body) =>
-        ChatPrompt.Render(model.Tokenizer, TagDefaults.Turns(turns, model), ChatMessages.ReadEnd(body, turns),
+        ChatPrompt.Render(model.RequireTokenizer(), TagDefaults.Turns(turns, model), ChatMessages.ReadEnd(body, turns),
             ThinkingDefaults.Apply(new(Template: TemplateVariables.Read(body)), model).Template, ToolSet.Read(body));
 
     private static void WritePieces(Utf8JsonWriter json, ITokenizer tokenizer, int[] tokens)
@@ -82,7 +82,7 @@ internal static class TokenEndpoints
         // Clients rely on this route to take any name, and to use the default tokenizer for one that it does not know.
         var name = body.TryGet("model", out var given) && given.ValueKind == JsonValueKind.String ? JsonFields.TextOf(given, "model") : null;
         using var model = await models.LeaseAsync(name is null || experts.Named(name) is null ? null : name, new(ModelUse.Inspect), context.RequestAborted);
-        var tokenizer = model.Tokenizer;
+        var tokenizer = model.RequireTokenizer();
         var tokens = TokenIds.Read(body.Array("tokens", TokenIds.Max) ?? throw ApiErrors.Missing("tokens"), "tokens", tokenizer.VocabularySize);
         await context.SendJsonAsync(json =>
         {

@@ -41,7 +41,7 @@ internal sealed record EmbeddingInputs(string Field, IReadOnlyList<RawText> Text
     /// <exception cref="ApiException">The texts are refused, or nobody could embed them.</exception>
     public async Task<(IReadOnlyList<float[]> Vectors, int Tokens)> EmbedAsync(ModelLease model, bool isRaw, CancellationToken cancellationToken)
     {
-        if (!model.IsOnServer && Encode(model) is var texts)
+        if (model.Tokenizer is not null && Encode(model) is var texts)
             return (await model.EmbedAsync(texts, isRaw, cancellationToken), texts.Sum(text => text.Length));
         if (isRaw)
             throw ApiErrors.Unsupported("embd_normalize", "Unsupported value for 'embd_normalize': a model on another server gives only normalised vectors.");
@@ -54,14 +54,14 @@ internal sealed record EmbeddingInputs(string Field, IReadOnlyList<RawText> Text
 
     private int[] Encode(RawText text, ModelLease model)
     {
-        var (tokens, most) = (text.Encode(model.Tokenizer), model.Card!.ContextLength);
+        var (tokens, most) = (text.Encode(model.RequireTokenizer()), model.Card!.ContextLength);
         // One blank text must not fail a whole batch of documents.
         if (tokens.Length == 0 && text.Parts.Count > 0)
-            return model.Tokenizer.Encode(" ");
+            return model.RequireTokenizer().Encode(" ");
         if (tokens.Length <= most || !Truncates)
             return tokens;
         // Encoders expect their closing token at the end.
-        var isClosed = model.Tokenizer.Encode("", addSpecial: true) is [.., var closing] && closing == tokens[^1];
+        var isClosed = model.RequireTokenizer().Encode("", addSpecial: true) is [.., var closing] && closing == tokens[^1];
         return isClosed ? [.. tokens.AsSpan(0, most - 1), tokens[^1]] : tokens[..most];
     }
 }

@@ -3,9 +3,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
 using Mesh.Ensemble.TokenLoop;
-using Mesh.Pools.Servers;
 using Mesh.Serving.Answers;
-using Mesh.Templates;
 using Router.Api.Http.Json;
 
 namespace Router.Api.Protocols.Writing;
@@ -43,12 +41,12 @@ internal static class LogProbabilityJson
             if (listed.IsThought || token.Finish == FinishReason.Stop)
                 continue;   // neither a thought nor the end token is part of the text
             json.WriteStartObject();
-            WriteToken(json, completion, listed.Tokenizer, token.Token, token.LogProbability);
+            WriteToken(json, completion, listed);
             json.WriteStartArray(Names.TopLogProbs);
-            foreach (var chance in token.Top ?? [])
+            foreach (var other in listed.Alternatives)
             {
                 json.WriteStartObject();
-                WriteToken(json, completion, listed.Tokenizer, chance.Token, chance.LogProbability);
+                WriteToken(json, completion, other);
                 json.WriteEndObject();
             }
             json.WriteEndArray();
@@ -70,11 +68,10 @@ internal static class LogProbabilityJson
             return;
         }
         var tokens = choice.Tokens.Where(t => !t.IsThought && t.Event.Finish != FinishReason.Stop).ToArray();
-        var tokenizer = completion.Tokenizer;
         json.WriteStartObject(Names.LogProbs);
         json.WriteStartArray(Names.Tokens);
-        foreach (var (token, _) in tokens)
-            json.WriteStringValue(Spell(tokenizer.Piece(token.Token)));
+        foreach (var token in tokens)
+            json.WriteStringValue(Spell(token.Bytes));
         json.WriteEndArray();
         json.WriteStartArray(Names.TokenLogProbs);
         foreach (var (token, _) in tokens)
@@ -84,19 +81,19 @@ internal static class LogProbabilityJson
                 json.WriteNumberValue(float.IsFinite(token.LogProbability) ? token.LogProbability : Least);
         json.WriteEndArray();
         json.WriteStartArray(Names.TopLogProbs);
-        foreach (var (token, _) in tokens)
+        foreach (var token in tokens)
         {
-            if (float.IsNaN(token.LogProbability))
+            if (float.IsNaN(token.Event.LogProbability))
             {
                 json.WriteNullValue();
                 continue;
             }
             json.WriteStartObject();
             // As OpenAI has it the token itself is always there, one more than was asked for where it is not among the first.
-            foreach (var chance in (token.Top ?? []).Append(new(token.Token, token.LogProbability)).DistinctBy(c => Spell(tokenizer.Piece(c.Token))))
+            foreach (var chance in token.Alternatives.Append(token).DistinctBy(one => Spell(one.Bytes)))
             {
-                json.WritePropertyName(Spell(tokenizer.Piece(chance.Token)));
-                json.WriteNumberValue(float.IsFinite(chance.LogProbability) ? chance.LogProbability : Least);
+                json.WritePropertyName(Spell(chance.Bytes));
+                json.WriteNumberValue(float.IsFinite(chance.Event.LogProbability) ? chance.Event.LogProbability : Least);
             }
             json.WriteEndObject();
         }
@@ -108,13 +105,13 @@ internal static class LogProbabilityJson
         json.WriteEndObject();
     }
 
-    private static void WriteToken(Utf8JsonWriter json, Completion completion, ITokenizer tokenizer, int token, float logProbability)
+    private static void WriteToken(Utf8JsonWriter json, Completion completion, in ListedToken token)
     {
-        var piece = tokenizer.Piece(token);
-        if (completion.Settings.ListsIds && tokenizer is not PieceList)
-            json.WriteNumber(Names.Id, token);
+        var piece = token.Bytes;
+        if (completion.Settings.ListsIds && token.HasId)
+            json.WriteNumber(Names.Id, token.Event.Token);
         json.WriteString(Names.Token, Spell(piece));
-        WriteNumber(json, Names.LogProb, logProbability);
+        WriteNumber(json, Names.LogProb, token.Event.LogProbability);
         json.WriteStartArray(Names.Bytes);
         foreach (var b in piece)
             json.WriteNumberValue(b);

@@ -61,8 +61,8 @@ internal static class TraceJson
     {
         var token = listed.Event;
         json.WriteStartObject();
-        json.WriteNumber(Names.Id, listed.HasId ? token.Token : -1);
-        json.WriteString(Names.Text, listed.Tokenizer.Piece(token.Token));
+        json.WriteNumber(Names.Id, token.Token);
+        json.WriteString(Names.Text, listed.Bytes);
         if (!listed.HasId && float.IsNaN(token.LogProbability))
             json.WriteNull(Names.LogProb);
         else

@@ -78,6 +78,10 @@ public sealed record ModelCard
     [JsonIgnore]
     public bool IsSplit => WholeBytes > 0 && !IsJoined;
 
+    /// <summary>It can give the hidden states of a text, which a gate reads.</summary>
+    [JsonIgnore]
+    public bool GivesStates => !IsSplit && !IsOnServer;
+
     /// <summary>Bytes of GPU memory that it takes if all its layers fit, with its weights. 0 where it gets no GPU.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long GpuBytes { get; init; }

@@ -30,6 +30,9 @@ public readonly record struct ModelSource(string ModelPath)
     /// <summary>The name of the joined machine; null for any other source.</summary>
     public string? Machine => Kind == SourceKind.Machine ? Server.ModelPath[MachinePrefix.Length..] : null;
 
+    /// <summary>One of the mesh's workers reads its file, and another worker can take it over.</summary>
+    public bool RunsOnWorker => Kind is SourceKind.File or SourceKind.Hub;
+
     /// <summary>It is one model of another server, also of one on a joined machine. Such a model takes whole requests, and the router has no tokenizer for it.</summary>
     public bool IsOnServer => Kind is SourceKind.Server or SourceKind.Machine && ModelPath.Contains('#');
 

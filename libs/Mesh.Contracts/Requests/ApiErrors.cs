@@ -32,6 +32,9 @@ public static class ApiErrors
     public static ApiException UnknownToken(string path, int index, int vocabularySize) =>
         Invalid($"{path}[{index}]", $"Invalid '{path}[{index}]': expected a token id from 0 to {vocabularySize - 1}.", "invalid_token");
 
+    public static ApiException NoTokenizer(string field) => Unsupported(field,
+        $"Unsupported value for '{field}': the model runs on another server, so the mesh has neither its tokens nor its chat template.");
+
     public static ApiException ContextLength(string parameter, int tokens, int limit, ContextLimit cause = ContextLimit.Model)
     {
         var overflow = new Overflow(tokens, limit, cause);

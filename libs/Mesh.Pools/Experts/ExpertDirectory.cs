@@ -79,7 +79,7 @@ public sealed partial class ExpertDirectory(ReplicaTable table, ISpecStore store
 
     /// <summary>How long it has been without a worker. Null: it has one, or it runs on a joined machine or a server, where no worker can take it over.</summary>
     internal TimeSpan? TimeWithoutWorker(ExpertId replica) =>
-        RowOf(replica) is { IsJoined: false, IsOnServer: false, AwaySince: { } since } ? time.GetElapsedTime(since) : null;
+        RowOf(replica) is { Source.RunsOnWorker: true, AwaySince: { } since } ? time.GetElapsedTime(since) : null;
 
     /// <summary>What clients call it: the name that the catalogue, the hub or its server gives it, else <see cref="ReadableIdOf"/>.</summary>
     public string NameOf(ExpertId id) => _entries.GetValueOrDefault(id)?.GivenName

@@ -59,7 +59,7 @@ public sealed class ExampleRoll(ExpertDirectory experts, Func<ExpertId, bool> is
     /// <summary>The first that is no specialist, by its examples or its adapters.</summary>
     private ExpertId? ReaderOf(IEnumerable<ExpertId> names) => names
         .Where(name => !experts.IsUntrusted(name) && isMember(name) && !experts.IsOffline(name)
-            && experts.Find(name) is { Model: { EmbeddingsOnly: false, IsSplit: false, IsOnServer: false }, State: not ExpertState.Refused })
+            && experts.Find(name) is { Model: { EmbeddingsOnly: false, GivesStates: true }, State: not ExpertState.Refused })
         .Take(SmallMesh)
         .OrderBy(name => (experts.Find(name)?.Model?.IsJoined, experts.ExamplesOf(name).Count > 0 || experts.SpecOf(name) is { Adapters.Count: > 0 }))
         .Cast<ExpertId?>().FirstOrDefault();

@@ -20,15 +20,15 @@ public sealed class AnswerPlan
     internal AnswerPlan(AnswerRequest request, ModelLease model, IReadOnlyList<int[]> prompts, int maxTokens, string? id = null)
     {
         (Request, Prompts, MaxTokens) = (request, [.. prompts.Select(tokens => tokens.ToImmutableArray())], maxTokens);
-        var (chat, form) = (request.Input as AnswerInput.Chat, request.Settings.Form);
-        var thinks = chat is not null && form.MayThink(model.Tokenizer, chat.End) && !TemplateVariables.TurnsThinkingOff(form.Template);
+        var (chat, form, tokenizer) = (request.Input as AnswerInput.Chat, request.Settings.Form, model.RequireTokenizer());
+        var thinks = chat is not null && form.MayThink(tokenizer, chat.End) && !TemplateVariables.TurnsThinkingOff(form.Template);
         Settings = request.Settings with { Sampling = SamplingDefaults.Apply(request.Settings.Sampling, model, chat is not null, thinks) };
         Id = id ?? NewId(request);
         if (prompts is not [var prompt])
             return;
         var asked = request.Added?.OriginalTokens?.ToArray() ?? prompt;
-        Question = chat?.Turns.LastOrDefault(turn => turn.Role == "user")?.Words ?? model.Tokenizer.Decode(asked.AsSpan(Math.Max(0, asked.Length - MaxQuestionTokens)));
-        Reasoning = chat is null ? null : ChatPrompt.ThoughtsBehind(prompt, model.Tokenizer, Settings.Form, chat.End);
+        Question = chat?.Turns.LastOrDefault(turn => turn.Role == "user")?.Words ?? tokenizer.Decode(asked.AsSpan(Math.Max(0, asked.Length - MaxQuestionTokens)));
+        Reasoning = chat is null ? null : ChatPrompt.ThoughtsBehind(prompt, tokenizer, Settings.Form, chat.End);
     }
 
     /// <summary>The plan for a model on other servers.</summary>

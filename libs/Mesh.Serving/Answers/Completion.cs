@@ -45,7 +45,8 @@ public sealed class Completion
     /// <inheritdoc cref="Pools.ModelLease.Fallback"/>
     public FallbackReport? Fallback => _run.Model.Fallback;
 
-    public ITokenizer Tokenizer => _run.Model.Tokenizer;
+    /// <summary>Null where its source, or that of its first part, has no token ids. The prompt's size may then come last.</summary>
+    public ITokenizer? Tokenizer => _run.Model.Tokenizer;
 
     /// <inheritdoc cref="Pools.ModelPool.Family"/>
     public string Family => _run.Model.Pool.Family;
@@ -56,10 +57,7 @@ public sealed class Completion
     public IReadOnlyList<CompletionChoice> Choices { get; }
 
     /// <summary>Whether thoughts can come before its text.</summary>
-    public bool MayThink => _run.Plan.Reasoning is not null || IsFromServer;
-
-    /// <summary>Another server writes it or its first part. It then has no token ids, and the size of its prompt may be known only at the end.</summary>
-    public bool IsFromServer => _run.Model.IsOnServer;
+    public bool MayThink => _run.Plan.Reasoning is not null || Tokenizer is null;
 
     /// <inheritdoc cref="Pools.ModelLease.Halted"/>
     public CancellationToken Halted => _run.Model.Halted;
@@ -92,13 +90,13 @@ public sealed class Completion
 
     /// <summary>Of a prompt that is no conversation.</summary>
     public string PromptTextOf(CompletionChoice choice) =>
-        _run.Plan.Request.Added?.OriginalText ?? _run.Plan.ForServers?[choice.Index / Settings.Candidates].Prompt ?? Tokenizer.DecodeWhole(PromptOf(choice));
+        _run.Plan.Request.Added?.OriginalText ?? _run.Plan.ForServers?[choice.Index / Settings.Candidates].Prompt ?? Tokenizer!.DecodeWhole(PromptOf(choice));
 
     private static string Fingerprint(AnswerRun run)
     {
         var (model, options, gate) = (run.Model, run.Routing.Current.Options, run.Routing.Current.GateModel);
         var peers = string.Join('|', run.Writers.Select(p => $"{p.Id}={p.Card.Name}"));
-        var facts = $"{model.Tokenizer.Fingerprint}|{model.Only}|{options.K},{options.Gate},{options.Mix},{options.EvidenceDecay},{options.EvidenceWeight},{gate?.Hash}|{peers}";
+        var facts = $"{model.Tokenizer?.Fingerprint}|{model.Only}|{options.K},{options.Gate},{options.Mix},{options.EvidenceDecay},{options.EvidenceWeight},{gate?.Hash}|{peers}";
         return "fp_" + Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(facts + run.Basis)).AsSpan(0, 5));
     }
 }

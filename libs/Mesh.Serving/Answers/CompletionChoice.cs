@@ -3,25 +3,24 @@ using Mesh.Chat.Text;
 using Mesh.Chat.Thoughts;
 using Mesh.Chat.Tools;
 using Mesh.Ensemble.TokenLoop;
-using Mesh.Pools.Servers;
 using Mesh.Serving.Requests;
 using Mesh.Templates;
 
 namespace Mesh.Serving.Answers;
 
 /// <summary>One answer in the making: its text, how it ended, and what was asked for about its tokens.</summary>
-public sealed class CompletionChoice(int index, ITokenizer tokenizer, CompletionSettings settings, ThoughtStart? thoughts)
+public sealed class CompletionChoice(int index, ITokenizer? tokenizer, CompletionSettings settings, ThoughtStart? thoughts)
 {
     private TextAssembler _text = new(settings.Stops, settings.KeepsStop);
     private ThoughtReader? _thoughts = ThoughtsOf(settings, thoughts);   // of the part that is being written
     private ThoughtReader? _firstThoughts;   // set once a second part has begun
     private PartLog? _parts;
     private PieceReader? _pieces;   // set once another server has written
-    private readonly TokenSpelling? _spelling = settings.Form.Tools is null || tokenizer is PieceList ? null : TokenSpelling.Of(tokenizer);
+    private readonly TokenSpelling? _spelling = settings.Form.Tools is null || tokenizer is null ? null : TokenSpelling.Of(tokenizer);
     private ToolCallFinder? _calls = CallsOf(settings, tokenizer, thoughts);
     private readonly bool _list = settings.LogProbabilities is not null || settings.Trace;
-    private readonly List<TokenEvent>? _added = settings.TakesBack ? [] : null;   // the text is made anew from them
-    private (int[] Prompt, float[]? Scores)? _echo;
+    private readonly List<AnswerPiece>? _added = settings.TakesBack ? [] : null;   // the text is made anew from them
+    private (string Text, int[] Prompt, float[]? Scores)? _echo;
     private Withdrawal? _withdrawal;
     private bool _isWritten, _isInlineOpen;
     private int _counted, _offset, _taken;   // _taken: of _added, those that were written
@@ -84,7 +83,8 @@ public sealed class CompletionChoice(int index, ITokenizer tokenizer, Completion
     /// <summary>Clients expect reasoning before the text, so only that of the first part is shown.</summary>
     private ThoughtReader? Shown => _parts is { Current: > 0 } ? _firstThoughts : _thoughts;
 
-    private ITokenizer Writer => _parts?.Tokenizer ?? tokenizer;
+    /// <summary>Only for tokens with ids.</summary>
+    private ITokenizer Writer => (_parts?.Tokenizer ?? tokenizer)!;
 
     private bool HasCallNews
     {
@@ -98,11 +98,11 @@ public sealed class CompletionChoice(int index, ITokenizer tokenizer, Completion
         }
     }
 
-    /// <summary>Takes in the next token; after <see cref="Finish"/> is set nothing more may come.</summary>
-    internal void Add(in TokenEvent token)
+    /// <summary>Takes in the next piece; after <see cref="Finish"/> is set nothing more may come.</summary>
+    internal void Add(in AnswerPiece piece)
     {
-        _added?.Add(token);
-        TakeIn(token);
+        _added?.Add(piece);
+        TakeIn(piece);
     }
 
     /// <summary>The next tokens are of another part. A stop string in the gap between two parts sets <see cref="Finish"/>.</summary>
@@ -148,8 +148,8 @@ public sealed class CompletionChoice(int index, ITokenizer tokenizer, Completion
         (_text, _thoughts, _calls, _offset) = (new(settings.Stops, settings.KeepsStop), ThoughtsOf(settings, thoughts), CallsOf(settings, tokenizer, thoughts), 0);
         (_counted, Drawn, MeanLogProbability, Finish, _isInlineOpen, _pieces) = (0, 0, 0, FinishReason.None, false, null);
         Tokens.Clear();
-        if (_echo is var (prompt, scores))
-            Echo(prompt, scores);
+        if (_echo is var (text, prompt, scores))
+            Echo(text, prompt, scores);
         _parts?.Rewind();
         for (var i = 0; i <= _added!.Count; i++)
         {
@@ -172,8 +172,8 @@ public sealed class CompletionChoice(int index, ITokenizer tokenizer, Completion
             foreach (var token in part.GapTokens())
             {
                 if (_list)
-                    Tokens.Add(new(new(token, 0, FinishReason.None, Trace: part.GapTrace), _offset) { Tokenizer = part.Tokenizer });
-                ReadCounted(part.Tokenizer.Piece(token));
+                    Tokens.Add(token with { TextOffset = _offset });
+                ReadCounted(token.Bytes);
             }
         }
         _thoughts = ThoughtsOf(settings, part.Thoughts);
@@ -184,17 +184,17 @@ public sealed class CompletionChoice(int index, ITokenizer tokenizer, Completion
         _text.Finish();
     }
 
-    private void TakeIn(in TokenEvent token)
+    private void TakeIn(in AnswerPiece next)
     {
-        var ends = token.Finish == FinishReason.Stop;
+        var token = next.Event;
         if (!float.IsNaN(token.LogProbability))
             MeanLogProbability += (token.LogProbability - MeanLogProbability) / ++Drawn;
         if (_list)
-            Tokens.Add(new(token, _offset) { Tokenizer = Writer, IsThought = float.IsNaN(token.LogProbability) });
-        if (!ends)
+            Tokens.Add(new(token, _offset) { Tokenizer = Writer, Spelled = next.Listed, IsThought = float.IsNaN(token.LogProbability) });
+        if (token.Finish != FinishReason.Stop)
         {
             _counted++;
-            var piece = (Writer as PieceList)?.At(token.Token) is var (kind, text, _) ? (_pieces ??= new(settings.Form.Tools)).Read(kind, text, _parts is not { Current: > 0 })
+            var piece = next.Text is { } text ? (_pieces ??= new(settings.Form.Tools)).Read(next.Kind, text, _parts is not { Current: > 0 })
                 : _thoughts is { IsOver: false } ? BehindThought(_thoughts.Append(token.Token))
                 : _spelling is null ? Piece(token.Token)
                 : _spelling.Spell(token.Token);
@@ -214,15 +214,15 @@ public sealed class CompletionChoice(int index, ITokenizer tokenizer, Completion
 
     /// <summary>Puts the prompt before the answer.</summary>
     /// <param name="scores">Log-probabilities of its tokens, where they are listed.</param>
-    internal void Echo(int[] prompt, float[]? scores)
+    internal void Echo(string text, int[] prompt, float[]? scores)
     {
-        _echo = (prompt, scores);
-        _text.Begin(Encoding.UTF8.GetBytes(tokenizer.Decode(prompt)));
+        _echo = (text, prompt, scores);
+        _text.Begin(Encoding.UTF8.GetBytes(text));
         for (var i = 0; i < prompt.Length; i++)
         {
             if (scores is not null)
                 Tokens.Add(new(new(prompt[i], scores[i], FinishReason.None), _offset) { Tokenizer = tokenizer });
-            _offset += Characters(tokenizer.Piece(prompt[i]));
+            _offset += Characters(tokenizer!.Piece(prompt[i]));
         }
     }
 
@@ -234,8 +234,9 @@ public sealed class CompletionChoice(int index, ITokenizer tokenizer, Completion
     {
         _isWritten = true;
         Forget();
+        // These are large, and nobody asks for them again.
         for (; _taken < _added?.Count; _taken++)
-            _added[_taken] = _added[_taken] with { Top = null, Trace = null };   // they are large, and nobody asks for them again
+            _added[_taken] = _added[_taken] with { Event = _added[_taken].Event with { Top = null, Trace = null }, Listed = null };
     }
 
     private void Forget()
@@ -251,8 +252,8 @@ public sealed class CompletionChoice(int index, ITokenizer tokenizer, Completion
     private static ThoughtReader? ThoughtsOf(CompletionSettings settings, ThoughtStart? start) => start is null ? null : new(start, keepsMarks: settings.Form.Tools is not null);
 
     /// <summary>Beside a schema the answer is a call from its first byte on, or never: its strings may hold the mark.</summary>
-    private static ToolCallFinder? CallsOf(CompletionSettings settings, ITokenizer tokenizer, ThoughtStart? start) =>
-        settings.Form.Tools is { } tools && tokenizer is not PieceList
+    private static ToolCallFinder? CallsOf(CompletionSettings settings, ITokenizer? tokenizer, ThoughtStart? start) =>
+        settings.Form.Tools is { } tools && tokenizer is not null
             ? new(tools, CallMarkup.Of(tokenizer), isFirst: settings.Form.Grammar is not null, mayThink: start is not null)
             : null;
 

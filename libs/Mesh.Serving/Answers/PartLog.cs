@@ -3,7 +3,6 @@ using System.Text;
 using Mesh.Chat.Thoughts;
 using Mesh.Contracts.Servers;
 using Mesh.Ensemble.TokenLoop;
-using Mesh.Pools.Servers;
 using Mesh.Templates;
 
 namespace Mesh.Serving.Answers;
@@ -25,7 +24,7 @@ internal sealed class PartLog
     /// <summary>Of that part.</summary>
     public string Text => Encoding.UTF8.GetString(_text.WrittenSpan);
 
-    /// <summary>Of that part; null before the first.</summary>
+    /// <summary>Of that part; null before the first, and where its source has no ids.</summary>
     public ITokenizer? Tokenizer => Current < 0 ? null : _entries[Current].Tokenizer;
 
     /// <summary>It becomes the current one.</summary>
@@ -56,8 +55,11 @@ internal sealed class PartLog
     }
 
     /// <param name="Tokens">Of the answer before it.</param>
-    public sealed record Entry(WrittenPart Part, int Tokens, ITokenizer Tokenizer, ThoughtStart? Thoughts, TokenTrace? GapTrace)
+    public sealed record Entry(WrittenPart Part, int Tokens, ITokenizer? Tokenizer, ThoughtStart? Thoughts, TokenTrace? GapTrace)
     {
-        public int[] GapTokens() => Tokenizer is PieceList pieces ? [pieces.Add(ServerEventKind.Text, Gap)] : Tokenizer.Encode(Gap);
+        public IEnumerable<ListedToken> GapTokens() =>
+            from token in Tokenizer?.Encode(Gap) ?? [AnswerPiece.NoId]
+            let spelled = Tokenizer is null ? new ServerToken(Encoding.UTF8.GetBytes(Gap), 0) : null
+            select new ListedToken(new(token, 0, FinishReason.None, Trace: GapTrace), 0) { Tokenizer = Tokenizer, Spelled = spelled };
     }
 }

@@ -1,7 +1,6 @@
 using Mesh.Contracts.Images;
 using Mesh.Contracts.Requests;
 using Mesh.Contracts.Tokens;
-using Mesh.Pools.Servers;
 using Mesh.Templates;
 
 namespace Mesh.Serving.Requests;
@@ -93,7 +92,7 @@ public sealed record RawText(string Path, IReadOnlyList<(string? Text, int Token
 
     /// <summary>The text for another server.</summary>
     /// <exception cref="ApiException">Invalid: it has token ids.</exception>
-    public string ToText() => string.Concat(Parts.Select(part => part.Text ?? throw PieceList.NoTokenizer(Path)));
+    public string ToText() => string.Concat(Parts.Select(part => part.Text ?? throw ApiErrors.NoTokenizer(Path)));
 
     /// <summary>With the begin token, where it starts with text and the model wants one.</summary>
     /// <exception cref="ApiException">Invalid: an id is no token of this vocabulary.</exception>

@@ -58,7 +58,7 @@ public static class SamplingDefaults
             return asked.LogitBias;
         var all = asked.LogitBias?.ToDictionary() ?? [];
         foreach (var (text, bias) in texts)
-            foreach (var token in model.Tokenizer.Encode(text))
+            foreach (var token in model.RequireTokenizer().Encode(text))
                 all.TryAdd(token, bias);
         return all;
     }
@@ -66,8 +66,8 @@ public static class SamplingDefaults
     private static IReadOnlyDictionary<int, float>? WithSuppressed(IReadOnlyDictionary<int, float>? biases, ModelLease model)
     {
         Dictionary<int, float>? all = null;
-        foreach (var token in CardsOf(model).SelectMany(card => card.Sampling?.Suppressed ?? model.Pool.Tokenizers.SuppressedBy(card)))
-            if (token < model.Tokenizer.VocabularySize)
+        foreach (var token in CardsOf(model).SelectMany(card => card.Sampling?.Suppressed ?? model.Pool.Tokenizers?.SuppressedBy(card) ?? []))
+            if (token < model.RequireTokenizer().VocabularySize)
                 (all ??= biases?.ToDictionary() ?? [])[token] = float.NegativeInfinity;
         return all ?? biases;
     }

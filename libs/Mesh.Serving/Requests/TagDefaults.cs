@@ -23,7 +23,7 @@ public static class TagDefaults
             settings = settings with
             {
                 Stops = [.. parameters.Stops.Select(Encoding.UTF8.GetBytes)],
-                StopTokens = [.. settings.StopTokens, .. parameters.Stops.SelectMany(stop => ControlToken(stop, model.Tokenizer))],
+                StopTokens = [.. settings.StopTokens, .. parameters.Stops.SelectMany(stop => ControlToken(stop, model.RequireTokenizer()))],
             };
         // Earlier tokens have the messages already.
         var input = request.Input is AnswerInput.Chat chat ? chat with { Turns = Turns(chat.Turns, tag.System, chat.Before is null ? tag.Messages : []) } : request.Input;

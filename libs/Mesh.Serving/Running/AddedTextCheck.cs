@@ -18,16 +18,16 @@ internal static partial class AddedTextCheck
     {
         if (request.Added is not { } added)
             return request;
-        if (added.Texts.Any(text => BecomesMarkup(text, request, model)) || !(model.IsOnServer || Fits(request, model, maxTokens)))
+        if (added.Texts.Any(text => BecomesMarkup(text, request, model)) || !(model.Tokenizer is null || Fits(request, model, maxTokens)))
             throw ApiErrors.Invalid(request.Input.Field, "The model cannot read the memories: they do not fit its context, or they contain its control tokens.");
-        if (model.IsOnServer || added.Original is AnswerInput.Chat { KeepsFamily: false })
+        if (model.Tokenizer is null || added.Original is AnswerInput.Chat { KeepsFamily: false })
             return request;
         var original = TagDefaults.Apply(request with { Input = added.Original }, model, maxTokens);
         return request with { Added = added with { OriginalTokens = PromptWriter.Write(original, model)[0] } };
     }
 
     /// <summary>Other servers read control tokens anywhere, and their vocabularies are unknown.</summary>
-    private static bool BecomesMarkup(string text, AnswerRequest request, ModelLease model) => model.IsOnServer ? UsualControlToken().IsMatch(text)
+    private static bool BecomesMarkup(string text, AnswerRequest request, ModelLease model) => model.Tokenizer is null ? UsualControlToken().IsMatch(text)
         : request.Input is AnswerInput.Text { Texts: [{ ReadsMarkup: true }] }
             && !model.Tokenizer.Encode(text, addSpecial: false, parseSpecial: true).SequenceEqual(model.Tokenizer.Encode(text, addSpecial: false, parseSpecial: false));
 
@@ -37,7 +37,7 @@ internal static partial class AddedTextCheck
         if (window > 0 && prompt.Length + Math.Min(maxTokens, Math.Min(AnswerRoom, window / 4)) > window)
             return false;
         // Truncation may have dropped them. Some tokenizers do not give every text back, so the length is compared too.
-        return request.Input is not AnswerInput.Chat { Truncates: true } chat || request.Added!.Texts.All(model.Tokenizer.Decode(prompt).Contains)
+        return request.Input is not AnswerInput.Chat { Truncates: true } chat || request.Added!.Texts.All(model.Tokenizer!.Decode(prompt).Contains)
             || PromptWriter.Write(request with { Input = chat with { Truncates = false } }, model)[0].Length == prompt.Length;
     }
 

@@ -9,5 +9,5 @@ internal sealed class AnswerSources(TokenLoopSource loop, ServerSource servers) 
 
     public Task EchoAsync(AnswerRun run, CompletionChoice choice, CancellationToken cancellationToken) => Of(run).EchoAsync(run, choice, cancellationToken);
 
-    private IAnswerSource Of(AnswerRun run) => run.Model.IsOnServer ? servers : loop;
+    private IAnswerSource Of(AnswerRun run) => run.Plan.ForServers is not null ? servers : loop;
 }

@@ -5,7 +5,7 @@ namespace Mesh.Serving.Running;
 
 /// <summary>
 /// Where the text, reasoning and calls of an answer come from. Filters, parts, the queue, halts and the reader's pace are above a source, so they apply to each alike.
-/// Safe for concurrent use.
+/// It adds each as an <see cref="AnswerPiece"/>, with a token id where it has one. Safe for concurrent use.
 /// </summary>
 internal interface IAnswerSource
 {

@@ -17,18 +17,18 @@ internal sealed partial class PromptWriter(AnswerInput.Chat chat, CompletionSett
     /// <exception cref="ApiException">The model cannot read this input.</exception>
     public static IReadOnlyList<int[]> Write(AnswerRequest request, ModelLease model) => request.Input switch
     {
-        AnswerInput.Chat chat => [Write(chat, request.Settings, model, model.Tokenizer)],
-        AnswerInput.Text text => [.. text.Texts.Select(one => one.Encode(model.Tokenizer))],
-        AnswerInput.Infill gap when model.Tokenizer.EncodeInfill(gap.Before, gap.Behind, gap.Files) is { } prompt => [prompt],
+        AnswerInput.Chat chat => [Write(chat, request.Settings, model, model.RequireTokenizer())],
+        AnswerInput.Text text => [.. text.Texts.Select(one => one.Encode(model.RequireTokenizer()))],
+        AnswerInput.Infill gap when model.RequireTokenizer().EncodeInfill(gap.Before, gap.Behind, gap.Files) is { } prompt => [prompt],
         _ => throw new ApiException(ErrorKind.NotSupported, "This model does not support fill-in-the-middle. Use a code model."),
     };
 
     public OwnPrompt? Of(ExpertPeer expert)
     {
-        var common = model.Tokenizer;
+        var common = model.RequireTokenizer();
         try
         {
-            var own = model.Pool.Tokenizers.Of(expert.Id, expert.Card);
+            var own = model.Pool.Tokenizers!.Of(expert.Id, expert.Card);
             // Calls have one form in an answer: whoever was taught another reads how the mesh writes them.
             return own == common || (settings.Form.Tools is not null && own.Calls != common.Calls)
                 ? null

@@ -10,7 +10,6 @@ namespace Mesh.Serving.Running;
 /// <summary>Puts the events of one or more servers into a choice, and knows what is left to ask after a failure.</summary>
 internal sealed class ServerAnswer(ChoiceRequest request)
 {
-    private readonly PieceList _pieces = (PieceList)request.Run.Model.Tokenizer;
     private readonly StringBuilder _text = new();
 
     /// <summary>The choice's tokens before this part, and before this server.</summary>
@@ -82,22 +81,20 @@ internal sealed class ServerAnswer(ChoiceRequest request)
     {
         var (kind, isReasoning) = (next.Kind, next.Kind == ServerEventKind.Reasoning);
         if (Settings.InlinesReasoning && isReasoning != _isReasoning)
-            Take(new(_pieces.Add(ServerEventKind.Text, isReasoning ? "<think>\n" : "\n</think>\n\n"), float.NaN, FinishReason.None, Trace: trace));
+            Take(AnswerPiece.Of(ServerEventKind.Text, isReasoning ? "<think>\n" : "\n</think>\n\n", trace));
         (_isReasoning, _hasMoreThanText) = (isReasoning, _hasMoreThanText || kind != ServerEventKind.Text);
         if (kind == ServerEventKind.Text)
             _text.Append(next.Text);
         if (next is not { Kind: ServerEventKind.Text, Tokens: { Count: > 0 } tokens })
         {
-            Take(new(_pieces.Add(isReasoning && Settings.InlinesReasoning ? ServerEventKind.Text : kind, next.Text), float.NaN, FinishReason.None, Trace: trace));
+            Take(AnswerPiece.Of(isReasoning && Settings.InlinesReasoning ? ServerEventKind.Text : kind, next.Text, trace));
             return;
         }
         // The listed tokens need not spell the text exactly, so the last one brings all of it.
         foreach (var (i, token) in tokens.Index())
-            Take(new(_pieces.Add(kind, i == tokens.Count - 1 ? next.Text : "", token.Bytes), token.LogProbability, FinishReason.None, TopOf(token), trace));
+            Take(AnswerPiece.Of(kind, i == tokens.Count - 1 ? next.Text : "", trace,
+                token with { Top = [.. (token.Top ?? []).Take(Settings.LogProbabilities ?? 0)] }));
     }
-
-    private TokenChance[] TopOf(ServerToken token) =>
-        [.. (token.Top ?? []).Take(Settings.LogProbabilities ?? 0).Select(other => new TokenChance(_pieces.Add(ServerEventKind.Text, "", other.Bytes), other.LogProbability))];
 
     private void End(in ServerEvent end, TokenTrace? trace)
     {
@@ -107,7 +104,7 @@ internal sealed class ServerAnswer(ChoiceRequest request)
             Choice.UncountedTokens += (int)Math.Min(_resumed + (long)usage.AnswerTokens, _start + request.MaxTokens) - Choice.TokenCount;
         if (request.IsLast || Choice.TokenCount >= request.Run.Plan.MaxTokens)
         {
-            Take(new(_pieces.Add(ServerEventKind.End, ""), float.NaN, FinishReason.Stop, Trace: trace));
+            Take(AnswerPiece.Of(ServerEventKind.End, "", trace));
             if (end.IsCut || !request.IsLast || Choice.Parts.Any(part => part.IsCut))
                 Choice.EndCut();
         }
@@ -116,12 +113,12 @@ internal sealed class ServerAnswer(ChoiceRequest request)
         IsOver = true;
     }
 
-    private void Take(in TokenEvent token)
+    private void Take(in AnswerPiece piece)
     {
         if (IsOver)
             return;
-        Choice.Add(token);
-        request.Observer.OnToken(token);
+        Choice.Add(piece);
+        request.Observer.OnToken(piece.Event);
         IsOver = Choice.Finish != FinishReason.None;
     }
 }

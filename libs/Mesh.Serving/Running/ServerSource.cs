@@ -43,7 +43,7 @@ internal sealed partial class ServerSource(TimeProvider time, ILogger log) : IAn
 
     public Task EchoAsync(AnswerRun run, CompletionChoice choice, CancellationToken cancellationToken)
     {
-        choice.Echo([((PieceList)run.Model.Tokenizer).Add(ServerEventKind.Text, PlannedOf(run.Plan, choice).Prompt!)], null);
+        choice.Echo(PlannedOf(run.Plan, choice).Prompt!, [], null);
         return Task.CompletedTask;
     }
 

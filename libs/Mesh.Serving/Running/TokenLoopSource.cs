@@ -30,7 +30,7 @@ internal sealed class TokenLoopSource(TimeProvider time, ILogger log) : IAnswerS
                 choice.TakeBack(token.TakenBack);
             else
             {
-                choice.Add(token);
+                choice.Add(new(token));
                 if (pace is null)
                     pool.Queue.Background.OnUserToken();
             }
@@ -47,7 +47,8 @@ internal sealed class TokenLoopSource(TimeProvider time, ILogger log) : IAnswerS
     public async Task EchoAsync(AnswerRun run, CompletionChoice choice, CancellationToken cancellationToken)
     {
         int[] prompt = [.. PromptOf(run.Plan, choice)];
-        choice.Echo(prompt, run.Plan.Settings.LogProbabilities is null ? null : await ScoreAsync(run, prompt, cancellationToken));
+        choice.Echo(run.Model.RequireTokenizer().Decode(prompt), prompt,
+            run.Plan.Settings.LogProbabilities is null ? null : await ScoreAsync(run, prompt, cancellationToken));
     }
 
     private static BackgroundPace? PaceOf(AnswerRun run) => run.Plan.Settings.Kind == RequestKind.Background ? run.Model.Pool.Queue.Background : null;
@@ -58,7 +59,7 @@ internal sealed class TokenLoopSource(TimeProvider time, ILogger log) : IAnswerS
     {
         var (run, completion, choice, observer, maxTokens, _) = request;
         var (plan, model) = (run.Plan, run.Model);
-        var (settings, sampling, tokenizer, prompt) = (plan.Settings, plan.Settings.Sampling, model.Tokenizer, PromptOf(plan, choice));
+        var (settings, sampling, tokenizer, prompt) = (plan.Settings, plan.Settings.Sampling, model.RequireTokenizer(), PromptOf(plan, choice));
         var room = Math.Min(maxTokens, PromptLimits.WindowOf(run.Writers) - prompt.Length);
         return new()
         {

@@ -68,7 +68,7 @@ public sealed class SamplingDefaultsTests
         experts.Join(new JoinedReplica("far"));
         experts.Change("far", card => card with { PromptFormat = tokenizer.PromptFormat });
         await using var router = await RouterHost.StartAsync(experts);
-        var (source, card) = (router.Pool.Tokenizers, experts["far"].Card);
+        var (source, card) = (router.Pool.Tokenizers!, experts["far"].Card);
 
         source.Of(ExpertId.Parse("far"), card);
 

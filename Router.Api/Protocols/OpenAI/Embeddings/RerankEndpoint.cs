@@ -43,7 +43,7 @@ internal static class RerankEndpoint
             raw = isTei && body.Flag("raw_scores");
         }
         using var model = await models.LeaseAsync(name, needs, context.RequestAborted);
-        var (scores, tokens) = model.IsOnServer
+        var (scores, tokens) = model.Tokenizer is null
             ? await ScoreAtServerAsync(model, query, documents, raw, context.RequestAborted)
             : await ScoreAsync(model, query, documents, field, raw, context.RequestAborted);
         DoorUsage.Count(context, tokens);
@@ -57,8 +57,8 @@ internal static class RerankEndpoint
     {
         var ranks = model.Card!.Ranks;
         int[][] texts = ranks
-            ? [.. documents.Select(text => model.Tokenizer.EncodePair(query, text))]
-            : [.. documents.Prepend(query).Select(text => model.Tokenizer.Encode(text, addSpecial: true))];
+            ? [.. documents.Select(text => model.RequireTokenizer().EncodePair(query, text))]
+            : [.. documents.Prepend(query).Select(text => model.RequireTokenizer().Encode(text, addSpecial: true))];
         if (!ranks)
             model.CheckInputs(texts[..1], "query");
         model.CheckInputs(ranks ? texts : texts[1..], field);
