@@ -50,7 +50,7 @@ internal sealed class CanaryReporter(PoolGovernance governance, ModelDirectory m
         // A new expert needs others to be compared with.
         var ensemble = models.List()
             .FirstOrDefault(m => m is { Expert: null, Consensus: null } && m.Members.Count > (brought is null ? 0 : 1) && m.Members.Any(e => e.Id == expert));
-        if ((ensemble is not null && pool is not { IsOnServer: true })
+        if ((ensemble is not null && pool is not { Tokenizers: null })
             || (brought is null && pool == models.Default && experts.SpecOf(expert) is not { Source.Kind: SourceKind.Server }))
             return report with { Target = ensemble is null or { Name: ModelDirectory.Mixture } ? null : new(ensemble.Name) };
         return report with { Check = new(true, $"The expert '{expert}' {(brought is null ? "" : "was loaded. It ")}is in no mixture, so there are no answers to compare.") };
@@ -62,7 +62,7 @@ internal sealed class CanaryReporter(PoolGovernance governance, ModelDirectory m
         var (before, after) = canary.Pool is { } named
             ? (configuration.Pools?.GetValueOrDefault(named.Family)?.Gate, named.Settings.Gate)
             : (configuration.Routing.Gate, canary.Routing.Gate);
-        return after is not null && after != before && decisions.Gates.GetValueOrDefault(after) is { } gate && pool.Tokenizers.Fingerprint is { } own && gate.Tokenizer != own
+        return after is not null && after != before && decisions.Gates.GetValueOrDefault(after) is { } gate && pool.Fingerprint is { } own && gate.Tokenizer != own
             ? "The gate was trained for a different tokenizer than this pool's experts use. Name its pool with --pool."
             : null;
     }

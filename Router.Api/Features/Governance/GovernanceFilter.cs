@@ -15,7 +15,7 @@ internal sealed class GovernanceFilter(PoolGovernance governance, GateArtifacts 
 
     public async ValueTask RouteAsync(AnswerRun run, CancellationToken cancellationToken)
     {
-        var gate = run.Plan.Settings.Ensemble?.GateHash is { } hash ? await BringAsync(hash, run.Model.Pool.Tokenizers.Fingerprint, cancellationToken) : null;
+        var gate = run.Plan.Settings.Ensemble?.GateHash is { } hash ? await BringAsync(hash, run.Model.Pool.Fingerprint, cancellationToken) : null;
         if (run.Plan.Settings.Kind == RequestKind.User)
         {
             var pool = governance.Of(run.Model.Pool);
@@ -33,7 +33,7 @@ internal sealed class GovernanceFilter(PoolGovernance governance, GateArtifacts 
     }
 
     public async ValueTask<IEnumerable<string>> FavouritesAsync(AnswerRequest request, ModelPool pool, CancellationToken cancellationToken) =>
-        request.Settings.Ensemble?.GateHash is { } hash ? (await BringAsync(hash, pool.Tokenizers.Fingerprint, cancellationToken)).Experts : [];
+        request.Settings.Ensemble?.GateHash is { } hash ? (await BringAsync(hash, pool.Fingerprint, cancellationToken)).Experts : [];
 
     /// <param name="tokenizer">Fingerprint of the one that the experts have.</param>
     /// <exception cref="ApiException">Invalid: there is no such gate, or it is of no use here. Unavailable: governance, which has it, does not answer.</exception>

@@ -55,8 +55,9 @@ internal sealed class LabelFilter(AnswerLabels answers, OverrideDesk overrides, 
 
     /// <summary>Without memories, which would give a quarantined prompt another hash.</summary>
     private static IEnumerable<string> PromptsOf(AnswerRun run) => run.Plan.Request.Added is { } added
-        ? [added.OriginalTokens is { } tokens ? run.Model.Tokenizer.Decode([.. tokens]) : added.OriginalText!]
-        : run.Plan.ForServers?.Select(request => request.Prompt + request.Suffix) ?? run.Plan.Prompts.Select(prompt => run.Model.Tokenizer.Decode(prompt.AsSpan()));
+        ? [added.OriginalTokens is { } tokens ? run.Model.RequireTokenizer().Decode([.. tokens]) : added.OriginalText!]
+        : run.Plan.ForServers?.Select(request => request.Prompt + request.Suffix)
+            ?? run.Plan.Prompts.Select(prompt => run.Model.RequireTokenizer().Decode(prompt.AsSpan()));
 
     private KnownLabel LabelOf(RequestPart part, string? before, string? purpose)
     {

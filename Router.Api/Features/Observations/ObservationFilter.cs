@@ -35,7 +35,7 @@ internal sealed class ObservationFilter(ObservationWindow window, RouterMeter me
     }
 
     public IChoiceObserver? Observe(Completion completion, CompletionChoice choice) =>
-        completion.Settings.Kind == RequestKind.User ? new ChoiceObserver(window, completion, choice, !completion.IsFromServer && !atHome.Contains(completion.Id), time) : null;
+        completion.Settings.Kind == RequestKind.User ? new ChoiceObserver(window, completion, choice, !atHome.Contains(completion.Id), time) : null;
 
     public void OnEnd(Completion completion, Ending ending, TimeSpan held)
     {
@@ -96,7 +96,8 @@ internal sealed class ObservationFilter(ObservationWindow window, RouterMeter me
                 _tokens.Add(token.Token);
             // No expert wrote the parts as one text after this prompt, so scoring it would say nothing of the mixture.
             // Nor can the agent repeat a prompt with an image.
-            if (showsText && choice is { Finish: not FinishReason.None, Parts.Count: 0 } && ImageCells.End(completion.PromptOf(choice)) == 0)
+            if (showsText && completion.Tokenizer is not null
+                && choice is { Finish: not FinishReason.None, Parts.Count: 0 } && ImageCells.End(completion.PromptOf(choice)) == 0)
                 window.OnAnswer(
                     completion.Id, completion.Tokenizer, completion.PromptOf(choice), CollectionsMarshal.AsSpan(_tokens),
                     choice.MeanLogProbability, choice.Drawn, completion.Family);

@@ -74,7 +74,7 @@ internal sealed class PoolGovernance(IMeshNode node, IPoolSource pools, ExpertDi
 
     public IEnumerable<string> FavouritesOf(ModelPool pool)
     {
-        var (sessions, tokenizer) = (Of(pool), pool.Tokenizers.Fingerprint);
+        var (sessions, tokenizer) = (Of(pool), pool.Fingerprint);
         var mesh = sessions.Routing.Current;
         var sides = new[] { mesh.Control, mesh.Candidate }.OfType<ArmRouting>().ToList();
         var single = sides.Select(side => sessions.AloneOf(mesh, side)).Append(_newest.Subject).OfType<ExpertId>().Select(name => experts.ExpertOf(name).Value);

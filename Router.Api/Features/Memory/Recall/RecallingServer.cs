@@ -95,7 +95,7 @@ internal sealed class RecallingServer(ModelServer server, KeptMemories kept, Mem
         private async ValueTask BeginAsync(AnswerEvent next, CancellationToken cancellationToken)
         {
             // Another server refuses a long prompt only after the start. Until it answers, the stream is just kept alive.
-            if (mayBeRefused && next is AnswerEvent.Started { Completion.IsFromServer: true } early)
+            if (mayBeRefused && next is AnswerEvent.Started { Completion.Tokenizer: null } early)
                 (_held, next) = (early, new AnswerEvent.Loading());
             else if ((_held ?? next) is AnswerEvent.Started started)
             {

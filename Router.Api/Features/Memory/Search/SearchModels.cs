@@ -24,7 +24,7 @@ internal sealed partial class SearchModels(ModelDirectory models, ExpertDirector
     /// <summary>A text that is too long keeps its start, and the token that ends it.</summary>
     private static int[] TokensOf(ModelLease lease, string text)
     {
-        var (tokens, max) = (lease.Tokenizer.Encode(text, addSpecial: true), Math.Min(MaxTokens, lease.Card!.ContextLength));
+        var (tokens, max) = (lease.RequireTokenizer().Encode(text, addSpecial: true), Math.Min(MaxTokens, lease.Card!.ContextLength));
         return tokens.Length <= max ? tokens : [.. tokens[..(max - 1)], tokens[^1]];
     }
 
@@ -46,7 +46,7 @@ internal sealed partial class SearchModels(ModelDirectory models, ExpertDirector
 
     private async Task<IReadOnlyList<float[]>?> EncodeAsync(ExpertId encoder, ModelLease lease, IReadOnlyList<string> texts, CancellationToken cancellationToken)
     {
-        if (lease.IsOnServer)
+        if (lease.Tokenizer is null)
             return (await lease.EmbedAsync(new("", texts), cancellationToken)).Vectors;
         // It is loaded only into memory that is free.
         residency.Preload(encoder, evicts: false);
