@@ -30,6 +30,9 @@ internal sealed class JoinedServer : IServer, IAsyncDisposable
 
     public IAsyncEnumerable<ServerEvent> AnswerAsync(ServerRequest request, CancellationToken cancellationToken) => For(request.Model).AnswerAsync(request, cancellationToken);
 
+    public Task<int?> CountAsync(ServerRequest request, CancellationToken cancellationToken) =>
+        For(request.Model).CountAsync(request, cancellationToken);
+
     public Task<ServerVectors> EmbedAsync(ServerTexts request, CancellationToken cancellationToken) => For(request.Model).EmbedAsync(request, cancellationToken);
 
     public Task UnloadAsync(string model, CancellationToken cancellationToken) => For(model).UnloadAsync(model, cancellationToken);

@@ -43,6 +43,13 @@ public sealed class ServerClient(Uri url, Func<string?> key, Func<string> mesh, 
         }
     }
 
+    public async Task<int?> CountAsync(ServerRequest request, CancellationToken cancellationToken)
+    {
+        var (program, model) = await FindAsync(request.Model, cancellationToken);
+        request = request with { Model = model.Listed.Name };
+        return await Deadline.RunAsync(ServerLimits.FirstPieceTimeout, time, token => program.CountAsync(request, token), cancellationToken);
+    }
+
     public async Task<ServerVectors> EmbedAsync(ServerTexts request, CancellationToken cancellationToken)
     {
         var (program, model) = await FindAsync(request.Model, cancellationToken);

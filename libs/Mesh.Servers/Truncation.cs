@@ -8,6 +8,7 @@ namespace Mesh.Servers;
 /// <summary>Shortens what is too long, if the client allows that. Only the server can count tokens, so it is asked again.</summary>
 internal static class Truncation
 {
+    /// <summary>A router shortens a conversation first, unless it is of an earlier release or the context's length is not listed.</summary>
     public static async Task<OpenAnswer> OpenAsync(ServerProgram program, ServerRequest request, KnownModel model, CancellationToken cancellationToken)
     {
         while (true)

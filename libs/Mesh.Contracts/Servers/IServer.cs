@@ -10,6 +10,10 @@ public interface IServer
     /// <summary>The last event, and no other, is an <see cref="ServerEventKind.End"/>.</summary>
     IAsyncEnumerable<ServerEvent> AnswerAsync(ServerRequest request, CancellationToken cancellationToken);
 
+    /// <summary>The tokens of a conversation's prompt. The model does not read it.</summary>
+    /// <returns>Null: the server does not count, or not this conversation.</returns>
+    Task<int?> CountAsync(ServerRequest request, CancellationToken cancellationToken);
+
     Task<ServerVectors> EmbedAsync(ServerTexts request, CancellationToken cancellationToken);
 
     /// <summary>Has the server free the model's memory.</summary>

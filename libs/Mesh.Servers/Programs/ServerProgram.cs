@@ -24,6 +24,9 @@ internal abstract class ServerProgram(ServerHttp http, string name, string? phra
 
     public abstract Task<OpenAnswer> OpenAsync(ServerRequest request, KnownModel model, CancellationToken cancellationToken);
 
+    /// <inheritdoc cref="IServer.CountAsync"/>
+    public virtual Task<int?> CountAsync(ServerRequest request, CancellationToken cancellationToken) => Task.FromResult<int?>(null);
+
     public abstract Task<ServerVectors> EmbedAsync(ServerTexts request, CancellationToken cancellationToken);
 
     public virtual Task UnloadAsync(KnownModel model, CancellationToken cancellationToken) =>

@@ -8,10 +8,10 @@ using Mesh.Servers.Wire;
 namespace Mesh.Servers.Relaying;
 
 /// <summary>The body of a POST. It has exactly one of its fields.</summary>
-internal sealed record RelayCall(ServerRequest? Answer = null, ServerTexts? Embed = null, string? Unload = null);
+internal sealed record RelayCall(ServerRequest? Answer = null, ServerTexts? Embed = null, string? Unload = null, ServerRequest? Count = null);
 
 /// <summary>A line of the reply. It has one of its fields.</summary>
-/// <param name="Tokens">Ends the reply to a call that embeds or unloads.</param>
+/// <param name="Tokens">Ends the reply to a call that embeds, counts or unloads.</param>
 internal sealed record RelayLine(ServerEvent? Event = null, float[]? Vector = null, int? Tokens = null, RelayFault? Fault = null)
 {
     /// <summary>Throws the line's fault, if it has one.</summary>

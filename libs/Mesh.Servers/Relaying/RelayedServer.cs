@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Mesh.Contracts.Requests;
 using Mesh.Contracts.Servers;
 using Mesh.Servers.Wire;
 
@@ -10,6 +11,21 @@ public sealed class RelayedServer(Func<HttpContent, CancellationToken, Task<Http
 {
     public IAsyncEnumerable<ServerEvent> AnswerAsync(ServerRequest request, CancellationToken cancellationToken) =>
         AnswerStream.ReadAsync(async token => new(await PostAsync(new(Answer: request), token), new Parser(request)), time, cancellationToken);
+
+    public async Task<int?> CountAsync(ServerRequest request, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var (_, tokens) = await Deadline.RunAsync(
+                ServerLimits.FirstPieceTimeout, time, token => CallAsync(new(Count: request), 0, token), cancellationToken);
+            return tokens is > 0 and <= ServerLimits.MaxTokenCount ? tokens : null;
+        }
+        catch (ApiException)
+        {
+            // A machine of an earlier release does not know this call.
+            return null;
+        }
+    }
 
     public async Task<ServerVectors> EmbedAsync(ServerTexts request, CancellationToken cancellationToken)
     {

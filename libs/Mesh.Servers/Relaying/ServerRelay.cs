@@ -21,17 +21,20 @@ public static class ServerRelay
         {
             switch (await ReadAsync(request, cancellationToken))
             {
-                case ({ } answer, null, null) when IsWhole(answer):
+                case ({ } answer, null, null, null) when IsWhole(answer):
                     await foreach (var piece in server.AnswerAsync(answer, cancellationToken))
                         await WriteAsync(new(Event: piece));
                     break;
-                case (null, { Model: not null } texts, null) when IsWhole(texts.Texts):
+                case (null, { Model: not null } texts, null, null) when IsWhole(texts.Texts):
                     var reply = await server.EmbedAsync(texts, cancellationToken);
                     foreach (var vector in reply.Vectors)
                         await WriteAsync(new(Vector: vector));
                     await WriteAsync(new(Tokens: reply.Tokens));
                     break;
-                case (null, null, { } model):
+                case (null, null, null, { } chat) when IsWhole(chat):
+                    await WriteAsync(new(Tokens: await server.CountAsync(chat, cancellationToken) ?? 0));
+                    break;
+                case (null, null, { } model, null):
                     await server.UnloadAsync(model, cancellationToken);
                     await WriteAsync(new(Tokens: 0));
                     break;

@@ -11,6 +11,9 @@ internal sealed class LlamaProgram(ServerHttp http) : OpenAIProgram(http, Option
 
     public override Task<IReadOnlyList<KnownModel>> ListAsync(CancellationToken cancellationToken) => _models.ListAsync(ModelOf, cancellationToken);
 
+    public override Task<int?> CountAsync(ServerRequest request, CancellationToken cancellationToken) =>
+        CountAtAsync("v1/chat/completions/input_tokens", "input_tokens", request, cancellationToken);
+
     public override async Task<OpenAnswer> OpenAsync(ServerRequest request, KnownModel model, CancellationToken cancellationToken)
     {
         // This loads the model, as the request would.

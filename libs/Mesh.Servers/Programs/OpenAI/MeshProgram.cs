@@ -7,6 +7,9 @@ namespace Mesh.Servers.Programs.OpenAI;
 /// <summary>Another mesh. It refuses by itself what it cannot obey.</summary>
 internal sealed class MeshProgram(ServerHttp http) : OpenAIProgram(http, OptionTable.Mesh, "mesh", "another mesh")
 {
+    public override Task<int?> CountAsync(ServerRequest request, CancellationToken cancellationToken) =>
+        CountAtAsync("v1/tokenize", "count", request, cancellationToken);
+
     public override Task<OpenAnswer> OpenAsync(ServerRequest request, KnownModel model, CancellationToken cancellationToken)
     {
         Refuse.ContinuingIf(request is { Continues: true, Messages: [.., { Reasoning.Length: > 0 } or { Calls.Count: > 0 }] }, "an answer that has reasoning or calls");

@@ -48,6 +48,17 @@ internal abstract class OpenAIProgram(ServerHttp http, OptionTable options, stri
         CallsTools = true,
     };
 
+    /// <param name="field">Where the reply has the number.</param>
+    protected async Task<int?> CountAtAsync(string path, string field, ServerRequest request, CancellationToken cancellationToken)
+    {
+        var body = new JsonObject { ["model"] = request.Model, ["messages"] = ChatMessages.Of(request.Messages, ReasoningFields) };
+        if (request.Tools.Count > 0)
+            body["tools"] = ClientJson.Tools(request);
+        AddTemplateFields(body, request);
+        var reply = await Http.AskAsync(path, body, cancellationToken);
+        return reply.Status == 200 && reply.Body.At(field).Int() is > 0 and <= ServerLimits.MaxTokenCount and var tokens ? tokens : null;
+    }
+
     protected static string PathOf(ServerRequest request) => request.Prompt is null ? "v1/chat/completions" : "v1/completions";
 
     /// <summary>The options, and the fields that OpenAI has.</summary>

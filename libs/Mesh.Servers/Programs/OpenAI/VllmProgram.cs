@@ -11,6 +11,9 @@ internal sealed class VllmProgram(ServerHttp http) : OpenAIProgram(http, OptionT
     /// <summary>The field was renamed, and each version ignores the name that it does not know.</summary>
     protected override string[] ReasoningFields => ["reasoning", "reasoning_content"];
 
+    public override Task<int?> CountAsync(ServerRequest request, CancellationToken cancellationToken) =>
+        CountAtAsync("tokenize", "count", request, cancellationToken);
+
     public override async Task<OpenAnswer> OpenAsync(ServerRequest request, KnownModel model, CancellationToken cancellationToken)
     {
         RefuseCommon(request, model.Listed);
