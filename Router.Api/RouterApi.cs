@@ -64,7 +64,7 @@ public static class RouterApi
         services.AddObservations();
         services.AddLabels();
         services.AddMemories();
-        services.AddHttpContextAccessor().AddSingleton<ImageFetcher>().AddSingleton<IImageLoader, ImageLoader>();
+        services.AddHttpContextAccessor().AddSingleton<ImageFetcher>().AddSingleton<ImageConverter>().AddSingleton<IImageLoader, ImageLoader>();
         services.AddSingleton(CreateServer);
         services.AddSingleton<AnswerBuffers>().AddSingleton<RouterClock>().AddSingleton<SettingsReader>().AddSingleton<Responder>();
         services.AddAdmin();

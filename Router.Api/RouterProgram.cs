@@ -1,5 +1,7 @@
+using Mesh.Inference.Images;
 using Router.Api.Features.Audits;
 using Router.Api.Http.Security;
+using Router.Api.Protocols.Reading.Images;
 using Router.Api.Workers;
 using ServiceDefaults;
 
@@ -10,6 +12,9 @@ public static class RouterProgram
 {
     /// <summary>The first argument of the child process that tries a tokenizer.</summary>
     public const string TrialCommand = TokenizerTrial.Command;
+
+    /// <summary>The first argument of the child process that converts an image for another server.</summary>
+    public const string ConvertCommand = ImageConverter.Command;
 
     public static Service Service => new(Add, RouterApi.MapRouterApi);
 
@@ -22,6 +27,9 @@ public static class RouterProgram
 
     /// <returns>The exit code.</returns>
     public static int TryTokenizer(string file) => TokenizerTrial.Run(file);
+
+    /// <returns>The exit code.</returns>
+    public static int ConvertImage(string maxPixels) => int.TryParse(maxPixels, out var pixels) ? ConverterProgram.Run(pixels) : 1;
 
     /// <param name="words">Those after <c>keys</c>.</param>
     /// <returns>The exit code.</returns>

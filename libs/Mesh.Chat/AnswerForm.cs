@@ -21,15 +21,15 @@ public readonly record struct AnswerForm(Rule? Grammar = null, ToolSet? Tools = 
     public OutputFormat? Format { get; private init; }
 
     /// <summary>The prompt still tells of the tools, so that the cache has it, but the answer is text.</summary>
-    private bool ForbidsCalls { get; init; }
+    public bool ForbidsCalls { get; private init; }
 
     private bool IsFree => Grammar is null && Tools?.IsForced != true;
 
     public static AnswerForm Of(OutputFormat? format, ToolSet? tools = null, JsonObject? template = null) => new(format?.Rule, tools, template) { Format = format };
 
     /// <summary>The form for the next answer of this conversation. A model whose template knows no tools may repeat one call for ever.</summary>
-    public AnswerForm After(IReadOnlyList<ChatTurn> turns, ITokenizer tokenizer) =>
-        Tools is not { Mode: ToolMode.Auto } || !RepeatedCalls.End(turns) || tokenizer.Calls is not null ? this
+    public AnswerForm After(IReadOnlyList<ChatTurn> turns, Func<bool> knowsCalls) =>
+        Tools is not { Mode: ToolMode.Auto } || !RepeatedCalls.End(turns) || knowsCalls() ? this
         : Grammar is null ? this with { ForbidsCalls = true } : this with { Tools = null };
 
     /// <summary>An answer that must have a form has it from its first token on, unless the request asks for reasoning.</summary>

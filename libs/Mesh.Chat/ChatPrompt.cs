@@ -60,9 +60,7 @@ public static class ChatPrompt
     private static IReadOnlyList<(string, bool)> Arrange(ITokenizer tokenizer, IReadOnlyList<ChatTurn> turns, ChatEnd end, JsonObject? variables, ToolSet? tools)
     {
         var (isKnown, isPlain) = (tokenizer.Calls is not null, tools is null && TemplateFit.IsPlain(turns));
-        // What goes on behind a call is text: no template ends inside of one.
-        if (!isKnown || (end == ChatEnd.Open && turns[^1].Calls.Count > 0))
-            turns = ToolPrompt.Tell(turns);
+        turns = Arrangements.WithReadableCalls(turns, isKnown, end);
         if (!isKnown && tools is not null)
             turns = ToolPrompt.Add(turns, tools);
         string[]? definitions = isKnown && tools is not null ? [.. tools.Tools.Select(tool => tool.Definition)] : null;

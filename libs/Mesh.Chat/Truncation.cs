@@ -26,13 +26,12 @@ public static class Truncation
             : MarkupOf(tokenizer, new("assistant", "") { Calls = [new(SampleId, "x", "{}")] }, new("tool", "x") { CallId = SampleId }) - 2 * turnMarkup;
         int[] sizes = [.. turns.Select(turn => turnMarkup + Count(turn.Content) + turn.Images.Sum(image => image.Tokens?.Count ?? 0)
             + turn.Calls.Sum(call => Math.Max(0, callMarkup) + Count(call.Arguments)))];
-        var free = room - sizes.TakeWhile((_, i) => turns[i].Role == "system").Sum() - (form.Tools?.Tools.Sum(tool => Count(tool.Definition)) ?? 0);
-        var cuts = Cuts(turns, sizes, StepOf(free));
+        var cuts = Steps(room - (form.Tools?.Tools.Sum(tool => Count(tool.Definition)) ?? 0), turns, sizes);
         // A later cut leaves a shorter prompt, so halving finds the first one that fits.
         for (var (low, high) = (0, cuts.Count - 1); low <= high;)
         {
             var middle = (low + high) / 2;
-            var shorter = ChatPrompt.Encode(tokenizer, From(cuts[middle], turns, sizes, free), form, end);
+            var shorter = ChatPrompt.Encode(tokenizer, cuts[middle](), form, end);
             if (shorter.Length > room)
                 low = middle + 1;
             else
@@ -41,6 +40,18 @@ public static class Truncation
         return prompt;
 
         int Count(string text) => tokenizer.Encode(text).Length;
+    }
+
+    /// <summary>The tokens for a prompt. The answer gets the room that was asked for, up to half the window, or a quarter of it.</summary>
+    public static int RoomIn(int window, int? maxTokens) => window - Math.Min(maxTokens ?? window / 4, window / 2);
+
+    /// <summary>The shorter forms of a conversation, the longest first. Each is made when it is called.</summary>
+    /// <param name="room">The tokens that the tools leave for the turns.</param>
+    /// <param name="sizes">The tokens of each turn. An estimate will do.</param>
+    public static List<Func<IReadOnlyList<ChatTurn>>> Steps(int room, IReadOnlyList<ChatTurn> turns, int[] sizes)
+    {
+        var free = room - sizes.TakeWhile((_, i) => turns[i].Role == "system").Sum();
+        return Cuts(turns, sizes, StepOf(free)).ConvertAll<Func<IReadOnlyList<ChatTurn>>>(cut => () => From(cut, turns, sizes, free));
     }
 
     /// <summary>The end of a text that has no turns, at most <paramref name="room"/> tokens of it.</summary>

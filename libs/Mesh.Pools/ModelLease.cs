@@ -85,6 +85,9 @@ public sealed class ModelLease : IDisposable
     /// <exception cref="ApiException">Invalid: the model has no <see cref="Tokenizer"/>.</exception>
     public ITokenizer RequireTokenizer() => Tokenizer ?? throw ApiErrors.NoTokenizer("model");
 
+    /// <summary>Whether its chat template has a form for tools and their calls.</summary>
+    public bool KnowsCalls() => Tokenizer is { } own ? own.Calls is not null : Cards.Any(card => card.Details is { CallsTools: true });
+
     /// <summary>Of a large ensemble, draws the experts that this request considers. Before <see cref="LoadAsync"/>; without it they are the first ones.</summary>
     /// <param name="options">The settings that the request is answered with.</param>
     /// <param name="favourites">Of this request, beside those of <see cref="IPoolRules.FavouritesOf"/>.</param>

@@ -39,19 +39,8 @@ internal sealed class AnswerPlanner(ModelDirectory models, IRoutingFilter[] filt
         var model = await AwaitModelAsync(models.LeaseAsync(settings.Model, needs, cancellationToken).AsTask(), sink, cancellationToken);
         try
         {
-            request = TagDefaults.Apply(request, model, defaultTokens);
-            if (request.Input is AnswerInput.Chat chat && model.Tokenizer is not null)
-            {
-                var form = ThinkingDefaults.Apply(settings.Form, model).After(chat.Turns, model.RequireTokenizer());
-                request = request with { Settings = request.Settings with { Form = form } };
-            }
-            ImageRefusal.Check(request.Input.Images, model);
             var readers = new HashSet<ExpertPeer>();
-            if (model.Sees)
-            {
-                var (input, files) = await AwaitModelAsync(images!.PlanAsync(request.Input, model, readers, cancellationToken), sink, cancellationToken);
-                request = request with { Input = input, Images = files };
-            }
+            request = await AwaitModelAsync(RepairAsync(request, model, readers, cancellationToken), sink, cancellationToken);
             var maxTokens = request.Settings.MaxTokens ?? Math.Min(request.DefaultMaxTokens, defaultTokens);
             request = AddedTextCheck.Apply(request, model, maxTokens);
             if (model.Tokenizer is null)
@@ -73,6 +62,35 @@ internal sealed class AnswerPlanner(ModelDirectory models, IRoutingFilter[] filt
             model.Dispose();
             throw;
         }
+    }
+
+    /// <summary>The tokens of a conversation's prompt, as an answer would report them.</summary>
+    /// <exception cref="ApiException">The request is refused, or nobody could count it.</exception>
+    public async Task<int> CountAsync(AnswerRequest request, ModelLease model, CancellationToken cancellationToken)
+    {
+        request = await RepairAsync(request, model, [], cancellationToken);
+        return model.Tokenizer is not null ? PromptWriter.Write(request, model)[0].Length : await model.AskServersAsync(attempt =>
+        {
+            var template = new ServerTemplate(ServerRequests.Of(request)[0], attempt);
+            return template.OfferAsync(((AnswerInput.Chat)request.Input).Turns, template.CountAsync);
+        }, cancellationToken);
+    }
+
+    /// <summary>What every source gets: the model's defaults, an end to repeated calls, and images that can be read.</summary>
+    private async Task<AnswerRequest> RepairAsync(
+        AnswerRequest request, ModelLease model, HashSet<ExpertPeer> readers, CancellationToken cancellationToken)
+    {
+        request = TagDefaults.Apply(request, model, defaultTokens);
+        if (request.Input is AnswerInput.Chat chat)
+        {
+            var form = ThinkingDefaults.Apply(request.Settings.Form, model).After(chat.Turns, model.KnowsCalls);
+            request = request with { Settings = request.Settings with { Form = form } };
+        }
+        ImageRefusal.Check(request.Input.Images, model);
+        if (!model.Sees)
+            return request;
+        var (input, files) = await images!.PlanAsync(request.Input, model, readers, cancellationToken);
+        return request with { Input = input, Images = files };
     }
 
     private async Task<List<string>> FavouritesAsync(AnswerRequest request, ModelPool pool, CancellationToken cancellationToken)

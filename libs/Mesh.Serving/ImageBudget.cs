@@ -16,4 +16,8 @@ internal static class ImageBudget
         ImageDetail.High => setting ?? ImageTokenLimits.Max,
         _ => setting ?? replicas.Min() ?? ImageTokenLimits.Cpu,
     };
+
+    /// <summary>The same limit in pixels, for a model that reads files. A token is about 32 by 32, and the default is the server's.</summary>
+    public static int PixelsOf(ImageDetail detail, int? setting) =>
+        Of(detail, setting, [ImageTokenLimits.Max]) is < ImageTokenLimits.Max and var tokens ? tokens * 32 * 32 : ImageLimits.Pixels;
 }

@@ -10,13 +10,15 @@ using Mesh.Serving.Requests;
 namespace Mesh.Serving;
 
 /// <summary>
-/// Gives the images of a request their tokens. Only an expert's encoder knows those, so the model is loaded first. No projector runs yet, so a broken file or a prompt
-/// that is too long is refused before the long work begins. Safe for concurrent use.
+/// Gives the images of a request their tokens, or plain files for a model that takes none. An earlier image that cannot be read becomes a note.
+/// Only an expert's encoder knows the tokens, so the model is loaded first. No projector runs yet, so a broken file or a prompt that is
+/// too long is refused before the long work begins. Safe for concurrent use.
 /// </summary>
 /// <param name="maxImageTokens">See <see cref="ImageBudget"/>.</param>
 internal sealed class ImagePlanner(IImageLoader loader, int? maxImageTokens, TimeProvider time)
 {
     private const int MaxReplicas = 3, MaxKnownTokens = 4 << 20;
+    private const string TooLarge = "As PNG or JPEG files, the request's images are too large together.";
 
     /// <summary>The tokens of earlier turns' images. Only trusted replicas add to it.</summary>
     private readonly ConcurrentDictionary<(string Models, string Hash, int MaxTokens), int[]> _known = [];
@@ -29,18 +31,33 @@ internal sealed class ImagePlanner(IImageLoader loader, int? maxImageTokens, Tim
     {
         var loaded = await LoadAsync(input, cancellationToken);
         await model.LoadAsync(0, 0, cancellationToken);
-        var (planned, files) = (new Queue<ImagePart>(), new List<ImageFile>());
-        foreach (var (part, (file, fault)) in input.Images.Zip(loaded))
-        {
-            var read = file is null ? null
-                : model.Tokenizer is null ? part with { Tokens = [] } : await TokenizeAsync(file, part, model, readers, cancellationToken);
-            // A replica's own words must not get into the prompt.
-            planned.Enqueue(read ?? part with { Source = new InvalidImage(part.Source.Path, fault ?? "Its file is broken or cut off.") });
-            if (read is not null)
-                files.Add(file!);
-        }
-        input = input.WithImages(_ => planned.Dequeue());
+        var (parts, bytes, next) = (input.Images.ToArray(), 0L, 0);
+        // As in the loader, the limit leaves out the oldest.
+        foreach (var i in Enumerable.Range(0, parts.Length).OrderBy(i => parts[i].IsInQuestion ? int.MinValue : -i))
+            parts[i] = loaded[i].File is { } file ? await ReadAsync(file, parts[i]) : LeftOut(parts[i], loaded[i].Fault!);
+        input = input.WithImages(_ => parts[next++]);
+        ImageFile[] files = [.. loaded.Where((_, i) => parts[i].Source is not InvalidImage).Select(one => one.File!)];
         return (input is AnswerInput.Chat chat ? chat with { Turns = [.. chat.Turns.Select(Attachments.WithoutInvalidImages)] } : input, files);
+
+        async Task<ImagePart> ReadAsync(ImageFile file, ImagePart part)
+        {
+            try
+            {
+                if (model.Tokenizer is not null)
+                    return await TokenizeAsync(file, part, model, readers, cancellationToken);
+                var plain = await loader.ConvertAsync(file, ImageBudget.PixelsOf(part.Detail, maxImageTokens), cancellationToken);
+                return (bytes += plain.Length) <= ImageLimits.RequestBytes ? part with { Tokens = [], Converted = plain }
+                    : part.IsInQuestion ? throw new ImageException(TooLarge) : LeftOut(part, TooLarge);
+            }
+            catch (ImageException fault)
+            {
+                // A replica's own words must not get into the prompt.
+                return fault.IsInvalid && !part.IsInQuestion ? LeftOut(part, "Its file is broken or cut off.")
+                    : throw ErrorOf(fault, part.Source.Path);
+            }
+        }
+
+        static ImagePart LeftOut(ImagePart part, string reason) => part with { Source = new InvalidImage(part.Source.Path, reason) };
     }
 
     /// <summary>The input keeps its files, so a later call downloads nothing.</summary>
@@ -53,8 +70,7 @@ internal sealed class ImagePlanner(IImageLoader loader, int? maxImageTokens, Tim
         ? ApiErrors.InvalidImage(path, fault.Message)
         : new(ErrorKind.Internal, fault.Message, code: "image_encoder_failed");
 
-    /// <returns>Null: an earlier turn's file cannot be decoded.</returns>
-    private async Task<ImagePart?> TokenizeAsync(
+    private async Task<ImagePart> TokenizeAsync(
         ImageFile file, ImagePart part, ModelLease model, ISet<ExpertPeer> readers, CancellationToken cancellationToken)
     {
         var replicas = model.Pool.Experts.Peers.Where(model.Routing.Current.Experts.Admits).ToArray();
@@ -75,10 +91,6 @@ internal sealed class ImagePlanner(IImageLoader loader, int? maxImageTokens, Tim
             catch (ExpertUnreachableException fault)
             {
                 reason = model.MaySpeak ? fault.Message : throw ApiErrors.Halted();
-            }
-            catch (ImageException fault)
-            {
-                return fault.IsInvalid && !part.IsInQuestion ? null : throw ErrorOf(fault, part.Source.Path);
             }
         throw ApiErrors.NoExperts(reason);
     }

@@ -59,6 +59,10 @@ public sealed class ModelServer
         await new ConsensusRun(plan, AnswerAsMemberAsync, sink, _log).RunAsync(cancellationToken);
     }
 
+    /// <inheritdoc cref="AnswerPlanner.CountAsync"/>
+    public Task<int> CountAsync(AnswerRequest request, ModelLease model, CancellationToken cancellationToken) =>
+        _planner.CountAsync(request, model, cancellationToken);
+
     /// <summary>The turns with their images' tokens, for a count. If the lease sees, that loads its model.</summary>
     /// <exception cref="ApiException">An image is refused, or no expert could read it.</exception>
     public async Task<IReadOnlyList<ChatTurn>> TokenizeImagesAsync(IReadOnlyList<ChatTurn> turns, ModelLease model, CancellationToken cancellationToken)

@@ -15,8 +15,8 @@ public sealed class ModelDirectoryTests : IAsyncLifetime
     {
         using var mixture = await LeaseAsync("mesh", Write);
         using var other = await LeaseAsync("other", Write);
-        Assert.Equal((_mesh.Models.Pools[0], null, "A"), (mixture.Pool, mixture.Only?.Value, mixture.Tokenizer.ChatTemplate));
-        Assert.Equal((_mesh.Models.Pools[1], "other", "B"), (other.Pool, other.Only?.Value, other.Tokenizer.ChatTemplate));
+        Assert.Equal((_mesh.Models.Pools[0], null, "A"), (mixture.Pool, mixture.Only?.Value, mixture.Tokenizer!.ChatTemplate));
+        Assert.Equal((_mesh.Models.Pools[1], "other", "B"), (other.Pool, other.Only?.Value, other.Tokenizer!.ChatTemplate));
     }
 
     [Fact]

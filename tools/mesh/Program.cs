@@ -9,13 +9,15 @@ using Mesh.Tool.Verbs;
 using Mesh.Tool.Verbs.Everyday;
 using Router.Api;
 
-if (args is not [GpuProbe.Command or EncoderProgram.Command or RouterProgram.TrialCommand or WorkerProcess.Command, ..])
+if (args is not [GpuProbe.Command or EncoderProgram.Command or RouterProgram.TrialCommand or RouterProgram.ConvertCommand
+    or WorkerProcess.Command, ..])
     StandardStreams.Guard();
 
 // This program is also each of its own child processes. They and `mesh serve` start sooner without the parser of all commands.
 return await (args switch
 {
     [GpuProbe.Command, .. var words] => ProbeGpu(words),
+    [RouterProgram.ConvertCommand, var pixels] => ConvertImage(pixels),
     [EncoderProgram.Command] => EncodeImages(),
     [RouterProgram.TrialCommand, var file] => TryTokenizer(file),
     [WorkerProcess.Command] => WorkerProcess.RunChildAsync(),
@@ -29,6 +31,8 @@ return await (args switch
 static Task<int> ProbeGpu(string[] words) => Task.FromResult(GpuProbe.Run(words));
 
 static Task<int> EncodeImages() => Task.FromResult(EncoderProgram.Run());
+
+static Task<int> ConvertImage(string pixels) => Task.FromResult(RouterProgram.ConvertImage(pixels));
 
 static Task<int> TryTokenizer(string file) => Task.FromResult(RouterProgram.TryTokenizer(file));
 

@@ -1,7 +1,5 @@
-using Mesh.Chat;
 using Mesh.Pools;
 using Mesh.Serving;
-using Mesh.Serving.Requests;
 using Router.Api.Http;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
@@ -28,17 +26,18 @@ internal static class MessageEndpoints
     private static async Task CountAsync(HttpContext context, SettingsReader reader, ModelDirectory models, ModelServer server)
     {
         var request = await RequestBody.ReadAsync(context, body => MessageRequest.Read(body, reader));
-        var (chat, needs) = ((AnswerInput.Chat)request.Input, new ModelNeeds(ModelUse.Inspect, request.Settings.Ensemble?.Experts));
-        if (chat.Images.Any())
-            needs = needs with { HasImages = true, OwnMachines = OwnMachines.AreDemanded(context.Request) || request.Settings.Ensemble is { OwnMachines: true } };
+        var needs = new ModelNeeds(ModelUse.Inspect, request.Settings.Ensemble?.Experts)
+        {
+            HasImages = request.Input.Images.Any(),
+            // A server is given the text to count it.
+            OwnMachines = OwnMachines.AreDemanded(context.Request) || request.Settings.Ensemble is { OwnMachines: true },
+        };
         using var model = await models.LeaseAsync(request.Settings.Model, needs, context.RequestAborted);
-        var turns = await server.TokenizeImagesAsync(chat.Turns, model, context.RequestAborted);
-        var form = ThinkingDefaults.Apply(request.Settings.Form, model);
-        var prompt = ChatPrompt.Encode(model.RequireTokenizer(), TagDefaults.Turns(turns, model), form, chat.End);
+        var tokens = await server.CountAsync(request, model, context.RequestAborted);
         await context.SendJsonAsync(json =>
         {
             json.WriteStartObject();
-            json.WriteNumber("input_tokens"u8, prompt.Length);
+            json.WriteNumber("input_tokens"u8, tokens);
             json.WriteEndObject();
         });
     }

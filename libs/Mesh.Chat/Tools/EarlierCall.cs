@@ -1,6 +1,8 @@
+using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using Mesh.Contracts.Requests;
+using Mesh.Contracts.Texts;
 
 namespace Mesh.Chat.Tools;
 
@@ -24,6 +26,10 @@ public static class EarlierCall
     public static string? Text(in JsonFields owner, string field) => !owner.TryGet(field, out var value) ? null
         : value.ValueKind == JsonValueKind.String ? JsonFields.TextOf(value, owner.Path(field))
         : JsonSerializer.Serialize(JsonCopy.Of(value, owner.Path(field)), Readable);
+
+    /// <summary>The arguments for a reader that takes only a JSON object. Any other text becomes a field of one.</summary>
+    public static string AsObject(string arguments) => string.IsNullOrWhiteSpace(arguments) ? "{}"
+        : CallArguments.AreWhole(Encoding.UTF8.GetBytes(arguments)) ? arguments : JsonSerializer.Serialize(new { arguments }, Readable);
 
     private static string? Start(string? text, int length) => string.IsNullOrEmpty(text) ? null
         : text.Length <= length ? text : text[..(char.IsLowSurrogate(text[length]) ? length - 1 : length)];

@@ -5,6 +5,8 @@ namespace Mesh.Contracts.Requests;
 /// <summary>The errors of the API, in OpenAI's words where it has them.</summary>
 public static class ApiErrors
 {
+    public const string TooLong = "context_length_exceeded";
+
     public const string UnsupportedValue = "unsupported_value";
     public const string MeshHalted = "mesh_halted";
     public const string NoneReady = "no_experts";
@@ -38,7 +40,7 @@ public static class ApiErrors
     public static ApiException ContextLength(string parameter, int tokens, int limit, ContextLimit cause = ContextLimit.Model)
     {
         var overflow = new Overflow(tokens, limit, cause);
-        return new(ErrorKind.Invalid, overflow.ForOpenAI(parameter), parameter, "context_length_exceeded") { Overflow = overflow };
+        return new(ErrorKind.Invalid, overflow.ForOpenAI(parameter), parameter, TooLong) { Overflow = overflow };
     }
 
     public static ApiException NoExperts(string message) =>

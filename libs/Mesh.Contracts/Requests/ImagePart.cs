@@ -29,6 +29,9 @@ public sealed record ImagePart(ImageSource Source, int Start, int Length)
     /// <summary>What the model reads for the image. Null until the request is planned, and for a model without a projector.</summary>
     public IReadOnlyList<int>? Tokens { get; init; }
 
+    /// <summary>The file for a model that reads files. Its <see cref="Tokens"/> are then empty.</summary>
+    public ReadOnlyMemory<byte> Converted { get; init; }
+
     /// <summary>The texts before, between and behind the images: one more than there are images.</summary>
     public static IEnumerable<string> Split(string text, IReadOnlyList<ImagePart> images)
     {
@@ -58,4 +61,9 @@ public interface IImageLoader
     /// <returns>One for each image, in their order. Files are within <see cref="ImageLimits"/> and of a known format, but not decoded yet.</returns>
     /// <exception cref="ApiException">Invalid: an image of the question cannot be had. The message names it and the cause.</exception>
     Task<IReadOnlyList<LoadedImage>> LoadAsync(IReadOnlyList<ImagePart> images, CancellationToken cancellationToken);
+
+    /// <summary>The picture as the mesh's own models see it, in a file that every server reads: an upright, opaque PNG or JPEG.</summary>
+    /// <param name="maxPixels">A larger picture is scaled down.</param>
+    /// <exception cref="ImageException">The file is broken.</exception>
+    Task<ReadOnlyMemory<byte>> ConvertAsync(ImageFile file, int maxPixels, CancellationToken cancellationToken);
 }

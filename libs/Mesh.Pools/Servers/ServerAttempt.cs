@@ -41,6 +41,10 @@ public sealed class ServerAttempt : IDisposable
     /// <summary>As this server calls it.</summary>
     public string Model => _replica.Model.Name;
 
+    public ServerModel Listed => _replica.Model;
+
+    public ServerPace Pace => _replica.Pace;
+
     /// <summary>The token for the call.</summary>
     public CancellationToken Stopped => _stop.Token;
 

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Mesh.Contracts.Experts;
 
 namespace Mesh.Pools.Servers;
@@ -21,6 +22,7 @@ public sealed class ServerPace(TimeProvider time)
     private static readonly TimeSpan FailurePause = TimeSpan.FromSeconds(10);
 
     private readonly Lock _gate = new();
+    private readonly ConcurrentDictionary<PromptPrefix, int> _counted = [];
     private HashSet<int> _newer = [], _older = [];
     private double _token, _promptToken;
     private long _measuredAt, _failedAt = long.MinValue;
@@ -38,6 +40,16 @@ public sealed class ServerPace(TimeProvider time)
 
     /// <summary>The answers that have begun. Others wait in the server's queue.</summary>
     internal int Writing => Volatile.Read(ref _writing);
+
+    /// <summary>The tokens that the server has counted for a start of this conversation; 0 if it has counted none.</summary>
+    public int CountedTokens(IEnumerable<PromptPrefix> prefixes) => prefixes.Max(prefix => _counted.GetValueOrDefault(prefix));
+
+    public void OnCounted(PromptPrefix conversation, int tokens)
+    {
+        if (_counted.Count >= MaxConversations)
+            _counted.Clear();
+        _counted[conversation] = tokens;
+    }
 
     internal void AddWriting(int count) => Interlocked.Add(ref _writing, count);
 

@@ -1,5 +1,6 @@
+using System.Text;
+using Mesh.Chat;
 using Mesh.Chat.Tools;
-using Mesh.Contracts.Images;
 using Mesh.Contracts.Requests;
 using Mesh.Contracts.Servers;
 using Mesh.Pools.Servers;
@@ -10,7 +11,7 @@ namespace Mesh.Serving.Requests;
 /// <summary>Turns a request into what another server is asked. It refuses what no server can do; each server's client refuses the rest.</summary>
 internal static class ServerRequests
 {
-    private const int CharactersPerToken = 4, TokensPerImage = 500;
+    private const int CharactersPerToken = 4, TokensPerImage = 500, TokensPerMessage = 5;
 
     /// <returns>One for each prompt, still without its model, its limit and its stop strings.</returns>
     /// <exception cref="ApiException">Invalid: no server can obey it.</exception>
@@ -22,7 +23,7 @@ internal static class ServerRequests
         var common = new ServerRequest("", 1)
         {
             Options = ServerOptions.Of(settings),
-            Tools = [.. form.Tools?.Tools.Select(tool => tool.Definition) ?? []],
+            Tools = [.. (form.ForbidsCalls ? null : form.Tools)?.Tools.Select(tool => tool.Definition) ?? []],
             MustCall = form.Tools is { IsForced: true },
             CallsOnce = form.Tools is { Parallel: false } or { Mode: ToolMode.Named },
             Schema = form.Format?.Schema,
@@ -33,11 +34,15 @@ internal static class ServerRequests
             LogProbabilities = settings.ListsUnasked ? null : settings.LogProbabilities,
             KeepAlive = settings.KeepAlive,
         };
-        var files = new Queue<ImageFile>(request.Images);
+        var images = new ImageMarkers();
         return request.Input switch
         {
-            AnswerInput.Chat chat =>
-                [common with { Messages = [.. chat.Turns.Select(turn => MessageOf(turn, files))], Continues = chat.End == ChatEnd.Open, Truncates = chat.Truncates }],
+            AnswerInput.Chat chat => [common with
+            {
+                Messages = MessagesOf(request.Images.Count > 0 ? chat.Turns.Select(images.Mark) : chat.Turns, images),
+                Continues = chat.End == ChatEnd.Open,
+                Truncates = chat.Truncates,
+            }],
             AnswerInput.Infill gap => [common with { Prompt = gap.Before, Suffix = gap.Behind }],
             var texts => [.. ((AnswerInput.Text)texts).Texts.Select(text => common with
             {
@@ -63,10 +68,31 @@ internal static class ServerRequests
         var (prefixes, prefix) = (new List<PromptPrefix>(), new PromptPrefix(0, request.Tools.Sum(tool => tool.Length) / CharactersPerToken));
         foreach (var message in request.Prompt is { } prompt ? [new("user", [prompt])] : request.Messages)
             prefixes.Add(prefix = new(
-                message.Texts.Aggregate(prefix.Hash, HashCode.Combine),
+                message.Texts.Concat(message.Calls.Select(call => call.Arguments)).Concat(message.Images.Select(file => $"{file.Length}"))
+                    .Aggregate(prefix.Hash, HashCode.Combine),
                 prefix.Tokens + 1 + message.Texts.Sum(text => text.Length) / CharactersPerToken + message.Images.Count * TokensPerImage));
         return prefixes;
     }
+
+    /// <param name="images">Has marked the turns, if the model sees.</param>
+    public static ServerMessage[] MessagesOf(IEnumerable<ChatTurn> turns, ImageMarkers images) => [..
+        from turn in turns
+        let parts = images.Split(turn.Content).ToList()
+        select new ServerMessage(turn.Role, [.. parts.Select(part => part.Text)])
+        {
+            Images = [.. parts.Skip(1).Select(part => part.Image!.Converted)],
+            Reasoning = turn.Thoughts,
+            Calls = [.. turn.Calls.Select(call => new ServerCall(call.Id, call.Name, EarlierCall.AsObject(call.Arguments)))],
+            CallId = turn.CallId,
+        }];
+
+    /// <summary>A guess at its tokens. A text has at most four times as many.</summary>
+    public static int Estimate(string? text) => Encoding.UTF8.GetByteCount(text ?? "") / CharactersPerToken;
+
+    /// <inheritdoc cref="Estimate(string)"/>
+    public static int Estimate(ChatTurn turn) => TokensPerMessage + Estimate(turn.Content) + Estimate(turn.Thoughts)
+        + turn.Calls.Sum(call => TokensPerMessage + Estimate(call.Name) + Estimate(call.Arguments))
+        + turn.Images.Count(image => !image.Converted.IsEmpty) * TokensPerImage;
 
     private static string? UnsupportedField(AnswerRequest request) => request switch
     {
@@ -81,17 +107,4 @@ internal static class ServerRequests
         { Settings.Ensemble: { } own } when own.Over(new()).Deterministic => "mesh.deterministic",
         _ => null,
     };
-
-    /// <param name="files">Those of the turns from this one on; empty for a model that does not see.</param>
-    private static ServerMessage MessageOf(ChatTurn turn, Queue<ImageFile> files)
-    {
-        var sees = files.Count > 0 && turn.Images.Count > 0;
-        return new(turn.Role, sees ? [.. ImagePart.Split(turn.Content[..^turn.NoteLength], turn.Images)] : [turn.Content])
-        {
-            Images = sees ? [.. turn.Images.Select(_ => files.Dequeue().Bytes)] : [],
-            Reasoning = turn.Thoughts,
-            Calls = [.. turn.Calls.Select(call => new ServerCall(call.Id, call.Name, call.Arguments))],
-            CallId = turn.CallId,
-        };
-    }
 }

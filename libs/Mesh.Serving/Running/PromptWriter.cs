@@ -46,10 +46,8 @@ internal sealed partial class PromptWriter(AnswerInput.Chat chat, CompletionSett
     {
         if (!chat.Truncates)
             return Behind(chat.Before, ChatPrompt.Encode(tokenizer, chat.Turns, settings.Form, chat.End), int.MaxValue, tokenizer);
-        // The answer gets the room that was asked for, up to half the window, or a quarter of it.
         var window = ContextWindow.Of(model.Cards) is > 0 and var length ? length : int.MaxValue;
-        var wanted = TagDefaults.Window(window, settings, model);
-        var room = wanted - Math.Min(settings.MaxTokens ?? wanted / 4, wanted / 2);
+        var room = Truncation.RoomIn(TagDefaults.Window(window, settings, model), settings.MaxTokens);
         var prompt = Truncation.Encode(room, tokenizer, chat.Turns, settings.Form, chat.End);
         // A long last turn leaves the answer what is left.
         return Behind(chat.Before, prompt.Length < window ? prompt : Truncation.Encode(window - 1, tokenizer, chat.Turns, settings.Form, chat.End), room, tokenizer);

@@ -25,6 +25,10 @@ internal sealed class ServerAnswer(ChoiceRequest request)
 
     public bool HasBegun => Written > 0;
 
+    /// <summary>What is left. An answer without a limit gets none from its earlier parts or from a failed server.</summary>
+    public int MaxTokens => Settings.MaxTokens is null && request.Run.Plan.MaxTokens >= ServerRequest.DefaultMaxTokens
+        ? request.Run.Plan.MaxTokens : request.MaxTokens - Written;
+
     private int Written => Choice.TokenCount - _start;
 
     private CompletionChoice Choice => request.Choice;
@@ -33,7 +37,7 @@ internal sealed class ServerAnswer(ChoiceRequest request)
 
     /// <returns>Null: the client has seen reasoning or calls. Their markup is lost, so no server can continue them.</returns>
     public ServerRequest? RestOf(ServerRequest asked) =>
-        !HasBegun ? asked : _hasMoreThanText ? null : ServerRequests.After(asked with { MaxTokens = asked.MaxTokens - Written }, _text.ToString());
+        !HasBegun ? asked : _hasMoreThanText ? null : ServerRequests.After(asked with { MaxTokens = MaxTokens }, _text.ToString());
 
     public void OnFailed(ServerAttempt attempt)
     {

@@ -14,7 +14,8 @@ internal sealed partial class ServerSource(TimeProvider time, ILogger log) : IAn
 {
     public async IAsyncEnumerable<AnswerEvent.Grown> WriteAsync(ChoiceRequest request, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        var (run, grown, asked, answer) = (request.Run, new AnswerEvent.Grown(request.Choice), RequestOf(request), new ServerAnswer(request));
+        var (run, grown, answer) = (request.Run, new AnswerEvent.Grown(request.Choice), new ServerAnswer(request));
+        var asked = RequestOf(request) with { MaxTokens = answer.MaxTokens };
         var servers = new ServerChoice(() => run.Model.Pool.Experts.Peers.Where(run.Routing.Current.Experts.Admits), ServerRequests.PrefixesOf(asked), time);
         using var turn = run.Plan.Settings.Kind == RequestKind.Background ? await run.Model.Pool.Queue.Background.EnterAsync(1, cancellationToken) : null;
         while (true)
@@ -24,7 +25,10 @@ internal sealed partial class ServerSource(TimeProvider time, ILogger log) : IAn
                 throw servers.Refusal ?? new(ErrorKind.Unavailable, $"The answer is incomplete, and no other server can continue it. {servers.Failure}", code: "server_failed");
             using var attempt = servers.Next(cancellationToken);
             request.Observer.OnAsked(attempt.Peer);
-            await using var events = attempt.Server.AnswerAsync(rest with { Model = attempt.Model }, attempt.Stopped).GetAsyncEnumerator(attempt.Stopped);
+            var reply = run.Plan.Request.Input is AnswerInput.Chat chat
+                ? new ServerChat(chat, run.Plan.Settings, asked, attempt).AnswerAsync(fitted => answer.RestOf(fitted)!)
+                : attempt.Server.AnswerAsync(rest with { Model = attempt.Model }, attempt.Stopped);
+            await using var events = reply.GetAsyncEnumerator(attempt.Stopped);
             while (await ReadAsync(events, attempt, servers, cancellationToken))
             {
                 cancellationToken.ThrowIfCancellationRequested();
@@ -60,7 +64,6 @@ internal sealed partial class ServerSource(TimeProvider time, ILogger log) : IAn
         var stopsHere = settings.NamesStop || settings.KeepsStop || !request.IsLast;
         return planned with
         {
-            MaxTokens = request.MaxTokens,
             Options = options,
             Stops = stopsHere ? [] : [.. settings.Stops.Select(Encoding.UTF8.GetString)],
             WantsEarlyUsage = stopsHere,

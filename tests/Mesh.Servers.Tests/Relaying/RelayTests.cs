@@ -4,6 +4,7 @@ using Mesh.Contracts.Requests;
 using Mesh.Contracts.Servers;
 using Mesh.Servers.Relaying;
 using Mesh.Servers.Wire;
+using Mesh.Testing.Servers;
 
 namespace Mesh.Servers.Tests.Relaying;
 
@@ -40,6 +41,15 @@ public sealed class RelayTests : ScriptedTest
         await ServerRelay.ServeAsync(Client, new MemoryStream(Encoding.UTF8.GetBytes(call)), reply, default);
         await Replying(Encoding.UTF8.GetString(reply.ToArray())).RefusesAsync("model", Ask.Greedy());
         Assert.Empty(Server.Calls);
+    }
+
+    [Fact]
+    public async Task A_count_crosses_and_a_machine_that_refuses_the_call_does_not_count()
+    {
+        Server.AsVllm().Routes["/tokenize"] = call => call.JsonAsync(new { count = 7 });
+        Assert.Equal(7, await Ask.Relayed(Client).CountAsync(Ask.Greedy(), default));
+        foreach (var line in new[] { """{"fault":{"isOfRequest":true,"code":"unsupported_value"}}""", """{"tokens":-1}""" })
+            Assert.Null(await Replying(line).CountAsync(Ask.Greedy(), default));
     }
 
     [Fact]

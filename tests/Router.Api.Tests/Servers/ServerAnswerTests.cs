@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Mesh.Testing.Servers;
+using Router.Api.Tests.Protocols.Reading;
 
 namespace Router.Api.Tests.Servers;
 
@@ -111,6 +112,43 @@ public sealed class ServerAnswerTests : ServerTest
     }
 
     [Fact]
+    public async Task An_answer_without_a_limit_has_none_at_the_server_that_continues_it()
+    {
+        // Without a listed context, only the router's number tells that there is no limit.
+        First.Routes["/v1/models"] = Second.Routes["/v1/models"] =
+            call => call.JsonAsync(new { data = new[] { new { id = "model", owned_by = "vllm" } } });
+        await AddBothAsync();
+        var calls = 0;
+        First.Routes[Chat] = Second.Routes[Chat] = call => calls++ == 0 ? call.TextAsync("Ro") : call.AnswerAsync("me");
+        Assert.Equal("Rome", At(await AskAsync(Chat, $""" {Question}, "stream": true """), "choices.0.delta.content"));
+        Assert.Equal((int?)ChatsOf(First)[0].Body["max_tokens"], (int?)ChatsOf(Second)[0].Body["max_tokens"]);
+    }
+
+    [Theory, InlineData(true, "system"), InlineData(false, "user")]
+    public async Task A_later_system_message_keeps_its_role_only_if_the_servers_template_shows_it(bool shows, string role)
+    {
+        First.Routes["/tokenize"] = call => call.JsonAsync(new
+        {
+            count = call.Body["messages"]!.AsArray().Where(one => shows || $"{one!["role"]}" != "system").Sum(one => $"{one}".Length),
+        });
+        await AddAsync("first", $"{First.Url}");
+        await AskAsync(Chat, """ "messages": [{"role": "user", "content": "Hi"}, {"role": "system", "content": "Be brief."}] """);
+        Assert.Matches($"{role}.*Be brief", Assert.Single(ChatsOf(First)).Body["messages"]!.AsArray()[^1]!.ToJsonString());
+    }
+
+    [Fact]
+    public async Task A_model_that_turns_out_not_to_see_reads_a_note_for_an_earlier_image()
+    {
+        First.Routes[Chat] = call => $"{call.Body}".Contains("image_url") ? call.ErrorAsync(400, "No images.") : call.AnswerAsync("Yes");
+        await AddAsync("first", $"{First.Url}");
+        var shown = $$"""{"content": [{"type": "image_url", "image_url": "{{DamagedHistory.Pixel}}"}]}""";
+        await AskAsync(Chat, $$""" "messages": [{{shown}}, {"content": "Hi"}] """);
+        Assert.Contains("An image is left out", $"{ChatsOf(First)[^1].Body}");
+        using var refused = await PostAsync(Chat, $""" "messages": [{shown}] """);
+        Assert.Equal(400, (int)refused.StatusCode);
+    }
+
+    [Fact]
     public async Task An_answer_says_why_it_ended()
     {
         await AddBothAsync();
@@ -140,7 +178,6 @@ public sealed class ServerAnswerTests : ServerTest
     [InlineData("/api/chat", $$""" {{Question}}, "options": {"num_ctx": 99999} """, "num_ctx")]
     [InlineData("/v1/embeddings", """ "input": "Hi", "embd_normalize": -1 """, "embd_normalize")]
     [InlineData("/v1/tokenize", """ "text": "Hi" """, "model")]
-    [InlineData("/v1/messages/count_tokens", Question, "model")]
     public async Task What_a_server_cannot_obey_is_refused_by_name(string path, string fields, string field)
     {
         await AddBothAsync();

@@ -5,7 +5,7 @@ using Mesh.Contracts.Requests;
 namespace Router.Api.Protocols.Reading.Images;
 
 /// <summary>Gets the files that the protocols' readers found, and checks their sizes and headers.</summary>
-internal sealed class ImageLoader(ImageFetcher fetcher, IHttpContextAccessor http, TimeProvider time) : IImageLoader
+internal sealed class ImageLoader(ImageFetcher fetcher, ImageConverter converter, IHttpContextAccessor http, TimeProvider time) : IImageLoader
 {
     /// <summary>For all images of a request together.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
@@ -47,6 +47,9 @@ internal sealed class ImageLoader(ImageFetcher fetcher, IHttpContextAccessor htt
             }
         }
     }
+
+    public Task<ReadOnlyMemory<byte>> ConvertAsync(ImageFile file, int maxPixels, CancellationToken cancellationToken) =>
+        converter.ConvertAsync(file, maxPixels, cancellationToken);
 
     private async Task<ImageFile> ReadAsync(SentImage image, ImageAllowance allowance, CancellationToken cancellationToken)
     {

@@ -23,12 +23,15 @@ internal sealed class DamagedHistory(string path, Random random)
         "\uE000\uE001\uE002\uE003", Arguments, " \n",
     ];
 
-    public byte[] Write()
+    public byte[] Write(bool mayHaveTools = true, int? maxTokens = null)
     {
         var turns = Enumerable.Range(0, random.Next(1, 8)).SelectMany(_ => Turns()).Append(new { role = "user", content = Question });
         var (name, schema) = ("look", new { type = "object", properties = new { path = new { type = "string", description = "Where." } } });
         var body = new Dictionary<string, object> { ["model"] = "mesh", ["stream"] = false, [path == Responses ? "input" : "messages"] = turns };
-        if (random.Next(2) == 0)
+        if (maxTokens is not null)
+            body[path == Ollama ? "options" : path == Responses ? "max_output_tokens" : "max_tokens"] =
+                path == Ollama ? new { num_predict = maxTokens } : maxTokens;
+        if (random.Next(2) == 0 && mayHaveTools)
             body["tools"] = new object[]
             {
                 path == Messages ? new { name, input_schema = schema }

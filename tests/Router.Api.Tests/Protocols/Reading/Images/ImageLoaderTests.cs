@@ -120,7 +120,7 @@ public sealed class ImageLoaderTests
     {
         using var fetcher = new ImageFetcher(Options.Create(new RouterOptions()));
         var image = new ImagePart(Sent(Convert.ToBase64String(Picture)), 0, 0);
-        var loaded = await new ImageLoader(fetcher, _http, _time).LoadAsync([.. Enumerable.Repeat(image, ImageLimits.Count + 2)], default);
+        var loaded = await new ImageLoader(fetcher, null!, _http, _time).LoadAsync([.. Enumerable.Repeat(image, ImageLimits.Count + 2)], default);
         Assert.Equal([0, 1], loaded.Index().Where(one => one.Item.File is null).Select(one => one.Index));
     }
 
@@ -130,7 +130,7 @@ public sealed class ImageLoaderTests
     {
         using var fetcher = new ImageFetcher(Options.Create(new RouterOptions { ImageHosts = _hosts }));
         ImagePart[] asked = [.. sources.Select(source => new ImagePart(source, 0, 0) { IsInQuestion = true })];
-        return [.. (await new ImageLoader(fetcher, _http, _time).LoadAsync(asked, default)).Select(image => image.File!)];
+        return [.. (await new ImageLoader(fetcher, null!, _http, _time).LoadAsync(asked, default)).Select(image => image.File!)];
     }
 
     private async Task<string> RefusalAsync(params ImageSource[] sources)
