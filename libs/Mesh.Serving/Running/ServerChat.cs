@@ -20,6 +20,7 @@ internal sealed class ServerChat(AnswerInput.Chat chat, CompletionSettings setti
 
     private readonly ServerTemplate _template = new(asked, attempt);
     private readonly int _tools = asked.Tools.Sum(ServerRequests.Estimate);
+    private readonly int _system = chat.Turns.TakeWhile(turn => turn.Role == "system").Sum(ServerRequests.Estimate);
 
     /// <param name="rest">Adds what another server has already written.</param>
     public async IAsyncEnumerable<ServerEvent> AnswerAsync(Func<ServerRequest, ServerRequest> rest)
@@ -62,9 +63,9 @@ internal sealed class ServerChat(AnswerInput.Chat chat, CompletionSettings setti
         // Halving skips those that are far too long.
         var first = 0;
         for (var stride = ChatMessages.MaxMessages; stride > 0; stride /= 2)
-            if (first + stride < steps.Count && Estimate(steps[first + stride - 1]()) > MaxError * room)
+            if (first + stride < steps.Count && Estimate(steps[first + stride - 1]()) - _tools - _system > MaxError * FreeOf(room))
                 first += stride;
-        foreach (var step in steps.Skip(first).Take(MaxCounts))
+        foreach (var step in steps.Skip(first).Take(MaxCounts).Union(steps.TakeLast(1)))
             if (step() is var turns && await FitsAsync(turns, room))
                 return turns;
         return chat.Turns;
@@ -93,8 +94,11 @@ internal sealed class ServerChat(AnswerInput.Chat chat, CompletionSettings setti
         }
     }
 
+    private int FreeOf(int room) => Math.Max(room - _tools - _system, room / 8);
+
+    /// <summary>They are half as long as with a tokenizer, because numbers and code have far more tokens than estimated.</summary>
     private List<Func<IReadOnlyList<ChatTurn>>> Steps(IReadOnlyList<ChatTurn> turns, int room) =>
-        Truncation.Steps(room - _tools, turns, [.. turns.Select(turn => ServerRequests.Estimate(turn))]);
+        Truncation.Steps(_system + FreeOf(room) / 2, turns, [.. turns.Select(turn => ServerRequests.Estimate(turn))]);
 
     private int Estimate(IReadOnlyList<ChatTurn> turns) => _tools + turns.Sum(ServerRequests.Estimate);
 }

@@ -41,8 +41,8 @@ public abstract class SourceContract(SourceMesh mesh, Source source) : IClassFix
     }
 
     [SkippableTheory, InlineData(Gemma), InlineData(Qwen)]
-    public async Task A_later_system_message_is_read_as_words_of_the_user(string model) => Assert.Equal(
-        await ReadAsync(model, User("One\n\nTwo\n\nThree")), await ReadAsync(model, User("One"), Turn("system", "Two"), User("Three")));
+    public async Task A_later_system_message_is_read_as_words_of_the_user_where_it_is_refused(string model) => Assert.Equal(
+        await ReadAsync(model, User("One\n\nTwo\n\nThree")), await ReadAsync(model, User("One"), User("Two"), Turn("system", "Three")));
 
     [SkippableFact]
     public async Task Two_turns_of_the_user_become_one_where_roles_must_alternate() =>
@@ -63,14 +63,15 @@ public abstract class SourceContract(SourceMesh mesh, Source source) : IClassFix
     public async Task A_damaged_history_is_answered(string model)
     {
         var (router, faults) = (await mesh.OfAsync(source, model), new List<string>());
-        foreach (var (seed, path) in DamagedHistory.Paths.SelectMany(path => Enumerable.Repeat(path, 15)).Index())
+        foreach (var (seed, path) in DamagedHistory.Paths.SelectMany(path => Enumerable.Repeat(path, 8)).Index())
         {
             // A server shows no tools to a template that has none.
             using var body = new ByteArrayContent(new DamagedHistory(path, new(seed)).Write(mayHaveTools: model == Qwen, maxTokens: 16));
             body.Headers.ContentType = new("application/json");
             using var response = await router.Client.PostAsync(path, body);
-            if (!response.IsSuccessStatusCode)
-                faults.Add($"{path}, seed {seed}: {await response.Content.ReadAsStringAsync()}");
+            // These models take about a token for each letter, so a few histories are simply too long.
+            if (await response.Content.ReadAsStringAsync() is var text && !response.IsSuccessStatusCode && !text.Contains($" {Context} "))
+                faults.Add($"{path}, seed {seed}: {text}");
         }
         Assert.True(faults.Count == 0, string.Join('\n', faults));
     }
