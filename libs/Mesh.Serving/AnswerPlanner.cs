@@ -26,7 +26,7 @@ internal sealed class AnswerPlanner(ModelDirectory models, IRoutingFilter[] filt
     /// <param name="handedOver">The id of the answer that the request is a part of, and the only experts that may write it. Null for a request of its own.</param>
     /// <exception cref="ApiException">The request is refused.</exception>
     public async Task<AnswerRun> PlanAsync(
-        AnswerRequest request, IAnswerSink? sink, CancellationToken cancellationToken, (string Id, IReadOnlyList<string> Experts)? handedOver = null)
+        AnswerRequest request, IAnswerSink? sink, CancellationToken cancellationToken, (string Id, IReadOnlyList<string>? Experts)? handedOver = null)
     {
         var settings = request.Settings;
         var needs = new ModelNeeds(ModelUse.Write, handedOver?.Experts ?? settings.Ensemble?.Experts, KeepAlive: settings.KeepAlive)

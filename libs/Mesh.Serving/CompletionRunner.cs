@@ -12,7 +12,7 @@ namespace Mesh.Serving;
 /// The last step of a request: waits for its places in the queue and has the source write each choice. A place belongs to the work. It is given back when
 /// all is generated, and while a reader is so far behind that the work has to wait for it.
 /// </summary>
-internal sealed class CompletionRunner(IAnswerSource source, TimeProvider time)
+internal sealed class CompletionRunner(IAnswerSource source, MemoryPlanner memories, TimeProvider time)
 {
     /// <param name="parts">Has routed its first run.</param>
     public async Task RunAsync(PartRouter parts, IAnswerSink sink, CancellationToken cancellationToken)
@@ -35,8 +35,12 @@ internal sealed class CompletionRunner(IAnswerSource source, TimeProvider time)
         {
             if (run.Overflow is { } overflow)
                 throw overflow;
-            foreach (var choices in completion.Choices.Chunk(run.Model.Pool.Queue.Limits.MaxConcurrent))
-                await AllAsync([.. choices.Select(choice => parts.WriteAsync(new(source, completion, choice, outlet, time), stop.Token))], stop);
+            await memories.WriteAsync(completion, async () =>
+            {
+                using var all = CancellationTokenSource.CreateLinkedTokenSource(stop.Token);
+                foreach (var choices in completion.Choices.Chunk(run.Model.Pool.Queue.Limits.MaxConcurrent))
+                    await AllAsync([.. choices.Select(one => parts.WriteAsync(new(source, completion, one, outlet, time), all.Token))], all);
+            }, stop.Token);
             ending = Ending.Finished;
         }
         catch (Exception fault) when (fault is not OperationCanceledException)

@@ -8,14 +8,14 @@ namespace Mesh.Serving;
 /// <summary>The rest of a request's way: the later filters, and then the answer.</summary>
 public delegate Task AnswerStep(AnswerRun run, IAnswerSink sink, CancellationToken cancellationToken);
 
-/// <summary>Stands around every answer, once, however many parts it has. One instance serves all requests and all pools.</summary>
+/// <summary>Stands around every answer, once, however many parts or members it has. One instance serves all requests and all pools.</summary>
 public interface IAnswerFilter
 {
     /// <summary>Calls <paramref name="next"/> once, or refuses with an <see cref="ApiException"/>. The filter may write events of its own before and after that.</summary>
     Task RunAsync(AnswerRun run, IAnswerSink sink, AnswerStep next, CancellationToken cancellationToken);
 }
 
-/// <summary>Has a say in who answers: for the whole question, and again for each part. Runs inside all <see cref="IAnswerFilter"/>s, and serves all requests.</summary>
+/// <summary>Has a say in who answers: for the whole question, and again for each part or member. Runs inside all <see cref="IAnswerFilter"/>s, and serves all requests.</summary>
 public interface IRoutingFilter
 {
     /// <summary>

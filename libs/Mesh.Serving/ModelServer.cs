@@ -19,7 +19,6 @@ public sealed class ModelServer
     private readonly AnswerPlanner _planner;
     private readonly IRoutingFilter[] _routing;
     private readonly CompletionRunner _runner;
-    private readonly AnswerStep _filtered;
     private readonly ILogger _log;
 
     /// <param name="filters">The first is the outermost.</param>
@@ -39,24 +38,23 @@ public sealed class ModelServer
         IImageLoader? images = null, int? maxImageTokens = null)
     {
         (_models, _filters, _routing, _images) = (models, [.. filters], [.. routing], images is null ? null : new(images, maxImageTokens, time));
-        (_planner, _runner, _log) = (new(models, _routing, maxTokens, _images), new(source, time), log);
-        _filtered = Filtered(RouteAndRunAsync);
+        (_planner, _log) = (new(models, _routing, maxTokens, _images), log);
+        _runner = new(source, new(_planner), time);
     }
 
     /// <summary>Writes the request's events to <paramref name="sink"/>, and ends after the last one.</summary>
     /// <exception cref="ApiException">The request is refused or has failed, before or after the first event.</exception>
     public async Task AnswerAsync(AnswerRequest request, IAnswerSink sink, CancellationToken cancellationToken)
     {
-        if (ConsensusPlan.Of(request, _models) is not { } plan)
+        if (ConsensusPlan.Of(request, _models) is { } plan)
         {
-            await PlanAndRunAsync(request, sink, _filtered, cancellationToken);
+            await using var consensus = new ConsensusSource(_models, _planner, _images, RouteAndRunAsync, _log, cancellationToken);
+            await FilterAsync(await consensus.PlanAsync(plan, sink), sink, consensus.WriteAsync, cancellationToken);
             return;
         }
-        await sink.WriteAsync(new AnswerEvent.Loading(), cancellationToken);
-        // Otherwise each member would download the images.
-        if (_images is not null && request.Input.Images.Any() && _models.Describe(_models.Find(request.Settings.Model)).Sees)
-            await _images.LoadAsync(request.Input, cancellationToken);
-        await new ConsensusRun(plan, AnswerAsMemberAsync, sink, _log).RunAsync(cancellationToken);
+        var run = await MemoryPlanner.ChooseAsync(request, one => _planner.PlanAsync(one, sink, cancellationToken), _ => true);
+        using (run.Model)
+            await FilterAsync(run, sink, RouteAndRunAsync, cancellationToken);
     }
 
     /// <inheritdoc cref="AnswerPlanner.CountAsync"/>
@@ -74,20 +72,14 @@ public sealed class ModelServer
         return ((AnswerInput.Chat)input).Turns;
     }
 
-    private AnswerStep Filtered(AnswerStep last) => _filters.Reverse().Aggregate(last, (next, filter) => (run, sink, stop) => filter.RunAsync(run, sink, next, stop));
-
-    private Task AnswerAsMemberAsync(MemberRun member, CancellationToken cancellationToken) =>
-        PlanAndRunAsync(member.Request, member, Filtered((run, sink, stop) => member.VoteAsync(run, () => RouteAndRunAsync(run, sink, stop), stop)), cancellationToken);
-
-    private async Task PlanAndRunAsync(AnswerRequest request, IAnswerSink sink, AnswerStep filtered, CancellationToken cancellationToken)
+    private async Task FilterAsync(AnswerRun whole, IAnswerSink sink, AnswerStep source, CancellationToken cancellationToken)
     {
-        var whole = await _planner.PlanAsync(request, sink, cancellationToken);
-        using var model = whole.Model;
+        var filtered = _filters.Reverse().Aggregate(source, (next, filter) => (run, to, stop) => filter.RunAsync(run, to, next, stop));
         try
         {
             await filtered(whole, sink, cancellationToken);
         }
-        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested && model.StopReason is { } reason)
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested && whole.Model.StopReason is { } reason)
         {
             throw reason;
         }

@@ -109,6 +109,40 @@ public sealed class ModelServerTests : IAsyncLifetime
         Assert.StartsWith("words", error.Parameter);
     }
 
+    [Theory, InlineData(false, "Loading Noted Started Finished"), InlineData(true, "Loading Noted Started Grown Closed Finished")]
+    public async Task Filters_and_their_observers_see_a_consensus_as_one_answer(bool stream, string events)
+    {
+        var counter = new Counter();
+        await AnswerAsync(Ask() with { Samples = 3, Stream = stream }, counter);
+        Assert.Equal(events, string.Join(' ', _sink.Events.Select(e => e.GetType().Name)));
+        Assert.Equal(["filter", "start", $"Finished {_sink.Completion.Id}"], counter.Heard);
+        Assert.True(_sink.Completion.Discarded.CompletionTokens >= 3);
+    }
+
+    [Fact]
+    public async Task No_member_of_a_consensus_is_routed_if_a_filter_refuses()
+    {
+        var routed = false;
+        await Assert.ThrowsAsync<ApiException>(() =>
+            AnswerAsync(Ask() with { Samples = 3 }, [new Filter((_, _) => throw ApiErrors.Halted())], [new Routing(_ => routed = true)]));
+        Assert.False(routed);
+    }
+
+    [Theory, InlineData(null), InlineData(3)]
+    public async Task A_request_whose_memories_do_not_all_fit_is_filtered_and_started_once(int? samples)
+    {
+        var (counter, plain) = (new Counter(), new AnswerRequest("id-", Chat("Hi"), Ask() with { Samples = samples }));
+        var request = With(string.Join(' ', Enumerable.Range(0, 200)), With("Yes.", plain));
+        await Server([counter], []).AnswerAsync(request, _sink, default).WaitAsync(Limit);
+        Assert.Equal("A: Yes. Hi", _sink.Completion.Tokenizer.Decode(_sink.Completion.Prompts[0].AsSpan()));
+        Assert.Equal(["filter", "start", $"Finished {_sink.Completion.Id}"], counter.Heard);
+
+        static AnswerInput Chat(string text) => new AnswerInput.Chat("messages", [new("user", text)]);
+
+        AnswerRequest With(string memory, AnswerRequest fallback) =>
+            plain with { Input = Chat($"{memory} Hi"), Added = new(plain.Input, [memory]), Fallback = fallback };
+    }
+
     public Task InitializeAsync() => _mesh.ApplyAsync();
 
     public Task DisposeAsync() => _mesh.StopAsync();
@@ -126,6 +160,21 @@ public sealed class ModelServerTests : IAsyncLifetime
     private sealed class Filter(Func<AnswerRun, Func<AnswerRun, Task>, Task> around) : IAnswerFilter
     {
         public Task RunAsync(AnswerRun run, IAnswerSink sink, AnswerStep next, CancellationToken cancellationToken) => around(run, later => next(later, sink, cancellationToken));
+    }
+
+    private sealed class Counter : IAnswerFilter, IAnswerObserver
+    {
+        public List<string> Heard { get; } = [];
+
+        public Task RunAsync(AnswerRun run, IAnswerSink sink, AnswerStep next, CancellationToken cancellationToken)
+        {
+            Heard.Add("filter");
+            run.AddObserver(this);
+            return next(run, sink, cancellationToken);
+        }
+
+        public void OnStart(Completion completion) => Heard.Add("start");
+        public void OnEnd(Completion completion, Ending ending, TimeSpan held) => Heard.Add($"{ending} {completion.Id}");
     }
 
     private sealed class Routing(Action<AnswerRun> route) : IRoutingFilter

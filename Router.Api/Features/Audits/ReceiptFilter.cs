@@ -25,13 +25,16 @@ internal sealed class ReceiptFilter(ReceiptDesk receipts, TimeProvider time) : I
     }
 
     /// <summary>What a receipt says, as it becomes known.</summary>
-    private sealed class Notes(IAnswerSink sink, AnswerHashes hashes) : IAnswerSink, IAnswerObserver, IChoiceObserver
+    private sealed class Notes(IAnswerSink sink, AnswerHashes hashes) : IAnswerSink, IAnswerObserver
     {
+        private readonly ConcurrentDictionary<(Completion? Of, ExpertPeer Replica), double> _weights = [];
+
         public Label Label { get; private set; }
         public Completion? Completion { get; private set; }
 
-        /// <summary>Every replica that was given the text, and what it weighed in all tokens together.</summary>
-        public ConcurrentDictionary<ExpertPeer, double> Weights { get; } = new();
+        /// <summary>Every replica that was given the text, and what it weighed in all tokens that were sent.</summary>
+        public Dictionary<ExpertPeer, double> Weights => _weights
+            .GroupBy(one => one.Key.Replica, one => one.Key.Of == Completion ? one.Value : 0).ToDictionary(all => all.Key, Enumerable.Sum);
 
         public ValueTask WriteAsync(AnswerEvent next, CancellationToken cancellationToken)
         {
@@ -40,18 +43,13 @@ internal sealed class ReceiptFilter(ReceiptDesk receipts, TimeProvider time) : I
             return sink.WriteAsync(next, cancellationToken);
         }
 
-        public void OnStart(Completion completion) => Completion = completion;
+        public void OnEnd(Completion completion, Ending ending, TimeSpan held) => Completion = completion;
 
-        public IChoiceObserver Observe(Completion completion, CompletionChoice choice) => this;
+        public IChoiceObserver Observe(Completion completion, CompletionChoice choice) => new Weigher(this, completion);
 
         public void OnGrown(AnswerEvent.Grown grown) => hashes.Add(grown);
 
-        public void OnRead(ExpertPeer replica) => OnAsked(replica);
-
-        public void OnAsked(ExpertPeer replica) => Weights.TryAdd(replica, 0);
-
-        public void OnWeight(ExpertPeer replica, float weight, int tokens) =>
-            Weights.AddOrUpdate(replica, static (_, part) => part, static (_, sum, part) => sum + part, (double)(weight * tokens));
+        public void OnRead(ExpertPeer replica) => _weights.TryAdd((null, replica), 0);
 
         /// <summary>See <see cref="AnswerStatement.Texts"/>.</summary>
         public string[] TextHashes()
@@ -61,6 +59,14 @@ internal sealed class ReceiptFilter(ReceiptDesk receipts, TimeProvider time) : I
                 choice.Calls.SelectMany(call => new[] { ValueHash.Of(call.Name), Of(choice, call.Index) }).Prepend(Of(choice, AnswerHashes.Text)))];
 
             string Of(CompletionChoice choice, int call) => values.GetValueOrDefault((choice.Index, call)) ?? ValueHash.Of("");
+        }
+
+        private sealed class Weigher(Notes notes, Completion completion) : IChoiceObserver
+        {
+            public void OnAsked(ExpertPeer replica) => notes.OnRead(replica);
+
+            public void OnWeight(ExpertPeer replica, float weight, int tokens) => notes._weights.AddOrUpdate(
+                (completion, replica), static (_, part) => part, static (_, sum, part) => sum + part, (double)(weight * tokens));
         }
     }
 }

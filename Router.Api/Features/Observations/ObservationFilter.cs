@@ -21,8 +21,6 @@ internal sealed class ObservationFilter(ObservationWindow window, RouterMeter me
     {
         if (run.Plan.Settings.Kind != RequestKind.Preview)
             run.AddObserver(this);
-        if (run.Plan.Request.IsPrivate)
-            atHome.Add(run.Plan.Id);
         return next(run, sink, cancellationToken);
     }
 
@@ -30,24 +28,35 @@ internal sealed class ObservationFilter(ObservationWindow window, RouterMeter me
     {
         if (completion.Settings.Kind == RequestKind.User)
             window.OnBegin();
-        if (StaysAtHome(completion.Settings))
-            atHome.Add(completion.Id);
+        KeepAtHome(completion);
     }
 
-    public IChoiceObserver? Observe(Completion completion, CompletionChoice choice) =>
-        completion.Settings.Kind == RequestKind.User ? new ChoiceObserver(window, completion, choice, !atHome.Contains(completion.Id), time) : null;
+    public IChoiceObserver? Observe(Completion completion, CompletionChoice choice)
+    {
+        var showsText = !KeepAtHome(completion);
+        return completion.Settings.Kind == RequestKind.User ? new ChoiceObserver(window, completion, choice, showsText, time) : null;
+    }
 
     public void OnEnd(Completion completion, Ending ending, TimeSpan held)
     {
+        var read = completion.PromptTokens + completion.Discarded.PromptTokens;
+        var written = completion.CompletionTokens + completion.Discarded.CompletionTokens;
         if (completion.Settings.Kind == RequestKind.Background)
         {
-            meter.OnBackground(completion.PromptTokens + completion.CompletionTokens);
+            meter.OnBackground(read + written);
             return;
         }
         if (ending != Ending.Abandoned)
             window.OnCompletion(ending == Ending.Failed);
         window.OnEnd();
-        meter.OnCompletion(completion.PromptTokens, completion.CompletionTokens, held);
+        meter.OnCompletion(read, written, held);
+    }
+
+    private bool KeepAtHome(Completion completion)
+    {
+        if (completion.Request.IsPrivate || StaysAtHome(completion.Settings))
+            atHome.Add(completion.Id);
+        return atHome.Contains(completion.Id);
     }
 
     /// <summary>

@@ -41,6 +41,10 @@ public sealed class AnswerPlan
                 ?? ((AnswerInput.Chat)request.Input).Turns.LastOrDefault(turn => turn.Role == "user")?.Words;
     }
 
+    /// <summary>The plan of a consensus, with the prompt of one member.</summary>
+    internal AnswerPlan(AnswerRequest request, AnswerPlan member) => (Request, Settings, Id, Prompts, ForServers, Question, MaxTokens) =
+        (request, request.Settings, member.Id, member.Prompts, member.ForServers, member.Question, member.MaxTokens);
+
     /// <summary>One for each prompt if the model is on other servers; otherwise null.</summary>
     public IReadOnlyList<ServerRequest>? ForServers { get; }
 

@@ -15,8 +15,9 @@ public sealed class AnswerRun
 
     internal AnswerRun(AnswerPlan plan, ModelLease model) => (Plan, Model) = (plan, model);
 
-    public AnswerPlan Plan { get; }
-    public ModelLease Model { get; }
+    /// <summary>Changes to the winner's after a vote, as the model does, and when another server refuses the memories.</summary>
+    public AnswerPlan Plan { get; internal set; }
+    public ModelLease Model { get; internal set; }
 
     /// <summary>Settings, gate and experts of the answer; they may change while it runs.</summary>
     public IRoutingSource Routing => _routing ?? Model.Routing;

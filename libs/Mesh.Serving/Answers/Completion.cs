@@ -23,6 +23,11 @@ public sealed class Completion
 
     public string Id => _run.Plan.Id;
 
+    /// <summary>The request as the model reads it.</summary>
+    public AnswerRequest Request => _run.Plan.Request;
+
+    internal AnswerRun Run => _run;
+
     /// <summary>Unix seconds.</summary>
     public long Created { get; }
 

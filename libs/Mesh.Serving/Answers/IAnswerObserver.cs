@@ -23,6 +23,7 @@ public interface IAnswerObserver
     void OnRead(ExpertPeer replica) { }
 
     /// <summary>Who listens to the token loop while it makes this choice. The choices of a request are made at the same time.</summary>
+    /// <param name="completion">Each member of a consensus has its own. <see cref="OnEnd"/> gets the one that is sent.</param>
     IChoiceObserver? Observe(Completion completion, CompletionChoice choice) => null;
 
     /// <summary>Only for a stream. Calls never overlap.</summary>

@@ -38,7 +38,8 @@ internal sealed record ConsensusPlan(AnswerRequest Asked, IReadOnlyList<(AnswerR
         if (settings.Escalate is { } named && models.Find(named).Ensemble?.Consensus is not null)
             throw Invalid(EscalateField, $"'{named}' is a consensus itself. Name one larger model.");
 
-        var whole = request with { Settings = settings with { Stream = false, Samples = null, Escalate = null } };
+        // All members read the same memories, or those without a correction could outvote the one that has it.
+        var whole = request with { Fallback = null, Settings = settings with { Stream = false, Samples = null, Escalate = null } };
         var members = listed?.Members.Select(member => (ForModel(whole, member.Model), member.Weight)) ?? SamplesOf(whole, settings.Samples!.Value, models);
         var plan = new ConsensusPlan(request, [.. members], (settings.Escalate ?? listed?.Escalate) is { } larger ? ForModel(whole, larger) : null);
         return plan.Conflict() is var (field, reason) ? throw Invalid(field, reason) : plan;

@@ -1,6 +1,5 @@
 using System.Runtime.ExceptionServices;
 using Mesh.Contracts.Requests;
-using Mesh.Ensemble.Experts;
 using Mesh.Serving.Answers;
 using Mesh.Serving.Requests;
 using Mesh.Serving.Results;
@@ -8,12 +7,11 @@ using Microsoft.Extensions.Logging;
 
 namespace Mesh.Serving.Consensus;
 
-/// <summary>Asks all members at the same time, stops them when the outcome is certain, and sends the winner's answer as the request's own.</summary>
+/// <summary>Asks all members at the same time, and stops them when the outcome is certain.</summary>
 /// <param name="answer">See <see cref="MemberRun.Start"/>.</param>
-internal sealed partial class ConsensusRun(ConsensusPlan plan, Func<MemberRun, CancellationToken, Task> answer, IAnswerSink sink, ILogger log)
+internal sealed partial class ConsensusRun(ConsensusPlan plan, Func<MemberRun, CancellationToken, Task> answer, ILogger log)
 {
     private readonly ResultReader _reader = new(plan.Question);
-    private readonly SampleSpread _spread = new();
     private readonly List<MemberRun> _started = [];
     private readonly decimal[] _weights = [.. plan.Members.Select(member => member.Weight)];
     private readonly Ballot?[] _ballots = new Ballot?[plan.Members.Count];
@@ -21,10 +19,9 @@ internal sealed partial class ConsensusRun(ConsensusPlan plan, Func<MemberRun, C
     /// <summary>The numbers of the members whose ballots may still come.</summary>
     private readonly List<int> _pending = [.. Enumerable.Range(0, plan.Members.Count)];
     private readonly MemberRun[] _members = new MemberRun[plan.Members.Count];
-    private bool _isLabelSent;
 
     /// <exception cref="ApiException">The mesh was halted, or all members have failed. Then it is the error of the best one.</exception>
-    public async Task RunAsync(CancellationToken cancellationToken)
+    public async Task<(Completion Winner, ConsensusReport Report)> RunAsync(CancellationToken cancellationToken)
     {
         try
         {
@@ -41,12 +38,10 @@ internal sealed partial class ConsensusRun(ConsensusPlan plan, Func<MemberRun, C
                 ExceptionDispatchInfo.Throw(_members[Array.IndexOf(_weights, _weights.Max())].Fault!);
 
             var winner = larger is { Ballot: not null } ? larger : _members[tally.Winner];
-            await winner.WinAsync([.. _started.SelectMany(member => member.Readers).Except(winner.Readers)]);
-            Check(winner, cancellationToken);
-            if (winner.Fault is { } fault)
-                ExceptionDispatchInfo.Throw(fault);
-            await sink.WriteAsync(new AnswerEvent.Noted("consensus", ReportOf(tally, winner, larger).ToJson()), cancellationToken);
-            await SendAsync(winner, cancellationToken);
+            var (completion, asked) = (winner.Completion!, plan.Asked.Settings);
+            completion.Settings = completion.Settings with { Model = asked.Model, Stream = asked.Stream };
+            completion.IsOfAnyFamily = plan.IsOfAnyFamily;
+            return (completion, ReportOf(tally, winner, larger));
         }
         finally
         {
@@ -79,49 +74,20 @@ internal sealed partial class ConsensusRun(ConsensusPlan plan, Func<MemberRun, C
 
     private MemberRun Start(AnswerRequest request, CancellationToken cancellationToken)
     {
-        // The label is a header, so it must come before a stream's first keep-alive.
-        var member = new MemberRun(request, _reader, _spread, (label, stop) => Interlocked.Exchange(ref _isLabelSent, true) ? default : sink.WriteAsync(label, stop));
+        var member = new MemberRun(request, cancellationToken);
         _started.Add(member);
-        member.Start(answer, cancellationToken);
+        member.Start(answer, _reader);
         return member;
     }
 
-    /// <summary>A halt and a blocked text end the whole request. Any other failure only costs the member its vote.</summary>
+    /// <summary>A halt ends the whole request. Any other failure only costs the member its vote.</summary>
     private void Check(MemberRun member, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
         if (_started.Exists(one => one.Completion is { Halted.IsCancellationRequested: true }))
             throw ApiErrors.Halted();
-        if (member.Fault is QuarantinedException blocked)
-            ExceptionDispatchInfo.Throw(blocked);
         if (member.Fault is not (null or ApiException))
             LogFailed(member.Fault, member.Request.Settings.Model);
-    }
-
-    private async Task SendAsync(MemberRun winner, CancellationToken cancellationToken)
-    {
-        var (completion, asked) = (winner.Completion!, plan.Asked.Settings);
-        var others = _started.Where(member => member != winner).Select(member => member.Completion).OfType<Completion>().ToList();
-        completion.Settings = completion.Settings with { Model = asked.Model, Stream = asked.Stream };
-        (completion.Discarded, completion.IsOfAnyFamily) = ((others.Sum(one => one.PromptTokens), others.Sum(one => one.CompletionTokens)), plan.IsOfAnyFamily);
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, completion.Halted);
-        try
-        {
-            foreach (var next in winner.Events)
-            {
-                await sink.WriteAsync(next, stop.Token);
-                if (next is not AnswerEvent.Started || !asked.Stream)
-                    continue;
-                var choice = completion.Choices[0];
-                await sink.WriteAsync(new AnswerEvent.Grown(choice), stop.Token);
-                choice.Take();
-                await sink.WriteAsync(new AnswerEvent.Closed(choice), stop.Token);
-            }
-        }
-        catch (OperationCanceledException) when (completion.Halted.IsCancellationRequested)
-        {
-            throw ApiErrors.Halted();
-        }
     }
 
     private ConsensusReport ReportOf(Tally tally, MemberRun winner, MemberRun? larger)

@@ -4,6 +4,9 @@ namespace Mesh.Serving.Requests;
 /// <param name="Original">The input as the client sent it.</param>
 public sealed record AddedTexts(AnswerInput Original, IReadOnlyList<string> Texts)
 {
+    /// <summary>Tells the router which of its selections of memories this is.</summary>
+    public int Selection { get; init; }
+
     /// <summary>They all belong to earlier questions of the conversation, so they do not decide who answers.</summary>
     public bool AreEarlier { get; init; }
 

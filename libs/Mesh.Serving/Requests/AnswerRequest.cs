@@ -18,6 +18,9 @@ public sealed record AnswerRequest(string IdPrefix, AnswerInput Input, Completio
     /// <summary>The memories that the router has put into <see cref="Input"/>.</summary>
     public AddedTexts? Added { get; init; }
 
+    /// <summary>The same request with fewer memories, or for any machine. It is answered if the model cannot take this one.</summary>
+    public AnswerRequest? Fallback { get; init; }
+
     /// <summary>Its texts are for its caller alone. They are neither observed nor asked again.</summary>
     public bool IsPrivate { get; init; }
 

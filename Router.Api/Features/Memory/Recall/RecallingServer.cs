@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Mesh.Contracts.Requests;
 using Mesh.Serving;
 using Mesh.Serving.Answers;
 using Mesh.Serving.Requests;
@@ -10,10 +9,7 @@ using Router.Api.Http.Security;
 
 namespace Router.Api.Features.Memory.Recall;
 
-/// <summary>
-/// Adds the caller's memories to a request before it is planned. If the request is refused with them, it is answered without: they may not fit the context,
-/// or only untrusted machines may have the model.
-/// </summary>
+/// <summary>Offers the caller's memories with a request, and names those that the planner has put into the prompt.</summary>
 internal sealed class RecallingServer(ModelServer server, KeptMemories kept, MemoryTable table, RecentAnswers recent, IHttpContextAccessor http) : IAnswerServer
 {
     public async Task AnswerAsync(AnswerRequest request, IAnswerSink sink, CancellationToken cancellationToken)
@@ -37,43 +33,29 @@ internal sealed class RecallingServer(ModelServer server, KeptMemories kept, Mem
             request = request with { IsPrivate = isPrivate, CacheOwner = PrivateCache.OwnerOf(caller), PublicStart = isPrivate ? PrivateCache.BeforeHistory(request.Input) : null };
         // Where not all fit, those of the last question matter most.
         Placement[][] choices = all.Length == 0 ? [] : earlier.Length == 0 || earlier.Length == all.Length ? [all] : [all, [.. all.Except(earlier)], earlier];
-        foreach (var choice in choices)
-            if (await TryAsync(choice, staysHome || StaysHome(choice), isLast: false))
-                return;
-        if (!staysHome || !await TryAsync([], ownMachines: true, isLast: false))
-            await TryAsync([], ownMachines: false, isLast: true);
-
-        async Task<bool> TryAsync(Placement[] used, bool ownMachines, bool isLast)
+        var offer = staysHome ? AtHome(request) with { Fallback = request } : request;
+        foreach (var (i, choice) in choices.Index().Reverse())
+            offer = Add(staysHome || StaysHome(choice) ? AtHome(request) : request, choice, i, question) with { Fallback = offer };
+        await server.AnswerAsync(offer, new NamingSink(sink, completion =>
         {
-            var named = Array.Find(used, one => one.Question == question)?.Memories ?? [];
-            var asked = used.Length > 0 ? Add(request, used, areEarlier: named.Length == 0) : request;
-            if (ownMachines)
-                asked = asked with { Settings = asked.Settings with { Ensemble = (asked.Settings.Ensemble ?? new()) with { OwnMachines = true } } };
-            var attempt = new Attempt(sink, NoteOf(named), mayBeRefused: used.Length > 0, id =>
-            {
-                recent.Add(caller, id, question, asked.IsPrivate, [.. earlier.Union(used)]);
-                kept.Record(placements.Select(one => used.Contains(one) ? one : one with { Memories = [] }));
-            });
-            try
-            {
-                await server.AnswerAsync(asked, attempt, cancellationToken);
-                return true;
-            }
-            catch (ApiException refusal) when (!isLast && !attempt.HasStarted && refusal is { Kind: not ErrorKind.Busy, Code: not ApiErrors.MeshHalted })
-            {
-                return false;
-            }
-        }
+            var used = completion.Request.Added is { } added ? choices[added.Selection] : [];
+            recent.Add(caller, completion.Id, question, isPrivate || used.Length > 0, [.. earlier.Union(used)]);
+            kept.Record(placements.Select(one => used.Contains(one) ? one : one with { Memories = [] }));
+            return NoteOf(Array.Find(used, one => one.Question == question)?.Memories ?? []);
+        }), cancellationToken);
     }
+
+    private static AnswerRequest AtHome(AnswerRequest request) =>
+        request with { Settings = request.Settings with { Ensemble = (request.Settings.Ensemble ?? new()) with { OwnMachines = true } } };
 
     private static bool StaysHome(Placement[] placements) => placements.Any(one => one.Memories.Any(memory => !memory.UntrustedMachines));
 
-    private static AnswerRequest Add(AnswerRequest request, Placement[] placements, bool areEarlier)
+    private static AnswerRequest Add(AnswerRequest request, Placement[] placements, int selection, AskedQuestion? last)
     {
         var added = Enumerable.Reverse(placements).Aggregate(request, (later, one) => one.Question.AddTo(later, one.Memories));
         return added with
         {
-            Added = added.Added! with { AreEarlier = areEarlier },
+            Added = added.Added! with { Selection = selection, AreEarlier = placements.All(one => one.Question != last) },
             IsPrivate = true,
             PublicStart = request.IsPrivate ? request.PublicStart : PrivateCache.Before(request.Input, placements[0].Question.Position),
         };
@@ -83,25 +65,23 @@ internal sealed class RecallingServer(ModelServer server, KeptMemories kept, Mem
         used.Select(memory => new UsedMemory(memory.Id, memory.Question, memory.Correction, table.Shared().Contains(memory.Id))), JsonSerializerOptions.Web));
 
     /// <summary>Names the memories once it is certain that the answer uses them.</summary>
-    private sealed class Attempt(IAnswerSink sink, AnswerEvent.Noted? note, bool mayBeRefused, Action<string> onStart) : IAnswerSink
+    private sealed class NamingSink(IAnswerSink sink, Func<Completion, AnswerEvent.Noted?> onStart) : IAnswerSink
     {
         private AnswerEvent.Started? _held;
-
-        public bool HasStarted { get; private set; }
+        private bool _hasStarted;
 
         public ValueTask WriteAsync(AnswerEvent next, CancellationToken cancellationToken) =>
-            HasStarted ? sink.WriteAsync(next, cancellationToken) : BeginAsync(next, cancellationToken);
+            _hasStarted ? sink.WriteAsync(next, cancellationToken) : BeginAsync(next, cancellationToken);
 
         private async ValueTask BeginAsync(AnswerEvent next, CancellationToken cancellationToken)
         {
             // Another server refuses a long prompt only after the start. Until it answers, the stream is just kept alive.
-            if (mayBeRefused && next is AnswerEvent.Started { Completion.Tokenizer: null } early)
+            if (next is AnswerEvent.Started { Completion: { Tokenizer: null, Request.Added: not null } } early)
                 (_held, next) = (early, new AnswerEvent.Loading());
             else if ((_held ?? next) is AnswerEvent.Started started)
             {
-                HasStarted = true;
-                onStart(started.Completion.Id);
-                if (note is not null)
+                _hasStarted = true;
+                if (onStart(started.Completion) is { } note)
                     await sink.WriteAsync(note, cancellationToken);
                 if (_held is not null)
                     await sink.WriteAsync(_held, cancellationToken);

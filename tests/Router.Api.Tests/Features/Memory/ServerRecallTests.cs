@@ -1,5 +1,7 @@
 using Mesh.Testing;
 using Mesh.Testing.Servers;
+using Microsoft.Extensions.DependencyInjection;
+using Router.Api.Features.Observations;
 using Router.Api.Tests.Servers;
 
 namespace Router.Api.Tests.Features.Memory;
@@ -40,5 +42,6 @@ public sealed class ServerRecallTests : ServerTest
             Assert.Equal((isUsed, isUsed, isUsed), (answer.Used == id, answer.Text.Contains(id), $"{ChatsOf(First)[^1].Body}".Contains(MemoryCalls.Secret)));
             Assert.Contains("Rome", answer.Text);
         }
+        Assert.Equal(3, Router.Services.GetRequiredService<RouterMeter>().Answers);
     }
 }
