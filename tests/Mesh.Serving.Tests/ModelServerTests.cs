@@ -134,7 +134,7 @@ public sealed class ModelServerTests : IAsyncLifetime
         var (counter, plain) = (new Counter(), new AnswerRequest("id-", Chat("Hi"), Ask() with { Samples = samples }));
         var request = With(string.Join(' ', Enumerable.Range(0, 200)), With("Yes.", plain));
         await Server([counter], []).AnswerAsync(request, _sink, default).WaitAsync(Limit);
-        Assert.Equal("A: Yes. Hi", _sink.Completion.Tokenizer.Decode(_sink.Completion.Prompts[0].AsSpan()));
+        Assert.Equal("A: Yes. Hi", _sink.Completion.Tokenizer!.Decode(_sink.Completion.Prompts[0].AsSpan()));
         Assert.Equal(["filter", "start", $"Finished {_sink.Completion.Id}"], counter.Heard);
 
         static AnswerInput Chat(string text) => new AnswerInput.Chat("messages", [new("user", text)]);

@@ -22,6 +22,9 @@ internal sealed class ServerChat(AnswerInput.Chat chat, CompletionSettings setti
     private readonly int _tools = asked.Tools.Sum(ServerRequests.Estimate);
     private readonly int _system = chat.Turns.TakeWhile(turn => turn.Role == "system").Sum(ServerRequests.Estimate);
 
+    /// <summary>The response names these memories, so a step that drops one is refused.</summary>
+    public AddedTexts? Added { get; init; }
+
     /// <param name="rest">Adds what another server has already written.</param>
     public async IAsyncEnumerable<ServerEvent> AnswerAsync(Func<ServerRequest, ServerRequest> rest)
     {
@@ -36,6 +39,8 @@ internal sealed class ServerChat(AnswerInput.Chat chat, CompletionSettings setti
     /// <returns>The events, at their first.</returns>
     private async Task<IAsyncEnumerator<ServerEvent>> OpenAsync(IReadOnlyList<ChatTurn> turns, Func<ServerRequest, ServerRequest> rest, int tries)
     {
+        if (turns != chat.Turns && Added?.Texts.All(text => turns.Any(turn => turn.Content.Contains(text))) == false)
+            throw ApiErrors.Invalid(chat.Field, "The memories do not fit the model's context.");
         try
         {
             return await _template.OfferAsync(turns, async request =>

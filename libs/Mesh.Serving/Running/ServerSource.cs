@@ -26,7 +26,8 @@ internal sealed partial class ServerSource(TimeProvider time, ILogger log) : IAn
             using var attempt = servers.Next(cancellationToken);
             request.Observer.OnAsked(attempt.Peer);
             var reply = run.Plan.Request.Input is AnswerInput.Chat chat
-                ? new ServerChat(chat, run.Plan.Settings, asked, attempt).AnswerAsync(fitted => answer.RestOf(fitted)!)
+                ? new ServerChat(chat, run.Plan.Settings, asked, attempt) { Added = run.Plan.Request.Added }
+                    .AnswerAsync(fitted => answer.RestOf(fitted)!)
                 : attempt.Server.AnswerAsync(rest with { Model = attempt.Model }, attempt.Stopped);
             await using var events = reply.GetAsyncEnumerator(attempt.Stopped);
             while (await ReadAsync(events, attempt, servers, cancellationToken))

@@ -27,6 +27,18 @@ public sealed class ServerRecallTests : ServerTest
         Assert.Contains(server.Calls, call => $"{call.Body["input"]}".Contains("socket"));
     }
 
+    [Fact]
+    public async Task A_memory_that_is_cut_from_a_long_conversation_is_not_named()
+    {
+        First.Routes["/tokenize"] = call => call.JsonAsync(new { count = $"{call.Body}".Contains(MemoryCalls.Secret) ? 1 << 20 : 100 });
+        await AddAsync("first", $"{First.Url}");
+        await Router.Client.RememberAsync();
+        object[] messages = [MemoryCalls.Turn("system", new('x', StandInPrograms.ContextLength)), MemoryCalls.Turn("user", MemoryCalls.Question)];
+        Assert.Null((await Router.Client.CallAsync("/api/chat", new { model = "model", stream = false, messages })).Used);
+        Assert.Contains(First.Calls, call => $"{call.Body}".Contains(MemoryCalls.Secret));
+        Assert.DoesNotContain(MemoryCalls.Secret, $"{Assert.Single(ChatsOf(First)).Body}");
+    }
+
     [Theory, InlineData(false), InlineData(true)]
     public async Task Another_server_gets_a_memory_unless_it_is_too_long_or_has_markup(bool stream)
     {
