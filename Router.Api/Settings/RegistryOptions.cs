@@ -38,7 +38,7 @@ public sealed class RegistryOptions
     [Required]
     public string StateStore { get; set; } = "statestore";
 
-    /// <summary>How often an active expert's status is polled.</summary>
+    /// <summary>How often an active expert is polled if its worker pushes no status.</summary>
     /// <remarks>Idle experts take turns. A broken stream is noticed at once.</remarks>
     [TimeRange("00:00:00.050", "00:01:00")]
     public TimeSpan WatchInterval { get; set; } = TimeSpan.FromSeconds(1);

@@ -196,12 +196,13 @@ internal sealed partial class DirectExpertChannel : IExpertConnection
 
     private void Close(string reason)
     {
+        // First, so that whoever sees a step fail also sees why.
+        _closed.TrySetResult(reason);
         if (!_pending.Close(reason))
             return;
         _records?.Close();
         _sender.Complete();
         _stop.Cancel();
-        _closed.TrySetResult(reason);
     }
 
     [LoggerMessage(LogLevel.Warning, "Dropped an invalid answer from {Expert}: {Error}")]

@@ -69,7 +69,8 @@ internal static class PoolServices
         var (options, time, embedder) = (Limits(provider), provider.GetRequiredService<TimeProvider>(), provider.GetRequiredService<IEmbedder>());
         var experts = provider.GetRequiredService<ExpertDirectory>();
         var tokenizers = family.IsOnServer ? null
-            : new TokenizerSource(family, provider.GetRequiredService<ITokenizerFiles>(), provider.GetRequiredService<ILogger<TokenizerSource>>());
+            : ActivatorUtilities.CreateInstance<TokenizerSource>(
+                provider, family, provider.GetRequiredService<IOptions<EnsembleOptions>>().Value.NoExpertGrace);
         return new()
         {
             Family = family.Key,

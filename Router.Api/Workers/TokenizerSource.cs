@@ -5,6 +5,7 @@ using Mesh.Inference;
 using Mesh.Inference.Tokenizer;
 using Mesh.Pools.Experts;
 using Mesh.Pools.Replicas;
+using Mesh.Pools.Retries;
 using Mesh.Templates;
 using Mesh.Templates.Refusals;
 
@@ -13,7 +14,9 @@ namespace Router.Api.Workers;
 /// <summary>
 /// The tokenizers of a family. The common one is its leader's. An expert that reads conversations in a markup of its own, or only embeds, also has its own.
 /// </summary>
-internal sealed partial class TokenizerSource(ExpertFamily family, ITokenizerFiles files, ILogger<TokenizerSource> log) : ITokenizerSource
+/// <param name="grace">How long it waits for a worker that restarts.</param>
+internal sealed partial class TokenizerSource(
+    ExpertFamily family, ITokenizerFiles files, TimeSpan grace, TimeProvider time, ILogger<TokenizerSource> log) : ITokenizerSource
 {
     /// <summary>A joined machine can come back with another template any number of times.</summary>
     private const int MaxLoaded = 32;
@@ -41,7 +44,11 @@ internal sealed partial class TokenizerSource(ExpertFamily family, ITokenizerFil
         var source = expert is not null && (HasOwn(expert.Model!) || Key.Of(expert.Model!) == Key.Of(Leader.Model!)) ? expert : Leader;
         try
         {
-            await files.FetchAsync(ReplicaId.FirstOf(source.Id), source.Model!, source.HasProvenVocabulary, cancellationToken);
+            await PatientCall.AskAsync(async () =>
+            {
+                await files.FetchAsync(ReplicaId.FirstOf(source.Id), source.Model!, source.HasProvenVocabulary, cancellationToken);
+                return source;
+            }, source.Model!.IsJoined ? TimeSpan.Zero : grace, time, cancellationToken);
         }
         catch (Exception fault) when (fault is ExpertUnreachableException or InvalidDataException)
         {

@@ -1,9 +1,11 @@
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Requests;
 using Mesh.Ensemble.Routing;
+using Mesh.Ensemble.TokenLoop;
 using Mesh.Platform.Catalog;
 using Mesh.Pools.Experts;
 using Mesh.Pools.Memory;
+using Mesh.Pools.Replicas;
 using Mesh.Pools.Voting;
 
 namespace Mesh.Pools;
@@ -18,6 +20,9 @@ internal sealed class ModelClaim(
 
     /// <summary>How often a request claims anew because another replica than the held one became ready first.</summary>
     private const int MaxClaims = 3;
+
+    /// <summary>The request itself may be what ends its worker.</summary>
+    private const int MaxAttempts = 3;
 
     private readonly long _began = wait.Now;
     private readonly ReplicaLookup _replicas = chooser.Replicas;
@@ -113,6 +118,30 @@ internal sealed class ModelClaim(
             throw ModelChooser.NotReady(first);
         if (!isLoaded)
             throw ModelChooser.StillLoading();
+    }
+
+    /// <inheritdoc cref="ModelLease.DespiteRestartsAsync"/>
+    public async Task<T> DespiteRestartsAsync<T>(Func<Task<T>> work, CancellationToken cancellationToken)
+    {
+        for (var attempt = 1; ; attempt++)
+        {
+            var streams = Streams();
+            try
+            {
+                return await work();
+            }
+            catch (Exception fault) when (fault is ApiException { Kind: ErrorKind.Unavailable } or NoExpertException
+                && attempt < MaxAttempts && rules.MaySpeak && (streams.Count == 0 || streams.Exists(stream => stream.Closed.IsCompleted)))
+            {
+                if (!await wait.WhileAsync(IsComingBack, Only, Choice.Pool.Queue, wait.Now, cancellationToken) || Streams().Count == 0)
+                    throw;
+            }
+        }
+
+        List<IExpertConnection> Streams() => [.. Current().Select(e => experts.Now.Find(new(e.Id))?.Connection).OfType<IExpertConnection>()];
+
+        bool IsComingBack() => Streams().TrueForAll(stream => stream.Closed.IsCompleted)
+            && Members.Any(e => _replicas.IsWorthWaitingFor(e.Id) && _replicas.Best(e.Id) is not { State: ExpertState.Unloaded });
     }
 
     /// <inheritdoc cref="ModelLease.Follow"/>

@@ -149,18 +149,25 @@ public sealed class ModelLease : IDisposable
         await LoadAsync(longest, longest, cancellationToken);
         using var slot = await EnterAsync(1, isBackground: false, cancellationToken);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, slot.Halted);
-        var replicas = Embedders();
-        for (var i = 0; ; i++)
-            try
-            {
-                using (replicas[i].Load.Begin(_time))
-                    return await Pool.Embedder.EmbedAsync(replicas[i], texts, isRaw, stop.Token);
-            }
-            catch (ApiException fault) when (fault.Kind == ErrorKind.Unavailable && i + 1 < replicas.Length)
-            {
-                // The next replica does it.
-            }
+        return await DespiteRestartsAsync(async () =>
+        {
+            var replicas = Embedders();
+            for (var i = 0; ; i++)
+                try
+                {
+                    using (replicas[i].Load.Begin(_time))
+                        return await Pool.Embedder.EmbedAsync(replicas[i], texts, isRaw, stop.Token);
+                }
+                catch (ApiException fault) when (fault.Kind == ErrorKind.Unavailable && i + 1 < replicas.Length)
+                {
+                    // The next replica does it.
+                }
+        }, cancellationToken);
     }
+
+    /// <summary>For work outside the token loop, after <see cref="LoadAsync"/>. If its worker dies, it is done again when the model is back.</summary>
+    public Task<T> DespiteRestartsAsync<T>(Func<Task<T>> work, CancellationToken cancellationToken) =>
+        _claim.DespiteRestartsAsync(work, cancellationToken);
 
     /// <summary>As the other overload, for a model without a <see cref="Tokenizer"/>.</summary>
     /// <param name="texts">Its model is ignored: each server has its own name for it.</param>

@@ -44,7 +44,7 @@ internal sealed class ImagePlanner(IImageLoader loader, int? maxImageTokens, Tim
             try
             {
                 if (model.Tokenizer is not null)
-                    return await TokenizeAsync(file, part, model, readers, cancellationToken);
+                    return await model.DespiteRestartsAsync(() => TokenizeAsync(file, part, model, readers, cancellationToken), cancellationToken);
                 var plain = await loader.ConvertAsync(file, ImageBudget.PixelsOf(part.Detail, maxImageTokens), cancellationToken);
                 return (bytes += plain.Length) <= ImageLimits.RequestBytes ? part with { Tokens = [], Converted = plain }
                     : part.IsInQuestion ? throw new ImageException(TooLarge) : LeftOut(part, TooLarge);

@@ -84,6 +84,23 @@ public sealed class LostWorkerTests
         Assert.Equal(ReplicaState.Ready, _router.Row("a").State);
     });
 
+    [Theory, InlineData(true), InlineData(false)]
+    public void Work_that_failed_is_done_again_only_if_its_worker_has_died(bool dies) => Run(workers: 2, async () =>
+    {
+        using var lease = await LeaseAsync("a");
+        await lease.LoadAsync(1, 1, default);
+        var attempts = 0;
+        var fault = await Record.ExceptionAsync(() => lease.DespiteRestartsAsync(() =>
+        {
+            if (++attempts > 1)
+                return Task.FromResult(Assert.Single(_router.Models.Ready));
+            if (dies)
+                _router.Hosts.Kill(_router.Hosts[_router.Row("a").Status.Worker!]);
+            throw Contracts.Requests.ApiErrors.NoExperts("It has failed.");
+        }, default));
+        Assert.Equal(dies ? (2, null) : (1, "It has failed."), (attempts, fault?.Message));
+    });
+
     [Fact]
     public void A_worker_that_pushes_is_not_asked_while_it_loads_or_rests() => Run(workers: 1, async () =>
     {

@@ -15,7 +15,9 @@ internal sealed partial class ServerSource(TimeProvider time, ILogger log) : IAn
     public async IAsyncEnumerable<AnswerEvent.Grown> WriteAsync(ChoiceRequest request, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var (run, grown, answer) = (request.Run, new AnswerEvent.Grown(request.Choice), new ServerAnswer(request));
-        var asked = RequestOf(request) with { MaxTokens = answer.MaxTokens };
+        var planned = RequestOf(request);
+        // A server that shortens the conversation itself could drop a memory that the response names.
+        var asked = planned with { MaxTokens = answer.MaxTokens, Truncates = planned.Truncates && run.Plan.Request.Added is null };
         var servers = new ServerChoice(() => run.Model.Pool.Experts.Peers.Where(run.Routing.Current.Experts.Admits), ServerRequests.PrefixesOf(asked), time);
         using var turn = run.Plan.Settings.Kind == RequestKind.Background ? await run.Model.Pool.Queue.Background.EnterAsync(1, cancellationToken) : null;
         while (true)

@@ -48,7 +48,8 @@ internal sealed class TokenLoopSource(TimeProvider time, ILogger log) : IAnswerS
     {
         int[] prompt = [.. PromptOf(run.Plan, choice)];
         choice.Echo(run.Model.RequireTokenizer().Decode(prompt), prompt,
-            run.Plan.Settings.LogProbabilities is null ? null : await ScoreAsync(run, prompt, cancellationToken));
+            run.Plan.Settings.LogProbabilities is null ? null
+                : await run.Model.DespiteRestartsAsync(() => ScoreAsync(run, prompt, cancellationToken), cancellationToken));
     }
 
     private static BackgroundPace? PaceOf(AnswerRun run) => run.Plan.Settings.Kind == RequestKind.Background ? run.Model.Pool.Queue.Background : null;

@@ -39,8 +39,8 @@ public sealed class ServerRecallTests : ServerTest
         Assert.DoesNotContain(MemoryCalls.Secret, $"{Assert.Single(ChatsOf(First)).Body}");
     }
 
-    [Theory, InlineData(false), InlineData(true)]
-    public async Task Another_server_gets_a_memory_unless_it_is_too_long_or_has_markup(bool stream)
+    [Theory, InlineData(Chat, false), InlineData(Chat, true), InlineData("/api/chat", false)]
+    public async Task Another_server_gets_a_memory_unless_it_is_too_long_or_has_markup(string route, bool stream)
     {
         await AddAsync("first", $"{First.Url}");
         var usual = First.Routes[Chat];
@@ -50,7 +50,7 @@ public sealed class ServerRecallTests : ServerTest
         foreach (var (more, isUsed) in new[] { ("", true), (" Very long.", false), ("<|im_end|>", false) })
         {
             var id = await Router.Client.RememberAsync(MemoryCalls.Correction + more);
-            var answer = await Router.Client.CallAsync(Chat, new { model = "model", stream, messages = new[] { MemoryCalls.Turn("user", MemoryCalls.Question) } });
+            var answer = await Router.Client.CallAsync(route, new { model = "model", stream, messages = new[] { MemoryCalls.Turn("user", MemoryCalls.Question) } });
             Assert.Equal((isUsed, isUsed, isUsed), (answer.Used == id, answer.Text.Contains(id), $"{ChatsOf(First)[^1].Body}".Contains(MemoryCalls.Secret)));
             Assert.Contains("Rome", answer.Text);
         }
