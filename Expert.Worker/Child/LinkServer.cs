@@ -33,6 +33,8 @@ internal sealed class LinkServer(
         // In a halted mesh, no call may come before the node that refuses it.
         if (isWorkerFirst)
             await worker.StartAsync(stoppingToken);
+        // The router is still starting. This loads the code of a call before it has to wait for that.
+        await calls.AnswerAsync(WorkerActorContract.Follow, """{"replicas":[]}"""u8.ToArray(), stoppingToken);
         while (true)
         {
             await _strangers.WaitAsync(stoppingToken);

@@ -2,7 +2,7 @@ using Mesh.Governance.Http;
 
 namespace Router.Api.Http;
 
-/// <summary>A request keeps the mesh awake. After a sleep it first waits for the lease, which comes together with any halt.</summary>
+/// <summary>A request keeps the mesh awake. While the mesh wakes, it waits for the lease, which comes together with any halt.</summary>
 internal static class Waking
 {
     /// <summary>Probes, collectors, the sidecar and other nodes ask all the time, and need no lease.</summary>
@@ -11,10 +11,35 @@ internal static class Waking
     /// <summary>A halt waits for nothing.</summary>
     private static readonly string[] Halts = ["/governance/halt", "/worldcompute.v1.MeshLlmService/HaltMesh"];
 
+    /// <summary>
+    /// A halt or a new entry would have ended the sleep, so an answer need not wait for a round of cosigning. It wakes the mesh when it ends,
+    /// or after <see cref="HeadStart"/>: that round would take the processor from its first token.
+    /// </summary>
+    private static readonly string[] Answers = ["/v1/chat/completions", "/v1/completions", "/v1/responses", "/v1/messages", "/api/chat", "/api/generate"];
+
+    private static readonly TimeSpan HeadStart = TimeSpan.FromSeconds(1);
+
     public static void UseWaking(this WebApplication app)
     {
-        var sleep = app.Services.GetRequiredService<NodeSleep>();
-        app.Use((context, next) => IsAmong(context.Request.Path, Unnoticed) ? next(context) : RunAwakeAsync(context, next, sleep));
+        var (sleep, time) = (app.Services.GetRequiredService<NodeSleep>(), app.Services.GetRequiredService<TimeProvider>());
+        app.Use((context, next) => IsAmong(context.Request.Path, Unnoticed) ? next(context)
+            : !sleep.Awake.IsCompleted && IsAmong(context.Request.Path, Answers) ? RunAheadAsync(context, next, sleep, time)
+            : RunAwakeAsync(context, next, sleep));
+    }
+
+    private static async Task RunAheadAsync(HttpContext context, RequestDelegate next, NodeSleep sleep, TimeProvider time)
+    {
+        var answer = next(context);
+        await answer.WaitAsync(HeadStart, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        sleep.Hold();
+        try
+        {
+            await answer;
+        }
+        finally
+        {
+            sleep.Release();
+        }
     }
 
     private static async Task RunAwakeAsync(HttpContext context, RequestDelegate next, NodeSleep sleep)

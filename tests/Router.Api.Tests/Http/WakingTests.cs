@@ -32,8 +32,27 @@ public sealed class WakingTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_request_waits_for_the_head_and_obeys_a_halt_that_comes_with_it()
+    public async Task An_answer_in_an_unbroken_sleep_needs_no_head_and_then_wakes_the_mesh()
     {
+        Assert.True((await _router.PostAsync("/v1/chat/completions", Chat)).IsSuccessStatusCode);
+        await _asleep;
+        Assert.False(_sleep.Renewed.IsCompleted);
+    }
+
+    [Fact]
+    public async Task Any_other_request_wakes_the_mesh_and_waits_for_the_head()
+    {
+        var asking = _router.Client.GetAsync("/mesh/status");
+        await _asleep;
+        Assert.False(asking.IsCompleted);
+        _sleep.OnLease();
+        Assert.True((await asking).IsSuccessStatusCode);
+    }
+
+    [Fact]
+    public async Task After_news_a_request_waits_for_the_head_and_obeys_a_halt_that_comes_with_it()
+    {
+        _sleep.Wake();
         var asking = _router.PostAsync("/v1/chat/completions", Chat);
         await _asleep;
         await _router.Node.HaltAsync("halt", default);
@@ -44,6 +63,7 @@ public sealed class WakingTests : IAsyncLifetime
     [Fact]
     public async Task A_request_is_answered_if_no_head_comes()
     {
+        _sleep.Wake();
         var asking = _router.PostAsync("/v1/chat/completions", Chat);
         await _asleep;
         Assert.False(asking.IsCompleted);
