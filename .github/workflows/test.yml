@@ -40,7 +40,7 @@ jobs:
   full:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-latest
-    timeout-minutes: 330
+    timeout-minutes: 360
     # .ci/install names Debian's packages. Tests make network namespaces and containers, and leave orphans for an init to reap.
     container:
       image: debian:12

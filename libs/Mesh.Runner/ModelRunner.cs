@@ -135,7 +135,7 @@ public sealed partial class ModelRunner(
         await FreeAsync(expert);
     }
 
-    /// <summary>Its actor goes elsewhere: it is unloaded once no router has a stream to it, which is when it is ready there, unless the actor comes back before.</summary>
+    /// <summary>See <see cref="Wanted.Elsewhere"/>. It stays if it is wanted here again before that.</summary>
     public async Task LeaveAsync(ExpertId id)
     {
         if (Find(id) is not { } expert)
@@ -205,7 +205,7 @@ public sealed partial class ModelRunner(
 
     Task IHostedLifecycleService.StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    /// <summary>Unloads experts whose actor has moved on without a word: its sidecar died, say.</summary>
+    /// <summary>Unloads what no router has wanted for long. Its actor may have moved on without a word.</summary>
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         using var timer = new PeriodicTimer(options.Value.OrphanTimeout / 10, time);

@@ -15,7 +15,8 @@ public interface IAnswerFilter
     Task RunAsync(AnswerRun run, IAnswerSink sink, AnswerStep next, CancellationToken cancellationToken);
 }
 
-/// <summary>Has a say in who answers: for the whole question, and again for each part or member. Runs inside all <see cref="IAnswerFilter"/>s, and serves all requests.</summary>
+/// <summary>Has a say in who answers: for the whole question, and again for each part or member.</summary>
+/// <remarks>Runs inside all <see cref="IAnswerFilter"/>s, and serves all requests.</remarks>
 public interface IRoutingFilter
 {
     /// <summary>

@@ -18,7 +18,7 @@ public sealed class StatusPoll(Func<int> replicas, ReplicaOptions options, TimeP
             await (row.Connection?.Used.WaitAsync(rest, time, cancellationToken) ?? Task.Delay(rest, time, cancellationToken)).ConfigureAwait(Quietly);
             await options.Awake().WaitAsync(IdlePace.MaxWithoutStream, time, cancellationToken).ConfigureAwait(Quietly);
         }
-        var isLoading = row is { Report.State: ExpertState.Loading, Source.Kind: SourceKind.File or SourceKind.Hub };
+        var isLoading = row is { Report.State: ExpertState.Loading, Source.RunsOnWorker: true };
         await Task.Delay(isLoading ? LoadingPause : options.WatchInterval, time, cancellationToken);
     }
 }

@@ -76,7 +76,8 @@ internal static partial class Faults
             : ApiErrors.Invalid(field, $"Your input exceeds the context window of this model. Please reduce its length. The model's server says: {text}", TooLong);
     }
 
-    [GeneratedRegex(@"maximum context length|(exceeds|longer than|larger than|greater than) the ([\w']+ )?(context|model length)|too large to process|context length (of|is) only")]
+    [GeneratedRegex(@"maximum context length|(exceeds|longer than|larger than|greater than) the ([\w']+ )?(context|model length)"
+        + "|too large to process|context length (of|is) only")]
     private static partial Regex OfLength();
 
     [GeneratedRegex(@"(?:request \(|input \(|resulted in |has |contains |at least |the first |requested (?!\d+ output))(\d+) (?:input )?tokens")]

@@ -15,7 +15,7 @@ internal static class SettingsPage
         ("General", "Mesh__", "Router.Api/Settings/RegistryOptions.cs"),
         ("Router", "Mesh__Router__", "Router.Api/Settings/RouterOptions.cs"),
         ("Inference", "Mesh__Inference__", "libs/Mesh.Inference/InferenceOptions.cs"),
-        ("Workers", "Mesh__Worker__", "Expert.Worker/Experts/WorkerOptions.cs"),
+        ("Workers", "Mesh__Worker__", "libs/Mesh.Runner/Experts/WorkerOptions.cs"),
         ("Gateway", "Mesh__Gateway__", "Expert.Worker/Gateway/GatewayOptions.cs"),
         ("Audits of untrusted machines", "Mesh__Fieldprint__", "Router.Api/Features/Audits/FieldprintOptions.cs"),
         ("Feedback", "Mesh__Learning__", "Router.Api/Features/Learning/Settings/LearningOptions.cs"),

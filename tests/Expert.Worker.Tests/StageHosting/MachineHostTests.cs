@@ -32,10 +32,11 @@ public sealed class MachineHostTests
     public async Task The_name_of_a_machine_without_models_says_that_it_only_hosts_stages()
     {
         await using var mesh = await new StageMesh().StartAsync();
-        var expert = await mesh.Worker.LoadAsync(new() { Id = ExpertId.Parse("sam"), ModelPath = ModelSource.OnMachine("sam").ModelPath });
-        Assert.True(expert.Describe() is { State: ExpertState.Refused, HostsOnlyStages: true, Memory.BudgetBytes: Budget, Computer.Cores: > 0 });
-        expert.BeginDrain();
-        Assert.Null(expert.Describe().Model);
+        var expert = mesh.Worker.Services.GetRequiredService<MachineRelay>()
+            .Reach(new() { Id = ExpertId.Parse("sam"), ModelPath = ModelSource.OnMachine("sam").ModelPath })!;
+        await expert.Orders;
+        Assert.True(expert.Status is { State: ExpertState.Refused, HostsOnlyStages: true, Memory.BudgetBytes: Budget, Computer.Cores: > 0 });
+        Assert.Null(expert.Status.Model);
     }
 
     [Theory, InlineData(false), InlineData(true)]

@@ -41,6 +41,32 @@ public sealed class ServeProcessTests : IDisposable
     }
 
     [Fact]
+    public async Task After_a_stored_halt_it_loads_nothing_until_people_resume()
+    {
+        using var router = new HttpClient { BaseAddress = new($"http://127.0.0.1:{_port}") };
+        var people = new People(router, Data);
+        await using (var first = Start(Model))
+        {
+            await first.SaysAsync("The mesh is up.");
+            await (await people.ReadyAsync(MeshRun.Limit)).HaltAsync("ben");
+        }
+        await using var serve = Start(Model, "--verbose");
+        await serve.SaysAsync("governance is up");
+        Assert.DoesNotContain("is loaded", serve.Said);
+        await people.ResumeAllAsync(MeshRun.Limit);
+        Assert.Contains("42", await router.AskAsync("What is 17 + 25?", "arithmetic"));
+    }
+
+    [Theory, InlineData("--Mesh:OwnWorkers=false"), InlineData("--Mesh:Transport=actor"), InlineData("--Mesh:Governance:OnLeaseLost=halt")]
+    public async Task Its_child_also_answers_with_signatures_by_calls_or_under_a_lease(string setting)
+    {
+        await using var serve = Start(Model, setting);
+        await serve.SaysAsync("The mesh is up.");
+        using var router = new HttpClient { BaseAddress = new($"http://127.0.0.1:{_port}") };
+        Assert.Contains("42", await router.AskAsync("What is 17 + 25?", "arithmetic"));
+    }
+
+    [Fact]
     public async Task Replicas_get_a_second_process()
     {
         var catalogue = Path.Combine(_folder.Path, "models.json");

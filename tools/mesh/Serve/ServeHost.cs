@@ -40,7 +40,7 @@ internal sealed class ServeHost : IDisposable
         _sidecar = new(SidecarName, new($"http://127.0.0.1:{plan.Router.SidecarHttp}/v1.0/healthz/outbound"), RunSidecarAsync, _terminal, time);
         var isGovernanceFirst = LateStart.NeedsGovernanceFirst(configuration);
         _runners = [.. plan.Workers.Zip(plan.RunnerPorts, (worker, port) => InChild(worker, port, data, isGovernanceFirst))];
-        _first.Add(InProcess(plan.Router, () => RouterProgram.WithChildren(plan.RunnerPorts)));
+        _first.Add(InProcess(plan.Router, () => plan.HostsExperts ? RouterProgram.WithChildren(plan.RunnerPorts) : RouterProgram.Service));
         if (!plan.HasReplicas)
             (isGovernanceFirst ? _first : _later).Add(InProcess(plan.Workers[1], () => WorkerProgram.Service));
         if (plan.Governance is { } governance)
@@ -159,7 +159,8 @@ internal sealed class ServeHost : IDisposable
         {
             var mayBeHalted = needsLease || _plan.Apps.Any(node => MeshNodeHosting.HasStoredHalt(data, node.Name));
             // After a crash the router knows what is needed. With replicas, it also chooses the worker.
-            var how = mayBeHalted ? ChildStart.WorkerFirst : child.ProcessId == 0 && !_plan.HasReplicas ? ChildStart.ModelFirst : ChildStart.Idle;
+            var how = mayBeHalted ? ChildStart.WorkerFirst
+                : child.ProcessId == 0 && _plan is { HasReplicas: false, HostsExperts: true } ? ChildStart.ModelFirst : ChildStart.Idle;
             var code = await child.RunAsync(how, output, stop);
             ProcessTags.KillLeftBehind(app.Name, data);
             return code;

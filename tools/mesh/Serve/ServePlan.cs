@@ -51,6 +51,9 @@ internal sealed class ServePlan
 
     public bool HasReplicas { get; }
 
+    /// <summary>False: the user wants models to run only on other machines.</summary>
+    public bool HostsExperts => !bool.TryParse(_configuration["Mesh:Worker:HostsExperts"], out var hosts) || hosts;
+
     /// <summary>Of the workers that run in a child.</summary>
     public int[] RunnerPorts { get; }
 

@@ -3,10 +3,11 @@ using Mesh.Contracts.Requests;
 using Mesh.Ensemble.Experts;
 using Mesh.Pools;
 using Mesh.Serving.Answers;
+using Mesh.Serving.Consensus;
 using Mesh.Serving.Requests;
 using Microsoft.Extensions.Logging;
 
-namespace Mesh.Serving.Consensus;
+namespace Mesh.Serving;
 
 /// <summary>Writes one answer by a vote, below the filters. Each member has its own lease, routing and place in a queue.</summary>
 /// <param name="write">Routes and writes a member's run.</param>
