@@ -64,8 +64,8 @@ internal sealed class MachineRelay(MachineTunnels tunnels, IOptions<WorkerOption
     }
 
     /// <summary>What it says to compute with; audits show whether it does.</summary>
-    public async Task<string> IdentifyAsync(ExpertSpec spec) =>
-        await AskAsync(spec, "identity", null, Long) is { Length: <= 128 } told ? Encoding.UTF8.GetString(told) : "";
+    public async Task<string> IdentifyAsync(ExpertSpec spec) => Reach(spec) is not null
+        && await AskAsync(spec, "identity", null, Long) is { Length: <= 128 } told ? Encoding.UTF8.GetString(told) : "";
 
     public Task<string> DigestAsync(ExpertSpec spec) => Task.FromResult(Reach(spec)?.Status.Model?.Digest ?? "");
 

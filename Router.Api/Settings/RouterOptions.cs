@@ -50,7 +50,7 @@ public sealed record RouterOptions
     public int MaxChoices { get; init; } = 8;
 
     /// <summary>Maximum tokens of a completion, also if it requests more.</summary>
-    public int MaxTokens { get; init; } = Mesh.Contracts.Servers.ServerRequest.DefaultMaxTokens;
+    public int MaxTokens { get; init; } = 131_072;
 
     /// <summary>Output buffered for a slow client. 4 KiB to 16 MiB.</summary>
     public int ReadAheadBytes { get; init; } = 256 << 10;

@@ -24,8 +24,15 @@ internal sealed class InstantExpert : IExpertBackend, IExpertChannel
 
     public ModelCard Card => new()
     {
-        Name = Expert.Value, ModelPath = "none", TokenizerFingerprint = "instant", VocabularySize = Vocabulary, ContextLength = 1 << 16, Parameters = 1, MemoryBytes = 1,
-        TokensPerSecond = 1e6f, PromptTokensPerSecond = 1e6f,
+        Name = Expert.Value,
+        ModelPath = "none",
+        TokenizerFingerprint = "instant",
+        VocabularySize = Vocabulary,
+        ContextLength = 1 << 16,
+        Parameters = 1,
+        MemoryBytes = 1,
+        TokensPerSecond = 1e6f,
+        PromptTokensPerSecond = 1e6f,
     };
 
     public int ActiveSessions => 0;

@@ -41,6 +41,7 @@ internal static class NamedSettings
         ("CUDA_PATH CONDA_PREFIX VIRTUAL_ENV", "Searched for cudart and cuBLAS."),
         ("npm_config_registry NPM_CONFIG_REGISTRY", "Where llama.cpp is downloaded from. Default: as for npm."),
         ("MESH_SERVICE", "`1`: save the dashboard's login link instead of printing it."),
+        ("MESH_RUNNER_*", "Set by `mesh serve` for its child."),
         ("DAPRD", "Where `daprd` is, before `PATH` and `~/.dapr/bin`."),
         ("DAPR_HTTP_ENDPOINT DAPR_HTTP_PORT DAPR_GRPC_ENDPOINT DAPR_GRPC_PORT DAPR_API_TOKEN APP_API_TOKEN NAMESPACE", "As in Dapr."),
         ("OTEL_*", "As in OpenTelemetry."),

@@ -164,7 +164,8 @@ public sealed class WorkerReplicaHostTests
         await using var host = await DirectoryHost.StartAsync(worker, Checkout.Model("unix"));
         await host.HasPeersAsync("unix");
         var (first, tokens) = (worker.Experts.Find(unix)!, 0);
-        var loop = new EnsembleTokenLoop(host.Family, new(), TimeProvider.System, NullLogger<EnsembleTokenLoop>.Instance);
+        // These experts verify no drafts.
+        var loop = new EnsembleTokenLoop(host.Family, new() { Speculation = 0 }, TimeProvider.System, NullLogger<EnsembleTokenLoop>.Instance);
         loader.Broken = null;
         await foreach (var _ in loop.RunAsync(new() { Prompt = new[] { 1 }, EndTokens = new HashSet<int>(), MaxTokens = 4, Only = unix }))
             if (++tokens == 1 && broken.TrySetResult())
