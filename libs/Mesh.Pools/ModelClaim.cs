@@ -39,9 +39,7 @@ internal sealed class ModelClaim(
     public TimeSpan? KeepAlive => keepAlive;
 
     /// <inheritdoc cref="ModelLease.Advice"/>
-    public MakerAdvice? Advice => Members is [{ Model: not null } first, ..] && experts.Now.Find(new(first.Id)) is { } row
-        ? FileNames.StemsOf(row).Append(experts.NameOf(first.Id)).Select(MakerAdvice.For).FirstOrDefault(advice => advice is not null)
-        : null;
+    public MakerAdvice? Advice => FileNames.AdviceFor(Members, experts);
 
     /// <summary>The members that fit into memory together.</summary>
     public IReadOnlyList<ExpertStatus> Members { get; private set => (field, _wanted) = (value, null); } = Residency.Fitting(choice.Members, 0);

@@ -112,6 +112,14 @@ public sealed class ModelDirectory(
         };
     }
 
+    /// <summary>Whether it reasons where a request does not say. Null: it cannot reason, or no header is read yet.</summary>
+    public bool? ThinksByDefault(ServedModel model) => model.Members.Any(member => member.Model?.Details?.Reasons == true)
+        ? FileNames.AdviceFor(model.Members, experts)?.ThinksUnasked ?? true
+        : null;
+
+    /// <summary>For a further replica, the name of its expert. Else its own.</summary>
+    public string MainNameOf(ServedModel model) => model.Expert is { } expert ? experts.NameOf(experts.ExpertOf(expert.Id)) : model.Name;
+
     /// <summary>The expert that embeds for <see cref="Mixture"/>. Null: none can now.</summary>
     public ExpertId? FindEmbedder()
     {

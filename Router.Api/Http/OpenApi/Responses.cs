@@ -145,7 +145,9 @@ public sealed record ModelInfo(
     [property: JsonPropertyName("description")] string? Description, [property: JsonPropertyName("architecture")] ModelModalities Architecture,
     [property: JsonPropertyName("consensus")] ConsensusSpec? Consensus = null,
     [property: JsonPropertyName("members")] IReadOnlyList<RoleReport>? Members = null,
-    [property: JsonPropertyName("left_out")] IReadOnlyList<RoleReport>? LeftOut = null);
+    [property: JsonPropertyName("left_out")] IReadOnlyList<RoleReport>? LeftOut = null,
+    [property: JsonPropertyName("same_as"), Description("For an alias or a replica, the model's main name.")] string? SameAs = null,
+    [property: JsonPropertyName("thinks_by_default"), Description("Absent if the model cannot reason.")] bool? ThinksByDefault = null);
 
 public sealed record ModelModalities(
     [property: JsonPropertyName("input_modalities")] IReadOnlyList<string> Input, [property: JsonPropertyName("output_modalities")] IReadOnlyList<string> Output);

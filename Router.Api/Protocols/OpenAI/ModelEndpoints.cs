@@ -32,7 +32,7 @@ internal static class ModelEndpoints
         json.WriteString(Names.Object, Names.List);
         json.WriteStartArray(Names.Data);
         foreach (var (name, model) in listed)
-            WriteModel(json, name, model, clock);
+            WriteModel(json, name, model, clock, models, withMembers: false);
         json.WriteEndArray();
         json.WriteStartArray("models"u8);
         foreach (var (name, model) in listed)
@@ -50,11 +50,12 @@ internal static class ModelEndpoints
             throw ApiErrors.ModelNotFound(model.Name);
         // Programs that know a file's model by its id expect that id back.
         var isId = model.Expert?.Id is { } own && own.Value == asked && experts.ReadableIdOf(own) == model.Name;
-        return context.SendJsonAsync(json => WriteModel(json, isId || model.Aliases.Contains(asked) ? asked : model.Name, model, clock, models));
+        var name = isId || model.Aliases.Contains(asked) ? asked : model.Name;
+        return context.SendJsonAsync(json => WriteModel(json, name, model, clock, models, withMembers: true));
     }
 
-    /// <param name="details">Null in the list, which clients poll.</param>
-    private static void WriteModel(Utf8JsonWriter json, string name, ServedModel model, RouterClock clock, ModelDirectory? details = null)
+    /// <param name="withMembers">False in the list, which clients poll.</param>
+    private static void WriteModel(Utf8JsonWriter json, string name, ServedModel model, RouterClock clock, ModelDirectory models, bool withMembers)
     {
         json.WriteStartObject();
         json.WriteString(Names.Id, name);
@@ -74,8 +75,12 @@ internal static class ModelEndpoints
             json.WritePropertyName("consensus"u8);
             JsonSerializer.Serialize(json, consensus, JsonSerializerOptions.Web);
         }
-        if (details is not null)
-            MemberJson.Write(json, model, details);
+        if (models.MainNameOf(model) is var main && main != name)
+            json.WriteString("same_as"u8, main);
+        if (models.ThinksByDefault(model) is { } thinks)
+            json.WriteBoolean("thinks_by_default"u8, thinks);
+        if (withMembers)
+            MemberJson.Write(json, model, models);
         json.WriteStartObject("architecture"u8);
         WriteTexts(json, "input_modalities"u8, model.Sees ? ["text", "image"] : ["text"]);
         WriteTexts(json, "output_modalities"u8, ["text"]);

@@ -45,6 +45,12 @@ internal static class FileNames
         _ => [FileStem.Of(row.Spec.ModelPath)],
     };
 
+    /// <summary>By the first member's file or name. Null until its header is read.</summary>
+    public static MakerAdvice? AdviceFor(IReadOnlyList<ExpertStatus> members, ExpertDirectory experts) =>
+        members is [{ Model: not null } first, ..] && experts.Now.Find(new(first.Id)) is { } row
+            ? StemsOf(row).Append(experts.NameOf(first.Id)).Select(MakerAdvice.For).FirstOrDefault(advice => advice is not null)
+            : null;
+
     private static bool IsNamedAfterFile(ExpertSpec spec) =>
         spec is { Source.Kind: SourceKind.File or SourceKind.Hub, GivenName: null } && spec.Id == ModelCatalog.FromFile(spec.ModelPath).Id;
 }

@@ -33,7 +33,6 @@ export function callsOf(message) {
   form.addEventListener("submit", event => {
     event.preventDefault();
     goOn(message, [...form.querySelectorAll("textarea")].map(area => area.value));
-    finish();
     $("question").focus();
   });
   return { form, draw, finish };

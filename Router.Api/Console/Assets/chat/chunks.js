@@ -1,16 +1,32 @@
 // From the chunks of a stream to the text of an answer and its pieces: a run of text with the tokens that made it.
 
-const pieces = new WeakMap();   // message -> { pieces, held, raw }; kept as long as the page
+import { contextLength, expertOf } from "../experts/experts.js";
 
-/** The pieces of an answer; none when it was read back after a reload. */
-export const piecesOf = message => pieces.get(message)?.pieces ?? [];
+const states = new WeakMap();   // message -> { pieces, experts, held, raw, since, finish }; none once it was read back from storage
+
+export const piecesOf = message => states.get(message)?.pieces ?? [];
+
+/** Whether more than one expert had weight in it. */
+export const isMixed = message => states.get(message)?.experts.size > 1;
+
+/** Why the stream ended. It is no part of the message yet, since the usage follows and a whole message is saved only once. */
+export const finishOf = message => states.get(message).finish ?? "stop";
+
+/** Empties an answer, or takes it back to the one that it continues. */
+export function begin(message, model, earlier) {
+  Object.assign(message, { model, content: earlier?.content ?? "", thought: earlier?.thought, id: undefined, calls: undefined });
+  const pieces = piecesOf(earlier).filter(({ isEnd }) => !isEnd);
+  if (pieces.length === 0 && message.content) pieces.push({ from: 0, to: message.content.length, tokens: [] });
+  states.set(message, { pieces, experts: new Set(states.get(earlier)?.experts), held: [], raw: "" });
+}
 
 /** Adds a chunk to its answer; the tokens that came with it. */
 export function take(message, chunk, request) {
   const choice = chunk.choices[0];
   const tokens = chunk.mesh?.tokens ?? [];
   message.id ??= chunk.id;
-  message.usage = chunk.usage ?? message.usage;
+  const state = states.get(message);
+  if (chunk.usage) measure(message, chunk.usage, state);
   if (chunk.mesh?.label) Object.assign(message, { label: chunk.mesh.label, override: chunk.mesh.override });
   if (chunk.mesh?.parts) message.parts = chunk.mesh.parts.map(({ question, expert }) => ({ question, expert }));
   if (chunk.mesh?.fallback) message.fallback = chunk.mesh.fallback;
@@ -18,8 +34,10 @@ export function take(message, chunk, request) {
   if (chunk.mesh?.memories) message.memories = chunk.mesh.memories;
   if (!choice) return tokens;
 
-  const state = pieces.get(message) ?? { pieces: [], held: [], raw: "" };
-  pieces.set(message, state);
+  if (tokens.length > 0) state.since ??= performance.now();
+  for (const { expert, weight } of tokens.flatMap(token => token.votes ?? []))
+    if (weight > 0) state.experts.add(expert);
+  message.by = state.experts.size === 1 ? expertOf([...state.experts][0])?.name : undefined;
   const listed = choice.logprobs?.content ?? [];
   tokens.forEach((token, i) => { token.top = listed[i]?.top_logprobs; state.raw += token.text; });
   const text = choice.delta.content ?? "";
@@ -36,6 +54,14 @@ export function take(message, chunk, request) {
   }
   if (choice.finish_reason) finish(message, choice.finish_reason, state, request);
   return tokens;
+}
+
+/** The speed leaves out loading and reading. An answer that came at once has none. */
+function measure(message, usage, { since }) {
+  const seconds = (performance.now() - since) / 1000;
+  message.usage = usage;
+  message.hasRoom = usage.total_tokens + 1 < (contextLength(message.model) ?? Infinity);
+  if (seconds > 0.1) message.speed = (usage.completion_tokens - 1) / seconds;
 }
 
 /** A call comes with its name and id, then its arguments grow. */
@@ -61,7 +87,7 @@ function add(state, from, text, tokens, isEnd) {
 function finish(message, reason, state, request) {
   const stop = request.stop?.find(stop => state.raw.includes(stop));
   const isStopString = reason === "stop" && stop !== undefined && !state.pieces.at(-1)?.isEnd;
-  message.finish = isStopString ? "stop string" : reason;
+  state.finish = isStopString ? "stop string" : reason;
   if (isStopString) message.stop = stop;
   if (reason === "length") message.limit = request.max_completion_tokens;
 }

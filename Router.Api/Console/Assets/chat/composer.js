@@ -1,10 +1,12 @@
 // The question box: Enter asks, Escape stops.
 
-import { expertOf } from "../experts/experts.js";
+import { allExperts, expertOf } from "../experts/experts.js";
 import { $, announce } from "../page/dom.js";
-import { attaching, hasAttachments, takeAttachments } from "./attachments.js";
+import { read, write } from "../page/store.js";
+import { attachedDocuments, attaching, hasAttachments, takeAttachments } from "./attachments.js";
 import { clear, fail } from "./failure.js";
-import { answerAgain, ask, isRunning, on, startNew, stop } from "./session.js";
+import { recount } from "./meter.js";
+import { answerAgain, ask, continueAnswer, conversation, isRunning, on, opening, startNew, stop } from "./session.js";
 
 const branches = ["arithmetic", "unix", "lexicon", "geography", "chemistry"];   // of preset:smollm2
 
@@ -16,7 +18,7 @@ export function startComposer() {
   $("stop").addEventListener("click", () => { stop(); $("question").focus(); });
   for (const button of document.querySelectorAll(".new-chat"))
     button.addEventListener("click", () => { startNew(); $("question").focus(); });
-  for (const example of document.querySelectorAll("#welcome button"))
+  for (const example of document.querySelectorAll("#welcome .examples button"))
     example.addEventListener("click", () => { $("question").value = example.textContent; submit(); $("question").focus(); });
   document.addEventListener("experts", showExamples);
   document.addEventListener("keydown", event => {
@@ -27,30 +29,38 @@ export function startComposer() {
 
   on("opened", clear);
   on("started", () => { clear(); busy(true); });
-  on("ended", ({ message, failure }) => {
+  on("ended", ({ message, request, failure }) => {
     busy(false);
-    if (failure) fail(failure.message, () => { answerAgain(message); $("question").focus(); });
+    const again = request.continue_final_message ? continueAnswer : answerAgain;
+    if (failure) fail(failure.message, () => { again(message); $("question").focus(); });
   });
-  on("unkept", () => fail("Browser storage is full or turned off, so this chat is not saved. Delete other chats to make room."));
-  on("images unkept", () => fail("Browser storage is full or turned off. The images will be lost when you leave this conversation."));
+  on("fault", fail);
+  $("question").value ||= read("draft", "sessionStorage") ?? "";
+  addEventListener("pagehide", () => write("draft", $("question").value, "sessionStorage"));
   $("question").focus();
 }
 
-/** The branches answer the tiny experts' questions badly. */
+/** The bundled models and the branches answer only questions of their own kinds. */
 function showExamples() {
   const hasBranches = branches.every(expertOf);
-  $("tiny-examples").hidden = hasBranches;
+  const members = allExperts().filter(({ in_mesh }) => in_mesh?.role !== "none" && in_mesh?.role !== "fallback");
+  const areToys = members.length > 0 && members.every(({ bundled }) => bundled);
+  $("tiny-examples").hidden = $("toys").hidden = hasBranches || !areToys;
+  $("usual-examples").hidden = hasBranches || areToys;
   $("branch-examples").hidden = !hasBranches;
 }
 
-function submit() {
-  if (attaching()) return attaching().then(areAttached => areAttached && submit());
-  const question = $("question").value.trim();
-  if (!question && !hasAttachments()) return;
+async function submit() {
+  if (attaching()) return await attaching() && submit();
+  if (opening()) return opening().then(submit);
+  const asked = conversation();
+  if (attachedDocuments().length > 0 && !await recount()) return fail("The question was not sent, because a file does not fit.");
+  const content = $("question").value.trim();
+  if ((!content && !hasAttachments()) || asked !== conversation()) return;
   if (isRunning()) return announce("An answer is running. Escape stops it.");
   $("question").value = "";
   $("question").dispatchEvent(new Event("input"));
-  ask(question, takeAttachments());
+  ask({ content, ...takeAttachments() });
 }
 
 function busy(on) {

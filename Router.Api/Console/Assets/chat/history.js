@@ -2,11 +2,12 @@
 
 import { dataUrlOf } from "../images/files.js";
 import { checkTotal } from "../images/read.js";
+import { promptOf } from "./documents.js";
 
 /** An answer that was cut off inside of a call has none that could be told. */
 const callsOf = message => message.finish === "tool_calls" ? message.calls ?? [] : [];
 
-const hasSaid = message => message.content !== "" || message.images?.length > 0 || callsOf(message).length > 0;
+const hasSaid = message => message.content !== "" || message.images?.length > 0 || message.documents?.length > 0 || callsOf(message).length > 0;
 
 /** The system prompt and every question that got an answer, calls and their results included, and the question asked now. */
 export function historyOf(messages, system) {
@@ -27,7 +28,8 @@ export function withFiles(history) {
 }
 
 function tell(message) {
-  const { role, content, images } = message;
+  const { role, images, documents = [] } = message;
+  const content = documents.map(promptOf).join("") + message.content;
   const calls = callsOf(message);
   if (calls.length === 0) return [{ role, content, images }];
   const results = calls.filter(call => call.result !== undefined);

@@ -1,63 +1,110 @@
-// The list of conversations: open, rename, delete, and have a deleted one back.
+// The list of conversations: search, open, rename, export, import, delete, and have a deleted one back.
 
-import { $, element, iconButton } from "../page/dom.js";
-import { list, listUnsaved, onOtherTab, remove, rename, save } from "./conversations.js";
-import { clear } from "./failure.js";
+import { maxTitle } from "../conversations/conversation.js";
+import { search } from "../conversations/search.js";
+import { list, listUnsaved, load, onChange, remove, rename, save } from "../conversations/store.js";
+import { exportChats, importChats } from "../conversations/transfer.js";
+import { fill, keep } from "../governance/render.js";
+import { $, element, iconButton, set } from "../page/dom.js";
+import { onSearch } from "../page/pager.js";
 import { conversation, on, open, startNew } from "./session.js";
 
+const pageSize = 100, day = 86_400_000;
+let wanted = pageSize, drawing = null;
+
 export function startList() {
-  for (const event of ["opened", "started", "ended"]) on(event, draw);
-  on("opened", () => $("talks").hidePopover());
-  onOtherTab(draw);
-  draw();
-}
-
-function draw() {
-  const current = conversation();
-  const kept = list().map(one => one.id === current.id ? current : one);
-  $("conversations").replaceChildren(...kept.map(line));
-  $("no-conversations").hidden = kept.length > 0;
-  const titles = listUnsaved().map(one => `“${one.title}”`).join(", ");
-  $("unsaved").textContent = titles && `Not saved: ${titles}. Delete other chats to make room.`;
-}
-
-function line(one) {
-  const isCurrent = one.id === conversation().id;
-  const name = element("button", { type: "button", className: "name", textContent: one.title, title: one.title, onclick: () => { open(one); $("question").focus(); } });
-  if (isCurrent) name.setAttribute("aria-current", "true");
-  const item = element("li", {}, name,
-    iconButton("pencil", `Rename ${one.title}`, () => ask(item, one)), iconButton("bin", `Delete ${one.title}`, () => drop(one)));
-  return item;
-}
-
-function ask(item, one) {
-  const field = element("input", { value: one.title, maxLength: 80, ariaLabel: "New name" });
-  let isDone = false;
-  const end = keep => {
-    if (isDone) return;
-    isDone = true;
-    if (keep) rename(one, field.value);
-    draw();
-    [...$("conversations").children].find(other => other.textContent === one.title)?.querySelector(".name").focus();
-  };
-  field.addEventListener("keydown", event => {
-    if (event.key === "Enter") end(true);
-    if (event.key === "Escape") { event.preventDefault(); event.stopPropagation(); end(false); }
+  on("opened", () => { $("talks").hidePopover(); draw(); });
+  onChange(draw);
+  onSearch($("chat-search"), () => { wanted = pageSize; draw(); });
+  $("more-chats").addEventListener("click", () => { wanted += pageSize; draw(); });
+  for (const button of document.querySelectorAll(".export-chats"))
+    button.addEventListener("click", async () =>
+      report(exportChats((await list()).map(({ id }) => id), `mesh-chats-${new Date().toISOString().slice(0, 10)}`)));
+  $("import-chats").addEventListener("click", () => $("chat-file").click());
+  $("chat-file").addEventListener("change", ({ target }) => {
+    if (target.files.length === 0) return;
+    say("Importing…");
+    report(importChats(target.files[0]));
+    target.value = "";
   });
-  field.addEventListener("blur", () => end(true));
-  item.replaceChildren(field);
-  field.select();
 }
 
-function drop(one) {
-  if (one.id === conversation().id) startNew();   // first: an answer that runs is kept when it is stopped
-  const wasFull = listUnsaved().length > 0;
-  remove(one);
-  if (wasFull && listUnsaved().length === 0) clear();
-  draw();
-  $("deleted").replaceChildren(`Deleted “${one.title}”. `, element("button", {
-    type: "button", className: "small", textContent: "Undo",
-    onclick: () => { save(one); $("deleted").replaceChildren(); open(one); $("question").focus(); },
-  }));
-  $("deleted").querySelector("button").focus();
+const say = (...parts) => $("chats-told").replaceChildren(...parts);
+const sayFault = error => say(element("span", { className: "bad", textContent: error.message }));
+const report = work => work.then(say, sayFault);
+
+async function draw() {
+  drawing?.abort();
+  const { signal } = drawing = new AbortController();
+  warn();
+  const query = $("chat-search").value.trim();
+  const found = query ? await search(await list(), query, wanted + 1, signal).catch(sayFault) : await list();
+  if (signal.aborted || !found) return;
+  let last = "";
+  keep($("conversations"), found.slice(0, wanted), ({ id }) => id, () => element("li"), (item, { id, title, at, key, excerpt }) => {
+    const age = ageOf(at), shown = { id, title, key, excerpt, age: age === last ? "" : age };
+    last = age;
+    if (!item.querySelector("input")) fill(item, shown, () => lineOf(shown));
+    item.querySelector(".name").ariaCurrent = id === conversation().id ? "true" : null;
+  });
+  $("more-chats").hidden = found.length <= wanted;
+  set($("no-conversations"), found.length > 0 ? "" : query ? "No chat has these words." : "No chats yet. They are stored only in this browser.");
+}
+
+function warn() {
+  const [first, ...others] = listUnsaved();
+  $("storage-full").hidden = !first;
+  set($("unsaved"), !first ? "" : `Browser storage is full or turned off. Not saved: “${first.title}”`
+    + `${others.length > 0 ? ` and ${others.length} more` : ""}. Export your chats, or delete some to make room.`);
+}
+
+function ageOf(at) {
+  const days = Math.ceil((new Date().setHours(0, 0, 0, 0) - at) / day);
+  return days <= 0 ? "Today" : days === 1 ? "Yesterday" : days <= 7 ? "Last 7 days" : days <= 30 ? "Last 30 days" : "Older";
+}
+
+function lineOf({ id, title, key, excerpt, age }) {
+  const onclick = () => { open(id, key); $("question").focus(); };
+  const line = element("div", { className: "line" },
+    element("button", { type: "button", className: "name", textContent: title, title, "data-act": "open", onclick }),
+    iconButton("pencil", `Rename ${title}`, () => askTitle(line, id, title)),
+    iconButton("download", `Export ${title}`, () => report(exportChats([id], title))),
+    iconButton("bin", `Delete ${title}`, () => drop(id).catch(sayFault)));
+  return [age && element("h3", { textContent: age }), line, excerpt && element("p", { className: "hint", textContent: excerpt, onclick })];
+}
+
+const find = async id => id === conversation().id ? conversation() : load(id);
+
+function askTitle(line, id, title) {
+  const field = element("input", { value: title, maxLength: maxTitle, ariaLabel: "New name", onblur: () => end(true), onkeydown: press });
+  line.hidden = true;
+  line.after(field);
+  field.focus();
+  field.select();
+
+  function press(event) {
+    if (event.isComposing || (event.key !== "Enter" && event.key !== "Escape")) return;
+    event.preventDefault();
+    end(event.key === "Enter");
+    line.firstChild.focus();
+  }
+
+  function end(isWanted) {
+    field.onblur = null;
+    field.remove();
+    line.hidden = false;
+    if (isWanted && field.value !== title) find(id).then(found => found && rename(found, field.value), sayFault);
+  }
+}
+
+async function drop(id) {
+  if (id === conversation().id) startNew();   // first: an answer that runs is saved when it is stopped
+  const deleted = await load(id);
+  await remove(id);
+  if (!deleted) return;
+  const undo = element("button", { type: "button", className: "small", textContent: "Undo" });
+  undo.onclick = () => { say(); save(deleted); open(id); $("question").focus(); };
+  say(`Deleted “${deleted.title}”. `, undo);
+  if (!$("talks").offsetWidth) $("talks").showPopover();
+  undo.focus();
 }

@@ -1,26 +1,32 @@
-// How much of the context the conversation takes, the question in the box included.
+// How much of the context the conversation takes, with the question in the box and its files.
 
 import { post } from "../page/client.js";
-import { $ } from "../page/dom.js";
+import { $, set } from "../page/dom.js";
 import { requestOf } from "../settings/settings.js";
 import { contextLength, isOnServer, modelOf } from "../experts/experts.js";
+import { attachedDocuments } from "./attachments.js";
+import { promptOf } from "./documents.js";
 import { historyOf, imagesOf } from "./history.js";
 import { conversation, isRunning, on } from "./session.js";
 
-const pause = 400;   // ms without a key before the router is asked
-let counting = null;
-let timer = 0;
-let used = 0;
+const pause = 400, timeout = 30_000;   // ms without a key before the router is asked, and for its answer
+const answerRoom = 256, bytesPerToken = 4;
+const numbers = new Intl.NumberFormat("en");
+const counted = new WeakMap();   // document -> { model, tokens, isGuess, isRefused }, so that it is uploaded once
+let timer = 0, frame = 0, counts = 0;
+let used = 0, files = [];
 
 export function startMeter() {
   $("question").addEventListener("input", later);
-  for (const event of ["opened", "ended"]) on(event, later);
+  for (const event of ["opened", "changed", "ended"]) on(event, later);
+  on("started", () => { used += sumOf(files); files = []; counts++; draw(); });
   on("grew", ({ message, tokens }) => {
     used = message.usage?.total_tokens ?? used + tokens.length;
-    draw();
+    frame ||= requestAnimationFrame(() => { frame = 0; draw(); });
   });
   document.addEventListener("experts", draw);
   document.addEventListener("settings", later);
+  document.addEventListener("attachments", recount);
   later();
 }
 
@@ -29,36 +35,70 @@ function later() {
   timer = setTimeout(recount, pause);
 }
 
-async function recount() {
-  if (isRunning()) return;
-  counting?.abort();
-  counting = new AbortController();
+/** Returns false if the attached files surely do not fit. Where that is only a guess, the router decides. */
+export async function recount() {
+  if (isRunning()) return true;
+  const mine = ++counts, request = requestOf();
+  const canCount = !isOnServer(request.model) && !modelOf(request.model)?.consensus;   // else only the model that answers can
+  const reported = conversation().messages.findLast(message => message.usage)?.usage.total_tokens ?? 0;
+  const [history, ...sizes] = await Promise.all([
+    canCount ? countHistory(request).catch(() => reported) : reported,
+    ...attachedDocuments().map(file => countFile(file, request.model, canCount)),
+  ]);
+  if (mine === counts) [used, files] = [history, sizes];
+  draw();
+  return faultOf(history, sizes.filter(({ isGuess, isRefused }) => isRefused || !isGuess)) === "";
+}
+
+const tokenize = async body => (await (await post("/v1/tokenize", body, AbortSignal.timeout(timeout))).json()).count;
+
+/** Images are not uploaded at every pause in typing. The last answer's usage has their tokens, so only what follows it is counted. */
+async function countHistory({ model, system, tools }) {
   const draft = $("question").value.trim();
-  const { model, system, tools } = requestOf();
-  if (isOnServer(model) || modelOf(model)?.consensus) {
-    used = conversation().messages.findLast(message => message.usage)?.usage.total_tokens ?? 0;   // only the model that answers can count
-    return draw();
-  }
-  // Images are not uploaded at every pause in typing. The last answer's usage has their tokens, so only what follows it is counted.
   const all = [...conversation().messages, ...(draft ? [{ role: "user", content: draft }] : [])];
   const last = imagesOf(all).length > 0 ? all.findLastIndex(message => message.usage) : -1;
   const messages = historyOf(all.slice(last + 1), last < 0 ? system : "").map(({ images, ...message }) => message);
   const request = { model, messages, tools: last < 0 ? tools : undefined, add_generation_prompt: draft !== "" };
+  return (all[last]?.usage.total_tokens ?? 0) + (messages.length ? await tokenize(request) : 0);
+}
+
+async function countFile(file, model, canCount) {
+  if (counted.get(file)?.model === model) return counted.get(file);
+  const text = promptOf(file);
+  const size = { model, name: file.name, tokens: Math.ceil(new Blob([text]).size / bytesPerToken), isGuess: true };
   try {
-    used = (all[last]?.usage.total_tokens ?? 0) + (messages.length ? (await (await post("/v1/tokenize", request, counting.signal)).json()).count : 0);
-    draw();
+    if (canCount) Object.assign(size, { tokens: await tokenize({ model, text }), isGuess: false });
   } catch (error) {
-    if (error.name !== "AbortError") $("meter").hidden = true;   // no expert is there yet, or the key is missing: the status says so
+    size.isRefused = error.status === 413;
   }
+  if (size.isRefused || !size.isGuess) counted.set(file, size);
+  return size;
+}
+
+const sumOf = sizes => sizes.reduce((sum, { tokens }) => sum + tokens, 0);
+
+function faultOf(history, sizes) {
+  const limit = contextLength($("model").value) ?? Infinity;
+  let room = limit - history - Math.min(answerRoom, Math.floor(limit / 8));
+  for (const { name, tokens, isGuess, isRefused } of sizes) {
+    if (tokens > room)
+      return `${name} ${isGuess && !isRefused ? "probably " : ""}does not fit the context. It has ${isGuess ? "about " : ""}`
+        + `${numbers.format(tokens)} tokens, and there is room for ${numbers.format(Math.max(0, room))}. `
+        + `Attach a part of it${conversation().messages.length > 0 ? ", start a new chat," : ""} or choose a model with a longer context.`;
+    if (isRefused) return `${name} does not fit into one request. Attach a part of it.`;
+    room -= tokens;
+  }
+  return "";
 }
 
 function draw() {
-  const limit = contextLength(requestOf().model);
+  const limit = contextLength($("model").value), total = used + sumOf(files);
+  set($("too-long"), faultOf(used, files));
   $("meter").hidden = !limit;
   if (!limit) return;
-  const text = `${used.toLocaleString("en")} of ${limit.toLocaleString("en")} tokens`;
-  $("meter").style.setProperty("--share", `${Math.min(100, used / limit * 100)}%`);
-  $("meter").classList.toggle("full", used >= limit * 0.9);
-  $("meter-text").textContent = text;
-  Object.assign($("meter"), { ariaValueNow: Math.min(used, limit), ariaValueMax: limit, ariaValueText: text });
+  const text = `${numbers.format(total)} of ${numbers.format(limit)} tokens`;
+  $("meter").style.setProperty("--share", `${Math.min(100, total / limit * 100)}%`);
+  $("meter").classList.toggle("full", total >= limit * 0.9);
+  set($("meter-text"), text);
+  Object.assign($("meter"), { ariaValueNow: Math.min(total, limit), ariaValueMax: limit, ariaValueText: text });
 }

@@ -40,12 +40,20 @@ function list() {
   // In a large mesh some model always comes or goes, and the list would close each time.
   if (document.activeElement === $("model") && $("model").length > pageSize) return;
   const encoders = new Set(allExperts().filter(({ model }) => model?.embeddings_only).flatMap(({ id, name, aliases }) => [id, name, ...aliases]));
-  const names = allModels().map(({ id }) => id).filter(name => !encoders.has(name));
+  const listed = new Set(allModels().map(({ id }) => id));
+  const names = allModels().filter(({ id, same_as }) => !encoders.has(id) && !listed.has(same_as)).map(({ id }) => id);
   // Earlier releases kept an expert's id. A choice that is gone stays: another model must not get the question unnoticed.
   const kept = names.includes(chosen) ? chosen : expertOf(chosen)?.name ?? chosen;
-  if (!names.includes(kept)) names.push(kept);
-  if (names.join("\n") === [...$("model").options].map(({ value }) => value).join("\n")) return;   // an open list would close
-  $("model").replaceChildren(...names.map(name => new Option(name, name, false, name === kept)));
+  const labels = new Map([...names, kept].map(name => [name, name === "mesh" ? "mesh (automatic)" : name]));
+  // With one model, "mesh" is only another name for it.
+  const [only, ...others] = names.filter(name => name !== "mesh");
+  if (others.length === 0 && expertOf(only)?.in_mesh?.role === "leader") {
+    labels.set("mesh", only);
+    labels.delete(kept === "mesh" ? only : "mesh");
+  }
+  const shown = [...$("model").options].map(({ value, textContent }) => [value, textContent]);
+  if (JSON.stringify([...labels]) === JSON.stringify(shown)) return;   // an open list would close
+  $("model").replaceChildren(...[...labels].map(([name, label]) => new Option(label, name, false, name === kept)));
 }
 
 function arrived() {

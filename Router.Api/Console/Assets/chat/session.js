@@ -1,57 +1,108 @@
 // The conversation in view and the answer that is running, if one is. Who shows them listens to what happens here.
 
-import { modelOf } from "../experts/experts.js";
-import { keep } from "../images/files.js";
-import { stream } from "../page/client.js";
-import { requestOf } from "../settings/settings.js";
-import { take } from "./chunks.js";
-import { create, list, save } from "./conversations.js";
-import { historyOf, withFiles } from "./history.js";
+import { Conversation } from "../conversations/conversation.js";
+import { list, load, migrate, onChange, rescue, save, usedImages } from "../conversations/store.js";
+import { keep, sweep } from "../images/files.js";
+import { read, write } from "../page/store.js";
+import { begin, finishOf, take } from "./chunks.js";
+import { chunksOf, requestFor } from "./request.js";
+
+const saveEvery = 2000;   // ms; a browser that crashes loses this much of an answer
 
 const events = new EventTarget();
 export const on = (event, handler) => events.addEventListener(event, ({ detail }) => handler(detail));
 const tell = (event, detail) => events.dispatchEvent(new CustomEvent(event, { detail }));
 
-let current = list()[0] ?? create();
-let running = null;
+let current = new Conversation();
+let running = null, loading = null;
 
 export const conversation = () => current;
-export const isRunning = () => running !== null;
+export const isRunning = message => running !== null && (!message || running.message === message);
 
-/** Shows another conversation; an answer that runs in this one ends and keeps what it has. */
-export function open(other) {
-  if (other !== current) stop();
-  current = other;
-  tell("opened", current);
+/** A promise while a conversation is being read from storage. Else null. */
+export const opening = () => loading;
+
+export function startSession() {
+  const migrated = migrate();
+  openWhenRead(migrated.then(list).then(heads => {
+    const last = read("open", "sessionStorage");
+    return heads.length > 0 ? load(heads.some(({ id }) => id === last) ? last : heads[0].id) : null;
+  }));
+  migrated.then(() => sweep(usedImages));   // not when a conversation is deleted, since that can be undone
+  onChange(catchUp);
+  addEventListener("pagehide", () => { stop(); rescue(); });
 }
 
-export const startNew = () => open(create());
+/** Shows a conversation, and in it the message of a key. An answer that runs in another ends and keeps what it has. */
+export const open = (id, key) => id === current.id ? show(current, key) : openWhenRead(load(id), key);
 
-export function ask(question, images) {
+export const startNew = () => show(new Conversation());
+
+function openWhenRead(reading, key) {
+  const mine = loading = reading.then(found => loading === mine && show(found ?? current, key), error => {
+    if (loading === mine) show(current);
+    tell("fault", `The chat cannot be opened. ${error.message}`);
+  });
+}
+
+function show(other, key) {
+  const isHidden = key !== undefined && !other.messages.some(message => message.key === key);
+  if (other !== current || isHidden) stop();
+  if (isHidden) other.show(key);
+  [current, loading] = [other, null];
+  write("open", current.id, "sessionStorage");
+  tell("opened", key);
+}
+
+/** Takes in what another tab or an import did to the conversation in view. */
+async function catchUp({ id, isElsewhere }) {
+  const shown = current;
+  if (shown.messages.length === 0 || (id && (id !== shown.id || !isElsewhere))) return;
+  const stored = await load(shown.id).catch(() => shown);
+  if (shown !== current) return;
+  if (!stored) return running || loading || startNew();
+  Object.assign(shown, { title: stored.title, at: Math.max(shown.at, stored.at) }).merge(stored.all);
+  tell("changed");
+}
+
+/** @param question { content, images, documents } @param earlier the question that this is a new version of */
+export function ask({ content, images, documents }, earlier) {
   stop();
-  current.messages.push({ role: "user", content: question, ...(images.length > 0 && { images }) });
-  keep(images).catch(() => tell("images unkept"));
+  current.add({ role: "user", content, ...(images.length > 0 && { images }), ...(documents.length > 0 && { documents }) }, earlier);
+  // The images come second, because another tab may sweep those that no stored message has.
+  save(current, { isQuiet: true }).then(() => keep(images))
+    .catch(error => tell("fault", `${error.message} The images will be lost when you leave this conversation.`));
   return answer();
 }
 
-/** Asks a question that was changed; what followed it is gone. */
-export function askAgain(message, question, images) {
+/** The earlier answer stays as a version, unless it is empty. */
+export const answerAgain = message => answer(message, message.content || message.thought || message.calls ? {} : { continues: message.key });
+
+export const continueAnswer = message => answer(message, { ...textOf(message), continues: message.key });
+
+export function editAnswer(message, content) {
   stop();
-  current.messages.length = current.messages.indexOf(message);
-  return ask(question, images);
+  current.add({ ...textOf(message), content, model: message.model, by: message.by, finish: "edited" }, message);
+  changed();
 }
 
-/** Has another answer in the place of one. */
-export function answerAgain(message) {
-  stop();
-  current.messages.length = current.messages.indexOf(message);
-  return answer();
-}
+const textOf = ({ role, content, thought, label, reason, override }) => ({ role, content, thought, label, reason, override });
 
 /** Goes on with what the functions returned that an answer calls, in their order. */
 export function goOn(message, results) {
-  message.calls.forEach((call, i) => { call.result = results[i]; });
+  current.add({ ...message, calls: message.calls.map((call, i) => ({ ...call, result: results[i] })), continues: message.key }, message);
   return answer();
+}
+
+export function showVersion(message) {
+  stop();
+  current.show(message.key);
+  changed();
+}
+
+function changed() {
+  save(current);
+  tell("changed");
 }
 
 export function stop() {
@@ -61,49 +112,33 @@ export function stop() {
   run.controller.abort();
 }
 
-async function answer() {
-  current.at = Date.now();
-  const { system, ...settings } = requestOf();
-  const request = { ...settings, messages: historyOf(current.messages, system) };
-  const message = { role: "assistant", content: "", model: request.model };
+async function answer(earlier, start = {}) {
+  stop();
+  const message = current.add({ role: "assistant", content: "", ...start }, earlier);
+  const request = requestFor(current.messages.slice(0, -1), message);
+  const restart = () => begin(message, request.model, request.continue_final_message ? earlier : undefined);
   const run = running = { conversation: current, message, request, controller: new AbortController(), since: performance.now() };
-  current.messages.push(message);
-  if (!save(current)) tell("unkept");
+  run.saver = setInterval(() => save(run.conversation, { isQuiet: true }), saveEvery);
+  restart();
+  save(current);
   tell("started", run);
   try {
-    const messages = await withFiles(request.messages);
-    for await (const chunk of chunksOf({ ...request, messages }, run.controller.signal)) {
+    for await (const chunk of chunksOf(request, restart, run.controller.signal)) {
       if (running !== run) return;   // what is still on its way belongs to nobody
       if (chunk.prompt_progress) tell("read", chunk.prompt_progress);
       else tell("grew", { message, tokens: take(message, chunk, request) });
     }
-    end(run, message.finish ?? "stop");
+    end(run, finishOf(message));
   } catch (error) {
     end(run, "error", error);
-  }
-}
-
-/** Log-probabilities only fill the token panel, and not every server has them. */
-async function* chunksOf(request, signal) {
-  const plain = { ...request, logprobs: undefined, top_logprobs: undefined };
-  // A member that refused them would lose its vote. And a consensus of the catalogue takes no samples.
-  if (modelOf(request.model)?.consensus) return yield* stream("/v1/chat/completions", { ...plain, mesh: { ...request.mesh, consensus: undefined } }, signal);
-  try {
-    yield* stream("/v1/chat/completions", request, signal);
-  } catch (error) {
-    if (error.code !== "unsupported_value" || !error.param?.endsWith("logprobs")) throw error;
-    yield* stream("/v1/chat/completions", plain, signal);
   }
 }
 
 function end(run, finish, failure) {
   if (running !== run) return;
   running = null;
-  const { message } = run;
-  message.finish = finish;
-  message.seconds = (performance.now() - run.since) / 1000;
-  if (!save(run.conversation)) tell("unkept");
+  clearInterval(run.saver);
+  Object.assign(run.message, { finish, seconds: (performance.now() - run.since) / 1000 });
+  save(run.conversation);
   tell("ended", { ...run, failure });
 }
-
-addEventListener("pagehide", stop);

@@ -3,49 +3,58 @@
 import { thumbnails } from "../images/thumbnails.js";
 import { show } from "../markdown/view.js";
 import { copyButton } from "../page/clipboard.js";
-import { element, iconButton } from "../page/dom.js";
-import { count } from "../page/format.js";
+import { $, element, iconButton, set } from "../page/dom.js";
+import { count, speed } from "../page/format.js";
+import { areInstrumentsOpen } from "../page/panels.js";
 import { explore } from "../tokens/explore.js";
 import { markOf } from "../tokens/mark.js";
 import { callsOf } from "./calls.js";
-import { piecesOf } from "./chunks.js";
+import { isMixed, piecesOf } from "./chunks.js";
 import { consensusOf } from "./consensus.js";
+import { chips } from "./documents.js";
 import { edit } from "./edit.js";
 import { thumbs } from "./feedback.js";
 import { labelOf } from "./labels.js";
 import { correctButton, memoriesOf } from "./memory.js";
-import { answerAgain } from "./session.js";
+import { answerAgain, continueAnswer, isRunning } from "./session.js";
 
 export function questionTurn(message) {
-  const body = element("div", {}, message.images && thumbnails(message.images),
-    element("div", { className: "question", textContent: message.content, hidden: message.content === "" }));
-  const turn = element("article", { className: "turn you" }, element("h3", { textContent: "You" }), body);
-  const tools = element("div", { className: "tools" },
+  const body = element("div", {}, message.images && thumbnails(message.images), message.documents && chips(message.documents),
+    element("div", { className: "question", dir: "auto", textContent: message.content, hidden: message.content === "" }));
+  const versions = element("span", { className: "versions" });
+  const tools = element("div", { className: "tools" }, versions,
     iconButton("pencil", "Edit the question", () => edit(turn, body, tools, message)), copyButton("Copy the question", () => message.content));
-  turn.append(tools);
-  return turn;
+  const turn = element("article", { className: "turn you" }, element("h3", { className: "hidden", textContent: "You" }), body, tools);
+  return { turn, versions };
 }
 
 /** An answer's turn, and what draws it again when it has grown and when it has ended. */
 export function answerTurn(message, question) {
   const text = element("div", { className: "text" });
   const end = element("span", { className: "ending" });
-  const answer = element("div", { className: "answer", role: "group", ariaLabel: `Answer of ${message.model}. Arrow keys move between tokens.` }, text, end);
+  const answer = element("div", { className: "answer", role: "group" }, text, end);
   const tools = element("div", { className: "tools" });
-  const thought = element("p");
+  const [title, versions] = [element("h3"), element("span", { className: "versions" })];
+  const thought = element("p", {}, new Text());
   const thoughts = element("details", { className: "thoughts", hidden: true }, element("summary", { textContent: "Reasoning" }), thought);
   const calls = callsOf(message);
   const label = element("p", { className: "label" });
   const parts = element("ol", { className: "parts", ariaLabel: "Who answered each part", hidden: true });
   const notes = element("div", { className: "answer-notes" });
-  const turn = element("article", { className: "turn" }, element("h3", { textContent: message.model ?? "mesh" }), label, thoughts, answer, parts, calls.form, notes, tools);
+  const turn = element("article", { className: "turn" }, title, label, thoughts, answer, parts, calls.form, notes, tools);
   explore(answer, () => piecesOf(message));
 
   const draw = () => {
+    set(title, message.by ?? message.model ?? "mesh");
     thoughts.hidden = !message.thought;
-    thought.textContent = message.thought ?? "";
-    const pieces = piecesOf(message);
+    set(thoughts.firstChild, isRunning(message) && !message.content && !message.calls ? "Reasoning…" : "Reasoning");
+    grow(thought.firstChild, message.thought ?? "");
+    const pieces = isMixed(message) || areInstrumentsOpen() ? piecesOf(message) : [];
+    answer.classList.toggle("tinted", isMixed(message) && $("tints").checked);
+    answer.tabIndex = pieces.length > 0 ? 0 : -1;
+    answer.ariaLabel = `Answer of ${title.textContent}.${pieces.length > 0 ? " Arrow keys move between tokens." : ""}`;
     show(text, message.content, pieces, markOf(pieces));
+    end.replaceChildren(...(areInstrumentsOpen() && pieces.at(-1)?.isEnd ? [markOf(pieces)(pieces.length - 1, "end")] : []));
     calls.draw();
     label.textContent = labelOf(message);
     label.classList.toggle("quarantined", message.label === "quarantined");
@@ -58,35 +67,55 @@ export function answerTurn(message, question) {
     parts.replaceChildren(...(parts.hidden ? [] : message.parts).map(part =>
       element("li", {}, element("b", { textContent: part.expert ?? "nobody" }), ` answered “${part.question}”`)));
     answer.hidden = message.finish === "tool_calls" && message.content === "";
-    const pieces = piecesOf(message);
-    end.replaceChildren(...(pieces.at(-1)?.isEnd ? [markOf(pieces)(pieces.length - 1, "end")] : []));
     notes.replaceChildren(...fallbackOf(message), ...consensusOf(message), ...memoriesOf(message));
-    tools.replaceChildren(
-      ...(answer.hidden ? [] : [copyButton("Copy the answer", () => message.content)]),
+    tools.replaceChildren(versions,
+      ...(canContinue(message) ? [continueButton(message)] : []),
+      ...(message.content ? [copyButton("Copy the answer", () => message.content)] : []),
+      ...(message.content && !message.calls ? [iconButton("pencil", "Edit the answer", () => edit(turn, answer, tools, message))] : []),
       iconButton("again", "Answer again", () => answerAgain(message), { className: "quiet again" }),
       ...(message.content && message.id ? [...thumbs(message, question), correctButton(message, question, notes)] : []),
-      element("span", { className: `finish ${message.finish ?? ""}`.replace("stop string", "stop-string"), textContent: endingOf(message) }),
+      element("span", { className: "finish", "data-finish": message.finish ?? "stopped", textContent: endingOf(message) }),
       element("span", { className: "figures", textContent: figuresOf(message) }));
   };
-  if (message.finish) finish(); else answer.ariaBusy = "true";
-  return { turn, draw, finish };
+  if (isRunning(message)) answer.ariaBusy = "true"; else finish();
+  return { turn, versions, draw, finish };
 }
+
+/** Appending keeps a selection, and the layout of the lines before. */
+function grow(node, text) {
+  if (!text.startsWith(node.data)) node.data = text;
+  else if (text.length > node.length) node.appendData(text.slice(node.length));
+}
+
+const isAtLimit = ({ usage, limit }) => usage?.completion_tokens >= limit;
+
+function canContinue(message) {
+  if (message.calls || !(message.content || message.thought)) return false;
+  if (message.finish === "length") return message.hasRoom ?? (!message.usage || isAtLimit(message));
+  return message.finish !== "stop" || message.content === "";
+}
+
+const continueButton = message => element("button", {
+  type: "button", className: "small continue", textContent: "Continue", onclick: () => { continueAnswer(message); $("question").focus(); },
+});
 
 function endingOf(message) {
   switch (message.finish) {
     case "stop": return "Complete";
     case "stop string": return `Stop string ${JSON.stringify(message.stop)}`;
-    case "length": return message.usage?.completion_tokens >= message.limit ? `Cut off: max tokens (${message.limit})` : "Cut off: the context window is full";
+    case "length":
+      return isAtLimit(message) ? `Cut off: max tokens (${message.limit})` : message.hasRoom ? "Cut off" : "Cut off: the context window is full";
+    case "edited": return "Edited";
     case "tool_calls": return count(message.calls.length, "call");
     case "stopped": return "Stopped";
     case "error": return message.content ? "Interrupted" : "No answer";
-    default: return message.finish ?? "";
+    default: return message.finish ?? "Unfinished";
   }
 }
 
-function figuresOf({ usage, seconds }) {
-  if (!usage) return "";
-  return `${usage.prompt_tokens} + ${count(usage.completion_tokens, "token")} · ${(usage.completion_tokens / Math.max(seconds, 1e-3)).toFixed(1)} tokens/s`;
+function figuresOf(message) {
+  if (!message.usage) return "";
+  return [count(message.usage.completion_tokens, "token"), !message.consensus && speed(message.speed)].filter(Boolean).join(" · ");
 }
 
 const fallbackOf = ({ fallback }) =>

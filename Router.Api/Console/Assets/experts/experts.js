@@ -84,7 +84,8 @@ export async function refresh() {
     showGoverned(status.governance);
     const loaded = status.experts_unloaded > 0 ? `, ${status.experts_ready} loaded` : "";
     const replicas = status.replicas_known > status.experts_known ? `${status.replicas_ready} of ${status.replicas_known} replicas · ` : "";
-    say(`${status.experts_ready + status.experts_unloaded} of ${status.experts_known} experts${loaded}`,
+    const available = status.experts_ready + status.experts_unloaded;
+    say(status.experts_known === 1 && available === 1 ? "1 model" : `${available} of ${count(status.experts_known, "model")}${loaded}`,
       `${replicas}K = ${status.ensemble.k}, ${status.ensemble.gate} gate, ${status.ensemble.mix} mix`, status.status);
   } catch (error) {
     say(error.status === 401 ? "This router needs an API key: see Settings." : error.message, "", "away");

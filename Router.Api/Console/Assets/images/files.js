@@ -1,10 +1,10 @@
-// The files of images are in IndexedDB, since one photo would fill localStorage. A message has only { id, name, size } of each.
+// The files of images are stored apart from the conversations. A message has only { id, name, size } of each.
 
-import { subPath } from "../page/address.js";
+import { database, resultOf } from "../page/database.js";
 import { readImage } from "./read.js";
 
-const store = "files";
-const timeout = 30_000;   // ms
+const store = database("images", { files: null });
+const transact = (mode, act) => store(mode, files => resultOf(act(files)));
 const held = new WeakMap();   // image -> its file. It serves until the image is sent, and where storage is full or forbidden.
 
 export const isImage = value => typeof value?.id === "string" && typeof value.name === "string" && Number.isFinite(value.size);
@@ -21,11 +21,11 @@ export const fileOf = async image => held.get(image) ?? await transact("readonly
 /** Rejects if they will not survive a reload. */
 export const keep = images => Promise.all(images.filter(image => held.has(image)).map(image => transact("readwrite", files => files.put(held.get(image), image.id))));
 
-/** Deletes the files of all images but those that the function returns. It is asked last, since another tab may add one meanwhile. */
+/** Deletes the files of all images but those whose ids the function returns. It is asked last, since another tab may add one meanwhile. */
 export async function sweep(usedImages) {
   try {
     const ids = await transact("readonly", files => files.getAllKeys());
-    const used = new Set(usedImages().map(({ id }) => id));
+    const used = new Set(await usedImages());
     for (const id of ids.filter(id => !used.has(id))) await transact("readwrite", files => files.delete(id));
   } catch {
     // Without storage nothing was kept.
@@ -41,22 +41,14 @@ export async function dataUrlOf(image) {
   });
 }
 
-function transact(mode, act) {
-  return new Promise((done, fail) => {
-    setTimeout(fail, timeout);
-    const opening = indexedDB.open(`mesh${subPath}.images`, 1);
-    opening.onupgradeneeded = () => opening.result.createObjectStore(store);
-    opening.onerror = fail;
-    opening.onsuccess = () => {
-      try {
-        const transaction = opening.result.transaction(store, mode);
-        const request = act(transaction.objectStore(store));
-        transaction.oncomplete = () => done(request.result);
-        transaction.onabort = fail;
-      } catch (error) {
-        fail(error);
-      }
-      opening.result.close();   // once the transaction has ended
-    };
-  });
+/** Stores an exported image, unless it is here. False if the URL holds none. Rejects if there is no room. */
+export async function restore(image, dataUrl) {
+  if (await fileOf(image)) return true;
+  try {
+    held.set(image, await readImage(new File([Uint8Array.from(atob(dataUrl.split(",")[1]), byte => byte.charCodeAt(0))], image.name)));
+  } catch {
+    return false;
+  }
+  await keep([image]);
+  return true;
 }

@@ -5,8 +5,13 @@ const max = { bytes: 48 * MiB, requestBytes: 96 * MiB, pixels: 120e6, count: 256
 const thumbnailSide = 480;
 
 // By the first bytes: a file's name and type are often wrong.
-const accepted = { png: /^\x89PNG/, jpeg: /^\xff\xd8\xff/, webp: /^RIFF.{4}WEBP/s, gif: /^GIF8[79]a/, bmp: /^BM/ };
-const refused = { AVIF: /^.{4}ftyp.{0,24}avi[fs]/s, HEIC: /^.{4}ftyp(hei|m[is]f1)/s, TIFF: /^(II\*\0|MM\0\*)/, PDF: /^%PDF-/, SVG: /<svg/ };
+const accepted = { png: /^\x89PNG/, jpeg: /^\xff\xd8\xff/, webp: /^RIFF.{4}WEBP/s, gif: /^GIF8[79]a/, bmp: /^BM.{13}\0\0\0/s };
+const refused = { AVIF: /^.{4}ftyp.{0,24}avi[fs]/s, HEIC: /^.{4}ftyp(hei|m[is]f1)/s, TIFF: /^(II\*\0|MM\0\*)/ };
+
+export async function isImageFile(file) {
+  const start = String.fromCharCode(...new Uint8Array(await file.slice(0, 64).arrayBuffer().catch(() => [])));
+  return Object.values({ ...accepted, ...refused }).some(signature => signature.test(start));
+}
 
 /** Throws an error whose message names the file and the cause. */
 export async function readImage(file) {

@@ -31,7 +31,15 @@ const lines = {
   check: "M4 13l5 5L20 6",
   close: "M6 6l12 12M18 6L6 18",
   copy: "M9 9h11v11H9zM15 9V4H4v11h5",
-  image: "M3 4h18v16H3zM3 17l6-6 5 5 3-3 4 4M16 8h.5",
+  chart: "M4 20h16M7 16v-5M12 16V5M17 16V8",
+  clip: "M17 7v9a5 5 0 0 1-10 0V6.5a3.3 3.3 0 0 1 6.6 0V16a1.6 1.6 0 0 1-3.2 0V8",
+  download: "M12 4v11M7 11l5 5 5-5M5 20h14",
+  file: "M6 3h8l5 5v13H6zM14 3v5h5M9 13h7M9 17h7",
+  left: "M14 6l-6 6 6 6",
+  right: "M10 6l6 6-6 6",
+  list: "M4 6h16M4 12h16M4 18h10",
+  plus: "M12 5v14M5 12h14",
+  sliders: "M4 8h16M4 16h16M9 5v6M15 13v6",
   pencil: "M4 20l1-5L16 4l4 4L9 19zM14 6l4 4",
   up: "M3 11h4v9H3zM7 18l2 2h8c1 0 2-1 2-2l2-6c0-1-1-2-2-2h-6l1-5c0-1-1-2-2-1L7 11",
   down: "M3 13h4V4H3zM7 6l2-2h8c1 0 2 1 2 2l2 6c0 1-1 2-2 2h-6l1 5c0 1-1 2-2 1L7 13",
@@ -42,6 +50,8 @@ export function icon(name) {
   picture.append(shape("path", { d: lines[name] }));
   return picture;
 }
+
+export const drawIcons = () => document.querySelectorAll("[data-icon]").forEach(button => button.prepend(icon(button.dataset.icon)));
 
 /** A button that is a picture: its name is told to who cannot see it, and shown on pointing. */
 export const iconButton = (name, label, onclick, properties = {}) =>

@@ -36,6 +36,8 @@ function show() {
     $(name).hidden = name !== page();
     document.querySelector(`#pages [href="#${name}"]`).ariaCurrent = name === page() ? "page" : null;
   }
+  const link = $("pages").querySelector("[aria-current]");
+  $("pages").scrollLeft = link.offsetLeft - ($("pages").clientWidth - link.offsetWidth) / 2;
 }
 
 /**

@@ -1,31 +1,43 @@
 // The two side panels. Where there is room they stand beside the conversation; on a narrow page they come over it, as popovers.
+// The instruments are closed until they are wanted.
 
 import { $ } from "./dom.js";
+import { read, write } from "./store.js";
 
-/** Over the page, since it is not beside it. */
-const isOver = panel => panel.matches(":popover-open") || getComputedStyle(panel).display === "none";
+const hasRoom = panel => getComputedStyle(panel).getPropertyValue("--beside") === "1";
+
+/** The document gets the event "instruments" when this changes. */
+export const areInstrumentsOpen = () => document.body.classList.contains("instruments");
 
 export function startPanel() {
   const panel = $("panel");
   let from = null;
-  const close = () => { panel.hidePopover(); from?.focus(); };
-  const open = () => {
-    if (!isOver(panel)) return;
-    from = document.activeElement;
-    if (!panel.matches(":popover-open")) panel.showPopover();
-    if (from.matches(".token")) from.scrollIntoView({ block: "start" });
+  const choose = isOpen => {
+    if (isOpen) from = document.activeElement;
+    show(isOpen);
+    write("instruments", isOpen);
+    if (!isOpen) (from?.isConnected ? from : $("open-panel")).focus();
+    else if (from.matches(".token") && !hasRoom(panel)) from.scrollIntoView({ block: "start" });
   };
-  panel.addEventListener("wanted", open);   // a token was tapped
-  $("open-panel").addEventListener("click", () => { open(); $("close-panel").focus(); });
-  $("close-panel").addEventListener("click", close);
+  panel.addEventListener("wanted", () => choose(true));   // a token was tapped
+  $("open-panel").addEventListener("click", () => { choose(!areInstrumentsOpen()); $("close-panel").focus(); });
+  $("close-panel").addEventListener("click", () => choose(false));
   document.addEventListener("keydown", event => {
     if (event.key !== "Escape" || !panel.matches(":popover-open")) return;
     event.preventDefault();
-    close();
+    choose(false);
   });
-  // Grown wide enough, both stand beside the conversation again.
   addEventListener("resize", () => {
-    for (const each of [panel, $("talks")])
-      if (each.matches(":popover-open") && getComputedStyle(each).getPropertyValue("--beside") === "1") each.hidePopover();
+    if (hasRoom($("talks"))) $("talks").togglePopover(false);
+    show(areInstrumentsOpen() && (hasRoom(panel) || panel.matches(":popover-open")));
   });
+  show(read("instruments") === true && hasRoom(panel));
+}
+
+function show(isOpen) {
+  $("panel").togglePopover(isOpen && !hasRoom($("panel")));
+  if (isOpen === areInstrumentsOpen()) return;
+  document.body.classList.toggle("instruments", isOpen);
+  $("open-panel").ariaExpanded = String(isOpen);
+  document.dispatchEvent(new Event("instruments"));
 }

@@ -5,18 +5,18 @@ import { subPath } from "./address.js";
 const prefix = `mesh${subPath}.`;
 
 /** The value kept under a name; undefined when there is none or it cannot be read. */
-export function read(name) {
+export function read(name, storage = "localStorage") {
   try {
-    return JSON.parse(localStorage.getItem(prefix + name) ?? "null") ?? undefined;
+    return JSON.parse(window[storage].getItem(prefix + name) ?? "null") ?? undefined;
   } catch {
     return undefined;
   }
 }
 
 /** Whether the value is kept now. */
-export function write(name, value) {
+export function write(name, value, storage = "localStorage") {
   try {
-    localStorage.setItem(prefix + name, JSON.stringify(value));
+    window[storage].setItem(prefix + name, JSON.stringify(value));
     return true;
   } catch {
     return false;
@@ -39,8 +39,3 @@ export function names(folder) {
     return [];
   }
 }
-
-/** Calls back when another tab wrote under a folder. */
-export const watch = (folder, changed) => addEventListener("storage", event => {
-  if (event.key === null || event.key.startsWith(prefix + folder)) changed();
-});

@@ -5,33 +5,41 @@ import { $ } from "../page/dom.js";
 import { getKey, setKey } from "../page/key.js";
 import { read, write } from "../page/store.js";
 import { useTheme } from "../page/theme.js";
+import { thinkingOf } from "./thinking.js";
 import { readTools } from "./tools.js";
 
 const most = { stops: 4, stopCharacters: 256 };   // OpenAI's four, and the router's length
 const escapes = { "\\n": "\n", "\\t": "\t", "\\\\": "\\" };
 
+// Version 1 stored its defaults too, which the user never chose.
+const version = 2, formerDefaults = { temperature: "0", top_p: "1", max_tokens: "200" };
+
 const fields = () => [...$("settings-form").elements, $("model")].filter(field => field.name && field.type !== "password");
 
 export function startSettings() {
-  const kept = read("settings");
-  if (kept?.constructor === Object)
-    for (const field of fields()) restore(field, kept[field.name]);
+  const kept = readSettings();
+  for (const field of fields()) restore(field, kept[field.name]);
   $("key").value = getKey();
   $("key").addEventListener("change", () => { setKey($("key").value); tell(); });
   $("settings-form").addEventListener("input", keep);
   $("model").addEventListener("input", keep);
   $("defaults").addEventListener("click", () => {
     $("settings-form").reset();
+    write("settings", { version, model: $("model").value });
     $("key").value = getKey();
     for (const field of [$("theme"), $("tints"), $("markdown")]) field.dispatchEvent(new Event("input", { bubbles: true }));
   });
   $("open-settings").addEventListener("click", () => { $("key").value = getKey(); $("settings").showModal(); });
-  $("tints").addEventListener("input", applyTints);
   $("notice").textContent = notice;
   $("markdown").disabled = notice !== "";
   useTheme($("theme"));
-  applyTints();
   check();
+}
+
+function readSettings() {
+  const kept = read("settings");
+  if (kept?.constructor !== Object) return {};
+  return kept.version ? kept : Object.fromEntries(Object.entries(kept).filter(([name, value]) => formerDefaults[name] !== value));
 }
 
 function restore(field, value) {
@@ -44,9 +52,11 @@ function restore(field, value) {
   }
 }
 
-function keep() {
+/** Only the field that changed, since another tab may have changed others. */
+function keep({ target: field }) {
   check();
-  write("settings", Object.fromEntries(fields().map(field => [field.name, field.type === "checkbox" ? field.checked : field.value])));
+  if (fields().includes(field))
+    write("settings", { ...readSettings(), version, [field.name]: field.type === "checkbox" ? field.checked : field.value });
   tell();
 }
 
@@ -69,8 +79,6 @@ function toolsOf() {
   }
 }
 
-const applyTints = () => document.documentElement.classList.toggle("tinted", $("tints").checked);
-
 const stopsOf = () => $("stop-strings").value.split("\n").filter(line => line !== "").map(line => line.replace(/\\[nt\\]/g, found => escapes[found]));
 
 /** The body of a request as the settings have it; what is not valid counts as not given. */
@@ -84,7 +92,7 @@ export function requestOf() {
     model: $("model").value, system: $("system").value.trim() || undefined,
     temperature: number("temperature"), top_p: number("top_p"), top_k: number("top_k"), min_p: number("min_p"), repetition_penalty: number("repetition_penalty"),
     max_completion_tokens: number("max_tokens"), seed: number("seed"), stop: stops.length ? stops : undefined,
-    tools: tools.length ? tools : undefined,
+    tools: tools.length ? tools : undefined, enable_thinking: thinkingOf($("model").value),
     stream: true, stream_options: { include_usage: true }, return_progress: true, logprobs: true, top_logprobs: 8,
     mesh: { trace: true, labels: true, k: number("k"), gate: text("gate"), mix: text("mix"), speculation: number("speculation"), consensus: number("samples") },
   };

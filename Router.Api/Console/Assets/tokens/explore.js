@@ -2,12 +2,12 @@
 
 import { $, announce } from "../page/dom.js";
 import { percent } from "../page/format.js";
+import { areInstrumentsOpen } from "../page/panels.js";
 import { showTokens } from "./panel.js";
 
 const steps = { ArrowRight: 1, ArrowLeft: -1, ArrowDown: 10, ArrowUp: -10, Home: -Infinity, End: Infinity };
 
 export function explore(answer, pieces) {
-  answer.tabIndex = 0;
   const spans = () => [...answer.querySelectorAll(".token")];
   const numberOf = span => Number(span.dataset.token);
 
@@ -32,7 +32,7 @@ export function explore(answer, pieces) {
   answer.addEventListener("pointerover", event => {
     const isOver = $("panel").matches(":popover-open");   // opening it moved the text under the pointer
     const span = event.pointerType === "mouse" && !isOver && event.target.closest(".token");
-    if (span) point(span);
+    if (span && areInstrumentsOpen()) point(span);
   });
   answer.addEventListener("click", event => {
     const span = !event.target.closest("a, button") && getSelection().isCollapsed && event.target.closest(".token");

@@ -1,0 +1,56 @@
+// A conversation as JSON. What is read may come from any file, so only known fields of the right type are kept.
+
+import { isImage } from "../images/files.js";
+import { Conversation, maxTitle, titleOf } from "./conversation.js";
+
+const text = value => typeof value === "string";
+const number = Number.isFinite;
+const flag = value => typeof value === "boolean";
+const name = value => text(value) && /^[\w-]{1,128}$/.test(value);
+const maybe = check => value => value === undefined || value === null || check(value);
+const listOf = check => value => Array.isArray(value) && value.every(check);
+const shape = checks => value => value?.constructor === Object && Object.entries(checks).every(([field, check]) => check(value[field]));
+
+const member = shape({ model: text, result: maybe(text), error: maybe(text), weight: maybe(number) });
+const fields = Object.entries({
+  role: value => value === "user" || value === "assistant",
+  key: name, parent: name, continues: name, order: number,
+  content: text, thought: text, model: text, by: text, id: text, finish: text, stop: text, label: text, reason: text,
+  seconds: number, speed: number, limit: number, hasRoom: flag,
+  images: listOf(isImage),
+  documents: listOf(shape({ name: text, text, pages: maybe(number) })),
+  calls: listOf(shape({ id: text, name: text, arguments: text, result: maybe(text) })),
+  usage: shape({ prompt_tokens: number, completion_tokens: number, total_tokens: maybe(number) }),
+  override: shape({ member: text, reason: text }),
+  fallback: shape({ leader: text, model: text }),
+  parts: listOf(shape({ question: text, expert: maybe(text) })),
+  memories: listOf(shape({ id: maybe(name), correction: text })),
+  consensus: shape({ model: maybe(text), agreement: maybe(number), members: listOf(member), escalation: maybe(member) }),
+});
+
+export const recordOf = ({ id, title, at, leaf, all }) => ({ id, title, at, leaf, messages: all });
+
+/** Null if it is no conversation, or has no message. */
+export function readRecord(record) {
+  if (!shape({ id: name, title: text, at: number, leaf: maybe(name), messages: Array.isArray })(record)) return null;
+  const messages = record.messages.map(readMessage).filter(Boolean);
+  if (messages.length === 0) return null;
+  messages.forEach((message, i) => {
+    if (message.key === undefined) link(message, messages[i - 1]);
+    message.order ??= i;
+  });
+  return new Conversation({ ...record, title: record.title.slice(0, maxTitle) || titleOf(messages[0]), messages });
+}
+
+function readMessage(value) {
+  const message = Object.fromEntries(fields.filter(([field, check]) => check(value?.[field])).map(([field]) => [field, value[field]]));
+  return message.role && message.content !== undefined && (message.calls || message.finish !== "tool_calls") ? message : null;
+}
+
+/** Earlier releases kept a plain list. The key is a hash (FNV-1a), so reading a list twice adds only what has changed. */
+function link(message, before) {
+  let hash = 0x811c9dc5;
+  for (const character of `${before?.key}${JSON.stringify(message)}`) hash = Math.imul(hash ^ character.codePointAt(0), 0x01000193);
+  const order = before ? before.order + 1 : 0;
+  Object.assign(message, { key: `${order}-${hash >>> 0}`, parent: before?.key, order });
+}
