@@ -12,17 +12,17 @@ internal static class ConsoleEndpoints
 {
     private const string Prefix = "Console/", Page = "index.html";
 
-    private static readonly FrozenDictionary<string, Asset> Assets = typeof(ConsoleEndpoints).Assembly.GetManifestResourceNames()
-        .Where(n => n.StartsWith(Prefix, StringComparison.Ordinal)).Select(n => KeyValuePair.Create(NameOf(n), Load(n)))
-        .Append(new(SettingsModule.Name, Asset.Of(SettingsModule.Name, SettingsModule.Write())))
-        .Append(new(ShortNamesModule.Name, Asset.Of(ShortNamesModule.Name, ShortNamesModule.Write()))).ToFrozenDictionary();
+    private static readonly FrozenDictionary<string, ConsoleAsset> Assets = typeof(ConsoleEndpoints).Assembly.GetManifestResourceNames()
+        .Where(n => n.StartsWith(Prefix, StringComparison.Ordinal)).Select(n => KeyValuePair.Create(NameOf(n), ConsoleAsset.Embedded(n)))
+        .Append(new(SettingsModule.Name, ConsoleAsset.Of(SettingsModule.Name, SettingsModule.Write())))
+        .Append(new(ShortNamesModule.Name, ConsoleAsset.Of(ShortNamesModule.Name, ShortNamesModule.Write()))).ToFrozenDictionary();
 
-    private static readonly string Html = Encoding.UTF8.GetString(Assets[Page].Content);
+    private static readonly string Html = Assets[Page].ReadText();
 
-    private static readonly Asset DoorPage = Asset.Of(Page, Encoding.UTF8.GetBytes(Html.Replace("<body>", "<body data-door>")));
+    private static readonly ConsoleAsset DoorPage = ConsoleAsset.Of(Page, Encoding.UTF8.GetBytes(Html.Replace("<body>", "<body data-door>")));
     private static readonly string Policy =
         $"default-src 'none'; script-src 'self' '{HashOfInlineScript()}'; style-src 'self'; connect-src 'self'; img-src data:; base-uri 'none'; form-action 'none'; "
-        + "frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types dompurify";   // no text becomes markup but through DOMPurify
+        + "font-src 'self'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types dompurify console";   // page/trusted.js
 
     public static void MapConsole(this IEndpointRouteBuilder app)
     {
@@ -55,7 +55,7 @@ internal static class ConsoleEndpoints
         if (DoorRequests.MachineOf(context) is not null)
             return Send(context, DoorPage);
         var prefix = context.Request.PathBase;
-        return Send(context, prefix.HasValue ? Asset.Of(Page, Encoding.UTF8.GetBytes(Html.Replace("=\"./", $"=\"{prefix.ToUriComponent()}/"))) : Assets[Page]);
+        return Send(context, prefix.HasValue ? ConsoleAsset.Of(Page, Encoding.UTF8.GetBytes(Html.Replace("=\"./", $"=\"{prefix.ToUriComponent()}/"))) : Assets[Page]);
     }
 
     private static IResult SendFile(HttpContext context, string name) =>
@@ -66,32 +66,13 @@ internal static class ConsoleEndpoints
     private static string HashOfInlineScript() =>
         "sha256-" + Convert.ToBase64String(SHA256.HashData(Encoding.UTF8.GetBytes(Html.Split("<script>")[1].Split("</script>")[0])));
 
-    private static IResult Send(HttpContext context, Asset asset)
+    private static IResult Send(HttpContext context, ConsoleAsset asset)
     {
         var headers = context.Response.Headers;
         headers.ContentSecurityPolicy = Policy;
         headers.XContentTypeOptions = "nosniff";
         headers["Referrer-Policy"] = "no-referrer";
         headers.CacheControl = "no-cache";   // asked for again each time, answered by its tag
-        return Results.Bytes(asset.Content, asset.Type, entityTag: asset.Tag);
-    }
-
-    private static Asset Load(string resource)
-    {
-        using var stream = typeof(ConsoleEndpoints).Assembly.GetManifestResourceStream(resource)!;
-        var content = new byte[stream.Length];
-        stream.ReadExactly(content);
-        return Asset.Of(resource, content);
-    }
-
-    private sealed record Asset(byte[] Content, string Type, EntityTagHeaderValue Tag)
-    {
-        public static Asset Of(string name, byte[] content) => new(content, Path.GetExtension(name) switch
-        {
-            ".html" => "text/html; charset=utf-8",
-            ".css" => "text/css; charset=utf-8",
-            ".js" or ".mjs" => "text/javascript; charset=utf-8",
-            _ => "application/octet-stream",
-        }, new($"\"{Convert.ToHexStringLower(SHA256.HashData(content))[..16]}\""));
+        return Results.Stream(asset.Open(), asset.Type, entityTag: asset.Tag);
     }
 }
