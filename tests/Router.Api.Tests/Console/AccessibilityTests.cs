@@ -12,14 +12,14 @@ public sealed class AccessibilityTests(Browser browser) : ConsoleTest(browser)
 
     public static TheoryData<int, int, ColorScheme> Views => new()
     {
-        { 400, 800, ColorScheme.Light }, { 1920, 1080, ColorScheme.Dark },
+        { 390, 800, ColorScheme.Light }, { 390, 800, ColorScheme.Dark }, { 1400, 900, ColorScheme.Light }, { 1400, 900, ColorScheme.Dark },
     };
 
     [SkippableTheory, MemberData(nameof(Views))]
     public async Task No_state_of_the_page_has_a_violation(int width, int height, ColorScheme scheme)
     {
         var page = await OpenAsync(scheme, width, height);
-        await Expect(page.Locator("#status")).ToContainTextAsync("3 of 3 experts");
+        await Expect(page.Locator("#status")).ToContainTextAsync("3 of 3 models");
         await CheckAsync(page, "empty");
 
         Loop.Answer = Answer;
@@ -60,7 +60,7 @@ public sealed class AccessibilityTests(Browser browser) : ConsoleTest(browser)
         await CheckAsync(page, "a result");
 
         if (width < 1200)
-            await Button(page, "Experts").ClickAsync();
+            await Button(page, "Instruments").ClickAsync();
         await page.Locator("#experts summary").First.ClickAsync();
         await Expect(page.GetByLabel("Chat template of alpha")).ToContainTextAsync("<|im_start|>");
         await CheckAsync(page, "a chat template");
@@ -75,6 +75,15 @@ public sealed class AccessibilityTests(Browser browser) : ConsoleTest(browser)
         await AskAsync(page, "Hi");
         await Expect(page.GetByRole(AriaRole.Alert).GetByText("All experts are gone.")).ToBeVisibleAsync();
         await CheckAsync(page, "error");
+
+        Loop.Before = null;
+        await SetAsync(page, "Max tokens", "2");
+        await EditQuestionAsync(page, "Another version");
+        await AttachAsync(page, "long.txt", [.. Enumerable.Repeat("word "u8.ToArray(), 2000).SelectMany(word => word)]);
+        await Expect(page.Locator("#too-long")).Not.ToBeEmptyAsync();
+        await CheckAsync(page, "versions, a cut answer and a file");
+        await page.Locator(".document b").ClickAsync();
+        await CheckAsync(page, "a file's text");
         Forget("503");
     }
 }

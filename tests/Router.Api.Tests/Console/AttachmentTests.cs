@@ -39,7 +39,12 @@ public sealed class AttachmentTests(Browser browser) : ConsoleTest(browser)
         Assert.Equal([[Png, Jpeg, "Compare"], [Png, Jpeg, "Compare"], [Jpeg, "Compare"], [Jpeg, "Compare", "A cat.", "More"]], _chats.Requests);
         Assert.DoesNotContain(Jpeg, _chats.Counted.SelectMany(parts => parts));
         await page.ReloadAsync();
-        await StoredAsync(page, 1);
+        await Button(page, "Previous version").ClickAsync();
+        await Expect(page.GetByAltText("plain.png")).ToHaveJSPropertyAsync("naturalWidth", 19);
+        await page.GetByLabel("Delete Compare").ClickAsync();
+        await Button(page, "Undo").WaitForAsync();
+        await page.ReloadAsync();
+        await StoredAsync(page, 0);
     }
 
     [SkippableTheory, InlineData("paste"), InlineData("drop")]
@@ -69,7 +74,7 @@ public sealed class AttachmentTests(Browser browser) : ConsoleTest(browser)
     {
         var page = await OpenAsync();
         (byte[], int, string)[] files =
-            [([.. "\0\0\0\u0010ftypheic"u8], 4, "in the HEIC"), ([], 0, "not a PNG"), (PngBytes[..20], 0, "damaged"), (PngBytes, ImageLimits.Bytes, "larger than the limit")];
+            [([.. "\0\0\0\u0010ftypheic"u8], 4, "in the HEIC"), (PngBytes[..20], 0, "damaged"), (PngBytes, ImageLimits.Bytes, "larger than the limit")];
         foreach (var (bytes, padding, cause) in files)
         {
             await OfferAsync(page, "drop", bytes, padding);
@@ -112,7 +117,7 @@ public sealed class AttachmentTests(Browser browser) : ConsoleTest(browser)
     }
 
     private static async Task ChooseAsync(IPage page, params string[] names) =>
-        await (await page.RunAndWaitForFileChooserAsync(() => Button(page, "Attach images").ClickAsync())).SetFilesAsync(names.Select(FileOf));
+        await (await page.RunAndWaitForFileChooserAsync(() => Button(page, "Attach files").ClickAsync())).SetFilesAsync(names.Select(FileOf));
 
     private static Task OfferAsync(IPage page, string how, byte[] bytes, int padding = 0) => Question(page).EvaluateAsync("""
         (box, { how, bytes, padding }) => {
@@ -123,7 +128,7 @@ public sealed class AttachmentTests(Browser browser) : ConsoleTest(browser)
         """, new { how, bytes = Convert.ToBase64String(bytes), padding });
 
     private static Task StoredAsync(IPage page, int count) => Eventually.HoldsAsync(async () => count == await page.EvaluateAsync<int>("""
-        () => new Promise(done => {
+        async () => !(await indexedDB.databases()).some(({ name }) => name === "mesh.images") ? -1 : new Promise(done => {
           indexedDB.open("mesh.images").onsuccess = ({ target }) => {
             target.result.transaction("files").objectStore("files").count().onsuccess = ({ target }) => done(target.result);
           };

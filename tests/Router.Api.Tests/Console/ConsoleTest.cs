@@ -45,12 +45,50 @@ public abstract class ConsoleTest(Browser browser) : IClassFixture<Browser>, IAs
         return page;
     }
 
+    protected async Task<IPage> OpenInstrumentsAsync()
+    {
+        var page = await OpenAsync();
+        await Button(page, "Instruments").ClickAsync();
+        return page;
+    }
+
+    protected async Task<IPage> OpenTabAsync(IPage first)
+    {
+        Forget("Another page: about:blank");
+        var page = await first.Context.NewPageAsync();
+        page.PageError += (_, error) => _errors.Enqueue(error);
+        await page.GotoAsync(first.Url);
+        return page;
+    }
+
     /// <summary>For a test whose page is answered with errors, which Chromium reports. It holds for later ones too: the page asks on until it is closed.</summary>
     protected void Forget(string error) => _forgotten.Add(error);
 
     protected static ILocator Question(IPage page) => page.GetByLabel("Your question");
 
     protected static ILocator Button(IPage page, string name) => page.GetByRole(AriaRole.Button, new() { Name = name, Exact = true });
+
+    protected static ILocator Titles(IPage page) => page.Locator("#conversations .name");
+
+    protected static ILocator Answers(IPage page) => page.Locator(".answer .text");
+
+    protected static async Task SetAsync(IPage page, string label, string value)
+    {
+        await Button(page, "Settings").ClickAsync();
+        await page.Locator("#settings").GetByLabel(label).FillAsync(value);
+        await page.Keyboard.PressAsync("Escape");
+    }
+
+    protected static Task AttachAsync(IPage page, string name, byte[] content) =>
+        page.Locator("#files").SetInputFilesAsync(new FilePayload { Name = name, MimeType = "application/octet-stream", Buffer = content });
+
+    protected static async Task EditQuestionAsync(IPage page, string question)
+    {
+        await Button(page, "Edit the question").First.ClickAsync();
+        await page.GetByLabel("Edited question").FillAsync(question);
+        await Button(page, "Ask").ClickAsync();
+        await EndAsync(page);
+    }
 
     /// <summary>Sends a question; the body of its request.</summary>
     protected static async Task<JsonElement> SendAsync(IPage page, string question)

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Microsoft.Playwright;
 using static Microsoft.Playwright.Assertions;
 
@@ -6,8 +7,6 @@ namespace Router.Api.Tests.Console;
 [Trait("Tier", "Full")]
 public sealed class ConversationTests(Browser browser) : ConsoleTest(browser)
 {
-    private static ILocator Titles(IPage page) => page.Locator("#conversations .name");
-
     [SkippableFact]
     public async Task Conversations_survive_a_reload()
     {
@@ -101,41 +100,79 @@ public sealed class ConversationTests(Browser browser) : ConsoleTest(browser)
     }
 
     [SkippableFact]
-    public async Task No_chat_is_dropped_for_a_new_one_and_full_storage_is_told()
+    public async Task Hundreds_of_chats_are_listed_in_parts_and_all_are_searched()
     {
         var page = await OpenAsync();
         await page.EvaluateAsync("""
-            () => { for (let i = 0; i < 60; i++) localStorage.setItem(`mesh.chat.${i}`, JSON.stringify({ id: String(i), title: `Old ${i}`, at: i, messages: [{ role: "user", content: "x" }] })); }
+            () => {
+              for (let i = 0; i < 300; i++) localStorage[`mesh.chat.${i}`] = JSON.stringify({ id: String(i), title: `Old ${i}`, at: i,
+                messages: [{ role: "user", content: i === 3 ? "<b>Crème</b> brûlée (a+)" : "x" }] });
+            }
             """);
         await page.ReloadAsync();
         await Button(page, "New chat").ClickAsync();
         await AskAsync(page, "New");
-        await Expect(Titles(page)).ToHaveCountAsync(61);
         await Expect(Titles(page).First).ToHaveTextAsync("New");
-        await page.EvaluateAsync("() => { Storage.prototype.setItem = () => { throw new DOMException('full', 'QuotaExceededError'); }; }");
-        await AskAsync(page, "More");
-        await Expect(page.GetByRole(AriaRole.Alert).GetByText("storage is full")).ToBeVisibleAsync();
-        await Expect(page.Locator(".answer .text").Last).ToHaveTextAsync("Hello there, dear friend.");
-        await Expect(Titles(page)).ToHaveCountAsync(61);
+        for (var shown = 100; shown <= 300; shown += 100)
+        {
+            await Expect(Titles(page)).ToHaveCountAsync(shown);
+            await Button(page, "Show more").ClickAsync();
+        }
+        await Expect(Titles(page)).ToHaveCountAsync(301);
+        await page.GetByLabel("Search chats").FillAsync("CREME old (a+");
+        await Expect(Titles(page)).ToHaveTextAsync(["Old 3"]);
+        await Expect(page.Locator("#conversations .hint")).ToContainTextAsync("<b>Crème</b>");
+        await CheckAsync(page, "a search");
+        await page.GetByLabel("Search chats").FillAsync("creme nowhere");
+        await Expect(page.Locator("#no-conversations")).ToHaveTextAsync("No chat has these words.");
     }
 
     [SkippableFact]
-    public async Task A_chat_without_room_stays_in_the_list_and_is_saved_once_another_is_deleted()
+    public async Task A_full_store_says_so_and_the_chat_is_saved_once_there_is_room()
     {
-        var page = await OpenAsync();
-        await AskAsync(page, "An old question that takes more room than the new one will");
-        await page.EvaluateAsync("""
-            () => { for (let size = 1 << 23; size > 0; size >>= 1) try { localStorage.setItem(size, "x".repeat(size)); } catch { } }
-            """);
+        // Chromium remembers a quota for a while, so it is set before the page first writes.
+        var page = await OpenAsync(address: new(Router.Address, "console/page/base.css"));
+        var (tools, origin) = (await page.Context.NewCDPSessionAsync(page), Router.Address.GetLeftPart(UriPartial.Authority));
+        await tools.SendAsync("Storage.overrideQuotaForOrigin", new() { ["origin"] = origin, ["quotaSize"] = 1 });
+        await page.GotoAsync(origin);
+        await AskAsync(page, "First");
         await Button(page, "New chat").ClickAsync();
-        await AskAsync(page, "Fresh");
-        await Titles(page).Last.ClickAsync();
-        await Expect(Titles(page)).ToHaveCountAsync(2);
-        await Expect(page.Locator("#unsaved")).ToContainTextAsync("Fresh");
-        await page.GetByLabel("Delete An old").ClickAsync();
-        await Expect(page.Locator("#unsaved")).ToBeEmptyAsync();
-        await page.ReloadAsync();
-        await Expect(Titles(page)).ToHaveTextAsync(["Fresh"]);
+        await AskAsync(page, "Second");
+        await Expect(page.GetByRole(AriaRole.Alert).GetByText("storage is full")).ToContainTextAsync("“First” and 1 more");
+        await CheckAsync(page, "a full store");
+        var export = await page.RunAndWaitForDownloadAsync(() => Button(page, "Export").ClickAsync());
+        Assert.Matches("(?s)Second.*dear friend.*First.*dear friend", await File.ReadAllTextAsync(await export.PathAsync()));
+
+        await tools.SendAsync("Storage.overrideQuotaForOrigin", new() { ["origin"] = origin });
+        await page.GetByLabel("Delete Second").ClickAsync();
+        await Expect(page.Locator("#storage-full")).ToBeHiddenAsync();
+        await Expect(Titles(await OpenTabAsync(page))).ToHaveTextAsync(["First"]);
+    }
+
+    [SkippableFact]
+    public async Task A_released_chat_opens_whole_and_stays_where_it_was_until_it_has_moved()
+    {
+        const string Store = """
+            () => localStorage["mesh.chat.7-8"] = JSON.stringify({ id: "7-8", title: "Released", at: 1, messages: [
+              { role: "user", content: "Time?" },
+              { role: "assistant", content: "", finish: "tool_calls", calls: [{ id: "c", name: "clock", arguments: "{}", result: "12" }] },
+              { role: "assistant", content: "It is", thought: "Twelve.", model: "mesh", finish: "length", limit: 200, label: "external",
+                usage: { prompt_tokens: 9, completion_tokens: 200, total_tokens: 209 }, parts: [{ question: "Time?", expert: null }],
+                memories: [{ id: "m1", correction: "Say noon." }],
+                consensus: { outcome: "agreed", agreement: 1, members: [{ model: "a", weight: 1, status: "answered", result: "12" }] } }] })
+            """;
+        var page = await OpenAsync();
+        await page.EvaluateAsync(Store);
+        await page.AddInitScriptAsync("if (location.search) indexedDB.open = () => { throw new DOMException('', 'SecurityError'); };");
+        foreach (var query in new[] { "?forbidden", "", "" })
+        {
+            await page.GotoAsync(Router.Address + query);
+            await Expect(page.Locator("#log")).ToContainTextAsync(
+                new Regex("Result of clock12.*Untrusted.*Twelve.*It is.*nobody.*Agreement.*Say noon.*Continue", RegexOptions.Singleline));
+            await Expect(page.Locator(".versions button")).ToHaveCountAsync(0);
+            Assert.Equal(query != "", await page.EvaluateAsync<bool>("'mesh.chat.7-8' in localStorage"));
+            await page.EvaluateAsync(Store);   // as a tab of that release would
+        }
     }
 
     [SkippableFact]

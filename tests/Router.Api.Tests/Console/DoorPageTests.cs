@@ -17,6 +17,7 @@ public sealed class DoorPageTests(Browser browser) : ConsoleTest(browser)
         await Expect(Button(page, "Good answer")).ToHaveAttributeAsync("aria-pressed", "true");
         Assert.Contains("machine sam", await line.Client.GetStringAsync("/mesh/feedback"));
         await Expect(page.Locator("#experts li")).ToHaveCountAsync(3);
+        await Button(page, "Instruments").ClickAsync();
         await Button(page, "Settings").ClickAsync();
         await Expect(page.Locator(":is(#pages, #halt, #key, #experts li > button, a[href='#models']):visible")).ToHaveCountAsync(0);
         await page.Context.CloseAsync();   // before the door, which it would go on asking

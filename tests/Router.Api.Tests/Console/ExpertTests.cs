@@ -11,10 +11,10 @@ public sealed class ExpertTests(Browser browser) : ConsoleTest(browser)
     [SkippableFact]
     public async Task An_expert_is_taken_out_and_put_back()
     {
-        var page = await OpenAsync();
+        var page = await OpenInstrumentsAsync();
         await page.GetByLabel("Take offline beta").ClickAsync();
         await page.GetByLabel("Bring online beta").WaitForAsync();
-        await Expect(page.Locator("#status")).ToContainTextAsync("2 of 3 experts");
+        await Expect(page.Locator("#status")).ToContainTextAsync("2 of 3 models");
         await page.GetByLabel("Bring online beta").ClickAsync();
         await page.GetByLabel("Take offline beta").WaitForAsync();
     }
@@ -22,7 +22,7 @@ public sealed class ExpertTests(Browser browser) : ConsoleTest(browser)
     [SkippableFact]
     public async Task A_look_that_was_overtaken_by_a_click_does_not_undo_it()
     {
-        var page = await OpenAsync();
+        var page = await OpenInstrumentsAsync();
         await page.GetByLabel("Take offline beta").WaitForAsync();
         var looks = Channel.CreateUnbounded<IRoute>();
         await page.RouteAsync("**/mesh/experts?*", route => looks.Writer.TryWrite(route));
@@ -41,7 +41,7 @@ public sealed class ExpertTests(Browser browser) : ConsoleTest(browser)
     [SkippableFact]
     public async Task A_refresh_changes_the_lines_in_place()
     {
-        var page = await OpenAsync();
+        var page = await OpenInstrumentsAsync();
         var button = page.GetByLabel("Take offline gamma");
         await button.FocusAsync();
         var element = await button.ElementHandleAsync();
@@ -55,7 +55,7 @@ public sealed class ExpertTests(Browser browser) : ConsoleTest(browser)
     public async Task A_download_shows_how_far_it_is_as_plain_text()
     {
         await Router.PutAsync("delta", ExpertState.Loading, "Downloading: 430 MB of <b>1.1 GB</b>", 0.39f);
-        var page = await OpenAsync();
+        var page = await OpenInstrumentsAsync();
         var delta = page.Locator("#experts li").Filter(new() { HasText = "delta" });
         await Expect(delta.Locator(".state")).ToHaveTextAsync("loading");
         await Expect(delta.Locator(".detail")).ToHaveTextAsync("Downloading: 430 MB of <b>1.1 GB</b> · 39% · worker-1");
@@ -67,7 +67,7 @@ public sealed class ExpertTests(Browser browser) : ConsoleTest(browser)
         Router.Experts.Align("beta", new("all_expected", 0.12, 3.25, 0.25, 41.4, 0.93));
         Router.Experts.Align("gamma", new("at_once", -0.03, 0, null, null, null));
         await Router.ApplyAsync();
-        var page = await OpenAsync();
+        var page = await OpenInstrumentsAsync();
         var beta = page.Locator("#experts li").Filter(new() { HasText = "beta" });
         await Expect(beta.Locator(".alignment")).ToHaveTextAsync(
             "waits for all expected · 3.3\u00a0sessions per batch · waiting gains 12% · oscillator\u00a00.25 · period\u00a041\u00a0ms · order\u00a0r\u00a0=\u00a00.93");
@@ -84,7 +84,7 @@ public sealed class ExpertTests(Browser browser) : ConsoleTest(browser)
     [SkippableFact]
     public async Task An_experts_model_and_template_are_shown_as_text_when_they_are_opened()
     {
-        var page = await OpenAsync();
+        var page = await OpenInstrumentsAsync();
         var asked = 0;
         await page.RouteAsync("**/props?model=beta", route =>
         {
@@ -104,7 +104,7 @@ public sealed class ExpertTests(Browser browser) : ConsoleTest(browser)
     [SkippableFact]
     public async Task A_change_that_failed_is_told()
     {
-        var page = await OpenAsync();
+        var page = await OpenInstrumentsAsync();
         var button = page.GetByLabel("Take offline beta");
         await button.WaitForAsync();
         await page.RouteAsync("**/mesh/experts/beta/offline", route => route.FulfillAsync(new()

@@ -12,7 +12,7 @@ public sealed class GovernedTests(Browser browser) : ConsoleTest(browser)
     {
         var page = await OpenAsync();
         var banner = page.Locator("#governed");
-        await Expect(page.Locator("#status")).ToContainTextAsync("3 of 3 experts");
+        await Expect(page.Locator("#status")).ToContainTextAsync("3 of 3 models");
         await Expect(banner).ToBeHiddenAsync();
         await Router.GovernAsync(Configurations.Of(1, new() { Phase = 3 }));
         await Expect(banner).ToHaveTextAsync("Phase 3 degraded: 3 of 4 experts");

@@ -34,7 +34,7 @@ public sealed class LabelTests(Browser browser) : ConsoleTest(browser)
     {
         var page = await OpenAsync();
         await AskAsync(page, "How are you?");
-        var id = await page.EvaluateAsync<string>("JSON.parse(Object.entries(localStorage).find(([name]) => name.startsWith('mesh.chat.'))[1]).messages[1].id");
+        var id = await page.EvaluateAsync<string>("async () => (await import('/console/chat/session.js')).conversation().messages[1].id");
         Assert.True(Router.Services.GetRequiredService<AnswerLabels>().Quarantine(id, "<b>It cheated.</b>"));
         await SendAsync(page, "Go on.");
         await Expect(Label(page)).ToHaveTextAsync("Blocked, do not use: <b>It cheated.</b>");

@@ -107,10 +107,10 @@ public sealed class ModelPageTests(Browser browser) : GovernanceTest(browser)
         await Router.GovernAsync(Configurations.Of(1, new() { Phase = 2 }));
         await Router.UnloadAsync("beta");
         var page = await OpenModelsAsync();
-        await Expect(page.Locator("#status-text")).ToHaveTextAsync("3 of 3 experts, 2 loaded");
+        await Expect(page.Locator("#status-text")).ToHaveTextAsync("3 of 3 models, 2 loaded");
         await Expect(page.Locator("#governed")).Not.ToContainTextAsync("degraded");
         await Button(page, "Chat with beta").ClickAsync();
-        await Expect(page.Locator("#model option")).ToHaveTextAsync(["mesh", "alpha", "beta", "gamma"]);
+        await Expect(page.Locator("#model option")).ToHaveTextAsync(["mesh (automatic)", "alpha", "beta", "gamma"]);
         Router.Experts.Put("beta", ExpertState.Loading);
         var asked = Router.AskAsync("/v1/completions", new { model = "beta", prompt = "Hi" });
         await Expect(page.Locator("#loading")).ToContainTextAsync("Loading beta");

@@ -24,12 +24,27 @@ public sealed class ServerPageTests(Browser browser) : ConsoleTest(browser)
         await CheckAsync(page, "a server");
 
         await Button(page, $"Chat with {Name}").ClickAsync();
-        await AskAsync(page, "Hi");
+        Assert.False((await AskAsync(page, "Hi")).TryGetProperty("logprobs", out _));
         await Expect(page.Locator(".answer .text")).ToHaveTextAsync("The capital is Rome.");
         await Expect(page.Locator("#meter-text")).ToHaveTextAsync("15 of 1,024 tokens");
 
         await page.EvaluateAsync("location.hash = 'models'");
         await Button(page, $"Remove 127-0-0-1-{server.Url.Port}").ClickAsync();
         await Expect(page.Locator("#model-rows")).Not.ToContainTextAsync("heron");
+    }
+
+    [SkippableFact]
+    public async Task A_request_that_is_sent_again_without_log_probabilities_starts_empty()
+    {
+        const string Thought = """data: {"choices":[{"delta":{"reasoning_content":"Hm."}}]}""";
+        const string Refusal = """data: {"error":{"code":"unsupported_value","param":"logprobs"}}""";
+        var page = await OpenAsync();
+        await page.RouteAsync("**/v1/chat/completions", route => route.FulfillAsync(new()
+        {
+            Body = $"{Thought}\n\n{(route.Request.PostData!.Contains("logprobs") ? Refusal : "data: [DONE]")}\n\n",
+        }));
+        await AskAsync(page, "Hi");
+        await Expect(page.Locator(".finish")).ToHaveTextAsync("Complete");
+        await Expect(page.Locator(".thoughts p")).ToHaveTextAsync("Hm.");
     }
 }

@@ -78,4 +78,21 @@ public sealed class SettingsTests(Browser browser) : ConsoleTest(browser)
         Assert.Equal("Bearer sk-test", await request.HeaderValueAsync("authorization"));
         Assert.False(await page.EvaluateAsync<bool>("Object.values(localStorage).some(value => value.includes('sk-test'))"));
     }
+
+    [SkippableFact]
+    public async Task The_model_s_sampling_applies_also_where_the_former_defaults_were_stored()
+    {
+        var page = await OpenAsync();
+        Assert.DoesNotMatch("temperature|top_p|top_k|min_p|penalty|max_|thinking", (await AskAsync(page, "Hi")).GetRawText());
+        await page.EvaluateAsync("localStorage['mesh.settings'] = JSON.stringify({ temperature: '0', top_p: '0.5', max_tokens: '200' })");
+        await page.ReloadAsync();
+        Assert.DoesNotMatch("temperature|max_", (await AskAsync(page, "Hi")).GetRawText());
+
+        var other = await OpenTabAsync(page);
+        await SetAsync(page, "Temperature", "0");
+        await other.WaitForFunctionAsync("() => localStorage['mesh.settings'].includes('version')");
+        await SetAsync(other, "Seed", "7");
+        await other.ReloadAsync();
+        Assert.Contains("\"temperature\":0,\"top_p\":0.5,\"seed\":7", (await AskAsync(other, "Hi")).GetRawText());
+    }
 }

@@ -44,6 +44,7 @@ public sealed class SubPathTests(Browser browser) : GovernanceTest(browser)
         Assert.All(asked, url => Assert.StartsWith(home, url));
         var stored = await page.EvaluateAsync<string[]>("async () => [...Object.keys(localStorage), ...(await indexedDB.databases()).map(base => base.name)]");
         Assert.All(stored, name => Assert.StartsWith($"mesh{prefix}/", name));
+        await Button(page, "Settings").ClickAsync();
         var document = await page.GetByRole(AriaRole.Link, new() { Name = "OpenAPI" }).EvaluateAsync<string>("link => link.href");
         var server = await page.EvaluateAsync<string>("async url => new URL((await (await fetch(url)).json()).servers[0].url, url).href", document);
         Assert.Equal(home.TrimEnd('/'), server.TrimEnd('/'));

@@ -12,7 +12,7 @@ public sealed class TokenTests(Browser browser) : ConsoleTest(browser)
     [SkippableFact]
     public async Task An_answer_shows_for_every_token_who_voted()
     {
-        var page = await OpenAsync();
+        var page = await OpenInstrumentsAsync();
         await AskAsync(page, "How are you?");
         await page.Locator(".answer .token").Nth(2).HoverAsync();
         foreach (var part in Votes)
@@ -40,7 +40,7 @@ public sealed class TokenTests(Browser browser) : ConsoleTest(browser)
     [SkippableFact]
     public async Task The_keyboard_reaches_every_token()
     {
-        var page = await OpenAsync();
+        var page = await OpenInstrumentsAsync();
         await AskAsync(page, "Hi");
         await Expect(page.Locator("#announce")).ToContainTextAsync("Hello there");
         await page.Locator(".answer").FocusAsync();

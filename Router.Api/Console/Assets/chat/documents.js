@@ -1,7 +1,7 @@
 // An attached text, code or PDF file, { name, text, pages }: how the user and the model see it.
 
 import { $, announce, element, icon, iconButton } from "../page/dom.js";
-import { bytes, count } from "../page/format.js";
+import { count } from "../page/format.js";
 
 const maxShown = 200_000;   // characters
 
@@ -15,7 +15,7 @@ export function promptOf({ name, text }) {
 export const chips = (files, onRemove) => element("ul", { className: "images", ariaLabel: "Files" }, ...files.map(file => chip(file, onRemove)));
 
 export function chip(file, onRemove) {
-  const size = file.pages ? count(file.pages, "page") : bytes(Math.max(100, new Blob([file.text]).size));
+  const size = file.pages ? count(file.pages, "page") : count(file.text.trimEnd().split("\n").length, "line");
   const item = element("li", { className: "document" },
     element("button", { type: "button", title: file.name, onclick: () => preview(file) },
       icon("file"), element("b", { textContent: file.name }), element("small", { textContent: size })),

@@ -10,7 +10,7 @@ import { historyOf, imagesOf } from "./history.js";
 import { conversation, isRunning, on } from "./session.js";
 
 const pause = 400, timeout = 30_000;   // ms without a key before the router is asked, and for its answer
-const answerRoom = 256, bytesPerToken = 4;
+const answerRoom = 256, bytesPerToken = 4, maxError = 8;   // the guess from bytes is not off by more than this factor
 const numbers = new Intl.NumberFormat("en");
 const counted = new WeakMap();   // document -> { model, tokens, isGuess, isRefused }, so that it is uploaded once
 let timer = 0, frame = 0, counts = 0;
@@ -67,7 +67,8 @@ async function countFile(file, model, canCount) {
   const text = promptOf(file);
   const size = { model, name: file.name, tokens: Math.ceil(new Blob([text]).size / bytesPerToken), isGuess: true };
   try {
-    if (canCount) Object.assign(size, { tokens: await tokenize({ model, text }), isGuess: false });
+    size.isRefused = size.tokens > contextLength(model) * maxError;
+    if (canCount && !size.isRefused) Object.assign(size, { tokens: await tokenize({ model, text }), isGuess: false });
   } catch (error) {
     size.isRefused = error.status === 413;
   }

@@ -21,6 +21,9 @@ export async function search(heads, query, wanted, signal) {
   return found;
 }
 
+/** A little earlier, at a word's start if there is one. */
+const startBefore = (text, at) => at <= excerpt.before ? 0 : at - excerpt.before + text.slice(at - excerpt.before, at).search(/\s/) + 1;
+
 function match({ id, title, at, messages, all }, words) {
   const missing = words.filter(word => !fold(title).includes(word));
   if (missing.length === 0) return { id, title, at };
@@ -30,6 +33,6 @@ function match({ id, title, at, messages, all }, words) {
   });
   if (!missing.every(word => hits.some(hit => hit.words.includes(word)))) return null;
   const best = hits.reduce((a, b) => b.words.length > a.words.length ? b : a);
-  const from = Math.max(0, best.text.indexOf(best.words[0]) - excerpt.before);
+  const from = startBefore(best.text, best.text.indexOf(best.words[0]));
   return { id, title, at, key: best.message.key, excerpt: (from > 0 ? "…" : "") + textOf(best.message).slice(from, from + excerpt.length) };
 }
