@@ -14,7 +14,7 @@ public sealed class ChatTests(Browser browser) : ConsoleTest(browser)
     public async Task An_example_asks_itself()
     {
         var page = await OpenAsync();
-        await Button(page, "Why is the sky blue?").ClickAsync();
+        await Button(page, "Define river.").ClickAsync();
         await Expect(page.Locator(".answer")).ToContainTextAsync("Hello there, dear friend.");
         await Expect(page.Locator("#welcome")).ToBeHiddenAsync();
     }
@@ -27,7 +27,7 @@ public sealed class ChatTests(Browser browser) : ConsoleTest(browser)
         var page = await OpenAsync();
         var example = Button(page, "What is the capital of Australia?");
         await Expect(example).ToBeVisibleAsync();
-        await Expect(Button(page, "Why is the sky blue?")).ToBeHiddenAsync();
+        await Expect(Button(page, "Define river.")).ToBeHiddenAsync();
         await example.ClickAsync();
         await Expect(page.Locator(".turn").First).ToContainTextAsync("What is the capital of Australia?");
     }

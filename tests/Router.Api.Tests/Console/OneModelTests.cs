@@ -12,12 +12,13 @@ public sealed class OneModelTests(Browser browser) : ConsoleTest(browser)
     public async Task One_real_model_is_one_entry_writes_plain_text_and_continues_where_it_was_cut_off()
     {
         var catalogue = Path.Combine(Data, "catalog.json");
-        var entry = new { id = "heron", path = Checkout.Model("generalist"), aliases = new[] { "bird" }, replicas = 2 };
+        var entry = new { name = "heron", path = Checkout.Model("generalist"), aliases = new[] { "bird" }, replicas = 2 };
         await File.WriteAllTextAsync(catalogue, JsonSerializer.Serialize(new { experts = new[] { entry } }));
         await using var router = await WholeRouter.StartAsync(catalogue);
         await router.AskAsync("/v1/completions", new { prompt = "The", max_tokens = 1 });
         var page = await OpenAsync(address: router.Client.BaseAddress);
         await Expect(page.Locator("#model option")).ToHaveTextAsync(["heron"]);
+        await Expect(Button(page, "Why is the sky blue?")).ToBeVisibleAsync();
         await SetAsync(page, "Temperature", "0");
         await SetAsync(page, "Max tokens", "8");
         await AskAsync(page, "Continue the verse: In the beginning");

@@ -39,7 +39,8 @@ internal sealed class RecordedChats
         var request = await context.Request.ReadFromJsonAsync<JsonElement>(context.RequestAborted);
         if (isChat)
             Bodies.Enqueue(request);
-        (isChat ? Requests : Counted).Enqueue([.. request.GetProperty("messages").EnumerateArray().SelectMany(message => PartsOf(message.GetProperty("content")))]);
+        if (request.TryGetProperty("messages", out var messages))
+            (isChat ? Requests : Counted).Enqueue([.. messages.EnumerateArray().SelectMany(message => PartsOf(message.GetProperty("content")))]);
         await context.Response.WriteAsync(isChat ? Answer : """{"count":10}""", context.RequestAborted);
     });
 

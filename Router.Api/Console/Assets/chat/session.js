@@ -30,6 +30,8 @@ export function startSession() {
   }));
   migrated.then(() => sweep(usedImages));   // not when a conversation is deleted, since that can be undone
   onChange(catchUp);
+  // A browser may cut the stream before it hides the page. That is no failure.
+  addEventListener("beforeunload", () => { if (running) running.isLeaving = true; });
   addEventListener("pagehide", () => { stop(); rescue(); });
 }
 
@@ -130,7 +132,7 @@ async function answer(earlier, start = {}) {
     }
     end(run, finishOf(message));
   } catch (error) {
-    end(run, "error", error);
+    end(run, run.isLeaving ? "stopped" : "error", error);
   }
 }
 
