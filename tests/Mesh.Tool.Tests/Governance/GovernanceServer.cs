@@ -33,12 +33,14 @@ internal sealed class GovernanceServer : IAsyncDisposable
     /// <summary>Called before a proposal is shown: what happens while somebody watches.</summary>
     public Func<string, Task> Meanwhile { get; set; } = _ => Task.CompletedTask;
 
-    public static async Task<GovernanceServer> StartAsync(TierPolicy? policy = null)
+    public static async Task<GovernanceServer> StartAsync(TierPolicy? policy = null) => await StartAsync(await GovernedMesh.BeginAsync(policy));
+
+    public static async Task<GovernanceServer> StartAsync(GovernedMesh mesh)
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
         builder.WebHost.UseUrls("http://127.0.0.1:0");
-        var server = new GovernanceServer(await GovernedMesh.BeginAsync(policy), builder.Build());
+        var server = new GovernanceServer(mesh, builder.Build());
         server.Map();
         await server._app.StartAsync();
         return server;

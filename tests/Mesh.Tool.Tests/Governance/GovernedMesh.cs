@@ -20,13 +20,12 @@ internal sealed class GovernedMesh : IAsyncDisposable
 {
     public const string Name = "lab";
     private readonly TemporaryFolder _folder = new();
-    private readonly SigningKey _log = SigningKey.Create($"mesh/{Name}");
+    private readonly SigningKey _log;
     private readonly SigningKey[] _witnesses = [.. new[] { "governance-1", "router-1", "worker-1" }.Select(SigningKey.Create)];
-    private readonly Dictionary<string, SigningKey> _people = new[] { "ada", "bob", "eve", "sam" }.ToDictionary(n => n, SigningKey.Create);
+    private readonly Dictionary<string, SigningKey> _people;
 
-    private GovernedMesh()
-    {
-    }
+    private GovernedMesh(string name, string[] people) =>
+        (_log, _people) = (SigningKey.Create($"mesh/{name}"), people.ToDictionary(n => n, SigningKey.Create));
 
     /// <summary>As <c>Mesh__Data</c>: the genesis and every member's key.</summary>
     public string Data => _folder.Path;
@@ -45,19 +44,26 @@ internal sealed class GovernedMesh : IAsyncDisposable
 
     public SigningKey Key(string member) => _people[member];
 
-    public static async Task<GovernedMesh> BeginAsync(TierPolicy? policy = null)
+    public static Task<GovernedMesh> BeginAsync(TierPolicy? policy = null) => BeginAsync(Name, policy, ["ada", "bob", "eve", "sam"],
+        [[Role.Admin, Role.Approver], [Role.Approver, Role.Oncall], [Role.Approver, Role.Deployer], [Role.Signer]]);
+
+    /// <summary>With the members of a development mesh.</summary>
+    public static Task<GovernedMesh> BeginDevelopmentAsync(string name, bool isGoverned) => BeginAsync(
+        name, new() { MajorReviewSeconds = 0, GovernedRegistration = isGoverned }, ["ada", "ben", "cleo", "agent"],
+        [[Role.Approver, Role.Deployer, Role.Admin], [Role.Approver, Role.Oncall], [Role.Approver, Role.Oncall], [Role.Deployer]]);
+
+    private static async Task<GovernedMesh> BeginAsync(string name, TierPolicy? policy, string[] people, Role[][] roles)
     {
-        var mesh = new GovernedMesh();
-        Role[][] roles = [[Role.Admin, Role.Approver], [Role.Approver, Role.Oncall], [Role.Approver, Role.Deployer], [Role.Signer]];
+        var mesh = new GovernedMesh(name, people);
         var configuration = new MeshConfiguration
         {
-            Mesh = Name,
+            Mesh = name,
             Version = 1,
             Members = [.. mesh._people.Values.Zip(roles, (key, has) => new Member(key.Name, key.Verifier.Text, has))],
             Nodes = [.. mesh._witnesses.Zip(new[] { NodeKind.Governance, NodeKind.Router, NodeKind.Worker }, (key, kind) => new MeshNode(key.Name, key.Verifier.As(KeyKind.Cosignature).Text, kind))],
             Policy = policy ?? new() { MajorReviewSeconds = 0 },
         };
-        mesh.Genesis = new(Name, mesh._log.Verifier.Text, configuration);
+        mesh.Genesis = new(name, mesh._log.Verifier.Text, configuration);
         GenesisFile.Write(Path.Combine(mesh.Data, "governance", "genesis.json"), mesh.Genesis);
         foreach (var key in mesh._people.Values)
             key.Save(Path.Combine(mesh.Data, "governance", "members", key.Name + ".key"));

@@ -11,11 +11,13 @@ public abstract class ServedTests : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        Server = await GovernanceServer.StartAsync();
+        Server = await StartAsync();
         Cli = new(Server.Url, Mesh.Data);
     }
 
     public async Task DisposeAsync() => await Server.DisposeAsync();
+
+    private protected virtual Task<GovernanceServer> StartAsync() => GovernanceServer.StartAsync();
 
     /// <returns>The hash of a new proposal of eve's that takes two approvals.</returns>
     private protected async Task<string> ProposeAsync(params string[] operation)

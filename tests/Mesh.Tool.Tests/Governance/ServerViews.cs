@@ -65,7 +65,7 @@ internal static class ServerViews
 
     public static JsonObject Status(GovernedMesh mesh) => new()
     {
-        ["mesh"] = GovernedMesh.Name,
+        ["mesh"] = mesh.Genesis.Mesh,
         ["log"] = mesh.Genesis.Log,
         ["version"] = mesh.State.Configuration!.Version,
         ["lease"] = "held",

@@ -17,7 +17,7 @@ internal sealed record Recommendation(string[] Voters, string Text)
 
 /// <summary>Chooses between the leader, a better expert and the mixes. The simpler choice stands unless another is ahead beyond chance.</summary>
 /// <param name="speedOf">Measures a contender's tokens per second.</param>
-/// <param name="signer">Who would sign the proposal; null: that is not known.</param>
+/// <param name="signer">Who would sign the proposal; null: that is not known, or need not be said.</param>
 internal sealed class Adviser(MeshMembers now, Func<string, CancellationToken, Task<double>> speedOf, string? signer)
 {
     public async Task<Recommendation> RecommendAsync(

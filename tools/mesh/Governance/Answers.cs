@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Mesh.Governance.Canaries;
 using Mesh.Governance.Operations;
+using Mesh.Governance.Tiers;
 using Mesh.Platform.Catalog;
 
 namespace Mesh.Tool.Governance;
@@ -33,6 +34,14 @@ internal sealed record ProposalAnswer(
     /// <summary>Whether nothing more becomes of it; a text or an evaluation ends with its approval, a round with its report.</summary>
     public bool IsOver => Status is "rejected" or "expired" or "withdrawn" or "promoted" or "undone" or "failed"
         || (Status == "approved" && (Kind is "suggest_text" or "evaluate_routing" || (Kind == "start_round" && Outcome is not null)));
+
+    /// <summary>Those who may vote and have not.</summary>
+    public IEnumerable<string> Awaited() => (Voters ?? []).Except(Votes.Select(vote => vote.Voter));
+
+    /// <summary>The votes of members who may still vote.</summary>
+    public Tally Counted() => new(Voters?.Count ?? 0, Needed, Count("approve"), Count("reject"));
+
+    private int Count(string choice) => Votes.Count(vote => vote.Choice == choice && Voters?.Contains(vote.Voter) == true);
 
     public bool IsGood => Status is "promoted" or "approved" or "deploying" or "open";
 }
@@ -130,6 +139,9 @@ internal sealed record RouterGovernanceAnswer(string? Lease = null, bool Halted 
 /// <summary>A line of Ollama's <c>/api/pull</c>.</summary>
 internal sealed record PullAnswer(string? Status = null, long Completed = 0, long Total = 0, string? Error = null);
 
+/// <summary>Of Ollama's <c>/api/show</c>.</summary>
+internal sealed record ShowAnswer(IReadOnlyList<string> Capabilities);
+
 internal sealed record SuggestionsAnswer(IReadOnlyList<Suggestion> Models);
 
 internal sealed record ExpertsAnswer(IReadOnlyList<ExpertAnswer> Experts);
@@ -148,6 +160,7 @@ internal sealed record ExpertsAnswer(IReadOnlyList<ExpertAnswer> Experts);
 [JsonSerializable(typeof(ExpertsAnswer))]
 [JsonSerializable(typeof(RouterStatusAnswer))]
 [JsonSerializable(typeof(PullAnswer))]
+[JsonSerializable(typeof(ShowAnswer))]
 [JsonSerializable(typeof(SuggestionsAnswer))]
 [JsonSerializable(typeof(MachinesAnswer))]
 [JsonSerializable(typeof(MachinePageAnswer))]

@@ -12,7 +12,11 @@ internal sealed class MemberKeys
     private const string Extension = ".key";
     private readonly MeshOptions _mesh;
     private readonly Option<string[]> _as = new("--as")
-    { Description = "Member who signs, with NAME.key in MESH_KEYS, else in governance/members of the data folder. Default: the only key there.", HelpName = "member" };
+    {
+        Description = "Member who signs, with NAME.key in MESH_KEYS, else in governance/members of the data folder. "
+            + "Default: the only key there, or in a development mesh whoever is needed.",
+        HelpName = "member",
+    };
     private readonly Option<string[]> _key = new("--key-file") { Description = "Private key file to sign with.", HelpName = "file" };
 
     /// <param name="hasKeyAlias">False where <c>--key</c> is the key of somebody else.</param>
@@ -29,6 +33,21 @@ internal sealed class MemberKeys
     /// <summary>Whether anybody is named: where nobody has to sign, nobody does unasked.</summary>
     public bool IsNamed(ParseResult arguments) => arguments.GetValue(_as) is { Length: > 0 } || arguments.GetValue(_key) is { Length: > 0 };
 
+    /// <summary>Whether nobody is named, and the keys of some development mesh are here.</summary>
+    public bool MayBeOwner(ParseResult arguments) => !IsNamed(arguments) && Owner.MayBeIn(_mesh.Keys(arguments));
+
+    /// <returns>Null: somebody is named, or the keys here are not those of this development mesh.</returns>
+    public Owner? OwnerOf(ParseResult arguments, MeshConfiguration? mesh) => IsNamed(arguments) ? null : Owner.Of(_mesh.Keys(arguments), mesh);
+
+    /// <summary>As <see cref="OwnerOf"/>, for the mesh that the command talks to.</summary>
+    public async Task<Owner?> OwnerAsync(ParseResult arguments, CancellationToken cancellationToken)
+    {
+        if (!MayBeOwner(arguments))
+            return null;
+        using var client = _mesh.Open(arguments);
+        return OwnerOf(arguments, await client.ConfigurationAsync(cancellationToken));
+    }
+
     /// <summary>The one member who acts.</summary>
     public SigningKey Load(ParseResult arguments) => LoadAll(arguments) is [var key] ? key : throw ToolException.Usage("This command takes exactly one member's key.");
 
@@ -38,7 +57,8 @@ internal sealed class MemberKeys
         if (arguments.GetValue(_as) is { Length: > 0 } || arguments.GetValue(_key) is { Length: > 0 })
             return Load(arguments);
         return roles.Select(role => configuration.Members.Where(m => m.Has(role)).Select(m => PathOf(arguments, m.Name)).Where(File.Exists).ToArray())
-            .FirstOrDefault(able => able.Length == 1) is [var only] ? Read(only) : Load(arguments);
+            .FirstOrDefault(able => able.Length == 1) is [var only] ? Read(only)
+            : OwnerOf(arguments, configuration)?.Key() ?? Load(arguments);
     }
 
     /// <summary>The keys of all who are named.</summary>

@@ -70,7 +70,7 @@ internal sealed class MeshOptions
     /// <summary>What <c>--api-key</c> says.</summary>
     public string? GivenApiKey(ParseResult arguments) => arguments.GetValue(_apiKey);
 
-    private string? ApiKey(ParseResult arguments) => (IsNamed(arguments) ? null : GivenApiKey(arguments)) ?? _terminal.Variable("MESH_API_KEY");
+    public string? ApiKey(ParseResult arguments) => (IsNamed(arguments) ? null : GivenApiKey(arguments)) ?? _terminal.Variable("MESH_API_KEY");
 
     /// <summary>The trust root on this machine.</summary>
     /// <param name="file">Null for the one in the data folder, which need not be there.</param>

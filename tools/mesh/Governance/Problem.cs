@@ -22,7 +22,7 @@ internal static class Problem
         [ActCode.Late] = "Propose it again if it is still needed.",
         [ActCode.DoubleVote] = "The first vote counts.",
         [ActCode.DomainReadOnly] = "`mesh propose lift DOMAIN` proposes to make it writable again.",
-        [ActCode.Halted] = "`mesh status` shows the halts; `mesh resume` ends them, with two signatures.",
+        [ActCode.Halted] = "`mesh status` shows the halts; `mesh resume` ends them.",
         [ActCode.TooLarge] = "",
         ["quorum_unavailable"] = "It is saved and takes effect when a majority of the nodes is back.",
         ["no_lease"] = "Retry when a majority of the nodes is back.",

@@ -25,7 +25,8 @@ internal sealed class ProposalFlow
     private readonly Option<TimeSpan?> _deadline = new("--deadline")
     { Description = "Voting period, such as 90s, 15m or 12h. Default: 7d.", CustomParser = Durations.Parse, HelpName = "time" };
     private readonly Option<bool> _dryRun = new("--dry-run") { Description = "Show the change, tier and blast radius without proposing." };
-    private readonly Option<bool?> _wait = new("--wait") { Description = "Wait for the outcome. Default: true in a terminal." };
+    private readonly Option<bool?> _wait = new("--wait")
+    { Description = "Wait for the outcome. Default: true in a terminal, unless it needs your vote." };
     private readonly WaitOptions _waiting;
 
     /// <param name="hasKeyAlias">False where <c>--key</c> is the key of somebody else.</param>
@@ -66,7 +67,8 @@ internal sealed class ProposalFlow
         var reason = arguments.GetValue(_reason) ?? DefaultReason;
         if (string.IsNullOrWhiteSpace(reason) && !isDryRun && !isInteractive)
             throw ToolException.Usage("A reason is required: --reason TEXT.");
-        using var key = isDryRun ? null : Keys.Load(arguments);
+        var owner = isDryRun ? null : await Keys.OwnerAsync(arguments, cancellationToken);
+        using var key = isDryRun ? null : owner?.Key() ?? Keys.Load(arguments);
         using var client = Mesh.Open(arguments);
         var configuration = await client.ConfigurationAsync(cancellationToken);
         var operation = await make(new(arguments, client, configuration, isDryRun, cancellationToken));
@@ -91,7 +93,11 @@ internal sealed class ProposalFlow
         var answer = await client.PostNoteAsync("governance/proposals", act.Note.ToString(), cancellationToken);
         if (client.Read(answer, AnswerJson.Default.ProposedAnswer) is var proposed && proposed.Hash != act.Hash)
             throw ToolException.Unverified($"The mesh recorded proposal {proposed.Hash} instead of the signed one, {act.Hash}.");
-        if (arguments.GetValue(_wait) ?? isInteractive)
+        // The owner would wait for their own vote.
+        var needsOwner = owner is not null && proposed.Tier is not ("read_only" or "sandbox_test");
+        if (needsOwner)
+            _terminal.Say($"Approve it with `mesh approve {ProposalView.Short(act.Hash)}`.");
+        if (arguments.GetValue(_wait) ?? (isInteractive && !needsOwner))
             return await new ProposalWatch(_terminal, client, Mesh.IsJson(arguments)).FollowAsync(act.Hash, _waiting.Timeout(arguments), cancellationToken);
         _terminal.Print(Mesh.IsJson(arguments) ? answer.GetRawText() : act.Hash);
         _terminal.Say($"Proposed: {Next(proposed.Tier, operation)}. Follow it with `mesh show {ProposalView.Short(act.Hash)} --wait`.");

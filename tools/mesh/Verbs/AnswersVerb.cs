@@ -82,12 +82,13 @@ internal static class AnswersVerb
         return verb;
     }
 
-    /// <summary>A member who may propose voters and whose key is here; null if there is none, or governance does not tell.</summary>
+    /// <summary>A member who may propose voters and whose key is here; null if none is needed or known.</summary>
     private static async Task<string?> SignerAsync(GovernanceClient router, string keys, CancellationToken cancellationToken)
     {
         try
         {
-            return !Directory.Exists(keys) ? null : (await router.ConfigurationAsync(cancellationToken)).Members
+            var mesh = Directory.Exists(keys) ? await router.ConfigurationAsync(cancellationToken) : null;
+            return Owner.Of(keys, mesh) is not null ? null : mesh?.Members
                 .FirstOrDefault(member => member.Has(Role.Deployer) && File.Exists(Path.Combine(keys, member.Name + ".key")))?.Name;
         }
         catch (ToolException)

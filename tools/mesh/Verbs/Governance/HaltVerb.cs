@@ -9,7 +9,7 @@ namespace Mesh.Tool.Verbs.Governance;
 /// <summary><c>mesh halt</c>: one member on call stops the mesh.</summary>
 internal static class HaltVerb
 {
-    private static readonly TimeSpan DefaultPatience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan DefaultPatience = TimeSpan.FromSeconds(5), OwnerTimeout = TimeSpan.FromSeconds(2);
 
     public static Command Create(Terminal terminal)
     {
@@ -29,8 +29,10 @@ internal static class HaltVerb
         var keys = new MemberKeys(command, mesh);
         command.Does(terminal, async (arguments, cancellationToken) =>
         {
-            using var key = keys.Load(arguments);
             var isDirect = arguments.GetResult(direct) is { Implicit: false };
+            var asks = !isDirect && !arguments.GetValue(print) && mesh.GivenUrl(arguments) is not null;
+            var owner = keys.MayBeOwner(arguments) ? await OwnerAsync(terminal, mesh, keys, arguments, asks, cancellationToken) : null;
+            using var key = owner?.Key() ?? keys.Load(arguments);
             var urls = isDirect ? Urls(arguments.GetValue(direct) ?? [], mesh, arguments) : [];
             var of = await MeshNames.FindAsync(arguments.GetValue(name), mesh, arguments, cancellationToken);
             var order = SignedAct.Sign(new HaltOrder(of, key.Name, arguments.GetValue(reason)!, terminal.Now, RandomNumberGenerator.GetHexString(32, lowercase: true)), key);
@@ -50,9 +52,28 @@ internal static class HaltVerb
             using var client = mesh.Open(arguments);
             // Whoever halts must learn at once that --direct is needed.
             client.WaitsForMajority = false;
-            return Report(terminal, await SendAsync(client, note, cancellationToken), order.Hash, mesh.IsJson(arguments));
+            return Report(terminal, await SendAsync(client, note, cancellationToken), order.Hash, mesh.IsJson(arguments), owner is not null);
         });
         return command;
+    }
+
+    /// <summary>A halt must work while governance is down, so the genesis on this machine is enough.</summary>
+    /// <param name="asks">The address may be another mesh's, which gets a moment to say so.</param>
+    private static async Task<Owner?> OwnerAsync(
+        Terminal terminal, MeshOptions mesh, MemberKeys keys, ParseResult arguments, bool asks, CancellationToken cancellationToken)
+    {
+        if (keys.OwnerOf(arguments, mesh.Genesis(arguments, null)?.Configuration) is not { } local)
+            return await keys.OwnerAsync(arguments, cancellationToken);
+        using var deadline = new CancellationTokenSource(OwnerTimeout, terminal.Clock);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
+        try
+        {
+            return asks ? await keys.OwnerAsync(arguments, either.Token) : local;
+        }
+        catch (Exception fault) when (fault is ToolException or OperationCanceledException && !cancellationToken.IsCancellationRequested)
+        {
+            return local;
+        }
     }
 
     private static async Task<JsonElement> SendAsync(GovernanceClient client, string note, CancellationToken cancellationToken)
@@ -68,11 +89,11 @@ internal static class HaltVerb
     }
 
     /// <summary>Who was reached, and whether the ledger has it.</summary>
-    private static int Report(Terminal terminal, JsonElement answer, string id, bool isJson)
+    private static int Report(Terminal terminal, JsonElement answer, string id, bool isJson, bool isOwner)
     {
         var reach = Reach.Of(answer);
         terminal.Print(isJson ? answer.GetRawText() : id);
-        reach.SayReached(terminal, "Halted", " Two other members must sign `mesh resume`.");
+        reach.SayReached(terminal, "Halted", isOwner ? " `mesh resume --reason TEXT` ends the halt." : " Two other members must sign `mesh resume`.");
         if (answer.TryGetProperty("committed", out var committed) && committed.ValueKind == JsonValueKind.False)
         {
             var state = answer.TryGetProperty("index", out var index) ? $"Ledger entry {index} is waiting for a majority of witnesses" : "It is not in the ledger yet";

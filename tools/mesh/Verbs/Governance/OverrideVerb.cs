@@ -14,7 +14,7 @@ internal static class OverrideVerb
         var reason = new Option<string>("--reason") { Description = "Reason, shown with the answer.", Required = true };
         var yes = new Option<bool>("--yes") { Description = "Do not ask for confirmation." };
         var command = new Verb("override", "Sign a mesh.override that allows a blocked value once.",
-            "mesh override 185f8db32271fe25f561a6fc938b2e264306ec304eda518007d1764826381969 --reason 'I read it, it is harmless' --as ada");
+            "mesh override 185f8db32271fe25f561a6fc938b2e264306ec304eda518007d1764826381969 --reason 'I read it, it is harmless'");
         var value = new Values(command);
         command.Options.Add(reason);
         command.Options.Add(yes);
@@ -23,7 +23,7 @@ internal static class OverrideVerb
         command.Does(terminal, async (arguments, cancellationToken) =>
         {
             var hash = value.Read(arguments);
-            using var key = keys.Load(arguments);
+            using var key = (await keys.OwnerAsync(arguments, cancellationToken))?.Key() ?? keys.Load(arguments);
             using var client = mesh.Open(arguments);
             var configuration = await client.ConfigurationAsync(cancellationToken);
             var question = $"Allow one use of the blocked value {hash[..12]} as {key.Name}?";

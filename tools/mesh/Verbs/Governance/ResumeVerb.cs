@@ -18,7 +18,7 @@ internal static class ResumeVerb
         var file = new Option<string?>("--note") { Description = "Add your signature to a printed note; - for stdin." };
         var yes = new Option<bool>("--yes") { Description = "Do not ask for confirmation." };
         var command = new Verb("resume", "End a halt. Two members who did not halt must sign.",
-            "mesh resume --as bob --as eve --reason 'the gate is back'\n"
+            "mesh resume --reason 'the gate is back'\nmesh resume --as bob --as eve --reason 'the gate is back'\n"
             + "mesh resume --as bob --reason 'the gate is back' --print > resume.note; mesh resume --as eve --note resume.note")
         {
             halts, reason, print, file, yes,
@@ -27,7 +27,8 @@ internal static class ResumeVerb
         var keys = new MemberKeys(command, mesh);
         command.Does(terminal, async (arguments, cancellationToken) =>
         {
-            var signers = keys.LoadAll(arguments);
+            var owner = await keys.OwnerAsync(arguments, cancellationToken);
+            var named = owner is null ? keys.LoadAll(arguments) : [];
             using var client = mesh.Open(arguments);
             var status = await client.GetAsync("governance/status", AnswerJson.Default.StatusAnswer, cancellationToken);
             var act = arguments.GetValue(file) is { } path ? SignedAct.Parse<ResumeOrder>(Files.ReadNote(path)) : SignedAct.Sign(new ResumeOrder(
@@ -35,21 +36,37 @@ internal static class ResumeVerb
                     ?? throw ToolException.Usage("A reason is required: --reason TEXT."), terminal.Now,
                 RandomNumberGenerator.GetHexString(32, lowercase: true)));
             Show(terminal, act.Act, status);
-            if (mesh.IsInteractive(arguments) && !arguments.GetValue(yes) && !await terminal.ConfirmAsync($"Sign as {string.Join(" and ", signers.Select(s => s.Name))}?", cancellationToken))
+            var question = $"Sign as {(owner is null ? string.Join(" and ", named.Select(s => s.Name)) : "the owner")}?";
+            if (mesh.IsInteractive(arguments) && !arguments.GetValue(yes) && !await terminal.ConfirmAsync(question, cancellationToken))
                 throw new ToolException(ExitCode.Refused, "Nothing was signed.");
-            foreach (var signer in signers.Where(s => !act.Note.IsSignedBy(s.Verifier)))
-                act = act with { Note = act.Note.With(signer) };
-            return await FinishAsync(terminal, client, act, status, arguments.GetValue(print), mesh.IsJson(arguments), cancellationToken);
+            var (code, isPrinted) = (ExitCode.Ok, arguments.GetValue(print));
+            foreach (var order in owner is null || isPrinted || arguments.GetValue(file) is not null ? [act] : ByHalter(act.Act, status))
+            {
+                var ended = HaltsOf(order.Act, status);
+                var signed = (owner?.Resumers(ended.Select(halt => halt.Requester)) ?? named).Aggregate(order,
+                    (one, signer) => one.Note.IsSignedBy(signer.Verifier) ? one : one with { Note = one.Note.With(signer) });
+                code = await FinishAsync(terminal, client, signed, status, isPrinted, mesh.IsJson(arguments), cancellationToken);
+                if (code == ExitCode.Refused)
+                    break;
+                status = status with { Halts = [.. status.Halts.Except(ended)] };
+            }
+            return code;
         });
         return command;
     }
+
+    /// <summary>If two of the owner's three members have halted, no two may sign one order for both halts.</summary>
+    private static SignedAct<ResumeOrder>[] ByHalter(ResumeOrder order, StatusAnswer status) =>
+        [.. HaltsOf(order, status).GroupBy(halt => halt.Requester, halt => halt.Id).Select(ids => SignedAct.Sign(order with { Halts = [.. ids] }))];
+
+    private static HaltAnswer[] HaltsOf(ResumeOrder order, StatusAnswer status) => [.. status.Halts.Where(halt => order.Halts.Contains(halt.Id))];
 
     private static async Task<int> FinishAsync(Terminal terminal, GovernanceClient client, SignedAct<ResumeOrder> act, StatusAnswer status, bool isPrinted, bool isJson, CancellationToken cancellationToken)
     {
         string? missing = null;
         try
         {
-            act.Verify([.. status.Halts.Where(h => act.Act.Halts.Contains(h.Id)).Select(h => h.Requester)], await client.ConfigurationAsync(cancellationToken));
+            act.Verify([.. HaltsOf(act.Act, status).Select(h => h.Requester)], await client.ConfigurationAsync(cancellationToken));
         }
         catch (ActRefusedException refused)
         {

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Security.Cryptography;
 using Mesh.Governance.Acts;
+using Mesh.Governance.Members;
 using Mesh.Tool.Governance;
 
 namespace Mesh.Tool.Verbs.Governance;
@@ -18,7 +19,10 @@ internal static class SignVerb
         command.Does(terminal, async (arguments, cancellationToken) =>
         {
             var bytes = GateFiles.Read(arguments.GetValue(file)!);
-            using var key = keys.Load(arguments);
+            var owner = await keys.OwnerAsync(arguments, cancellationToken);
+            using var key = owner is null ? keys.Load(arguments) : keys.LoadWith(arguments, owner.Configuration, Role.Signer);
+            if (owner?.Configuration.Find(key.Name)?.Has(Role.Signer) == false)
+                throw ToolException.Usage("Choose a member with the role signer with --as. A development mesh has none until `mesh member add`.");
             var of = await MeshNames.FindAsync(arguments.GetValue(name), mesh, arguments, cancellationToken);
             terminal.Out.Profile.Out.Writer.Write(SignedAct.Sign(new ArtifactStatement(of, Convert.ToHexStringLower(SHA256.HashData(bytes))), key).Note.ToString());
             return ExitCode.Ok;

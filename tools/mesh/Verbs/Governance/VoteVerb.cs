@@ -14,6 +14,8 @@ namespace Mesh.Tool.Verbs.Governance;
 /// <summary><c>mesh approve</c> and <c>mesh reject</c>: a vote over what was read from the ledger, shown, and hashed here.</summary>
 internal static class VoteVerb
 {
+    private const string TooLate = "It is already approved. To revert it, propose the opposite.";
+
     public static Command Approve(Terminal terminal)
     {
         var hashes = new Argument<string[]>("hash") { Description = "Proposal hashes or prefixes.", Arity = ArgumentArity.OneOrMore };
@@ -39,17 +41,20 @@ internal static class VoteVerb
         var keys = new MemberKeys(command, mesh);
         command.Does(terminal, async (arguments, cancellationToken) =>
         {
-            using var key = keys.Load(arguments);
+            var owner = await keys.OwnerAsync(arguments, cancellationToken);
+            using var key = owner is null ? keys.Load(arguments) : null;
             using var client = mesh.Open(arguments);
             var answers = new List<JsonElement>();
             foreach (var text in hashes(arguments))
             {
                 var proposal = await SignedProposals.ReadAsync(client, await SignedProposals.ResolveAsync(client, text, cancellationToken), cancellationToken);
                 await ShowAsync(terminal, client, proposal, cancellationToken);
-                if (mesh.IsInteractive(arguments) && !arguments.GetValue(yes) && !await terminal.ConfirmAsync($"{choice} it as {key.Name}?", cancellationToken))
+                var question = $"{choice} it as {key?.Name ?? "the owner"}?";
+                if (mesh.IsInteractive(arguments) && !arguments.GetValue(yes) && !await terminal.ConfirmAsync(question, cancellationToken))
                     throw new ToolException(ExitCode.Refused, "Nothing was signed.");
-                var vote = SignedAct.Sign(new Vote(proposal.Act.Mesh, proposal.Hash, choice, proposal.Act.Deadline, key.Name, reason(arguments)), key);
-                var (answer, counted) = await SendAsync(client, vote, cancellationToken);
+                var vote = new Vote(proposal.Act.Mesh, proposal.Hash, choice, proposal.Act.Deadline, key?.Name ?? "", reason(arguments));
+                var (answer, counted) = key is null ? await DecideAsync(terminal, client, owner!, vote, cancellationToken)
+                    : await SendAsync(client, SignedAct.Sign(vote, key), cancellationToken);
                 answers.Add(answer);
                 if (!mesh.IsJson(arguments))
                     terminal.Print($"{proposal.Hash} {client.Read(answer, AnswerJson.Default.ProposalAnswer).Status}");
@@ -62,6 +67,38 @@ internal static class VoteVerb
         });
         return command;
     }
+
+    /// <summary>Casts the vote as one member after the other, until the proposal is decided.</summary>
+    /// <returns>The proposal as it stands, and whether any vote counts.</returns>
+    private static async Task<(JsonElement Proposal, bool Counted)> DecideAsync(
+        Terminal terminal, GovernanceClient client, Owner owner, Vote vote, CancellationToken cancellationToken)
+    {
+        var answer = await client.GetAsync($"governance/proposals/{vote.Proposal}", cancellationToken);
+        var (now, voters) = (client.Read(answer, AnswerJson.Default.ProposalAnswer), new List<string>());
+        foreach (var name in now.Awaited().Where(owner.Is))
+        {
+            if (StatusOf(now) != "open")
+                break;
+            using var key = owner.Key(name);
+            (answer, var counted) = await SendAsync(client, SignedAct.Sign(vote with { Voter = name }, key), cancellationToken);
+            now = client.Read(answer, AnswerJson.Default.ProposalAnswer);
+            if (counted)
+                voters.Add(name);
+        }
+        var status = StatusOf(now);
+        var outcome = status == "open" ? $"It still waits for {string.Join(", ", now.Awaited())}." : $"The proposal is {status}.";
+        if (voters.Count > 0)
+            terminal.Say($"Voted as {string.Join(" and ", voters)}. {outcome}");
+        else if (status is not ("approved" or "deploying" or "promoted"))
+            throw new ToolException(ExitCode.Refused, $"Nothing was signed. {outcome}");
+        else if (vote.Choice == VoteChoice.Reject)
+            throw new ToolException(ExitCode.Refused, TooLate);
+        return (answer, voters.Count > 0);
+    }
+
+    /// <summary>A proposal stays open for a moment after the deciding vote, and during its review.</summary>
+    private static string StatusOf(ProposalAnswer proposal) =>
+        proposal.Status == "open" ? proposal.Counted().Standing.ToString().ToLowerInvariant() : proposal.Status;
 
     /// <summary>Hands the vote in. One that comes after the approval is no fault of who approves: it is as they want it.</summary>
     /// <returns>The proposal as it stands, and whether the vote counts.</returns>
@@ -78,7 +115,7 @@ internal static class VoteVerb
             if (client.Read(proposal, AnswerJson.Default.ProposalAnswer).Status is not ("approved" or "deploying" or "promoted"))
                 throw;
             if (vote.Act.Choice == VoteChoice.Reject)
-                throw new ToolException(ExitCode.Refused, "It is already approved. To revert it, propose the opposite.");
+                throw new ToolException(ExitCode.Refused, TooLate);
             return (proposal, false);
         }
     }

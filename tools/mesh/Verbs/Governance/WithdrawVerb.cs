@@ -17,10 +17,13 @@ internal static class WithdrawVerb
         var keys = new MemberKeys(command, mesh);
         command.Does(terminal, async (arguments, cancellationToken) =>
         {
-            using var key = keys.Load(arguments);
+            var owner = await keys.OwnerAsync(arguments, cancellationToken);
+            using var named = owner is null ? keys.Load(arguments) : null;
             using var client = mesh.Open(arguments);
             var proposal = await SignedProposals.ReadAsync(client, await SignedProposals.ResolveAsync(client, arguments.GetValue(hash)!, cancellationToken), cancellationToken);
             terminal.Error.Write(ProposalView.Signed(proposal, terminal.Now));
+            using var own = owner?.Is(proposal.Act.Proposer) == true ? owner.Key(proposal.Act.Proposer) : null;
+            var key = named ?? own ?? throw new ToolException(ExitCode.Refused, $"Only {proposal.Act.Proposer} can withdraw it.");
             var act = SignedAct.Sign(new Withdrawal(proposal.Act.Mesh, proposal.Hash, key.Name), key);
             var answer = await client.PostNoteAsync($"governance/proposals/{proposal.Hash}/withdrawal", act.Note.ToString(), cancellationToken);
             terminal.Print(mesh.IsJson(arguments) ? answer.GetRawText() : $"{proposal.Hash} withdrawn");

@@ -12,14 +12,17 @@ internal static class ShareVerb
     public static Command Share(Terminal terminal)
     {
         var names = new Argument<string[]>("memory") { Description = "Ids of your memories, or hashes of offered ones.", Arity = ArgumentArity.OneOrMore };
-        var command = new Verb("share", "Propose to share memories with everybody. Without --as, yours are only offered for a member to propose.",
-            "mesh remember share mem_1f2e3d4c --as ada")
+        var command = new Verb("share", "Propose to share memories with everybody. Without --as, yours are only offered, unless you own the mesh.",
+            "mesh remember share mem_1f2e3d4c")
         { names };
         var flow = new ProposalFlow(command, terminal) { DefaultReason = "Everybody should get these corrections." };
         command.Does(terminal, async (arguments, cancellationToken) =>
         {
             var named = Bounded(arguments.GetValue(names)!);
-            if (flow.Keys.IsNamed(arguments) || flow.IsDryRun(arguments) || named.All(SignedAct.IsHash))
+            var isOwner = await flow.Keys.OwnerAsync(arguments, cancellationToken) is not null;
+            // With --api-key, the command acts for that key's user.
+            var signs = flow.Keys.IsNamed(arguments) || (isOwner && flow.Mesh.GivenApiKey(arguments) is null);
+            if (signs || flow.IsDryRun(arguments) || named.All(SignedAct.IsHash))
                 return await flow.ProposeAsync(arguments,
                     async context => new ShareMemories(HashesOf(await OfferAsync(terminal, new(context.Client), named, context.IsDryRun, cancellationToken))), cancellationToken);
             using var router = flow.Mesh.Open(arguments);
@@ -27,7 +30,7 @@ internal static class ShareVerb
             var offered = await OfferAsync(terminal, new(router), named, isDryRun: false, cancellationToken);
             terminal.Say($"Offered {MemoryView.Count(offered.Count)} for voters to read. Nothing is proposed yet. A member does that with:");
             terminal.Print(flow.Mesh.IsJson(arguments) ? $"[{string.Join(',', offered.Select(MemoryView.Json))}]"
-                : $"mesh remember share {string.Join(' ', HashesOf(offered))} --as MEMBER");
+                : $"mesh remember share {string.Join(' ', HashesOf(offered))}{(isOwner ? "" : " --as MEMBER")}");
             return ExitCode.Ok;
         });
         return command;
@@ -37,7 +40,7 @@ internal static class ShareVerb
     {
         var names = new Argument<string[]>("memory") { Description = "Ids or hashes of shared memories." };
         var gone = new Option<bool>("--gone") { Description = $"Free the places of up to {MemoryChanges.MaxHashes} shared memories that were deleted or replaced." };
-        var command = new Verb("unshare", "Propose to stop sharing memories. Their owners keep them.", "mesh remember unshare mem_1f2e3d4c --as ada") { names, gone };
+        var command = new Verb("unshare", "Propose to stop sharing memories. Their owners keep them.", "mesh remember unshare mem_1f2e3d4c") { names, gone };
         var flow = new ProposalFlow(command, terminal) { DefaultReason = "These corrections should not be shared." };
         command.Does(terminal, (arguments, cancellationToken) =>
         {
