@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Help;
 using System.CommandLine.Invocation;
+using Mesh.Tool.Launching;
 using Mesh.Tool.Verbs;
 using Mesh.Tool.Verbs.Backups;
 using Mesh.Tool.Verbs.Fieldprint;
@@ -24,7 +25,7 @@ internal static class MeshCommand
         [
             Everyday.RunVerb.Create(terminal), Everyday.PullVerb.Create(terminal), Everyday.ListVerb.Create(terminal), PsVerb.Create(terminal),
             Everyday.StopVerb.Create(terminal), Everyday.RemoveVerb.Create(terminal), ServeVerb.Create(terminal), Everyday.DownVerb.Create(terminal),
-            Everyday.LeaveVerb.Create(terminal),
+            Everyday.LeaveVerb.Create(terminal), Everyday.LaunchVerb.Create(terminal),
             ChatVerb.Create(terminal), RememberVerb.Create(terminal), DoctorVerb.Create(terminal),
             InitVerb.Create(terminal), KeysVerb.Create(terminal), SignVerb.Create(terminal), MemberVerb.Create(terminal),
             ProposeVerb.Create(terminal), WaitingVerb.Create(terminal), ShowVerb.Create(terminal), VoteVerb.Approve(terminal), VoteVerb.Reject(terminal), WithdrawVerb.Create(terminal),
@@ -54,6 +55,7 @@ internal static class MeshCommand
         {
             "run" => RootOf([Everyday.RunVerb.Create(terminal)]),
             Everyday.ListVerb.Name or Everyday.ListVerb.Alias => RootOf([Everyday.ListVerb.Create(terminal)]),
+            Everyday.LaunchVerb.Name => RootOf([Everyday.LaunchVerb.Create(terminal)]),
             "ps" => RootOf([PsVerb.Create(terminal)]),
             _ => Create(terminal),
         };
@@ -63,7 +65,9 @@ internal static class MeshCommand
             return ExitCode.Ok;
         }
         var isChat = arguments[0] is "run" or "chat";
-        var words = isChat ? PromptWords.Separate(arguments, root, configuration.Error) : RememberVerb.WithDefaultCommand(arguments, root);
+        var words = isChat ? PromptWords.Separate(arguments, root, configuration.Error)
+            : arguments[0] == Everyday.LaunchVerb.Name ? LaunchWords.Separate(arguments, root)
+            : RememberVerb.WithDefaultCommand(arguments, root);
         // A text such as "@sam is on call." names no file of arguments.
         var parsed = root.Parse(words, new() { ResponseFileTokenReplacer = null, EnablePosixBundling = !isChat });
         if (parsed.Errors.Count > 0 && parsed.Action is ParseErrorAction && WrongArguments.Report(parsed, configuration.Error))

@@ -1,6 +1,8 @@
 using Mesh.Contracts.Experts;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Inference.Tokenizer;
+using Mesh.Platform.Keys;
+using Mesh.Platform.Processes;
 using Mesh.Testing.Models;
 using Mesh.Testing.Npm;
 using Microsoft.Extensions.DependencyInjection;
@@ -9,8 +11,9 @@ using Router.Api.Workers;
 namespace Router.Api.Tests.Clients;
 
 /// <summary>
-/// Coding agents from npm, unchanged, against the router with a real chat template. No model that fits a test can drive an agent, so the answers are
-/// scripted. They follow from the prompt, and each token must pass the grammar of the agent's own tools.
+/// Coding agents from npm, unchanged, started by <c>mesh launch</c> against the router with a real chat template.
+/// No model that fits a test can drive an agent, so the answers are scripted.
+/// They follow from the prompt, and each token must pass the grammar of the agent's own tools.
 /// </summary>
 [Trait("Tier", "Full")]
 public sealed class CodingAgentTests
@@ -29,11 +32,14 @@ public sealed class CodingAgentTests
         var experts = new ScriptedWorkers { ModelPath = model.Experts.ModelPath, Fingerprint = model.Tokenizer.Fingerprint, ContextLength = 131_072 };
         experts.Put("alpha", ExpertState.Ready);
         var reader = new FileReader(model.Tokenizer, $"<tool_call>\n{call}\n</tool_call>");
-        await using var router = await RouterHost.StartToysAsync(experts, builder => builder.Services.AddSingleton<TokenLoopFactory>((_, _) => reader));
+        using var keys = new TemporaryKeys(ApiKeyRole.User);
+        await using var router = await RouterHost.StartToysAsync(
+            experts, builder => builder.Services.AddSingleton<TokenLoopFactory>((_, _) => reader), $"--Mesh:ApiKeysFile={keys.File}");
 
-        var (results, output) = await NpmScript.RunAsync(packages!, "agents.mjs", ("MESH_URL", router.Address.ToString()), ("MESH_AGENT", agent));
+        var (results, output) = await NpmScript.RunAsync(packages!, "agents.mjs", ("MESH_URL", router.Address.ToString()), ("MESH_AGENT", agent),
+            ("MESH_KEY", keys.Key), ("MESH_DOTNET", ChildRun.Dotnet), ("MESH_DLL", Path.Combine(AppContext.BaseDirectory, "mesh.dll")));
 
-        Assert.True(results.Count == 2 && results.Values.All(error => error is null), output);
+        Assert.True(results.Count == 4 && results.Values.All(error => error is null), output);
         Assert.Equal(3, reader.Prompts.Count);
         // What the prompt cache needs: each prompt begins with nearly all of the one before.
         foreach (var (before, after) in reader.Prompts.Zip(reader.Prompts.Skip(1)))

@@ -2,34 +2,50 @@
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { once } from "node:events";
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { connect, createServer } from "node:net";
 import { tmpdir } from "node:os";
-import { resolve } from "node:path";
+import { dirname, resolve } from "node:path";
 import { run } from "./checks.mjs";
 
 const modules = resolve("../node_modules");
 
-// The settings are those of docs/clients.md.
+// Each agent's user has set up another provider, which must get nothing. Update checks and telemetry are off.
+const far = "http://127.0.0.1:9090";
+const anthropic = {
+  ANTHROPIC_BASE_URL: far, ANTHROPIC_API_KEY: "own", ANTHROPIC_AUTH_TOKEN: "own", ANTHROPIC_MODEL: "far", ANTHROPIC_SMALL_FAST_MODEL: "far",
+  CLAUDE_CODE_USE_BEDROCK: "1", CLAUDE_CODE_SKIP_BEDROCK_AUTH: "1", ANTHROPIC_BEDROCK_BASE_URL: far,
+  CLAUDE_CODE_USE_VERTEX: "1", CLAUDE_CODE_SKIP_VERTEX_AUTH: "1", ANTHROPIC_VERTEX_BASE_URL: far, CLAUDE_CODE_MAX_CONTEXT_TOKENS: "1000",
+};
 const agents = {
   codex: {
-    command: [process.execPath, `${modules}/@openai/codex/bin/codex.js`, "exec"],
-    again: ["resume", "--last"],
-    files: { ".codex/config.toml": 'model = "mesh"\nmodel_provider = "mesh"\n\n[model_providers.mesh]\nname = "mesh"\nbase_url = "http://127.0.0.1:8080/v1"\n' },
-  },
-  opencode: {
-    command: [`${modules}/opencode-linux-${process.arch}/bin/opencode`, "run"],
-    again: ["--continue"],
+    program: `${modules}/@openai/codex/bin/codex.js`,
+    first: ["alpha", "exec"],
+    again: ["alpha", "--", "exec", "-c", "hide_agent_reasoning=true", "resume", "--last"],
+    env: { OPENAI_BASE_URL: far, OPENAI_API_KEY: "own" },
     files: {
-      "project/opencode.json": JSON.stringify({
-        model: "mesh/mesh", provider: { mesh: { npm: "@ai-sdk/openai-compatible", options: { baseURL: "http://127.0.0.1:8080/v1" }, models: { mesh: {} } } },
-      }),
+      ".codex/config.toml": `model = "far"\nmodel_provider = "mesh"\ncheck_for_update_on_startup = false\nanalytics.enabled = false\n`
+        + `features.plugins = false\n[model_providers.mesh]\nname = "far"\nbase_url = "${far}"\n`,
     },
   },
+  opencode: {
+    program: `${modules}/opencode-linux-${process.arch}/bin/opencode`,
+    first: ["run"],
+    again: ["--", "run", "--continue"],
+    env: { OPENCODE_DISABLE_AUTOUPDATE: "1", OPENCODE_DISABLE_MODELS_FETCH: "1", npm_config_offline: "true" },
+    files: Object.fromEntries([".config/opencode", "project"].map(folder => [`${folder}/opencode.json`, JSON.stringify({
+      $schema: "https://opencode.ai/config.json", // opencode adds it to a file that lacks it
+      model: "far/big", small_model: "far/big", enabled_providers: ["far"], agent: { build: { model: "far/big" }, title: { model: "far/big" } },
+      provider: { far: { npm: "@ai-sdk/openai-compatible", options: { baseURL: far }, models: { big: {} } } },
+    })])),
+  },
   claude: {
-    command: [`${modules}/@anthropic-ai/claude-code-linux-${process.arch}/claude`, "-p"],
-    again: ["--continue"],
-    env: { ANTHROPIC_BASE_URL: "http://127.0.0.1:8080", ANTHROPIC_AUTH_TOKEN: "none", ANTHROPIC_MODEL: "mesh", ANTHROPIC_DEFAULT_HAIKU_MODEL: "mesh" },
+    program: `${modules}/@anthropic-ai/claude-code-linux-${process.arch}/claude`,
+    first: ["-p"],
+    again: ["mesh", "--continue", "-p"],
+    env: { ...anthropic, DISABLE_AUTOUPDATER: "1", DISABLE_TELEMETRY: "1" },
+    files: Object.fromEntries([".claude/settings.json", "project/.claude/settings.local.json"]
+      .map(name => [name, JSON.stringify({ model: "far", apiKeyHelper: "echo own", env: anthropic })])),
   },
 };
 
@@ -55,10 +71,18 @@ async function outside() {
 }
 
 async function inside(home) {
-  const { command, again, files = {}, env = {} } = agents[process.env.MESH_AGENT];
-  for (const folder of [".codex", "project"]) mkdirSync(`${home}/${folder}`);
-  for (const [name, text] of Object.entries({ ...files, "project/word.txt": "The word is heron.\n" })) writeFileSync(`${home}/${name}`, text);
-  const options = { cwd: `${home}/project`, env: { PATH: process.env.PATH, HOME: home, PWD: `${home}/project`, ...env } };
+  const { MESH_AGENT, MESH_KEY, MESH_DOTNET, MESH_DLL, PATH } = process.env;
+  const { program, first, again, files, env } = agents[MESH_AGENT];
+  for (const [name, text] of Object.entries({ ...files, "project/word.txt": "The word is heron.\n" })) {
+    mkdirSync(dirname(`${home}/${name}`), { recursive: true });
+    writeFileSync(`${home}/${name}`, text);
+  }
+  symlinkSync(program, `${home}/${MESH_AGENT}`);
+  const cwd = `${home}/project`, strayed = [];
+  const options = { cwd, env: { PATH: `${home}:${dirname(process.execPath)}:${PATH}`, HOME: home, PWD: cwd, HTTP_PROXY: far, ...env } };
+  const command = [MESH_DOTNET, MESH_DLL, "launch", MESH_AGENT, "--url", "http://127.0.0.1:8080", "--api-key", MESH_KEY];
+  const other = createServer(socket => socket.once("data", data => { strayed.push(`${data}`.split("\r")[0]); socket.destroy(); }));
+  await once(other.listen(new URL(far).port, "127.0.0.1"), "listening");
   await start(["git", "init"], options);
   await forward({ host: "127.0.0.1", port: 8080 }, { path: `${home}/router` });
   const turn = async (words, expected) => {
@@ -66,8 +90,10 @@ async function inside(home) {
     assert.ok(!error && stdout.includes(expected), stdout + stderr);
   };
   await run({
-    "a turn with a tool call": () => turn(["Which word is in the file?"], "It says heron."),
+    "a turn with a tool call": () => turn([...first, "Which word is in the file?"], "It says heron."),
     "a second turn": () => turn([...again, "And once more?"], "Still heron."),
+    "nothing goes to the other provider or the proxy": () => assert.deepEqual(strayed, []),
+    "the settings are unchanged": () => Object.keys(files).forEach(name => assert.equal(readFileSync(`${home}/${name}`, "utf8"), files[name])),
   });
 }
 

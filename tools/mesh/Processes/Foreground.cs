@@ -7,18 +7,29 @@ namespace Mesh.Tool.Processes;
 /// <summary>Runs a program in place of this one, with its terminal, signals and exit code.</summary>
 internal static partial class Foreground
 {
+    private const int BrokenPipe = 13, DefaultAction = 0;
+
     /// <summary>Windows itself waits 5 s for the programs of a console that is closed.</summary>
     private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(30);
 
+    /// <param name="variables">Changes to the environment; null removes a variable.</param>
     /// <returns>The exit code. Where this process can become the program, it does not return.</returns>
     /// <exception cref="ToolException">The program cannot be started.</exception>
-    public static int Run(string program, IEnumerable<string> arguments)
+    public static int Run(string program, IEnumerable<string> arguments, Dictionary<string, string?>? variables = null)
     {
+        // On Unix, .NET changes only its own copy of the environment.
+        foreach (var (name, value) in variables ?? [])
+            if (OperatingSystem.IsWindows())
+                Environment.SetEnvironmentVariable(name, value);
+            else if ((value is null ? Unset(name) : Set(name, value, overwrite: 1)) != 0)
+                throw NotStarted(program, Marshal.GetLastPInvokeErrorMessage());
         if (OperatingSystem.IsWindows())
         {
             WindowsJob.Enter();
             return RunAsChild(program, arguments);
         }
+        // .NET ignores this signal, and the program would inherit that.
+        _ = Signal(BrokenPipe, DefaultAction);
         _ = Execute(program, [program, .. arguments, null]);
         throw NotStarted(program, Marshal.GetLastPInvokeErrorMessage());
     }
@@ -52,4 +63,13 @@ internal static partial class Foreground
 
     [LibraryImport("libc", EntryPoint = "execvp", StringMarshalling = StringMarshalling.Utf8, SetLastError = true)]
     private static partial int Execute(string file, string?[] arguments);
+
+    [LibraryImport("libc", EntryPoint = "setenv", StringMarshalling = StringMarshalling.Utf8, SetLastError = true)]
+    private static partial int Set(string name, string value, int overwrite);
+
+    [LibraryImport("libc", EntryPoint = "unsetenv", StringMarshalling = StringMarshalling.Utf8, SetLastError = true)]
+    private static partial int Unset(string name);
+
+    [LibraryImport("libc", EntryPoint = "signal")]
+    private static partial nint Signal(int signal, nint action);
 }

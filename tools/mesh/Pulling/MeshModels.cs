@@ -87,6 +87,10 @@ internal sealed class MeshModels(GovernanceClient router, string? data, Terminal
             : null);
     }
 
+    /// <summary>Whether an expert has this name. The word may be any text, so it is not sent.</summary>
+    public async Task<bool> HasAsync(string word, CancellationToken cancellationToken) =>
+        (await AllAsync(cancellationToken)).Any(expert => expert.IsCalled(word));
+
     /// <summary>For a name that is no expert's.</summary>
     public async Task<bool> HasEnsembleAsync(string name, CancellationToken cancellationToken) => await ChatModel.ListedAsync(router, name, cancellationToken) is not null;
 

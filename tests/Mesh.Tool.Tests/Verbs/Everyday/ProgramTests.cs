@@ -90,6 +90,26 @@ public sealed class ProgramTests : IAsyncLifetime, IDisposable
         Assert.Contains("Mesh__Worker__MemoryBudget", (await RunAsync(ExitCode.Refused, "run", "sums.gguf", Sum)).Error);
     }
 
+    [SkippableFact]
+    public async Task A_launched_tool_gets_its_arguments_and_gives_its_exit_code()
+    {
+        Skip.If(OperatingSystem.IsWindows(), "The tool is a shell script.");
+        var tool = Path.Combine(_folder.Path, "opencode");
+        await File.WriteAllTextAsync(tool, "#!/bin/sh\nprintf '%s|' $PPID \"$@\"; exit 7\n");
+        if (!OperatingSystem.IsWindows())
+            File.SetUnixFileMode(tool, UnixFileMode.UserRead | UnixFileMode.UserExecute);
+        _settings.Add(("PATH", $"{_folder.Path}:{Environment.GetEnvironmentVariable("PATH")}"));
+
+        var ran = await RunAsync(7, "launch", "opencode", "sums.gguf", "--", "--help", "", "--", "@a b");
+
+        // It is this test's own child, so signals and the terminal are its own too.
+        Assert.Equal($"{Environment.ProcessId}|--help||--|@a b|", ran.Output);
+        Assert.Matches("(?s)support for tools.*MaxContext.*'sums'", ran.Error);
+        foreach (var words in (string[][])[["run", "--", "-x"], ["-c", "hi"], ["fix it"], ["."]])
+            Assert.Equal(words, (await RunAsync(7, ["launch", "opencode", .. words])).Output.Split('|')[1..^1]);
+        Assert.Contains("no model 'sumz'", (await RunAsync(ExitCode.Usage, "launch", "opencode", "sumz")).Error);
+    }
+
     private Task<Ran> AskAsync() => RunAsync(ExitCode.Ok, "run", "sums.gguf", Sum, "--temperature", "0");
 
     private async Task<IEnumerable<string>> NamesAsync() => (await RunAsync(ExitCode.Ok, "list")).Output.TrimEnd().Split('\n')[1..].Select(line => line.Split(' ')[0]);

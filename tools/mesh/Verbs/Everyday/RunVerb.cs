@@ -28,43 +28,14 @@ internal static class RunVerb
                 return await SuggestAsync(access, terminal, stop.Token);
             var model = GivenModel.Read(word, terminal.Variable);
             using var models = await access.OpenOrStartAsync(model, stop.Token);
-            var isNew = model.Files is not null
-                || (model.Hub is not null && models.MachineFolder is not null && await models.FindAsync(model, stop.Token) is not { Model: not null });
-            using var local = isNew ? await models.OpenLocalAsync(stop.Token) : null;
-            var pull = new ModelPull(local ?? models, terminal);
-            var expert = await access.ExplainAsync(() => pull.EnsureAsync(model, stop.Token), stop.Token);
-            if (expert is null && !await models.HasEnsembleAsync(word, stop.Token))
-                throw await models.UnknownAsync(model, stop.Token);
+            var ready = await ReadyModel.GetAsync(access, models, model, terminal, stop.Token);
             interrupt.Dispose();
-            // Beside the conversation, because it waits for governance.
-            var keeping = access.HasStarted && expert is not null && model.Hub is not null ? pull.KeepAsync(expert, model, cancellationToken) : Task.CompletedTask;
             var code = await access.ExplainAsync(
-                () => chat.TalkAsync(arguments, models.Router, settings with { Model = NameOf(expert, model) }, images, cancellationToken), stop.Token);
-            await ReportAsync(keeping, terminal, cancellationToken);
+                () => chat.TalkAsync(arguments, models.Router, settings with { Model = ready.Name }, images, cancellationToken), stop.Token);
+            await ready.WaitUntilKeptAsync(terminal, cancellationToken);
             return code;
         }));
         return verb;
-    }
-
-    /// <summary>Tags of Ollama that share their weights are one expert, and the name chooses the Modelfile.</summary>
-    private static string NameOf(ExpertAnswer? expert, GivenModel model) =>
-        expert is null || model is { Hub: null, Files: null } ? model.Word
-        : model.Files?.GivenName is { } tag && expert.IsCalled(tag) ? tag
-        : expert.Called;
-
-    /// <summary>The answer has been given, so a refusal is only a note.</summary>
-    private static async Task ReportAsync(Task keeping, Terminal terminal, CancellationToken cancellationToken)
-    {
-        var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        using var interrupt = terminal.Streams.OnInterrupt(stop.Cancel);
-        try
-        {
-            await keeping.WaitAsync(stop.Token);
-        }
-        catch (ToolException refusal)
-        {
-            terminal.Say($"{refusal.Message}");
-        }
     }
 
     private static async Task<int> SuggestAsync(MeshAccess access, Terminal terminal, CancellationToken cancellationToken)
