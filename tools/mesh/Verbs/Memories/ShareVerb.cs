@@ -12,22 +12,20 @@ internal static class ShareVerb
     public static Command Share(Terminal terminal)
     {
         var names = new Argument<string[]>("memory") { Description = "Ids of your memories, or hashes of offered ones.", Arity = ArgumentArity.OneOrMore };
-        var command = new Verb("share", "Propose to share memories with everybody. Without --as, yours are only offered, unless you own the mesh.",
+        var command = new Verb("share", "Propose to share memories with everybody. Without --as, an id is only offered, and a hash is proposed.",
             "mesh remember share mem_1f2e3d4c")
         { names };
         var flow = new ProposalFlow(command, terminal) { DefaultReason = "Everybody should get these corrections." };
         command.Does(terminal, async (arguments, cancellationToken) =>
         {
             var named = Bounded(arguments.GetValue(names)!);
-            var isOwner = await flow.Keys.OwnerAsync(arguments, cancellationToken) is not null;
-            // With --api-key, the command acts for that key's user.
-            var signs = flow.Keys.IsNamed(arguments) || (isOwner && flow.Mesh.GivenApiKey(arguments) is null);
-            if (signs || flow.IsDryRun(arguments) || named.All(SignedAct.IsHash))
+            if (flow.Keys.IsNamed(arguments) || flow.IsDryRun(arguments) || named.All(SignedAct.IsHash))
                 return await flow.ProposeAsync(arguments,
                     async context => new ShareMemories(HashesOf(await OfferAsync(terminal, new(context.Client), named, context.IsDryRun, cancellationToken))), cancellationToken);
             using var router = flow.Mesh.Open(arguments);
             router.Service = "memory";
             var offered = await OfferAsync(terminal, new(router), named, isDryRun: false, cancellationToken);
+            var isOwner = await flow.Keys.OwnerAsync(arguments, cancellationToken) is not null;
             terminal.Say($"Offered {MemoryView.Count(offered.Count)} for voters to read. Nothing is proposed yet. A member does that with:");
             terminal.Print(flow.Mesh.IsJson(arguments) ? $"[{string.Join(',', offered.Select(MemoryView.Json))}]"
                 : $"mesh remember share {string.Join(' ', HashesOf(offered))}{(isOwner ? "" : " --as MEMBER")}");
