@@ -17,6 +17,7 @@ using Router.Api.Features.Learning.Reports;
 using Router.Api.Features.Memory;
 using Router.Api.Features.Memory.Routes;
 using Router.Api.Features.Observations;
+using Router.Api.Features.Owner;
 using Router.Api.Http;
 using Router.Api.Http.Errors;
 using Router.Api.Http.Json;
@@ -54,7 +55,7 @@ public static class RouterApi
         services.AddPools();
         services.TryAddSingleton<MeshVia>();
         builder.AddGovernance();
-        services.AddSingleton<ApiKeys>().AddSingleton<WrongKeys>().AddSingleton<DoorUsage>();
+        services.AddSingleton<ApiKeys>().AddSingleton<WrongKeys>().AddSingleton<DoorUsage>().AddSingleton<OwnerSessions>();
         Origins.AddTo(services);
         services.AddSingleton<RateLimits>().AddSingleton<BodyBudget>();
         services.AddRequestDecompression();
@@ -130,6 +131,8 @@ public static class RouterApi
         app.MapLabels();
         app.MapMemories();
         app.MapGovernance();
+        app.MapOwnerSessions();
+        app.MapOwnerKeys();
         app.MapConsole();
         app.MapGrpc();
     }

@@ -1,5 +1,6 @@
 using Mesh.Contracts.Settings;
 using Mesh.Governance.Http;
+using Mesh.Governance.Http.Hosting;
 using Mesh.Platform.Keys;
 using Mesh.Platform.Network;
 
@@ -25,6 +26,7 @@ internal sealed partial class ApiKeys
     {
         Required = !string.IsNullOrWhiteSpace(configuration[FileSetting]);
         (_file, _node, _time, _log) = (Required ? configuration[FileSetting] : network?.KeysFile, node, time, log);
+        Store = new(_file ?? Path.Combine(GovernanceOptions.DataFolder(configuration), "api-keys"));
         if (!AreInUse)
             return;
         try
@@ -42,6 +44,12 @@ internal sealed partial class ApiKeys
 
     /// <summary>True when at least the callers on the network must.</summary>
     public bool AreInUse => _file is not null;
+
+    /// <summary>The file in use, or else the one that <c>--host</c> would use.</summary>
+    public ApiKeyFile Store { get; }
+
+    /// <summary>Applies a change to <see cref="Store"/> at once.</summary>
+    public void Reload() => _snapshot = Load(Store.FilePath);
 
     /// <summary>Null when it opens nothing.</summary>
     public ApiKey? Find(string key)

@@ -8,7 +8,9 @@ using ServiceDefaults;
 namespace Router.Api.Http.Security;
 
 /// <summary>Asks for a key on everything but health, where keys are in use: as <c>Authorization: Bearer</c>, or in a header of its own as Anthropic's and Azure's clients send it.</summary>
-internal sealed class Authentication(RequestDelegate next, ApiKeys keys, WrongKeys wrong, PageRules pages, IOptions<RouterOptions> options, IConfiguration configuration)
+internal sealed class Authentication(
+    RequestDelegate next, ApiKeys keys, WrongKeys wrong, PageRules pages, OwnerSessions owners, IOptions<RouterOptions> options,
+    IConfiguration configuration)
 {
     public const string ForeignHost = PageRules.ForeignHost, ForeignOrigin = PageRules.ForeignOrigin, WrongKey = "invalid_api_key";
     private const string Scheme = "Bearer ";
@@ -17,6 +19,7 @@ internal sealed class Authentication(RequestDelegate next, ApiKeys keys, WrongKe
 
     public Task InvokeAsync(HttpContext context)
     {
+        owners.Identify(context);
         if (NetworkListener.Accepted(context))
         {
             NetworkListener.CheckRoute(context);
@@ -39,7 +42,11 @@ internal sealed class Authentication(RequestDelegate next, ApiKeys keys, WrongKe
 
     private Task AskForKeyAsync(HttpContext context)
     {
-        if (IsOpen(context.Request))
+        if (IsOpen(context.Request) || OwnerSessions.IsSignIn(context))
+            return next(context);
+        // The owner needs no key. One who shows a key keeps its memories and ratings, and a wrong one is still refused.
+        var isOwner = OwnerSessions.IsOwner(context);
+        if (isOwner && (KeyOf(context.Request.Headers) is null || context.Request.Path.StartsWithSegments(OwnerSessions.Path)))
             return next(context);
         var key = KeyOf(context.Request.Headers)
             ?? throw HttpErrors.Unauthorized("You didn't provide an API key. Send it as 'Authorization: Bearer YOUR_KEY' or 'x-api-key: YOUR_KEY'.", null);
@@ -54,7 +61,7 @@ internal sealed class Authentication(RequestDelegate next, ApiKeys keys, WrongKe
             wrong.OnWrong(address);
             throw HttpErrors.Unauthorized("Incorrect API key provided.", WrongKey);
         }
-        return ServeAsync(context, known);
+        return ServeAsync(context, isOwner ? known with { Role = ApiKeyRole.Admin } : known);
     }
 
     private Task ServeAsync(HttpContext context, ApiKey caller)

@@ -1,4 +1,3 @@
-using System.Net;
 using System.Text;
 using Mesh.Contracts.Requests;
 using Mesh.Governance.Acts;
@@ -9,18 +8,15 @@ using Router.Api.Http;
 using Router.Api.Http.Apps;
 using Router.Api.Http.Json;
 using Router.Api.Http.Security;
-using ServiceDefaults;
 
 namespace Router.Api.Features.Governance.Forwarding;
 
 /// <summary>
 /// <c>/governance/owner</c>: the console on a development mesh's own computer pairs machines without a key of its own.
-/// The router signs those acts as the development admin, and hands them to governance. It signs no proposal, vote or halt.
+/// The router signs those acts as the development admin, and hands them to governance. All other acts need <see cref="OwnerSessions"/>.
 /// </summary>
 internal static class OwnerEndpoints
 {
-    private static readonly string[] ProxyHeaders = ["Forwarded", "X-Forwarded-", "X-Original-", "X-Real-IP", "Via"];
-
     public static void MapOwner(this IEndpointRouteBuilder app)
     {
         var owner = app.MapGroup("/governance/owner").ExcludeFromDescription();
@@ -34,16 +30,7 @@ internal static class OwnerEndpoints
             owner.MapPost(path, (HttpContext context, IMeshNode node, AppForwarder apps) => SendAsync<T>(context, node, apps, path));
     }
 
-    /// <summary>Doors and proxies also connect from loopback. Pages of other origins do not count, even if they may use the API.</summary>
-    internal static bool IsOwner(HttpContext context)
-    {
-        var request = context.Request;
-        return Authentication.IsAdmin(context) && DoorRequests.MachineOf(context) is null
-            && context.Connection.RemoteIpAddress is { } address && IPAddress.IsLoopback(address) && ForeignPages.IsLocalName(request.Host)
-            && !request.Headers.Keys.Any(name => ProxyHeaders.Any(start => name.StartsWith(start, StringComparison.OrdinalIgnoreCase)))
-            && !HttpProtocol.IsHttp10(request.Protocol)   // nginx without any settings
-            && (HttpMethods.IsGet(request.Method) || request.Headers.Origin == $"{request.Scheme}://{request.Host}");
-    }
+    internal static bool IsOwner(HttpContext context) => Authentication.IsAdmin(context) && LocalPage.Sent(context);
 
     private static SigningKey? KeyFor(HttpContext context, IMeshNode node) =>
         IsOwner(context) ? DevelopmentAdmin.LoadKey(context.RequestServices.GetRequiredService<IConfiguration>(), node.Configuration) : null;
