@@ -50,16 +50,16 @@ internal sealed class MeshAccess(MeshOptions options, ParseResult arguments, Ter
         DoorAddress.Find(options.Data(arguments)) is null ? options.Open(arguments) : (await OpenAsync(cancellationToken)).Router;
 
     /// <summary>A new mesh begins with the model, as <c>mesh serve MODEL</c> would. So it loads no bundled model, and the first answer does not wait for governance.</summary>
-    public async Task<MeshModels> OpenOrStartAsync(GivenModel model, CancellationToken cancellationToken)
+    public async Task<MeshModels> OpenOrStartAsync(GivenModel? model, CancellationToken cancellationToken)
     {
         var found = await FindAsync(cancellationToken);
         if (found is { Data: null })
             return found;
         var data = found?.Data ?? (options.NamesData(arguments) ? options.Data(arguments) : Installation.DataOf(Installation.Root));
         // Before the start, so that a wrong name leaves no mesh behind.
-        if (found is null && model.MissingFile is not null)
+        if (found is null && model?.MissingFile is not null)
             throw model.Unknown();
-        if (found is null && model.Hub is { } name)
+        if (found is null && model?.Hub is { } name)
         {
             var people = terminal.Error.Profile.Out;
             using var fetch = new ModelFetch(HubSettings.From(terminal.Variable), people.Writer, people.IsTerminal, terminal.Clock);
@@ -72,7 +72,7 @@ internal sealed class MeshAccess(MeshOptions options, ParseResult arguments, Ter
             return Open(DoorAddress.Find(data), null);
         }
         _background = new(data, terminal);
-        HasStarted = await _background.StartAsync(() => EntryOf(model, data), cancellationToken);
+        HasStarted = await _background.StartAsync(() => model is null ? null : EntryOf(model, data), cancellationToken);
         return Open(RouterAddress.Read(data), data);
     }
 
