@@ -26,6 +26,7 @@ internal static class MeshCommand
             Everyday.StopVerb.Create(terminal), Everyday.RemoveVerb.Create(terminal), ServeVerb.Create(terminal), Everyday.DownVerb.Create(terminal),
             Everyday.LeaveVerb.Create(terminal),
             ChatVerb.Create(terminal), RememberVerb.Create(terminal), DoctorVerb.Create(terminal),
+            Everyday.OpenVerb.Create(terminal),
             InitVerb.Create(terminal), KeysVerb.Create(terminal), SignVerb.Create(terminal), MemberVerb.Create(terminal),
             ProposeVerb.Create(terminal), WaitingVerb.Create(terminal), ShowVerb.Create(terminal), VoteVerb.Approve(terminal), VoteVerb.Reject(terminal), WithdrawVerb.Create(terminal),
             StatusVerb.Create(terminal), PhaseVerb.Create(terminal), HaltVerb.Create(terminal), ResumeVerb.Create(terminal), OverrideVerb.Create(terminal), LedgerVerb.Create(terminal),

@@ -23,20 +23,23 @@ namespace Router.Api.Tests.Doors;
 internal sealed class DoorLine : IAsyncDisposable
 {
     private readonly TemporaryFolder _data = new();
+    private readonly string _mesh;
     private readonly MachineFolder _folder;
     private readonly TlsIdentity _identity;
     private readonly Entrance _entrance;
 
     private DoorLine(RouterHost router, bool mayAsk, string[] settings)
     {
+        _mesh = router.Node.Genesis?.Mesh ?? "test";
         var ports = Ports.Free(2);   // nobody listens on the first
-        using var authority = MeshAuthority.Open(Path.Combine(Data, "authority.pem"), "test", TimeProvider.System);
-        _folder = MachineFolder.Make(Path.Combine(Data, "joined"), new("test", "sam", authority.Fingerprint, "", new byte[32], [.. ports.Select(port => $"127.0.0.1:{port}")]));
+        using var authority = MeshAuthority.Open(Path.Combine(Data, "authority.pem"), _mesh, TimeProvider.System);
+        _folder = MachineFolder.Make(Path.Combine(Data, "joined"), new(_mesh, "sam", authority.Fingerprint, "", new byte[32], [.. ports.Select(port => $"127.0.0.1:{port}")]));
         Certify(authority, Node.Key!, isMachine: false).Dispose();
         _identity = Certify(authority, _folder.Key, isMachine: true);
         using var routerKey = SigningKey.Create("router");
         router.Node.Configuration = Node.Configuration = Configurations.Of(1) with
         {
+            Mesh = _mesh,
             Nodes = [new(Node.Name, Node.Key!.Verifier.Text, NodeKind.Worker), new("router", routerKey.Verifier.Text, NodeKind.Router)],
             Machines = [new("sam", _folder.Key.Verifier.Text, [], Own: false) { MayAsk = mayAsk }],
         };
@@ -50,7 +53,7 @@ internal sealed class DoorLine : IAsyncDisposable
         builder.Services.AddHttpForwarder().AddSingleton<DoorRelay>().Configure<GovernanceOptions>(options => options.NodeUrls = $"router={router.Address}");
         Gateway = builder.Build();
 
-        _entrance = new(_folder, new("test", authority.Fingerprint), _identity, new(TimeProvider.System), Said.Enqueue);
+        _entrance = new(_folder, new(_mesh, authority.Fingerprint), _identity, new(TimeProvider.System), Said.Enqueue);
         Door = new(new(_folder.Folder, null, Data, null, settings), _folder, _identity, _entrance, TimeProvider.System, Said.Enqueue);
     }
 
@@ -89,8 +92,8 @@ internal sealed class DoorLine : IAsyncDisposable
     private TlsIdentity Certify(MeshAuthority authority, SigningKey key, bool isMachine)
     {
         var identity = new TlsIdentity(Path.Combine(Data, "nodes", key.Name, "tls.pem"));
-        var order = SignedAct.Parse<CertificateOrder>(SignedNote.Sign(identity.OrderOf("test", key.Name), key).ToString()).Act;
-        identity.Take(authority.Issue(CertifiedName.Of("test", key.Verifier, isMachine), Convert.FromBase64String(order.TlsKey)));
+        var order = SignedAct.Parse<CertificateOrder>(SignedNote.Sign(identity.OrderOf(_mesh, key.Name), key).ToString()).Act;
+        identity.Take(authority.Issue(CertifiedName.Of(_mesh, key.Verifier, isMachine), Convert.FromBase64String(order.TlsKey)));
         return identity;
     }
 }

@@ -7,7 +7,7 @@ internal static class Overview
 {
     private static readonly (string Title, string Names)[] Groups =
     [
-        ("Everyday commands", "run pull list ps stop rm serve down doctor"),
+        ("Everyday commands", "run open pull list ps stop rm serve down doctor"),
         ("Models and answers", "chat remember experts models cache verify"),
         ("Hosting", "up service api-keys backup restore"),
         ("Several machines", "join leave pair invite machines revoke"),
