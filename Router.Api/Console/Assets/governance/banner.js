@@ -12,7 +12,8 @@ function showHalts(halts) {
     element("strong", { textContent: "Halted" }),
     ...halts.map(({ requester, reason, time }) => element("span", { textContent: ` by ${requester} on ${date(time)}: ${reason} ` })),
     element("span", { className: "not-at-door" },
-      " Two other members can resume it on the page ", element("a", { href: "#governance", textContent: "Governance" }), " or with ", element("code",
+      element("span", { className: "only-owner" }, " You"), element("span", { className: "not-for-owner" }, " Two other members"),
+      " can resume it on the page ", element("a", { href: "#governance", textContent: "Governance" }), " or with ", element("code",
       { textContent: "mesh resume" }), "."),
   ]);
 }

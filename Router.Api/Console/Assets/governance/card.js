@@ -1,5 +1,6 @@
 // One proposal: what it asks, what it would change, who voted, and what this browser's member may do about it.
 
+import { isOwner } from "../owner/session.js";
 import { element } from "../page/dom.js";
 import { act } from "./act.js";
 import { voteText, withdrawText } from "./acts.js";
@@ -8,12 +9,12 @@ import { canonical } from "./canonical.js";
 import { command } from "./commands.js";
 import { showDeployment } from "./deployment.js";
 import { showMemories } from "./memories.js";
-import { sign } from "./note.js";
 import { inWords } from "./operations.js";
 import { original } from "./original.js";
+import { awaitsOwner, decide } from "./owner.js";
 import { showPlan } from "./plan.js";
 import { fill } from "./render.js";
-import { has, member, state } from "./state.js";
+import { has, heldMembers, member, signed, state } from "./state.js";
 import { countdown } from "./time.js";
 
 const names = { deploy_minor: "minor deployment", deploy_major: "major deployment", sandbox_test: "sandbox test", suggest: "suggestion", read_only: "read only" };
@@ -49,7 +50,7 @@ export function update(card, proposal) {
   if (["open", "approved", "deploying"].includes(status)) showPlan(part(card, "plan"), operation, `Dry run of ${inWords(operation)}`);
   else fill(part(card, "plan"), null, () => []);
   showDeployment(part(card, "deployment"), proposal.deployment);
-  fill(part(card, "actions"), [status, member(), votes?.map(vote => vote.voter), said, fault], () => status !== "open" ? []
+  fill(part(card, "actions"), [status, member(), isOwner(), votes?.map(vote => vote.voter), said, fault], () => status !== "open" ? []
     : said ? actions(card, { ...proposal, proposer, deadline, domain: isTainted ? "none" : domain })
     : [fault ? element("p", { className: "bad", textContent: `You cannot sign here, because its text in the ledger cannot be verified: ${fault}` })
       : hint("Verifying its text in the ledger.")]);
@@ -73,14 +74,25 @@ function actions(card, proposal) {
   const { hash, proposer, votes = [] } = proposal;
   const told = part(card, "bad");
   const mine = member();
-  const submit = async (path, text) => {
-    await send(`/governance/proposals/${hash}/${path}`, await sign(text, state.signer));
+  const submit = async (path, text, name) => {
+    await send(`/governance/proposals/${hash}/${path}`, await signed(text, name));
     card.querySelector("h4").focus();   // the buttons go
   };
   const withdraw = act("Withdraw", "", command("withdraw", hash), told, async () => {
-    await submit("withdrawal", withdrawText(state.status.mesh, proposal, mine.name));
+    await submit("withdrawal", withdrawText(state.status.mesh, proposal, proposer), proposer);
     return "Withdrawn.";
   });
+  const warning = proposal.tier === "deploy_major" &&
+    hint(`One rejection ends it${proposal.domain && proposal.domain !== "none" ? `, and ${proposal.domain} is read-only until a vote lifts that` : ""}.`);
+  if (isOwner()) {
+    const decision = (label, className, choice) => awaitsOwner(proposal) && act(label, className, "", told, async () => {
+      const outcome = await decide(hash, choice);
+      card.querySelector("h4").focus();
+      return outcome;
+    });
+    return [decision("Approve", "primary", "approve"), decision("Reject", "", "reject"),
+      heldMembers().some(({ name }) => name === proposer) && withdraw, awaitsOwner(proposal) && warning];
+  }
   if (mine?.name === proposer) return [withdraw, hint("You cannot vote on your own proposal.")];
   const own = votes.find(vote => vote.voter === mine?.name);
   if (own) return [hint(`You voted: ${own.choice}.`)];
@@ -91,9 +103,7 @@ function actions(card, proposal) {
     await submit("votes", voteText(state.status.mesh, proposal, choice, mine.name, reason.value));
     return `Voted: ${choice}.`;
   });
-  return [mine && reason, vote("Approve", "primary", "approve"), vote("Reject", "", "reject", "--reason", "..."), !mine && withdraw,
-    proposal.tier === "deploy_major" &&
-      hint(`One rejection ends it${proposal.domain && proposal.domain !== "none" ? `, and ${proposal.domain} is read-only until a vote lifts that` : ""}.`)];
+  return [mine && reason, vote("Approve", "primary", "approve"), vote("Reject", "", "reject", "--reason", "..."), !mine && withdraw, warning];
 }
 
 const hint = textContent => element("p", { className: "hint", textContent });

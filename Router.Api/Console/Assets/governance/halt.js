@@ -1,16 +1,18 @@
 // The red button: it asks twice, then stops everything.
 
+import { isOwner } from "../owner/session.js";
 import { address } from "../page/address.js";
 import { $, announce } from "../page/dom.js";
 import { haltText } from "./acts.js";
 import { send, words } from "./api.js";
 import { command, typed } from "./commands.js";
-import { sign } from "./note.js";
+import { defaultReason } from "./owner.js";
 import { fill } from "./render.js";
-import { has, member, refresh, state } from "./state.js";
+import { has, member, refresh, signed, state } from "./state.js";
 
 export function startHalt() {
   const dialog = $("halt-dialog");
+  $("halt-word").closest("label").classList.add("not-for-owner");
   $("halt").addEventListener("click", () => {
     $("halt-form").reset();
     $("halt-failure").textContent = "";
@@ -30,7 +32,11 @@ const isMeant = () => ["halt", state.status?.mesh].includes($("halt-word").value
 const isAllowed = () => has("oncall", "admin");
 
 function draw() {
-  $("halt-now").disabled = !(isAllowed() && isMeant() && $("halt-reason").value.trim());
+  // After halts by two of the three development members, nobody could resume.
+  const isDone = isOwner() && state.status?.halts?.length > 0;
+  $("halt").hidden = isDone;
+  $("halt-reason").placeholder = isOwner() ? "Optional" : "";
+  $("halt-now").disabled = isDone || !isAllowed() || !(isOwner() || isMeant() && $("halt-reason").value.trim());
   $("halt-now").hidden = !isAllowed();
   const reason = $("halt-reason").value.trim() || "...";
   fill($("halt-instead"), [isAllowed(), Boolean(member()), reason], () => isAllowed() ? [] : [
@@ -43,7 +49,8 @@ async function halt(dialog) {
   $("halt-now").disabled = true;
   try {
     // Its name is in the configuration that this page saw last, so governance may be down; the router answers in its place then.
-    const { reached = [], unreached = [], committed } = await send("/governance/halt", await sign(haltText(state.configuration.mesh, member().name, $("halt-reason").value), state.signer));
+    const text = haltText(state.configuration.mesh, member().name, $("halt-reason").value.trim() || defaultReason);
+    const { reached = [], unreached = [], committed } = await send("/governance/halt", await signed(text));
     dialog.close();
     announce(["Halted.", reached.length && `Reached: ${reached.join(", ")}.`, unreached.length && `Not reached: ${unreached.join(", ")}.`,
       committed === false && "The ledger will record it later."].filter(Boolean).join(" "));

@@ -5,7 +5,7 @@ import { $, element } from "../page/dom.js";
 import { command, typed } from "./commands.js";
 import { create, forget } from "./keys.js";
 import { fill } from "./render.js";
-import { changed, member, state } from "./state.js";
+import { changed, enrolled, state } from "./state.js";
 import { isName } from "./vkey.js";
 
 let isForgetting = false;
@@ -32,13 +32,15 @@ async function make(name) {
 }
 
 function draw() {
-  const mine = member();
+  const mine = enrolled();
   const key = state.signer?.key.text;
   $("key-form").hidden = !state.isAble || Boolean(key);
   fill($("identity"), [state.isAble, key, mine, Boolean(state.configuration), isForgetting], () => [
     !state.isAble && element("p",
       { textContent: "This browser cannot create Ed25519 keys, or the page was loaded over plain HTTP from another machine. Each action shows the command to run instead." }),
-    state.isAble && !key && element("p", { textContent: "This browser has no key, so each action shows the command to run instead. A key created here cannot be exported." }),
+    element("p", { className: "only-owner", textContent: "You are the owner, and sign with the keys in the data folder." }),
+    state.isAble && !key && element("p", { className: "not-for-owner" },
+      "This browser has no key, so each action shows the command to run instead. A key created here cannot be exported."),
     key && element("p", {}, element("strong", { textContent: state.signer.key.name }), mine ? ` · ${mine.roles?.join(", ") || "no roles"}` : state.configuration ? " · not enrolled yet" : ""),
     key && element("p", { className: "command" }, element("code", { id: "vkey", textContent: key }), copyButton("Copy the verifier key", () => key)),
     key && state.configuration && !mine && element("p", { className: "hint" }, "To enrol: ",

@@ -1,9 +1,11 @@
 // Proposals: those that wait for this browser's member, the other open ones, and those that ended lately.
 
+import { isOwner } from "../owner/session.js";
 import { $ } from "../page/dom.js";
 import { wanted } from "../page/pages.js";
 import { now } from "./api.js";
 import { cardOf, update } from "./card.js";
+import { awaitsOwner } from "./owner.js";
 import { keep } from "./render.js";
 import { has, member, state } from "./state.js";
 import { follow } from "./deployment.js";
@@ -20,7 +22,8 @@ export function startProposals() {
 }
 
 /** Whether a vote of this browser's member is asked for. */
-export const isWaiting = proposal => proposal.status === "open" && has("approver") && proposal.proposer !== member().name && proposal.deadline > now()
+export const isWaiting = proposal => isOwner() ? awaitsOwner(proposal)
+  : proposal.status === "open" && has("approver") && proposal.proposer !== member().name && proposal.deadline > now()
   && !proposal.votes?.some(vote => vote.voter === member().name);
 
 function draw() {

@@ -1,6 +1,7 @@
 // The form of a proposal: an operation, what it would change, and only then the signature.
 
-import { $, announce, element } from "../page/dom.js";
+import { isOwner } from "../owner/session.js";
+import { $, announce, element, set } from "../page/dom.js";
 import { get } from "../page/client.js";
 import { attempt } from "./act.js";
 import { proposalText } from "./acts.js";
@@ -8,11 +9,11 @@ import { send } from "./api.js";
 import { canonical } from "./canonical.js";
 import { command, typed } from "./commands.js";
 import { forms } from "./forms.js";
+import { apply } from "./owner.js";
 import { showPlan } from "./plan.js";
 import { otherPools, poolInWords } from "./pools.js";
 import { fill } from "./render.js";
-import { member, state } from "./state.js";
-import { sign } from "./note.js";
+import { member, signed, state } from "./state.js";
 
 let checked = null;   // the operation whose dry run is shown
 
@@ -25,14 +26,25 @@ export function startPropose() {
     showPools();
     const isMember = member() !== null;
     $("sign-proposal").hidden = !isMember;
+    $("sign-proposal").disabled = !checked && !isOwner();
+    set($("sign-proposal"), isOwner() ? "Apply" : "Sign and propose");
+    set($("propose-title"), isOwner() ? "Make a change" : "Propose");
+    Object.assign($("propose-reason"), { required: !isOwner(), placeholder: isOwner() ? "Optional" : "" });
     fill($("propose-instead"), isMember, () => isMember ? [] : ["To propose from a terminal: ", typed(command("propose", "--help"))]);
   });
+  const unfold = element("button", { id: "unfold-propose", type: "button", className: "only-owner" }, "Choose a change…");
+  unfold.addEventListener("click", () => {
+    unfold.hidden = true;
+    $("kind").focus();
+  });
+  $("propose").before(unfold);
   showFields();
   offerExperts();
 }
 
 /** Comes here from another page with the form filled in. With a reason, the dry run is made too, and only the signature is missing. */
 export function offer(kind, values, reason) {
+  $("unfold-propose").hidden = true;
   $("kind").value = kind;
   showFields();
   for (const [name, value] of Object.entries(values)) $("fields").querySelector(`[name="${name}"]`).value = value;
@@ -83,7 +95,7 @@ function operation() {
 
 function forgetPlan() {
   checked = null;
-  $("sign-proposal").disabled = true;
+  $("sign-proposal").disabled = !isOwner();
   fill($("plan"), null, () => []);
 }
 
@@ -92,15 +104,20 @@ async function check() {
   const plan = await showPlan($("plan"), asked, "Dry run of the proposal");
   if (canonical(operation()) !== canonical(asked)) return forgetPlan();
   checked = plan.failure || plan.refused ? null : asked;
-  $("sign-proposal").disabled = !checked;
+  $("sign-proposal").disabled = !checked && !isOwner();
   announce(checked ? "The dry run is shown. It can be signed now." : "The dry run failed.");
 }
 
-const submit = () => attempt($("sign-proposal"), $("propose-failure"), async () => {
+async function propose() {
   const text = proposalText(state.status.mesh, member().name, checked, $("propose-reason").value, Number($("propose-hours").value));
-  const { hash } = await send("/governance/proposals", await sign(text, state.signer));
+  const { hash } = await send("/governance/proposals", await signed(text));
+  return `Proposed${hash ? ` as ${hash.slice(0, 12)}` : ""}.`;
+}
+
+const submit = () => attempt($("sign-proposal"), $("propose-failure"), async () => {
+  const outcome = await (isOwner() ? apply(operation(), $("propose-reason").value) : propose());
   $("propose").reset();
   showFields();
   $("propose-reason").focus();
-  return `Proposed${hash ? ` as ${hash.slice(0, 12)}` : ""}.`;
+  return outcome;
 });

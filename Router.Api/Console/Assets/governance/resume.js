@@ -1,11 +1,13 @@
 // Two members, neither of whom halted, sign one note; it goes from one to the other by whatever way they talk.
 
-import { $ } from "../page/dom.js";
+import { isOwner } from "../owner/session.js";
+import { $, element } from "../page/dom.js";
 import { attempt } from "./act.js";
 import { read, resumeText } from "./acts.js";
 import { send } from "./api.js";
 import { command, typed } from "./commands.js";
 import { isSignedBy, parse, sign } from "./note.js";
+import { resume } from "./owner.js";
 import { fill } from "./render.js";
 import { has, member, state } from "./state.js";
 import { parseKey } from "./vkey.js";
@@ -14,6 +16,9 @@ const needed = 2;
 const haltsOf = () => state.status?.halts ?? [];
 
 export function startResume() {
+  const button = element("button", { id: "resume-now", type: "button", className: "primary only-owner", textContent: "Resume the mesh" });
+  button.addEventListener("click", () => attempt(button, $("resume-failure"), resume));
+  $("resume-steps").before(button);
   document.addEventListener("governance", draw);
   $("resume-start").addEventListener("click", () => attempt($("resume-start"), $("resume-failure"), start));
   $("resume-sign").addEventListener("click", () => attempt($("resume-sign"), $("resume-failure"), join));
@@ -21,9 +26,9 @@ export function startResume() {
 
 function draw() {
   const halts = haltsOf();
-  const mayResume = has("approver", "oncall", "admin") && !halts.some(halt => halt.requester === member().name);
+  const mayResume = isOwner() || has("approver", "oncall", "admin") && !halts.some(halt => halt.requester === member().name);
   $("resume").hidden = halts.length === 0;
-  $("resume-steps").hidden = !mayResume;
+  $("resume-steps").hidden = !mayResume || isOwner();
   fill($("resume-instead"), [mayResume, Boolean(member()), halts.map(halt => halt.id)], () => mayResume ? [] : [
     member() ? "Resuming requires two members with the approver, oncall or admin role who did not halt. " : "", "From a terminal: ", typed(command("resume", "--reason", "..."))]);
 }

@@ -1,7 +1,9 @@
 // What governance says, who is at this browser, and how both are asked for. Sections redraw on the event "governance".
 
-import { get, words } from "./api.js";
+import { askOwner, isOwner, ownMembers } from "../owner/session.js";
+import { get, post, words } from "./api.js";
 import { isAble, load } from "./keys.js";
+import { sign } from "./note.js";
 import { readPools } from "./pools.js";
 
 export const state = { status: null, configuration: null, proposals: [], history: [], labels: null, audits: null, failure: "", signer: null, isAble: true };
@@ -15,7 +17,17 @@ export async function loadSigner() {
 }
 
 /** The member whose key this browser has, or null: nobody's, or not enrolled. */
-export const member = () => state.configuration?.members?.find(each => each.key === state.signer?.key.text) ?? null;
+export const enrolled = () => state.configuration?.members?.find(each => each.key === state.signer?.key.text) ?? null;
+
+/** All members as whom this browser can sign. */
+export const heldMembers = () => state.configuration?.members?.filter(each => ownMembers().includes(each.name) || each === enrolled()) ?? [];
+
+/** As whom this browser acts, or null. The owner acts as the admin. */
+export const member = () => isOwner() ? heldMembers().find(each => each.roles.includes("admin")) ?? null : enrolled();
+
+/** A note of the text, signed by one of `heldMembers`. The keys of the data folder never leave the router. */
+export const signed = async (text, name = member().name) =>
+  ownMembers().includes(name) ? (await post("/mesh/owner/signatures", { text, member: name })).note : sign(text, state.signer);
 
 /** Whether this browser's member has one of the roles. */
 export const has = (...roles) => roles.some(role => member()?.roles?.includes(role));
@@ -40,6 +52,7 @@ async function ask() {
   try {
     const [status, { proposals }, labels, audits] = await Promise.all(["status", "proposals", "labels", "audits"].map(part => get(`/governance/${part}`)).concat(readPools()));
     if (state.configuration?.version !== status.version || state.history.length === 0) {
+      askOwner();   // the members may have changed
       const [configuration, { history }] = await Promise.all([get("/governance/configuration?machines=false"), get("/governance/history")]);
       Object.assign(state, { configuration, history });
     }

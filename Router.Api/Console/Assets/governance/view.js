@@ -1,6 +1,6 @@
 // The page of governance at #governance, beside the chat; asked for anew while it is looked at.
 
-import { $ } from "../page/dom.js";
+import { $, element } from "../page/dom.js";
 import { page, wanted, whileShown } from "../page/pages.js";
 import { startAudits } from "./audits.js";
 import { startHalt } from "./halt.js";
@@ -11,7 +11,7 @@ import { reveal, startProposals } from "./proposals.js";
 import { startPropose } from "./propose.js";
 import { startResume } from "./resume.js";
 import { startSituation } from "./situation.js";
-import { loadSigner, refresh, state } from "./state.js";
+import { changed, loadSigner, refresh, state } from "./state.js";
 import { tick } from "./time.js";
 
 const every = 3000;   // ms between two looks
@@ -22,6 +22,10 @@ export function startGovernance() {
     $("governance-failure").textContent = state.failure && `Governance is unavailable: ${state.failure}`;
   });
   setInterval(() => page() === "governance" && tick($("governance")), 1000);
+  const details = element("button", { id: "governance-details", type: "button", className: "small only-owner" }, "Show details");
+  details.onclick = () => { details.textContent = $("governance").classList.toggle("detailed") ? "Hide details" : "Show details"; };
+  $("governance").append(details);
+  document.addEventListener("owner", changed);
   whileShown("governance", look, loadSigner);
 }
 

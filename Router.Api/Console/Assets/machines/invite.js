@@ -6,9 +6,8 @@ import { idOf, invitationText } from "../governance/acts.js";
 import { send, words } from "../governance/api.js";
 import { command, typed } from "../governance/commands.js";
 import { createSeed } from "../governance/keys.js";
-import { sign } from "../governance/note.js";
 import { fill } from "../governance/render.js";
-import { has, member, state } from "../governance/state.js";
+import { has, member, signed, state } from "../governance/state.js";
 import { copyButton } from "../page/clipboard.js";
 import { $, element } from "../page/dom.js";
 import { tokenOf } from "./token.js";
@@ -69,7 +68,7 @@ async function invite() {
   const text = invitationText(mesh, member().name, machine, key.text, lengths[length][1], own, mayAsk);
   let late = "";
   try {
-    await send("/governance/machines/invitations", await sign(text, state.signer));
+    await send("/governance/machines/invitations", await signed(text));
   } catch (error) {
     if (error.code !== "quorum_unavailable") throw error;
     late = words(error);   // it is in the ledger, so its token will work

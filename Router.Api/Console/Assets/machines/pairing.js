@@ -5,9 +5,8 @@ import { attempt } from "../governance/act.js";
 import { invitationText, lanText, refusalText, revocationText } from "../governance/acts.js";
 import { send } from "../governance/api.js";
 import { command, typed } from "../governance/commands.js";
-import { sign } from "../governance/note.js";
 import { fill, keep } from "../governance/render.js";
-import { has, member, state } from "../governance/state.js";
+import { has, member, signed, state } from "../governance/state.js";
 import { $, element, set } from "../page/dom.js";
 
 const invitationSeconds = 3600;
@@ -58,12 +57,12 @@ function button(knock, textContent, run) {
 
 const admin = () => owner ?? member()?.name;
 
-const signed = async (path, text) =>
-  owner ? send(`/governance/owner/${path}`, text) : send(`/governance/${path}`, await sign(text, state.signer));
+const submit = async (path, text) =>
+  owner ? send(`/governance/owner/${path}`, text) : send(`/governance/${path}`, await signed(text));
 
 async function toggle() {
   const on = !shown.lan;
-  await signed("pairing/lan", lanText(state.configuration.mesh, admin(), on, shown.revision));
+  await submit("pairing/lan", lanText(state.configuration.mesh, admin(), on, shown.revision));
   return `The mesh is ${on ? "open" : "closed"} to this network.`;
 }
 
@@ -73,12 +72,12 @@ async function confirm({ id, machine, key, digits, replaces }, own, mayAsk) {
   const [same] = (await askExperts({ only: machine })).experts;
   if (same && same.machine !== machine) throw new Error(`The mesh already has an expert named '${machine}'. On that machine, run “mesh join --name NAME” with another name.`);
   if (replaces)
-    await signed("machines/revocations", revocationText(state.configuration.mesh, admin(), machine, "The machine has left the mesh."));
-  await signed("machines/invitations", invitationText(state.configuration.mesh, admin(), machine, key, invitationSeconds, own, mayAsk));
+    await submit("machines/revocations", revocationText(state.configuration.mesh, admin(), machine, "The machine has left the mesh."));
+  await submit("machines/invitations", invitationText(state.configuration.mesh, admin(), machine, key, invitationSeconds, own, mayAsk));
   return `${machine} is confirmed.`;
 }
 
 async function refuse({ id, machine }) {
-  await signed("pairing/refusals", refusalText(state.configuration.mesh, admin(), id));
+  await submit("pairing/refusals", refusalText(state.configuration.mesh, admin(), id));
   return `${machine} is refused.`;
 }

@@ -4,9 +4,10 @@ import { attempt } from "../governance/act.js";
 import { revocationText } from "../governance/acts.js";
 import { send } from "../governance/api.js";
 import { command, typed } from "../governance/commands.js";
-import { sign } from "../governance/note.js";
+import { defaultReason } from "../governance/owner.js";
 import { fill } from "../governance/render.js";
-import { has, member, state } from "../governance/state.js";
+import { has, member, signed, state } from "../governance/state.js";
+import { isOwner } from "../owner/session.js";
 import { $, element } from "../page/dom.js";
 
 let look = async () => {};
@@ -15,7 +16,7 @@ let look = async () => {};
 export const startRevoke = lookAgain => { look = lookAgain; };
 
 export function askToRevoke(machine) {
-  const reason = element("textarea", { rows: 2, maxLength: 2000, required: true });
+  const reason = element("textarea", { rows: 2, maxLength: 2000, required: !isOwner(), placeholder: isOwner() ? "Optional" : "" });
   const instead = element("p", { className: "instead" });
   const failure = element("p", { className: "bad", role: "alert" });
   const now = element("button", { className: "danger", textContent: "Revoke" });
@@ -37,7 +38,7 @@ export function askToRevoke(machine) {
   form.addEventListener("input", draw);
   form.addEventListener("submit", event => {
     event.preventDefault();
-    if (!now.hidden) attempt(now, failure, () => revoke(machine, reason.value, dialog), look);
+    if (!now.hidden) attempt(now, failure, () => revoke(machine, reason.value.trim() || defaultReason, dialog), look);
   });
   document.addEventListener("governance", draw);
   dialog.addEventListener("close", () => {
@@ -50,7 +51,7 @@ export function askToRevoke(machine) {
 }
 
 async function revoke(machine, reason, dialog) {
-  await send("/governance/machines/revocations", await sign(revocationText(state.configuration.mesh, member().name, machine, reason), state.signer));
+  await send("/governance/machines/revocations", await signed(revocationText(state.configuration.mesh, member().name, machine, reason)));
   dialog.close();
   $("machines-title").focus();   // its row is about to go, and the button with it
   return `${machine} was revoked.`;

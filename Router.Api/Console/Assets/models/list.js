@@ -3,13 +3,12 @@
 import { chatWith } from "../chat/picker.js";
 import { layersOf, paused, stageFacts } from "../experts/chain.js";
 import { gpuLayers, isAvailable, meshStatus, replicated, served } from "../experts/experts.js";
-import { command } from "../governance/commands.js";
 import { keep } from "../governance/render.js";
-import { call } from "../page/client.js";
 import { $, element, set } from "../page/dom.js";
 import { bytes, count, speed } from "../page/format.js";
 import { change } from "./change.js";
 import { editExamples } from "./examples.js";
+import { isRemovable, removeModel } from "./remove.js";
 
 const facts = { family: "Family", size: "Size", memory: "Memory", device: "Device", speed: "Speed" };
 const roles = { leader: "Leads mesh.", voter: "Votes in mesh.", specialist: "Specialist in mesh.", fallback: "Fallback of mesh.", none: "Not in mesh." };
@@ -69,9 +68,7 @@ function update(row, expert) {
   set(part(".examples"), examples);
   const hasNoField = Boolean(expert.replica_of || expert.server) || state === "refused" || model?.embeddings_only === true;
   Object.assign(part(".examples"), { hidden: hasNoField, ariaLabel: `${examples} of ${name}` });
-  // Only what never answered: removing a model that works would be one careless click.
-  const isKept = Boolean(expert.machine || expert.replica_of) || (state !== "refused" && (Boolean(model) || state === "offline"));
-  Object.assign(part(".remove"), { hidden: isKept, ariaLabel: `Remove ${name}` });
+  Object.assign(part(".remove"), { hidden: !isRemovable(expert), ariaLabel: `Remove ${name}` });
 }
 
 function factsOf(expert) {
@@ -93,17 +90,4 @@ const parameters = number => `${number < 1e9 ? `${+(number / 1e6).toFixed(1)}\u0
 
 const nameOf = id => shown.find(expert => expert.id === id)?.name ?? id;
 
-async function drop(id) {
-  try {
-    await call(`/mesh/experts/${encodeURIComponent(id)}`, { method: "DELETE" });
-  } catch (error) {
-    if (error.code !== "proposal_required") throw error;
-    const reason = `Remove ${id}`;
-    return {
-      text: "In this mesh, removing a model takes a vote.", kind: "remove_expert", values: { expert: id }, reason,
-      command: command("propose", "remove-expert", id, "--reason", reason),
-    };
-  }
-  $("models-title").focus();   // its row is about to go, and the button with it
-  return `Removed ${id}.`;
-}
+const drop = id => removeModel(shown.find(expert => expert.id === id));

@@ -23,6 +23,7 @@ export function startModels() {
   startAdd(find);
   startExamples();
   document.addEventListener("experts", draw);
+  document.addEventListener("owner", draw);
   addEventListener("hashchange", draw);
 }
 

@@ -1,5 +1,6 @@
 // Talks to the router: plain fetch, server-sent events read as they come.
 
+import { onResponse, ownerHeaders } from "../owner/session.js";
 import { urlOf } from "./address.js";
 import { getKey, isSignedOut, onRefused } from "./key.js";
 
@@ -16,10 +17,11 @@ export class ApiError extends Error {
 export async function call(path, { type = "application/json", ...options } = {}) {
   const key = getKey();
   const headers = { ...(options.body ? { "Content-Type": type } : {}), ...(key ? { Authorization: `Bearer ${key}` } : {}) };
-  const response = await fetch(urlOf(path), { ...options, headers }).catch(error => {
+  const response = await fetch(urlOf(path), { ...options, headers: { ...headers, ...await ownerHeaders() } }).catch(error => {
     throw error.name === "AbortError" ? error : new Error("The router cannot be reached.");
   });
   document.dispatchEvent(new CustomEvent("response", { detail: response.headers }));
+  onResponse(response);
   if (response.ok) return response;
   const error = new ApiError(response.status, await response.json().catch(() => null));
   if (error.code === "invalid_api_key") onRefused(key);
