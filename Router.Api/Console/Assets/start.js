@@ -12,9 +12,12 @@ import { remember } from "./experts/charts.js";
 import { refresh, startExperts } from "./experts/experts.js";
 import { startBanner } from "./governance/banner.js";
 import { startGovernance } from "./governance/view.js";
+import { startKeys } from "./keys/view.js";
 import { startLearning } from "./learning/view.js";
 import { startMachines } from "./machines/view.js";
+import { startMemories } from "./memories/view.js";
 import { startModels } from "./models/view.js";
+import { startOwner } from "./owner/mark.js";
 import { startNumbers } from "./page/numbers.js";
 import { isDoor, startPages } from "./page/pages.js";
 import { startPanel } from "./page/panels.js";
@@ -44,5 +47,8 @@ if (!isDoor) {
   startSelfPrompt();
   startMachines();
   startLearning();
+  startMemories();
+  startKeys();
+  startOwner();
 }
 document.addEventListener("settings", refresh);
