@@ -39,3 +39,8 @@ export function names(folder) {
     return [];
   }
 }
+
+/** Calls back when another tab wrote under a folder. */
+export const watch = (folder, changed) => addEventListener("storage", event => {
+  if (event.key === null || event.key.startsWith(prefix + folder)) changed();
+});
