@@ -22,7 +22,7 @@ internal static class ConsoleEndpoints
     private static readonly ConsoleAsset DoorPage = ConsoleAsset.Of(Page, Encoding.UTF8.GetBytes(Html.Replace("<body>", "<body data-door>")));
     private static readonly string Policy =
         $"default-src 'none'; script-src 'self' '{HashOfInlineScript()}'; style-src 'self'; connect-src 'self'; img-src data:; base-uri 'none'; form-action 'none'; "
-        + "font-src 'self'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types dompurify console";   // page/trusted.js
+        + "font-src 'self'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types console";   // page/trusted.js
 
     public static void MapConsole(this IEndpointRouteBuilder app)
     {

@@ -1,71 +1,96 @@
-// Markdown by marked, code by highlight.js, and DOMPurify between what a model wrote and the page.
+// The outline (see patch.js) of Markdown's blocks.
 
-import { Marked } from "../lib/marked.esm.js";
-import DOMPurify from "../lib/purify.es.mjs";
-import hljs from "../lib/highlight.min.js";
+import { code } from "./code.js";
+import { formula } from "./formula.js";
+import { inline } from "./inline.js";
+import { lexBlocks } from "./lexer.js";
+import * as plain from "./plain.js";
 
 export const notice = "";
 
-const escape = text => text.replace(/[&<>"]/g, sign => `&#${sign.charCodeAt(0)};`);
+/** Returns a function from a text that only grows to { blocks, links }. Blocks that can no longer change are not read again. */
+export function reader() {
+  const finished = [];
+  let offset = 0;
+  let finishedLinks = {};
+  let links = {};
+  return written => {
+    const text = written.replace(/\r\n?/g, "\n").slice(offset);
+    const tokens = lexBlocks(text);
+    if (!tokens) return plain.reader()(written);
+    links = { ...tokens.links, ...finishedLinks };
+    const open = tokens.map((token, i) => blockOf(token, text.slice(token.at, tokens[i + 1]?.at), () => links));
+    const blocks = [...finished, ...open.flat()];
 
-const marked = new Marked({
-  gfm: true,
-  breaks: true,
-  renderer: {
-    html: ({ text }) => escape(text),                                              // shown, not obeyed
-    image: ({ href, text }) => `<a href="${escape(href)}">${escape(text || href)}</a>`,   // nothing is fetched for an answer
-    checkbox: ({ checked }) => checked ? "☑ " : "☐ ",
-    heading({ tokens, depth }) { return `<h4 class="h${depth}">${this.parser.parseInline(tokens)}</h4>`; },   // under the turn's own heading
-    code({ text, lang }) {
-      const language = lang?.match(/^[\w+#.-]{1,20}/)?.[0].toLowerCase();
-      const html = language && hljs.getLanguage(language) ? hljs.highlight(text, { language, ignoreIllegals: true }).value : escape(text);
-      return `<pre><code${language ? ` class="language-${language}"` : ""}>${html}\n</code></pre>`;
-    },
-  },
-});
-
-const allowed = {
-  ALLOWED_TAGS: ["p", "br", "strong", "em", "del", "code", "pre", "span", "blockquote", "ul", "ol", "li", "h4", "hr", "table", "thead", "tbody", "tr", "th", "td", "a"],
-  ALLOWED_ATTR: ["href", "class", "start", "align"],
-  ALLOWED_URI_REGEXP: /^(https?|mailto):/i,
-  ALLOW_DATA_ATTR: false,
-  ALLOW_ARIA_ATTR: false,
-  RETURN_DOM_FRAGMENT: true,
-};
-
-DOMPurify.addHook("afterSanitizeAttributes", node => {
-  if (node.tagName !== "A" || !node.hasAttribute("href")) return;
-  node.setAttribute("target", "_blank");
-  node.setAttribute("rel", "noopener noreferrer nofollow");
-});
-
-/** The blocks of a text: where each begins, what was written, how it looks. */
-export function blocks(text) {
-  let start = 0;
-  const found = [];
-  for (const token of lex(text)) {
-    if (token.type !== "space" && token.type !== "def")
-      found.push({ start, source: token.raw, render: () => DOMPurify.sanitize(parse(token), allowed) });
-    start += token.raw.length;
-  }
-  return found;
+    // Later text can still join blocks across two empty lines: "2" may become a list's item, and "$$" may close a formula.
+    const count = tokens.flatMap(({ type, at }, i) => type !== "space" && text.endsWith("\n\n", at) ? i : []).at(-3);
+    if (count > 0) {
+      finished.push(...open.slice(0, count).flat());
+      finishedLinks = { ...lexBlocks(text.slice(0, tokens[count].at))?.links, ...finishedLinks };
+      offset += tokens[count].at;
+    }
+    return { blocks, links: JSON.stringify(Object.keys(links).sort().map(name => [name, links[name].href])) };
+  };
 }
 
-/** A text that nests deeper than the parser's stack is shown as it was written. */
-function lex(text) {
-  try {
-    return marked.lexer(text);
-  } catch (error) {
-    if (!(error instanceof RangeError)) throw error;
-    return [{ type: "text", raw: text, text, escaped: false }];
+function blockOf(token, key, links) {
+  if (token.type === "space" || token.type === "def") return outline(token);
+  return { tag: "div", attributes: { class: "block" }, key: token.type + key, children: () => [outline(token, links())].flat() };
+}
+
+const all = (tokens, links) => tokens.flatMap(token => outline(token, links));
+const textIn = (tag, attributes, text, links) => ({ tag, attributes, key: text, children: () => inline(text, links) });
+
+function outline(token, links) {
+  switch (token.type) {
+    case "space": case "checkbox": return [];
+    case "def": return { markup: token.raw };
+    case "hr": return [{ markup: token.raw }, { tag: "hr" }];
+    case "heading": return textIn("h4", { class: `h${token.depth}`, dir: "auto" }, token.text, links);   // under the turn's own heading
+    case "blockquote": return { tag: "blockquote", children: () => all(token.tokens, links) };
+    case "code": return code(token);
+    case "formula": return formula(token);
+    case "list": return list(token, links);
+    case "table": return table(token, links);
+    default: return textIn("p", { dir: "auto" }, token.text, links);
   }
 }
 
-function parse(token) {
-  try {
-    return marked.parser([token]);
-  } catch (error) {
-    if (!(error instanceof RangeError)) throw error;
-    return `<p>${escape(token.raw)}</p>`;
-  }
+function list({ ordered, start, loose, items }, links) {
+  const numbers = ordered && { start, "data-digits": Math.min(4, String(start + items.length - 1).length) };
+  return {
+    tag: ordered ? "ol" : "ul",
+    attributes: { ...numbers, "data-loose": loose ? "" : undefined },
+    children: () => items.map(item => ({
+      tag: "li",
+      attributes: item.task ? { class: "task" } : {},
+      key: item.raw,
+      children: () => [{ markup: /\S+/.exec(item.raw)[0] }, ...item.task ? task(item, links) : all(item.tokens, links)],
+    })),
+  };
+}
+
+/** marked puts the checkbox before the first paragraph, or in a loose list into it. */
+function task({ tokens, checked }, links) {
+  const [first, ...rest] = tokens.filter(token => token.type !== "checkbox");
+  const sign = checked ? "☑ " : "☐ ";
+  const box = { source: "[]", key: sign, make: () => new Text(sign) };
+  return [{ tag: "p", children: () => [box, ...inline(first.text.slice(first.tokens[0]?.raw.length), links)] }, ...all(rest, links)];
+}
+
+function table({ header, rows, align, raw }, links) {
+  const look = align.join();
+  const row = (cells, tag) => ({
+    tag: "tr",
+    key: cells.map(cell => cell.text).join("\n"),
+    look,
+    children: () => cells.map(cell => textIn(cell.text ? tag : "td", { align: cell.align ?? undefined }, cell.text, links)),
+  });
+  const children = () => [
+    { tag: "thead", children: () => [row(header, "th")] },
+    { markup: raw.split("\n", 2)[1] },
+    { tag: "tbody", children: () => rows.map(cells => row(cells, "td")) },
+  ];
+  const attributes = { class: "rows", tabindex: 0, role: "group", "aria-label": "Table" };
+  return { tag: "div", attributes, children: () => [{ tag: "table", children }] };
 }

@@ -9,11 +9,12 @@ const timeoutSeconds = 120;
 
 const options = {
   cMapUrl: new URL("../lib/pdf/cmaps/", import.meta.url).href,   // for Chinese, Japanese and Korean fonts without their own map
+  standardFontDataUrl: new URL("../lib/pdf/standard_fonts/", import.meta.url).href,   // it asks only for the two with symbols
   useWorkerFetch: true,
   useWasm: false,
   disableFontFace: true,
   useSystemFonts: true,
-  stopAtErrors: true,   // or a damaged page would silently lose text
+  stopAtErrors: true,   // by default it skips what it cannot parse
   verbosity: 0,
 };
 
@@ -53,7 +54,7 @@ async function readPages(pdf) {
   if (!all) throw new Refusal("it has no text, and may be a scan. Run text recognition (OCR) on it first.");
   if (all.replace(/[\0-\x08\x0e-\x1f\ufffd\p{Co}]/gu, "").length < all.length * .75)
     throw new Refusal("its fonts do not say which letters they show. Run text recognition (OCR) on it first.");
-  const labelled = texts.map((text, i) => text ? `[Page ${i + 1}]\n${text}` : `[Page ${i + 1} has no text]`);
+  const labelled = texts.map((text, i) => text ? `[Page ${i + 1}]\n${text}` : `[Page ${i + 1} has no readable text]`);
   return { text: pages === 1 ? all : labelled.join("\n\n"), pages };
 }
 

@@ -1,5 +1,5 @@
 // Stands where a build without npm has no Markdown.
 
-export { blocks } from "./plain.js";
+export { reader } from "./plain.js";
 
-export const notice = "Markdown is shown as it was written: this router was built without npm.";
+export const notice = "Markdown and formulas are shown as written, and PDF files cannot be read: this router was built without npm.";

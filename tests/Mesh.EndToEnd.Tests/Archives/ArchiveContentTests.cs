@@ -53,7 +53,7 @@ public sealed partial class ArchiveContentTests : IDisposable
         Assert.DoesNotContain(files, file => Unwanted().IsMatch(file));
         Assert.Empty(files.SelectMany(BuildPathsIn));
         var notices = File.ReadAllText(Path.Combine(Root, "THIRD-PARTY-NOTICES"));
-        Assert.All(["llama.cpp", "Microsoft.NETCore.App.Runtime", "libsodium", "libwebp", "Dapr.Client", "Apache License", "DOMPurify"], part => Assert.Contains(part, notices));
+        Assert.All(["llama.cpp", "Microsoft.NETCore.App.Runtime", "libsodium", "libwebp", "Dapr.Client", "Apache License", "KaTeX"], part => Assert.Contains(part, notices));
         Assert.Contains(Image, files);
         Assert.All(["mesh.dll", "Router.Api.dll", "Mesh.Inference.dll", "System.Private.CoreLib.dll"], file => Assert.True(IsInImage(file)));
         Assert.All(["OpenAI.dll", "System.Private.Xml.dll"], file => Assert.False(IsInImage(file)));

@@ -1,3 +1,4 @@
+using Mesh.Testing;
 using Router.Api.Console;
 
 namespace Router.Api.Tests.Console;
@@ -14,6 +15,7 @@ public sealed class PolicyTests
         var policy = Assert.Single(page.Headers.GetValues("Content-Security-Policy"));
         Assert.Contains("default-src 'none'", policy);
         Assert.Contains("require-trusted-types-for 'script'", policy);
+        Assert.EndsWith("trusted-types console", policy);
         Assert.DoesNotContain("unsafe", policy);
         using var again = new HttpRequestMessage(HttpMethod.Get, "/");
         again.Headers.IfNoneMatch.Add(page.Headers.ETag!);
@@ -43,6 +45,20 @@ public sealed class PolicyTests
         router.Client.DefaultRequestHeaders.Add("X-Forwarded-Prefix", "/llm");
         Assert.Contains("\"/llm/console/", await router.Client.GetStringAsync("/"));
     }
+
+    [Fact]
+    public void An_asset_is_not_read_before_it_is_asked_for_and_is_hashed_once()
+    {
+        var reads = 0;
+        var asset = new ConsoleAsset("a.woff2", () => new MemoryStream(new byte[++reads]));
+        Assert.Equal(("font/woff2", 0), (asset.Type, reads));
+        var tag = asset.Tag;
+        Assert.Equal((tag, 1), (asset.Tag, reads));
+    }
+
+    [Fact]
+    public void The_package_lock_names_no_registry() =>
+        Assert.DoesNotContain("\"resolved\"", File.ReadAllText(Path.Combine(Checkout.Root, "Router.Api/Console/Markdown/package-lock.json")));
 
     [Fact]
     public void What_was_built_on_Windows_has_the_same_addresses() => Assert.Equal("governance/card.js", ConsoleEndpoints.NameOf(@"Console/governance\card.js"));

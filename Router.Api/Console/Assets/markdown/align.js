@@ -1,53 +1,41 @@
-// Which token wrote which character of a rendered text: the rendered text is the written one less its markup, so both are walked along each other.
+// Which token wrote which character. The shown text is the written one less its markup, so a cursor walks along both.
 
-const isSpace = character => /\s/.test(character);
-const isMark = character => /[^\s\p{L}\p{N}]/u.test(character);
+const isSpace = character => character <= " ";
 
-/**
- * Wraps the texts under a root into a span for each piece.
- * @param start where in the answer the root's source begins
- * @param mark makes the span of a piece, by its number
- */
-export function align(root, source, start, pieces, mark) {
-  if (pieces.length === 0) return;
-  let at = root.querySelector(":scope > pre") && /^\s*(```|~~~)/.test(source) ? source.indexOf("\n") + 1 : 0;   // not in a fence's first line
-  let piece = 0;
-  const owner = offset => {
-    while (piece + 1 < pieces.length && pieces[piece].to <= start + offset) piece++;
-    return piece;
-  };
+export class Cursor {
+  at = 0;
 
-  for (const node of textsOf(root)) {
-    const made = document.createDocumentFragment();
-    let begin = 0;
-    let last = -1;
-    for (let i = 0; i < node.data.length; i++) {
-      const found = find(source, at, node.data[i]);
-      if (found < 0) continue;   // not in the source, as the character of an entity: it goes with what stands before it
-      at = found + 1;
-      const now = owner(found);
-      if (last >= 0 && now !== last) {
-        made.append(mark(last, node.data.slice(begin, i)));
-        begin = i;
-      }
-      last = now;
-    }
-    made.append(last < 0 ? node.data : mark(last, node.data.slice(begin)));
-    node.replaceWith(made);
+  constructor(written, pieces) {
+    this.written = written;
+    this.pieces = pieces;
   }
-}
 
-/** Where the character is next; white space only behind markup, since renderers add and take away some. */
-function find(source, at, character) {
-  if (!isSpace(character)) return source.indexOf(character, at);
-  while (at < source.length && isMark(source[at])) at++;
-  return at < source.length && isSpace(source[at]) ? at : -1;
-}
+  /** Moves past a text. White space counts only where it comes next, since parsers add and drop some. */
+  pass(text) {
+    for (let i = 0; i < text.length; i++) {
+      if (!isSpace(text[i])) this.at = this.written.indexOf(text[i], this.at) + 1 || this.at;
+      else if (isSpace(this.written[this.at])) this.at++;
+    }
+  }
 
-function textsOf(root) {
-  const walker = document.createTreeWalker(root, NodeFilter.SHOW_TEXT);
-  const texts = [];
-  while (walker.nextNode())
-    if (walker.currentNode.data.trim() || walker.currentNode.parentElement.closest("pre")) texts.push(walker.currentNode);
-  return texts;
+  /** The number of the piece that wrote the last character, or -1. */
+  get piece() {
+    let low = 0;
+    for (let high = this.pieces.length; low < high;) {
+      const middle = low + high >> 1;
+      if (this.pieces[middle].to < this.at) low = middle + 1; else high = middle;
+    }
+    return this.pieces[low]?.from < this.at ? low : -1;
+  }
+
+  /** Moves past a text, and returns it as a { piece, text } for each piece that wrote some of it. */
+  split(text) {
+    const found = [];
+    for (const part of this.pieces.length > 0 ? text : [text]) {
+      this.pass(part);
+      const { piece } = this;
+      if (found.at(-1)?.piece === piece) found.at(-1).text += part; else found.push({ piece, text: part });
+    }
+    return found;
+  }
 }

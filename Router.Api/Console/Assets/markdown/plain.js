@@ -1,14 +1,13 @@
 // Text as it was written, a block for each paragraph.
 
-import { element } from "../page/dom.js";
+import { runs } from "./runs.js";
 
-/** The blocks of a text: where each begins, what was written, how it looks. */
-export function blocks(text) {
-  const found = [];
-  let start = 0;
-  for (const source of text.split(/(?<=\n\n)(?=[^\n])/)) {
-    if (source.trim()) found.push({ start, source, render: () => element("p", { className: "plain", textContent: source.trimEnd() }) });
-    start += source.length;
-  }
-  return found;
-}
+/** Returns a function from a text to { blocks }, its outline (see patch.js). */
+export const reader = () => text => ({ blocks: text.split(/(?<=\n\n)(?=[^\n])/).filter(source => source.trim()).map(block) });
+
+const block = source => ({
+  tag: "div",
+  attributes: { class: "block written" },
+  key: source,
+  children: () => [{ tag: "p", attributes: { class: "plain" }, children: () => runs(source.trimEnd(), run => [run]) }, { markup: "\n\n" }],
+});

@@ -1,43 +1,68 @@
-// An answer's text as blocks on the page. While it grows only the blocks that changed are made again, so what is selected or focused elsewhere stays.
+// An answer's text on the page. While it grows only what changed is drawn, so it stays quick, and a selection stays.
 
-import { copyButton } from "../page/clipboard.js";
-import { $, element } from "../page/dom.js";
-import { align } from "./align.js";
+import { $ } from "../page/dom.js";
+import { Cursor } from "./align.js";
 import * as markdown from "./blocks.js";
+import { Box, patch } from "./patch.js";
 import * as plain from "./plain.js";
 
-const shown = new WeakMap();   // element -> the block that it shows, and who made it
+const views = new WeakMap();   // container -> its view
 
+/**
+ * Shows a text at once. Colours of code, formulas, and other token spans for a long text follow in later frames.
+ * Until then the container has the attribute data-pending.
+ * @param pieces the ranges { from, to } of the text that get a span each, in order; keep the objects, since new ones redraw all
+ * @param mark makes the span of a piece, from its number and a text
+ */
 export function show(container, text, pieces, mark) {
-  const { blocks } = $("markdown").checked ? markdown : plain;
-  const wanted = blocks(text);
-  wanted.forEach((block, i) => {
-    const old = container.children[i];
-    const before = old && shown.get(old);
-    if (before?.source === block.source && before.start === block.start && before.of === blocks) return;
-    const made = element("div", { className: "block" }, block.render());
-    align(made, block.source, block.start, pieces, mark);
-    for (const pre of made.querySelectorAll("pre")) frame(pre);
-    shown.set(made, { ...block, of: blocks });
-    if (old) replace(old, made); else container.append(made);
-  });
-  while (container.children.length > wanted.length) container.lastChild.remove();
+  if (!views.has(container)) views.set(container, new View(container));
+  views.get(container).show(text, pieces, mark);
 }
 
-function replace(old, made) {
-  const focused = old.contains(document.activeElement) ? document.activeElement.dataset.token : undefined;
-  old.replaceWith(made);
-  if (focused !== undefined) made.querySelector(`[data-token="${focused}"]`)?.focus({ preventScroll: true });
-}
+class View extends Box {
+  text = "";
+  pieces = [];
+  version = 0;
+  waiting = 0;
 
-/** A code block gets its language's name and a button that copies it. */
-function frame(pre) {
-  const code = pre.querySelector("code");
-  const language = code?.className.match(/language-(\S+)/)?.[1] ?? "text";
-  pre.tabIndex = 0;
-  pre.setAttribute("role", "region");
-  pre.setAttribute("aria-label", `Code, ${language}`);
-  const box = element("div", { className: "code" });
-  pre.replaceWith(box);
-  box.append(element("div", { className: "code-bar" }, element("span", { textContent: language }), copyButton("Copy the code", () => pre.textContent.replace(/\n$/, ""))), pre);
+  show(text, pieces, mark) {
+    const format = $("markdown").checked ? markdown : plain;
+    const hasGrown = format === this.format && text.startsWith(this.text);
+    if (!hasGrown) this.read = format.reader();
+    const { blocks, links } = this.read(text);
+    if (!hasGrown) patch(this, []);
+
+    const known = this.pieces.length;
+    const hasOtherPieces = pieces[known - 1] !== this.pieces.at(-1) || pieces[known]?.from < this.text.length;
+    if (hasOtherPieces || links !== this.links) this.version++;   // a definition changes the links before it
+    Object.assign(this, { format, text, pieces: [...pieces], mark, blocks, links });
+    this.draw();
+  }
+
+  draw() {
+    cancelAnimationFrame(this.nextFrame);
+    this.nextFrame = 0;
+    const focused = this.node.contains(document.activeElement) ? document.activeElement : null;
+    patch(this, this.blocks, { cursor: new Cursor(this.text, this.pieces), mark: this.mark, version: this.version, made: 0 });
+    if (focused && !focused.isConnected) this.node.querySelector(`[data-token="${focused.dataset.token}"]`)?.focus({ preventScroll: true });
+    this.node.toggleAttribute("data-pending", this.isStale || this.waiting > 0);
+    if (this.isStale) this.drawSoon();
+  }
+
+  async redrawAfter(work) {
+    this.waiting++;
+    await work;
+    this.waiting--;
+    this.drawSoon();
+  }
+
+  /** Formulas change the height, so a log that was at its end is kept there. */
+  drawSoon() {
+    this.nextFrame ||= requestAnimationFrame(() => {
+      const log = this.node.closest("#log");
+      const isAtEnd = log && log.scrollHeight - log.scrollTop - log.clientHeight < 8;
+      this.draw();
+      if (isAtEnd) log.scrollTop = log.scrollHeight;
+    });
+  }
 }
