@@ -57,10 +57,9 @@ function outline(token, links) {
 }
 
 function list({ ordered, start, loose, items }, links) {
-  const numbers = ordered && { start, "data-digits": Math.min(4, String(start + items.length - 1).length) };
   return {
     tag: ordered ? "ol" : "ul",
-    attributes: { ...numbers, "data-loose": loose ? "" : undefined },
+    attributes: { start: ordered ? start : undefined, "data-loose": loose ? "" : undefined },
     children: () => items.map(item => ({
       tag: "li",
       attributes: item.task ? { class: "task" } : {},

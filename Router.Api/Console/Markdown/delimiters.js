@@ -10,7 +10,8 @@ const forms = [
 /** It has the signs of a formula, or at least no word. */
 const isTex = tex => /[\\^_=]/.test(tex) || /\w/.test(tex) && !/[a-z]{3}(?![a-z]*\()|^\W*\p{L}{2,}\s\W*$/u.test(tex);
 
-function isBetweenDollars(tex, before) {
+function isBetweenDollars(tex, before, after) {
+  if (/^\s\d/.test(tex) && /^ \d/.test(after)) return false;   // $ 5 or $ 6
   if (/[A-Za-z\d$]$/.test(before)) return false;   // US$ 5, 5$
   if (/^[,;:)\]"'/?]|(?<![\\^_]|\\right)[/:;=(["–-]$/.test(tex.trim()) && tex.length > 1) return false;   // $(pwd)/$(date), "$a" "$@"
   if (/^\s/.test(tex) !== /\s$/.test(tex)) return false;   // $5 and $ 10
@@ -23,7 +24,7 @@ export function inlineFormula(text, before) {
   if (text[0] !== "$" && text[0] !== "\\") return;
   for (const { pattern, isDisplay, accepts } of forms) {
     const [raw, tex] = pattern.exec(text) ?? [];
-    if (tex?.trim() && accepts(tex, before.slice(-2))) return { raw, tex, isDisplay };
+    if (tex?.trim() && accepts(tex, before.slice(-2), text.slice(raw.length))) return { raw, tex, isDisplay };
   }
 }
 
@@ -44,13 +45,12 @@ export const opening = /^ {0,3}(\$\$|\\\[|\\begin\{(?:equation|align|alignat|gat
 export function blockFormula(text) {
   const [head, open] = opening.exec(text) ?? [];
   if (!head) return;
-  const isAlone = /^ *\n/.test(text.slice(head.length));
   const close = open.replace("[", "]").replace("begin", "end");
-  // An empty line ends it, unless that stands next to a delimiter.
-  const [lines] = text.split(/(?<!^ *(?:\$\$|\\\[) *)\n[ \t]*\n(?! *(?:\$\$|\\\]) *(?:\n|$))|`/, 1);
-  const end = lines.indexOf(close, head.length);
-  if (end < 0) return lines === text && isAlone ? { raw: text, isDisplay: true } : undefined;
-  const raw = text.slice(0, end + close.length);
+  const end = text.indexOf(close, head.length);
+  const raw = end < 0 ? text : text.slice(0, end + close.length);
+  // It has no code, and an empty line only next to a delimiter.
+  if (/`|\S[ \t]*\n[ \t]*\n\s*\S/.test(raw.slice(head.length, end < 0 ? undefined : end))) return;
+  if (end < 0) return /^ *\n/.test(text.slice(head.length)) ? { raw, isDisplay: true } : undefined;
   if (/^[ \t]*(\n|$)/.test(text.slice(raw.length)) && /[^\s$]/.test(raw))
     return { raw, tex: open.length > 2 ? raw : text.slice(head.length, end), isDisplay: true };
 }

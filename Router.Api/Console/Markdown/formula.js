@@ -23,7 +23,7 @@ export function formula({ raw, tex, isDisplay }) {
   const children = box => {
     const result = tex?.length <= maxLength && latest(box, source, work);
     if (result?.key === source && result.value) return [{ source, key: source, make: () => build(result.value) }];
-    return [{ tag: "span", children: () => runs(source, run => [run]) }];
+    return runs(source, run => [run]);
   };
   return { tag: "span", attributes, key: source, children };
 }

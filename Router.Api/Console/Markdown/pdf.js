@@ -7,10 +7,11 @@ const maxPages = 2000;
 const maxCharacters = 8_000_000;
 const timeoutSeconds = 120;
 
+// Character maps for Chinese, Japanese and Korean, and the two standard fonts with symbols.
+const folders = { cMapUrl: "cmaps", standardFontDataUrl: "standard_fonts" };
+
 const options = {
-  cMapUrl: new URL("../lib/pdf/cmaps/", import.meta.url).href,   // for Chinese, Japanese and Korean fonts without their own map
-  standardFontDataUrl: new URL("../lib/pdf/standard_fonts/", import.meta.url).href,   // it asks only for the two with symbols
-  useWorkerFetch: true,
+  useWorkerFetch: false,
   useWasm: false,
   disableFontFace: true,
   useSystemFonts: true,
@@ -27,8 +28,9 @@ export async function readPdf(data) {
   try {
     return await new Promise((resolve, reject) => {
       timer = setTimeout(() => reject(new Refusal(`it took over ${timeoutSeconds} seconds. Attach fewer pages.`)), timeoutSeconds * 1000);
-      port.onerror = () => reject(new Refusal("the PDF reader did not load. Reload the page."));
-      getDocument({ ...options, data, worker: new PDFWorker({ port, verbosity: 0 }) }).promise.then(readPages).then(resolve, reject);
+      const fail = port.onerror = () => reject(new Refusal("the PDF reader did not load. Reload the page."));
+      const worker = new PDFWorker({ port, verbosity: 0 });
+      getDocument({ ...options, data, worker, BinaryDataFactory: loader(fail) }).promise.then(readPages).then(resolve, reject);
     });
   } catch (cause) {
     if (cause instanceof Refusal) throw cause;
@@ -39,6 +41,20 @@ export async function readPdf(data) {
     port.terminate();
   }
 }
+
+/** pdf.js silently leaves out the text of a font whose map did not load. */
+const loader = fail => class {
+  async fetch({ kind, filename }) {
+    try {
+      const response = await fetch(new URL(`../lib/pdf/${folders[kind]}/${filename}`, import.meta.url));
+      if (!response.ok) throw new Error(`Status ${response.status}`);
+      return new Uint8Array(await response.arrayBuffer());
+    } catch (error) {
+      if (kind === "cMapUrl") fail();
+      throw error;
+    }
+  }
+};
 
 async function readPages(pdf) {
   const pages = pdf.numPages;

@@ -48,6 +48,10 @@ public sealed class DocumentTests(Browser browser, NetworkRouter network) : Text
         var page = await OpenWithLibrariesAsync();
         foreach (var (content, cause) in files)
             Assert.Matches($"^“a.bin” cannot be read: .*{cause}", await ReadAsync(page, content));
+
+        Forget("ERR_FAILED");
+        await page.RouteAsync("**/*.bcmap", route => route.AbortAsync());
+        Assert.Contains("did not load", await ReadAsync(page, Pdf("pages")));
     }
 
     [SkippableFact]

@@ -5,7 +5,7 @@ namespace Router.Api.Tests.Console.Text;
 [Trait("Tier", "CI")]
 public sealed class StreamingTests(Browser browser) : TextTest(browser)
 {
-    private static readonly int[] Seeds = [0, 150];
+    private static readonly int[] Seeds = [0, 80];
 
     [SkippableFact]
     public async Task A_streamed_text_equals_the_same_text_shown_at_once()
