@@ -7,13 +7,15 @@ const maxPages = 2000;
 const maxCharacters = 8_000_000;
 const timeoutSeconds = 120;
 
+// Character maps for Chinese, Japanese and Korean, and the two standard fonts with symbols.
+const folders = { cMapUrl: "cmaps", standardFontDataUrl: "standard_fonts" };
+
 const options = {
-  cMapUrl: new URL("../lib/pdf/cmaps/", import.meta.url).href,   // for Chinese, Japanese and Korean fonts without their own map
-  useWorkerFetch: true,
+  useWorkerFetch: false,
   useWasm: false,
   disableFontFace: true,
   useSystemFonts: true,
-  stopAtErrors: true,   // or a damaged page would silently lose text
+  stopAtErrors: true,   // by default it skips what it cannot parse
   verbosity: 0,
 };
 
@@ -26,8 +28,9 @@ export async function readPdf(data) {
   try {
     return await new Promise((resolve, reject) => {
       timer = setTimeout(() => reject(new Refusal(`it took over ${timeoutSeconds} seconds. Attach fewer pages.`)), timeoutSeconds * 1000);
-      port.onerror = () => reject(new Refusal("the PDF reader did not load. Reload the page."));
-      getDocument({ ...options, data, worker: new PDFWorker({ port, verbosity: 0 }) }).promise.then(readPages).then(resolve, reject);
+      const fail = port.onerror = () => reject(new Refusal("the PDF reader did not load. Reload the page."));
+      const worker = new PDFWorker({ port, verbosity: 0 });
+      getDocument({ ...options, data, worker, BinaryDataFactory: loader(fail) }).promise.then(readPages).then(resolve, reject);
     });
   } catch (cause) {
     if (cause instanceof Refusal) throw cause;
@@ -38,6 +41,20 @@ export async function readPdf(data) {
     port.terminate();
   }
 }
+
+/** pdf.js silently leaves out the text of a font whose map did not load. */
+const loader = fail => class {
+  async fetch({ kind, filename }) {
+    try {
+      const response = await fetch(new URL(`../lib/pdf/${folders[kind]}/${filename}`, import.meta.url));
+      if (!response.ok) throw new Error(`Status ${response.status}`);
+      return new Uint8Array(await response.arrayBuffer());
+    } catch (error) {
+      if (kind === "cMapUrl") fail();
+      throw error;
+    }
+  }
+};
 
 async function readPages(pdf) {
   const pages = pdf.numPages;
@@ -53,7 +70,7 @@ async function readPages(pdf) {
   if (!all) throw new Refusal("it has no text, and may be a scan. Run text recognition (OCR) on it first.");
   if (all.replace(/[\0-\x08\x0e-\x1f\ufffd\p{Co}]/gu, "").length < all.length * .75)
     throw new Refusal("its fonts do not say which letters they show. Run text recognition (OCR) on it first.");
-  const labelled = texts.map((text, i) => text ? `[Page ${i + 1}]\n${text}` : `[Page ${i + 1} has no text]`);
+  const labelled = texts.map((text, i) => text ? `[Page ${i + 1}]\n${text}` : `[Page ${i + 1} has no readable text]`);
   return { text: pages === 1 ? all : labelled.join("\n\n"), pages };
 }
 
