@@ -2,6 +2,7 @@
 
 import { keep } from "../governance/render.js";
 import { showGoverned } from "../governed/banner.js";
+import { hostOf } from "../map/hosts.js";
 import { get, post } from "../page/client.js";
 import { hue } from "../page/colours.js";
 import { $, element, set } from "../page/dom.js";
@@ -160,7 +161,7 @@ function detail(expert, share) {
   if (expert.model?.parameters) parts.push(`${(expert.model.parameters / 1e6).toFixed(1)}\u00a0M\u00a0parameters`);
   if (expert.model?.context_length) parts.push(`context\u00a0${expert.model.context_length}`);
   if (served(expert)) parts.push(served(expert));
-  if (expert.machine ?? expert.worker) parts.push(expert.machine ?? expert.worker);
+  if (hostOf(expert)) parts.push(hostOf(expert));
   if (expert.device) parts.push(expert.gpu_layers > 0 ? `${gpuLayers(expert)} on ${expert.device}` : "CPU");
   if (expert.device_reason) parts.push(expert.device_reason);
   return parts.join(" · ");
