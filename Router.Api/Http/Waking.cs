@@ -8,6 +8,10 @@ internal static class Waking
     /// <summary>Probes, collectors, the sidecar and other nodes ask all the time, and need no lease.</summary>
     private static readonly string[] Unnoticed = ["/health", "/alive", "/metrics", "/healthz", "/dapr", "/chorus"];
 
+    /// <summary>An open page reads these again and again. With <c>wake=false</c> it gets what is known, and the mesh may sleep.</summary>
+    private static readonly string[] Watched =
+        ["/mesh/status", "/mesh/experts", "/mesh/machines", "/mesh/map", "/governance/machines", "/governance/pairing", "/governance/owner"];
+
     /// <summary>A halt waits for nothing.</summary>
     private static readonly string[] Halts = ["/governance/halt", "/worldcompute.v1.MeshLlmService/HaltMesh"];
 
@@ -22,7 +26,7 @@ internal static class Waking
     public static void UseWaking(this WebApplication app)
     {
         var (sleep, time) = (app.Services.GetRequiredService<NodeSleep>(), app.Services.GetRequiredService<TimeProvider>());
-        app.Use((context, next) => IsAmong(context.Request.Path, Unnoticed) ? next(context)
+        app.Use((context, next) => IsAmong(context.Request.Path, Unnoticed) || OnlyWatches(context.Request) ? next(context)
             : !sleep.Awake.IsCompleted && IsAmong(context.Request.Path, Answers) ? RunAheadAsync(context, next, sleep, time)
             : RunAwakeAsync(context, next, sleep));
     }
@@ -56,6 +60,9 @@ internal static class Waking
             sleep.Release();
         }
     }
+
+    private static bool OnlyWatches(HttpRequest request) =>
+        HttpMethods.IsGet(request.Method) && Watched.Contains(request.Path.Value) && request.Query["wake"] == "false";
 
     private static bool IsAmong(PathString path, string[] starts) => starts.Any(start => path.StartsWithSegments(start));
 }

@@ -25,6 +25,7 @@ public sealed class WakingTests : IAsyncLifetime
     public async Task DisposeAsync() => await _router.DisposeAsync();
 
     [Theory, InlineData("/health"), InlineData("/alive"), InlineData("/metrics")]
+    [InlineData("/mesh/map?wake=false"), InlineData("/mesh/machines?wake=false"), InlineData("/mesh/status?wake=false")]
     public async Task A_probe_is_answered_in_the_sleep(string path)
     {
         using var answer = await _router.Client.GetAsync(path);
@@ -39,10 +40,10 @@ public sealed class WakingTests : IAsyncLifetime
         Assert.False(_sleep.Renewed.IsCompleted);
     }
 
-    [Fact]
-    public async Task Any_other_request_wakes_the_mesh_and_waits_for_the_head()
+    [Theory, InlineData("/mesh/status"), InlineData("/v1/models?wake=false")]
+    public async Task Any_other_request_wakes_the_mesh_and_waits_for_the_head(string path)
     {
-        var asking = _router.Client.GetAsync("/mesh/status");
+        var asking = _router.Client.GetAsync(path);
         await _asleep;
         Assert.False(asking.IsCompleted);
         _sleep.OnLease();
