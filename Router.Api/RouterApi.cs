@@ -119,6 +119,7 @@ public static class RouterApi
         app.MapSuggestions();
         app.MapExperts();
         app.MapMachines();
+        MapEndpoint.Map(app);
         MachineNeeds.Map(app);
         app.MapAudits();
         app.MapSelect();
@@ -141,6 +142,7 @@ public static class RouterApi
             ActivatorUtilities.CreateInstance<ReceiptFilter>(provider),
             ActivatorUtilities.CreateInstance<LabelFilter>(provider),
             ActivatorUtilities.CreateInstance<ObservationFilter>(provider),
+            ActivatorUtilities.CreateInstance<LiveRequestFilter>(provider),
         ],
         [
             ActivatorUtilities.CreateInstance<GovernanceFilter>(provider),

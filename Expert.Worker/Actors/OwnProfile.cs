@@ -27,6 +27,7 @@ internal sealed class OwnProfile(
         return new(identity.Key, identity.Name, found, found is null ? new(SystemMemory.Here.Id, budget.Bytes) : budget.With(found))
         {
             Files = identity.Files,
+            HostName = Environment.MachineName,
             Computer = OwnComputer.With(found),
             Started = _started,
             Told = time.GetUtcNow(),

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Router.Api.Http.Live;
 
 namespace Router.Api.Admin;
 
@@ -9,6 +10,7 @@ internal static class AdminServices
     {
         services.AddSingleton<ExpertViews>().AddSingleton<MachineViews>().AddSingleton<PhaseHealth>();
         services.AddSingleton<RecentWork>().AddHostedService(provider => provider.GetRequiredService<RecentWork>());
+        services.AddSingleton<LiveRequests>().AddSingleton<MapViews>();
         services.AddHealthChecks().AddCheck<PhaseHealth>("phase");
     }
 }

@@ -9,14 +9,15 @@ public sealed record ChainView(
     [property: Description("Why answers wait: a stage is being replaced. Null while it computes.")] string? Pause)
 {
     /// <summary>Null unless it is split, and loaded or being loaded. The status of one that is lost or leaving still has its last chain.</summary>
-    internal static ChainView? Of(ExpertStatus status)
+    internal static ChainView? Of(ExpertStatus status, Func<string, string>? hostOfWorker = null)
     {
         if (status is not { Chain: { } chain, State: ExpertState.Loading or ExpertState.Ready or ExpertState.Draining })
             return null;
         var total = chain.Stages.Sum(stage => (double)stage.ComputeMilliseconds + stage.LinkMilliseconds);
         return new([.. chain.Stages.Select(stage => new StageView(
             stage.Host, stage.IsJoined ? "joined" : "worker", stage.Layers.First, stage.Layers.End - 1, stage.MemoryBytes, stage.Offload?.Device, stage.Offload?.GpuLayers,
-            stage.ComputeMilliseconds, stage.LinkMilliseconds, ShareOf(stage.ComputeMilliseconds), ShareOf(stage.LinkMilliseconds)))], chain.Pause);
+            stage.ComputeMilliseconds, stage.LinkMilliseconds, ShareOf(stage.ComputeMilliseconds), ShareOf(stage.LinkMilliseconds),
+            stage.IsJoined || hostOfWorker is null ? stage.Host : hostOfWorker(stage.Host), stage.Offload?.GpuBytes))], chain.Pause);
 
         double ShareOf(float milliseconds) => total > 0 ? Math.Round(milliseconds / total, 4) : 0;
     }
@@ -32,7 +33,9 @@ public sealed record StageView(
     [property: Description("What a recent token has spent in this stage. 0 until one is measured.")] float ComputeMilliseconds,
     [property: Description("The same for its way from the worker to this stage and back.")] float LinkMilliseconds,
     [property: Description("Of a token's time in all stages and links, 0 to 1.")] double ComputeShare,
-    double LinkShare);
+    double LinkShare,
+    [property: Description("As in /mesh/machines.")] string HostName,
+    [property: Description("The part of its memory on GPUs. Null until it is loaded.")] long? GpuBytes);
 
 /// <summary>A machine's part of a split model.</summary>
 public sealed record MachineStageView(

@@ -40,7 +40,7 @@ internal sealed class ExpertQuery
         string?[] TextsOf(ExpertStatus status) =>
         [
             status.Id.Value, experts.NameOf(status.Id), experts.ExpertOf(status.Id).Value, status.Worker, views.StateOf(status).State, views.SourceOf(status.Id),
-            .. experts.AliasesOf(status.Id),
+            .. experts.AliasesOf(status.Id), views.HostOf(status),
         ];
     }
 }

@@ -19,6 +19,12 @@ internal sealed class ExpertViews(ExpertDirectory experts, ModelDirectory models
     /// <inheritdoc cref="ExpertView.Machine"/>
     public string? MachineOf(ExpertId id) => experts.SpecOf(id)?.Source.Machine;
 
+    /// <summary>The worker's own name where its computer's is not known.</summary>
+    public string HostOf(string worker) => experts.Workers.FirstOrDefault(one => one.Name == worker)?.HostName ?? worker;
+
+    /// <inheritdoc cref="ExpertView.HostName"/>
+    public string? HostOf(ExpertStatus status) => MachineOf(status.Id) ?? (status.Worker is { } worker ? HostOf(worker) : null);
+
     /// <summary>A bundled model that has stepped aside is shown only while it takes memory.</summary>
     public bool IsShown(ExpertStatus status) => !experts.IsUnlisted(status.Id) || IsLoaded(status);
 
@@ -87,6 +93,7 @@ internal sealed class ExpertViews(ExpertDirectory experts, ModelDirectory models
             Notes = [.. ModelNotes.All(status.Model, experts.TagsOf(status.Id)), .. ExampleNotesOf(status)],
             ExampleCount = experts.ExamplesOf(status.Id).Count,
             Machine = MachineOf(status.Id),
+            HostName = HostOf(status),
             ReplicaOf = expert == status.Id ? null : expert.Value,
             Replicas = [.. replicas.Take(MaxReplicaNames).Select(replica => replica.Value)],
             ReplicaCount = replicas.Count,
@@ -105,7 +112,7 @@ internal sealed class ExpertViews(ExpertDirectory experts, ModelDirectory models
             CpuExpertLayers = offload?.CpuExpertLayers,
             GpuBytes = offload?.GpuBytes,
             DeviceReason = offload?.Reason is { } why ? ModelOrigin.WithoutFolders(why) : null,
-            Chain = ChainView.Of(status),
+            Chain = ChainView.Of(status, HostOf),
             MissingBytes = status.MissingBytes > 0 ? status.MissingBytes : null,
         };
     }

@@ -11,7 +11,9 @@ public sealed record MachineList(
     int Offset, int Limit,
     [property: Description("Of all machines, whatever the search and the state.")] MachineTotals Totals,
     [property: Description("The time that tokens and share cover.")] int WindowSeconds,
-    [property: Description("Machines can join only a governed mesh.")] bool Governed);
+    [property: Description("Machines can join only a governed mesh.")] bool Governed,
+    [property: Description("The host_name of each worker, by its name.")] IReadOnlyDictionary<string, string> WorkerHosts,
+    [property: Description("The mesh is idle and sleeps. Only a request with wake=false can find it so.")] bool Asleep);
 
 public sealed record MachineTotals(
     int Machines, int Workers, int Joined, [property: Description("How many are in each state.")] IReadOnlyDictionary<string, int> States, int Sessions, long Tokens);
@@ -31,6 +33,9 @@ public sealed record MachineView(
     [property: Description("Tokens that it computed for this router within window_seconds.")] long Tokens,
     [property: Description("Its part of the tokens of all machines, 0 to 1.")] double Share)
 {
+    [Description("The host name of a worker's computer. For a joined machine, and a worker of an earlier release, it is the name.")]
+    public string HostName { get; init; } = Name;
+
     [Description("Its parts of split models, at most 16. Left out where it has none.")]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<MachineStageView>? Stages { get; init; }

@@ -15,8 +15,15 @@ internal sealed class MachineRow(string name, bool isJoined, bool isOwn)
     private bool _isAway;
 
     public string Name => name;
+    public string Id => $"{Kind}:{name}";
+    public string HostName => Profile?.HostName ?? name;
+
+    /// <summary>Its own name, and those of the other workers that it stands for.</summary>
+    public List<string> Names { get; } = [name];
+
     public bool IsJoined => isJoined;
-    public string Kind => isJoined ? "joined" : "worker";
+    public bool IsServer { get; init; }
+    public string Kind => IsServer ? "server" : isJoined ? "joined" : "worker";
     public string Trust => isOwn ? "own" : "untrusted";
     public IReadOnlyList<ReplicaRow> Replicas => _replicas;
     public Computer? Computer { get => Profile?.Computer ?? field; private set; }
@@ -38,12 +45,13 @@ internal sealed class MachineRow(string name, bool isJoined, bool isOwn)
     };
 
     /// <summary>Workers first, and m2 before m10.</summary>
-    public static int ByName(MachineRow one, MachineRow other)
+    public static int ByName(MachineRow one, MachineRow other, bool byHost)
     {
         if (one.IsJoined != other.IsJoined)
             return one.IsJoined ? 1 : -1;
-        var order = Stem(one.Name).SequenceCompareTo(Stem(other.Name));
-        return order != 0 ? order : one.Name.Length != other.Name.Length ? one.Name.Length - other.Name.Length : string.CompareOrdinal(one.Name, other.Name);
+        var (a, b) = byHost && one.HostName != other.HostName ? (one.HostName, other.HostName) : (one.Name, other.Name);
+        var order = Stem(a).SequenceCompareTo(Stem(b));
+        return order != 0 ? order : a.Length != b.Length ? a.Length - b.Length : string.CompareOrdinal(a, b);
 
         static ReadOnlySpan<char> Stem(string name) => name.AsSpan().TrimEnd("0123456789");
     }

@@ -16,13 +16,21 @@ internal sealed class MachineViews(
     private const int MaxModels = 16;
 
     /// <summary>In the order of <see cref="MachineRow.ByName"/>.</summary>
-    public List<MachineRow> All()
+    /// <param name="byComputer">Workers that share their memory are one row, with the first one's name.</param>
+    public List<MachineRow> All(bool byComputer)
     {
         var (rows, tokens, loads) = (new Dictionary<(string Name, bool IsJoined), MachineRow>(), work.Read(), new Dictionary<ExpertId, ExpertLoad>());
         foreach (var peer in models.Ready)
             loads[peer.Replica.Name] = peer.Load;
-        foreach (var worker in experts.Workers)
-            rows[(worker.Name, false)] = new(worker.Name, isJoined: false, options.Value.OwnWorkers) { Profile = worker };
+        foreach (var workers in experts.Workers.GroupBy(worker => byComputer ? worker.Memory.Machine : worker.Name))
+        {
+            string[] names = [.. workers.Select(worker => worker.Name).Distinct().Order(StringComparer.Ordinal)];
+            var profile = workers.MaxBy(worker => (worker.Hardware?.Gpus.Count ?? -1, worker.HostName is not null));
+            var row = new MachineRow(names[0], isJoined: false, options.Value.OwnWorkers) { Profile = profile };
+            row.Names.AddRange(names[1..]);
+            foreach (var name in names)
+                rows[(name, false)] = row;
+        }
         foreach (var machine in node.Configuration?.Machines ?? [])
             rows[(machine.Name, true)] = new(machine.Name, isJoined: true, machine.Own);
         foreach (var status in experts.Now.All.Select(row => row.Status).Where(views.IsShown))
@@ -37,18 +45,19 @@ internal sealed class MachineViews(
             row.Add(new(status, views.StateOf(status).State, sessions, tokens.GetValueOrDefault(status.Id)));
         }
         foreach (var status in experts.ListOwn())
-            foreach (var stage in ChainView.Of(status)?.Stages ?? [])
+            foreach (var stage in ChainView.Of(status, views.HostOf)?.Stages ?? [])
                 rows.GetValueOrDefault((stage.Host, stage.Kind == "joined"))
                     ?.AddStage(new(status.Id.Value, experts.NameOf(status.Id), views.StateOf(status).State, status.Chain!.Pause, stage));
-        List<MachineRow> all = [.. rows.Values];
-        all.Sort(MachineRow.ByName);
+        List<MachineRow> all = [.. rows.Values.Distinct()];
+        all.Sort((one, other) => MachineRow.ByName(one, other, byComputer));
         return all;
     }
 
     /// <summary>What a search looks at.</summary>
     public IEnumerable<string?> TextsOf(MachineRow machine) =>
     [
-        machine.Name, machine.Kind, machine.Trust, machine.Computer?.Cpu, .. machine.Computer?.Gpus.Select(gpu => gpu.Description) ?? [], .. machine.Replicas.SelectMany(TextsOf),
+        .. machine.Names, machine.HostName,
+        machine.Kind, machine.Trust, machine.Computer?.Cpu, .. machine.Computer?.Gpus.Select(gpu => gpu.Description) ?? [], .. machine.Replicas.SelectMany(TextsOf),
         .. machine.Stages.SelectMany(stage => new[] { stage.Id, stage.Name }),
     ];
 
@@ -62,7 +71,9 @@ internal sealed class MachineViews(
     {
         Stages = machine.Stages.Count > 0 ? [.. machine.Stages.Take(MaxModels)] : null,
         HostsOnlyStages = machine.HostsOnlyStages,
-        Gave = work.GivenBy(machine.Name, machine.IsJoined),
+        HostName = machine.HostName,
+        Gave = machine.Names.Select(name => work.GivenBy(name, machine.IsJoined))
+            .Aggregate((sum, next) => new(sum.Requests + next.Requests, sum.Tokens + next.Tokens)),
         Took = machine.IsJoined && node.Configuration?.FindMachine(machine.Name) is { HasDoor: true } && doors.Of(machine.Name) is var took
             ? new(took.Requests, took.PromptTokens, took.Tokens) : null,
     };

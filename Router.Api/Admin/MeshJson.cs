@@ -54,6 +54,9 @@ public sealed record ExpertView(
     [Description("The joined machine that it runs on. Null on the mesh's own workers.")]
     public string? Machine { get; init; }
 
+    [Description("Of the worker or joined machine that it runs on, as in /mesh/machines. Null where it has neither.")]
+    public string? HostName { get; init; }
+
     [Description("The expert that it is a further replica of. Null for the expert itself.")]
     public string? ReplicaOf { get; init; }
 
@@ -239,6 +242,7 @@ public sealed record CanaryView(string Proposal, double Share, bool Tried, Canar
 [JsonSerializable(typeof(ExamplesView))]
 [JsonSerializable(typeof(ExpertList))]
 [JsonSerializable(typeof(MachineList))]
+[JsonSerializable(typeof(MeshMap))]
 [JsonSerializable(typeof(MeshStatus))]
 [JsonSerializable(typeof(SuggestionList))]
 internal sealed partial class MeshJson : JsonSerializerContext;

@@ -30,6 +30,9 @@ public sealed class ModelLease : IDisposable
 
     public ModelPool Pool => _claim.Choice.Pool;
 
+    /// <summary>Gets the name of each replica that this lease itself asks, as for embeddings. It must not throw.</summary>
+    public Action<ExpertId>? OnAsked { get; set; }
+
     /// <summary>The expert that works alone, as every embedder does; null for an ensemble.</summary>
     public ExpertId? Only => _claim.Choice.IsAlone ? _claim.Members[0].Id : null;
 
@@ -155,6 +158,7 @@ public sealed class ModelLease : IDisposable
             for (var i = 0; ; i++)
                 try
                 {
+                    OnAsked?.Invoke(replicas[i].Replica.Name);
                     using (replicas[i].Load.Begin(_time))
                         return await Pool.Embedder.EmbedAsync(replicas[i], texts, isRaw, stop.Token);
                 }
@@ -184,6 +188,7 @@ public sealed class ModelLease : IDisposable
         for (var servers = new ServerChoice(AdmittedReplicas, [], _time); ;)
         {
             using var attempt = servers.Next(stop.Token);
+            OnAsked?.Invoke(attempt.Peer.Replica.Name);
             try
             {
                 return await ask(attempt);

@@ -1,5 +1,6 @@
 using Mesh.Pools;
 using Router.Api.Http.Json;
+using Router.Api.Http.Live;
 using Router.Api.Http.Security;
 using Router.Api.Http.Sending;
 using Router.Api.Protocols.Reading;
@@ -15,6 +16,7 @@ internal static class LlamaEmbeddings
             reader.ReadModel(body), EmbeddingInputs.Read(body, body.Has("input") ? "input" : "content"), EmbeddingInputs.ReadIsRaw(body),
             SettingsReader.ReadNeeds(ModelUse.Embed, body, context.Request)));
         using var model = await models.LeaseAsync(name, needs, context.RequestAborted);
+        model.OnAsked = LiveRequests.Follow(context);
         var (vectors, tokens) = await inputs.EmbedAsync(model, isRaw, context.RequestAborted);
         DoorUsage.Count(context, tokens);
         await buffers.SendWholeAsync(context, json =>

@@ -5,6 +5,7 @@ using Mesh.Pools;
 using Mesh.Serving.Requests;
 using Router.Api.Http;
 using Router.Api.Http.Json;
+using Router.Api.Http.Live;
 using Router.Api.Http.Security;
 using Router.Api.Http.Sending;
 using Router.Api.Protocols.Reading;
@@ -18,7 +19,7 @@ internal sealed class OllamaEmbeddings(ModelDirectory models, AnswerBuffers buff
     {
         var began = time.GetTimestamp();
         var request = await RequestBody.ReadAsync(context, body => Read(body, "input", context.Request));
-        var result = await EmbedAsync(request, mayBeRaw: false, context.RequestAborted);
+        var result = await EmbedAsync(request, mayBeRaw: false, context);
         DoorUsage.Count(context, result.Tokens);
         await buffers.SendWholeAsync(context, json =>
         {
@@ -42,7 +43,7 @@ internal sealed class OllamaEmbeddings(ModelDirectory models, AnswerBuffers buff
             _ = body.Text("prompt");
             return Read(body, "prompt", context.Request);
         });
-        var result = await EmbedAsync(request, mayBeRaw: true, context.RequestAborted);
+        var result = await EmbedAsync(request, mayBeRaw: true, context);
         DoorUsage.Count(context, result.Tokens);
         await buffers.SendWholeAsync(context, json =>
         {
@@ -65,9 +66,11 @@ internal sealed class OllamaEmbeddings(ModelDirectory models, AnswerBuffers buff
     }
 
     /// <param name="mayBeRaw">The older route does not normalise the vectors of some models, and indexes that were built on it compare distances.</param>
-    private async Task<Result> EmbedAsync(Request request, bool mayBeRaw, CancellationToken cancellationToken)
+    private async Task<Result> EmbedAsync(Request request, bool mayBeRaw, HttpContext context)
     {
+        var cancellationToken = context.RequestAborted;
         using var model = await models.LeaseAsync(request.Model, request.Needs, cancellationToken);
+        model.OnAsked = LiveRequests.Follow(context);
         if (model.Tokenizer is null && request.Inputs.Texts.Count > 0)
         {
             var askedAt = time.GetTimestamp();

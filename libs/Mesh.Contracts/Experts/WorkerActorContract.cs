@@ -35,6 +35,9 @@ public sealed record WorkerProfile(string Key, string Name, Hardware? Hardware, 
     /// <summary>The same for workers that see the same model files.</summary>
     public string Files { get; init; } = "";
 
+    /// <summary>Its computer's host name, for people. Null from an earlier release.</summary>
+    public string? HostName { get; init; }
+
     /// <inheritdoc cref="ExpertStatus.Computer"/>
     public Computer? Computer { get; init; }
 

@@ -66,6 +66,13 @@ public sealed class AnswerRun
             observer.OnRead(replica);
     }
 
+    /// <inheritdoc cref="IAnswerObserver.OnAsked"/>
+    internal void OnAsked(ExpertPeer replica)
+    {
+        foreach (var observer in Observers)
+            observer.OnAsked(replica);
+    }
+
     /// <summary>Gives the same snapshot for as long as the routing below it does, so a round allocates nothing.</summary>
     private sealed class AmendedRouting(IRoutingSource below, Func<RoutingSnapshot, RoutingSnapshot> change) : IRoutingSource
     {

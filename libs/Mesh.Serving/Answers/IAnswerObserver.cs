@@ -22,6 +22,9 @@ public interface IAnswerObserver
     /// <summary>A replica is given the text outside the token loop: it reads the question for the gate, or scores a prompt.</summary>
     void OnRead(ExpertPeer replica) { }
 
+    /// <summary>A replica begins to work on a choice. Calls for several choices may overlap.</summary>
+    void OnAsked(ExpertPeer replica) { }
+
     /// <summary>Who listens to the token loop while it makes this choice. The choices of a request are made at the same time.</summary>
     /// <param name="completion">Each member of a consensus has its own. <see cref="OnEnd"/> gets the one that is sent.</param>
     IChoiceObserver? Observe(Completion completion, CompletionChoice choice) => null;

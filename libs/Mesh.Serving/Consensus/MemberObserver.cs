@@ -20,7 +20,7 @@ internal sealed class MemberObserver(AnswerRun whole) : IAnswerObserver
     public void OnRead(ExpertPeer replica) => whole.OnRead(replica);
 
     public IChoiceObserver Observe(Completion completion, CompletionChoice choice) =>
-        new ChoiceObservers([.. whole.Observers.Select(one => one.Observe(completion, choice)).OfType<IChoiceObserver>()]);
+        new ChoiceObservers([.. whole.Observers.Select(one => one.Observe(completion, choice)).OfType<IChoiceObserver>()], whole);
 
     public void OnEnd(Completion completion, Ending ending, TimeSpan held)
     {

@@ -6,7 +6,8 @@ using Mesh.Serving.Answers;
 namespace Mesh.Serving.Running;
 
 /// <summary>All who listen to one choice, as the one observer that the token loop knows.</summary>
-internal sealed class ChoiceObservers(IChoiceObserver[] all) : IChoiceObserver
+/// <param name="run">Its observers hear which replicas are asked, without a call for each token.</param>
+internal sealed class ChoiceObservers(IChoiceObserver[] all, AnswerRun run) : IChoiceObserver
 {
     public bool WantsPromptScores => Array.Exists(all, static one => one.WantsPromptScores);
 
@@ -36,6 +37,7 @@ internal sealed class ChoiceObservers(IChoiceObserver[] all) : IChoiceObserver
 
     public void OnAsked(ExpertPeer replica)
     {
+        run.OnAsked(replica);
         foreach (var one in all)
             one.OnAsked(replica);
     }

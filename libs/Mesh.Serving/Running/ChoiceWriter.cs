@@ -38,7 +38,7 @@ internal sealed class ChoiceWriter(IAnswerSource source, Completion completion, 
 
     private async Task WriteAsync(AnswerRun run, IChoiceObserver[] observers, int maxTokens, bool isLast, CancellationToken cancellationToken)
     {
-        var request = new ChoiceRequest(run, completion, choice, new ChoiceObservers(observers), maxTokens, isLast);
+        var request = new ChoiceRequest(run, completion, choice, new ChoiceObservers(observers, run), maxTokens, isLast);
         // A later part and a continued stream read their prompts in the middle of the answer.
         if (outlet is not null && run.Plan is { Settings.ShowsProgress: true, Request.Begun: null } && choice.Parts.Count <= 1)
             request = request with { OnProgress = (progress, token) => outlet.WriteProgressAsync(new(choice, progress), token) };

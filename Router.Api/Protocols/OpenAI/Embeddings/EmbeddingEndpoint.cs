@@ -4,6 +4,7 @@ using System.Runtime.InteropServices;
 using System.Text.Json;
 using Mesh.Pools;
 using Router.Api.Http.Json;
+using Router.Api.Http.Live;
 using Router.Api.Http.OpenApi;
 using Router.Api.Http.Security;
 using Router.Api.Http.Sending;
@@ -26,6 +27,7 @@ internal static class EmbeddingEndpoint
             body.HasSome("encoding_format") && body.Name("encoding_format", "float", "base64") == "base64", (int)(body.Integer("dimensions", 0, int.MaxValue) ?? 0),
             reader.ReadModel(body), EmbeddingInputs.Read(body, "input"), EmbeddingInputs.ReadIsRaw(body), SettingsReader.ReadNeeds(ModelUse.Embed, body, context.Request)));
         using var model = await models.LeaseAsync(name, needs, context.RequestAborted);
+        model.OnAsked = LiveRequests.Follow(context);
         var (whole, tokens) = await inputs.EmbedAsync(model, isRaw, context.RequestAborted);
         DoorUsage.Count(context, tokens);
         float[][] vectors = [.. whole.Select(vector => Shorten(vector, dimensions, isRaw))];

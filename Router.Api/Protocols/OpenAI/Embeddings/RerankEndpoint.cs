@@ -4,6 +4,7 @@ using System.Text.Json;
 using Mesh.Contracts.Requests;
 using Mesh.Pools;
 using Router.Api.Http.Json;
+using Router.Api.Http.Live;
 using Router.Api.Http.OpenApi;
 using Router.Api.Http.Security;
 using Router.Api.Http.Sending;
@@ -43,6 +44,7 @@ internal static class RerankEndpoint
             raw = isTei && body.Flag("raw_scores");
         }
         using var model = await models.LeaseAsync(name, needs, context.RequestAborted);
+        model.OnAsked = LiveRequests.Follow(context);
         var (scores, tokens) = model.Tokenizer is null
             ? await ScoreAtServerAsync(model, query, documents, raw, context.RequestAborted)
             : await ScoreAsync(model, query, documents, field, raw, context.RequestAborted);
