@@ -7,6 +7,7 @@ import { get, post } from "../page/client.js";
 import { hue } from "../page/colours.js";
 import { $, element, set } from "../page/dom.js";
 import { count, percent } from "../page/format.js";
+import { page } from "../page/pages.js";
 import { shares } from "./charts.js";
 import { dial, turn } from "./phase.js";
 import { template } from "./template.js";
@@ -19,8 +20,12 @@ let first = null, experts = [], models = [], status = null;
 let listedFor = "", listedAt = -Infinity;   // the experts as they were when the models were asked for, and when that was
 let begun = 0, shown = 0;   // numbers of looks
 
+/** The picture of the mesh may stay open all day, so the header lets the mesh sleep there. */
+const quietly = sign => page() === "machines" ? `${sign}wake=false` : "";
+
 /** One page of experts, each followed by its first replicas. */
-export const askExperts = query => get(`/mesh/experts?${new URLSearchParams({ limit: pageSize, replicas: mostReplicas, ...query })}`);
+export const askExperts = query =>
+  get(`/mesh/experts?${new URLSearchParams({ limit: pageSize, replicas: mostReplicas, ...query })}${quietly("&")}`);
 
 /** The first page; null before the router has answered. */
 export const firstExperts = () => first;
@@ -72,7 +77,7 @@ export async function startExperts() {
 export async function refresh() {
   const look = ++begun;
   try {
-    const [now, answer] = await Promise.all([get("/mesh/status"), askExperts()]);
+    const [now, answer] = await Promise.all([get(`/mesh/status${quietly("?")}`), askExperts()]);
     const isWhole = answer.total <= pageSize;
     const outline = JSON.stringify([now.experts_known, now.experts_ready, answer.experts.map(({ id, state, model }) => [id, state, model?.context_length])]);
     const isListed = outline === listedFor || (!isWhole && performance.now() - listedAt < everyList);
