@@ -1,9 +1,10 @@
-// The workers and the machines that joined, a row each, and the invitations that still let one in.
+// The mesh's own computers and those that joined, a row each, and the invitations that still let one in.
 
 import { layersOf, paused, stageFacts } from "../experts/chain.js";
 import { audited, isAvailable } from "../experts/experts.js";
 import { fill, keep } from "../governance/render.js";
 import { countdown } from "../governance/time.js";
+import { hostOf } from "../map/hosts.js";
 import { $, element, set } from "../page/dom.js";
 import { bytes, count, percent, speed } from "../page/format.js";
 import { askToRevoke } from "./revoke.js";
@@ -18,10 +19,17 @@ export function showMachines(machines, gateways) {
   $("joined").hidden = machines.length === 0;
 }
 
+/** Goes to a machine's row, which is marked while it has the focus. */
+export function point(id) {
+  const row = [...$("joined-machines").children].find(({ dataset }) => dataset.id === id);
+  row?.focus({ preventScroll: true });
+  row?.scrollIntoView({ block: "center" });
+}
+
 const small = className => element("div", { className: `hint ${className}` });
 
-const rowOf = ({ name, kind }) => element("tr", {},
-  element("th", { scope: "row" }, element("div", { className: "name", textContent: name }), small("whose")),
+const rowOf = ({ name, kind }) => element("tr", { tabIndex: -1 },
+  element("th", { scope: "row" }, element("div", { className: "name" }), small("whose")),
   element("td", { className: "condition" }, element("span", { className: "state" }), small("gateways")),
   element("td", { className: "hosts" }, element("div"),
     element("details", {}, element("summary", { className: "hint" }), element("div"))),
@@ -33,7 +41,8 @@ function update(row, machine, gateways) {
   const part = selector => row.querySelector(selector);
   const isJoined = machine.kind === "joined";
   const dialled = isJoined && machine.state !== "away" && gateways.get(machine.name) || [];
-  set(part(".whose"), isJoined ? whose(machine.trust === "own") : machine.trust === "own" ? "own worker" : "untrusted worker");
+  set(part(".name"), hostOf(machine));
+  set(part(".whose"), isJoined ? whose(machine.trust === "own") : machine.trust === "own" ? "runs the mesh" : "runs the mesh, untrusted");
   set(part(".state"), machine.state);
   part(".state").className = `state ${machine.state}`;
   set(part(".gateways"), dialled.length > 0 ? `via ${dialled.join(", ")}` : "");
@@ -46,7 +55,7 @@ function update(row, machine, gateways) {
   part("details").hidden = rest.length === 0;
   set(part("summary"), rest.length === 0 ? "" : `${(rest.length + unlisted).toLocaleString("en")} more`);
   fill(part("details > div"), [rest, unlisted, machine.state], () => [
-    ...rest.map(model => lineOf(model, machine)), unlisted > 0 && element("a", { href: `#models/${encodeURIComponent(machine.name)}`, textContent: "All its models" })]);
+    ...rest.map(model => lineOf(model, machine)), unlisted > 0 && element("a", { href: `#models/${encodeURIComponent(hostOf(machine))}`, textContent: "All its models" })]);
   for (const [fact, [main, more]] of Object.entries(factsOf(machine))) {
     set(part(`.${fact} div`), main || "–");
     set(part(`.${fact} .more`), more || "");

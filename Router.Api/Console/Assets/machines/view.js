@@ -3,12 +3,13 @@
 import { get, words } from "../governance/api.js";
 import { loadSigner, refresh } from "../governance/state.js";
 import { tick } from "../governance/time.js";
+import { startMap } from "../map/view.js";
 import { $, set } from "../page/dom.js";
 import { count } from "../page/format.js";
 import { onSearch, pager } from "../page/pager.js";
 import { onWanted, page, whileShown } from "../page/pages.js";
 import { showGateways, startInvite } from "./invite.js";
-import { showInvitations, showMachines } from "./list.js";
+import { point, showInvitations, showMachines } from "./list.js";
 import { showPairing, startPairing } from "./pairing.js";
 import { startRevoke } from "./revoke.js";
 
@@ -17,6 +18,8 @@ const size = 50;
 const failures = { router: "", governance: "" };
 let machines = [], gateways = new Map(), pages = null;
 let begun = 0, memberSeen = -Infinity, isAskingGovernance = false;
+let hosts = {}, chosen = "";   // the workers' host names, and a machine whose row is yet to be shown
+let settledFor = null;   // the rows for which governance has answered during this sleep
 
 export function startMachines() {
   const anew = () => {
@@ -32,8 +35,14 @@ export function startMachines() {
   });
   onWanted("machines", $("machine-search"));
   const lookAgain = whileShown("machines", look, async () => {
-    memberSeen = -Infinity;
+    [memberSeen, settledFor] = [-Infinity, null];
     await loadSigner();
+  });
+  startMap(id => {
+    chosen = id;
+    $("machine-search").value = $("machine-state").value = "";
+    if (!id) $("machines-title").focus();
+    anew();
   });
   startInvite(lookAgain);
   startPairing(lookAgain);
@@ -47,24 +56,27 @@ async function look() {
   const [sort, order = ""] = $("machine-sort").value.split(" ");
   const query = new URLSearchParams({ search: $("machine-search").value, state: $("machine-state").value, sort, order, offset: pages.offset, limit: size });
   try {
-    const answer = await get(`/mesh/machines?${query}`);
+    const answer = await get(`/mesh/machines?${query}&group=computer&at=${encodeURIComponent(chosen)}&wake=false`);
     if (mine !== begun) return every;   // it answers an earlier search
+    if (chosen) pages.offset = answer.offset;
     if (!pages.show(answer.total)) return look();
     fail("router", "");
     draw(answer);
-    if (answer.governed) askGovernance();   // not awaited: the list is live also while governance is slow
+    if (chosen) point(chosen);
+    chosen = "";
+    if (answer.governed) askGovernance(answer.asleep);   // not awaited: the list is live also while governance is slow
   } catch (error) {
     fail("router", words(error));
   }
   return every;
 }
 
-function draw({ machines: listed, total, totals, governed }) {
-  machines = listed;
+function draw({ machines: listed, total, totals, governed, worker_hosts: workerHosts }) {
+  [machines, hosts] = [listed, workerHosts];
   showMachines(machines, gateways);
   const states = Object.entries(totals.states).map(([state, number]) => `${number.toLocaleString("en")} ${state}`).join(", ");
   set($("machine-totals"), totals.machines === 0 ? ""
-    : `${count(totals.workers, "worker")} and ${count(totals.joined, "joined machine")}: ${states}. `
+    : `${count(totals.machines, "machine")}: ${states}. `
       + `${count(totals.sessions, "session")} now, ${count(totals.tokens, "token")} in the last minute.`);
   set($("no-machines"), total > 0 ? "" : totals.machines > 0 ? "No machine matches." : "None yet.");
   // A state stays in the list once it was seen: an open list would change under the pointer.
@@ -74,16 +86,19 @@ function draw({ machines: listed, total, totals, governed }) {
   $("not-governed").hidden = governed;
 }
 
-async function askGovernance() {
-  if (isAskingGovernance) return;
+/** A sleeping mesh has no news: a machine that comes, goes or asks to join wakes it. */
+async function askGovernance(isAsleep) {
+  const only = machines.filter(({ kind }) => kind === "joined").map(({ name }) => name).join(",");
+  if (isAskingGovernance || (isAsleep && settledFor === only)) return;
   isAskingGovernance = true;
+  settledFor = null;
   try {
-    const only = machines.filter(({ kind }) => kind === "joined").map(({ name }) => name).join(",");
-    const isDue = performance.now() - memberSeen > everyMember;
-    const [known, pairing, owner] = await Promise.all([get(`/governance/machines?${new URLSearchParams({ only: only || "," })}`),
-      get("/governance/pairing"), get("/governance/owner"), isDue && refresh()]);
+    const isDue = isAsleep ? memberSeen < 0 : performance.now() - memberSeen > everyMember;
+    const [known, pairing, owner] = await Promise.all([get(`/governance/machines?${new URLSearchParams({ only: only || "," })}&wake=false`),
+      get("/governance/pairing?wake=false"), get("/governance/owner?wake=false"), isDue && refresh()]);
     if (isDue) memberSeen = performance.now();
-    gateways = new Map(known.machines.map(machine => [machine.name, machine.gateways]));
+    if (isAsleep && pairing.knocks.length === 0) settledFor = only;   // a request to join expires without waking anything
+    gateways = new Map(known.machines.map(machine => [machine.name, [...new Set(machine.gateways.map(name => hosts[name] ?? name))]]));
     showMachines(machines, gateways);
     showPairing(pairing, known.gateways.length > 0, owner.member);
     showGateways(known);
