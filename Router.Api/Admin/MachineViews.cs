@@ -56,8 +56,8 @@ internal sealed class MachineViews(
     /// <summary>What a search looks at.</summary>
     public IEnumerable<string?> TextsOf(MachineRow machine) =>
     [
-        .. machine.Names, machine.HostName,
-        machine.Kind, machine.Trust, machine.Computer?.Cpu, .. machine.Computer?.Gpus.Select(gpu => gpu.Description) ?? [], .. machine.Replicas.SelectMany(TextsOf),
+        .. machine.Names, machine.HostName, machine.Kind, machine.Trust, machine.Computer?.Cpu,
+        .. machine.Computer?.Gpus.Select(gpu => gpu.Description) ?? [], .. machine.Replicas.SelectMany(TextsOf),
         .. machine.Stages.SelectMany(stage => new[] { stage.Id, stage.Name }),
     ];
 

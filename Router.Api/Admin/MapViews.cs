@@ -19,7 +19,8 @@ internal sealed class MapViews(MachineViews machines, ExpertViews views, ExpertD
         var others = all.FindAll(row => row != home);
         // Whether a machine has worked changes seldom. How much it has worked would shuffle the picture.
         var shown = others.Count <= MaxOthers ? [.. others]
-            : others.OrderByDescending(row => (row.Stages.Count > 0, row.IsServer, row.Tokens + row.Sessions > 0)).Take(MaxOthers - 1).ToHashSet();
+            : others.OrderByDescending(row => (row.Stages.Count > 0, row.IsServer, row.Tokens + row.Sessions > 0))
+                .Take(MaxOthers - 1).ToHashSet();
         var (flows, busy) = FlowsOf(requests, all, home?.Id ?? RouterId, row => row == home || shown.Contains(row) ? row.Id : RestId);
         List<MapNode> nodes =
         [
@@ -92,7 +93,8 @@ internal sealed class MapViews(MachineViews machines, ExpertViews views, ExpertD
             let id = replica.Status.Id
             where !replica.Status.IsHost && ChainView.Of(replica.Status) is null && replica.Status is not { IsAway: true, Model: null }
             orderby MachineRow.States.IndexOf(replica.State), replica.Tokens + replica.Sessions == 0 && row.Replicas.Count > MaxModels
-            select new MapModel(id.Value, experts.NameOf(experts.ExpertOf(id)), replica.State, replica.Status.Progress, busy.Contains(id.Value), null);
+            let name = experts.NameOf(experts.ExpertOf(id))
+            select new MapModel(id.Value, name, replica.State, replica.Status.Progress, busy.Contains(id.Value), null);
         List<MapModel> all = [.. stages, .. whole];
         return new(row.Id, row.Kind, row.HostName, row.State)
         {

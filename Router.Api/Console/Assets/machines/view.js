@@ -14,12 +14,13 @@ import { showPairing, startPairing } from "./pairing.js";
 import { startRevoke } from "./revoke.js";
 
 const every = 2000, everyMember = 30_000;   // ms between two looks at the machines, and at who is at this browser
+const everyAsleep = 10_000;   // ms between two questions to governance while the mesh sleeps
 const size = 50;
 const failures = { router: "", governance: "" };
 let machines = [], gateways = new Map(), pages = null;
 let begun = 0, memberSeen = -Infinity, isAskingGovernance = false;
 let hosts = {}, chosen = "";   // the workers' host names, and a machine whose row is yet to be shown
-let settledFor = null;   // the rows for which governance has answered during this sleep
+let restUntil = 0;
 
 export function startMachines() {
   const anew = () => {
@@ -35,7 +36,7 @@ export function startMachines() {
   });
   onWanted("machines", $("machine-search"));
   const lookAgain = whileShown("machines", look, async () => {
-    [memberSeen, settledFor] = [-Infinity, null];
+    [memberSeen, restUntil] = [-Infinity, 0];
     await loadSigner();
   });
   startMap(id => {
@@ -86,18 +87,17 @@ function draw({ machines: listed, total, totals, governed, worker_hosts: workerH
   $("not-governed").hidden = governed;
 }
 
-/** A sleeping mesh has no news: a machine that comes, goes or asks to join wakes it. */
+/** A sleeping mesh is seldom asked: a machine that asks to join wakes it. */
 async function askGovernance(isAsleep) {
-  const only = machines.filter(({ kind }) => kind === "joined").map(({ name }) => name).join(",");
-  if (isAskingGovernance || (isAsleep && settledFor === only)) return;
+  if (isAskingGovernance || (isAsleep && performance.now() < restUntil)) return;
   isAskingGovernance = true;
-  settledFor = null;
   try {
+    const only = machines.filter(({ kind }) => kind === "joined").map(({ name }) => name).join(",");
     const isDue = isAsleep ? memberSeen < 0 : performance.now() - memberSeen > everyMember;
     const [known, pairing, owner] = await Promise.all([get(`/governance/machines?${new URLSearchParams({ only: only || "," })}&wake=false`),
       get("/governance/pairing?wake=false"), get("/governance/owner?wake=false"), isDue && refresh()]);
     if (isDue) memberSeen = performance.now();
-    if (isAsleep && pairing.knocks.length === 0) settledFor = only;   // a request to join expires without waking anything
+    restUntil = isAsleep ? performance.now() + everyAsleep : 0;
     gateways = new Map(known.machines.map(machine => [machine.name, [...new Set(machine.gateways.map(name => hosts[name] ?? name))]]));
     showMachines(machines, gateways);
     showPairing(pairing, known.gateways.length > 0, owner.member);

@@ -73,6 +73,7 @@ function draw() {
 function inWords(flows, name) {
   const some = (parts, comma) => parts.slice(0, maxTold).join(comma) + (parts.length > maxTold ? ` and ${parts.length - maxTold} more` : "");
   const targets = origin => flows.filter(({ from }) => from === origin).map(({ to }) => name(to));
-  const ways = [...new Set(flows.map(({ from }) => from))].map(from => `from ${name(from)} to ${some(targets(from), ", ")}`);
+  const source = id => id === map.nodes[0].id ? "apps" : name(id);
+  const ways = [...new Set(flows.map(({ from }) => from))].map(from => `from ${source(from)} to ${some(targets(from), ", ")}`);
   return ways.length === 0 ? "No requests now." : `Requests ${some(ways, "; ")}.`;
 }

@@ -3,7 +3,7 @@
 import { keep } from "../governance/render.js";
 import { shape } from "../page/dom.js";
 
-const drop = 18, radius = 10;   // px: how far above a row its line runs, and how round a corner is
+const drop = 26, radius = 10;   // px: how far above a row its line runs, and how round a corner is
 
 export const wires = shape("svg", { class: "wires", "aria-hidden": "true" });
 

@@ -17,7 +17,8 @@ public sealed class MapPageTests(Browser browser, ITestOutputHelper output) : Co
     }
 
     [SkippableTheory]
-    [InlineData(1400, ColorScheme.Light), InlineData(1400, ColorScheme.Dark), InlineData(390, ColorScheme.Light), InlineData(390, ColorScheme.Dark)]
+    [InlineData(1400, ColorScheme.Light), InlineData(1400, ColorScheme.Dark)]
+    [InlineData(390, ColorScheme.Light), InlineData(390, ColorScheme.Dark)]
     public async Task Machines_and_chains_are_drawn_and_only_a_request_moves_anything(int width, ColorScheme scheme)
     {
         var page = await ShowAsync(width, scheme);
@@ -29,7 +30,7 @@ public sealed class MapPageTests(Browser browser, ITestOutputHelper output) : Co
         Assert.Equal(0, await MovingAsync(page));
 
         var (release, asking) = (_house!.Hold(), _house.AskAsync("big"));
-        await Expect(page.Locator("#map .told")).ToHaveTextAsync($"Requests from {hosts[0]} to {hosts[0]}, attic.");
+        await Expect(page.Locator("#map .told")).ToHaveTextAsync($"Requests from apps to {hosts[0]}, attic.");
         Assert.Equal(3, await MovingAsync(page));   // into the home, out to attic, and along the chain
         await page.EmulateMediaAsync(new() { ReducedMotion = ReducedMotion.Reduce });
         Assert.Equal(0, await MovingAsync(page));
@@ -91,7 +92,8 @@ public sealed class MapPageTests(Browser browser, ITestOutputHelper output) : Co
         await Expect(page.Locator("#machine-pages .hint")).ToHaveTextAsync("751–800 of 1,004");
     }
 
-    private static Task<int> MovingAsync(IPage page) => page.Locator("#map").EvaluateAsync<int>("map => map.getAnimations({ subtree: true }).length");
+    private static Task<int> MovingAsync(IPage page) =>
+        page.Locator("#map").EvaluateAsync<int>("map => map.getAnimations({ subtree: true }).length");
 
     private async Task<IPage> ShowAsync(int width = 1400, ColorScheme scheme = ColorScheme.Light)
     {
