@@ -7,11 +7,11 @@ using Router.Api.Http.Live;
 namespace Router.Api.Admin;
 
 /// <summary>Notes which replicas an answer goes to. It observes no choice, so a token costs nothing more.</summary>
-internal sealed class LiveRequestFilter(LiveRequests live, IHttpContextAccessor http) : IAnswerFilter
+internal sealed class LiveRequestFilter(LiveRequests live) : IAnswerFilter
 {
     public async Task RunAsync(AnswerRun run, IAnswerSink sink, AnswerStep next, CancellationToken cancellationToken)
     {
-        using var entry = live.Begin(run.Plan.Settings.Kind == RequestKind.Background ? null : http.HttpContext);
+        using var entry = live.Begin(isBackground: run.Plan.Settings.Kind == RequestKind.Background);
         run.AddObserver(new Observer(entry));
         await next(run, sink, cancellationToken);
     }

@@ -11,7 +11,7 @@ internal sealed record LiveRequest(string? Door, bool IsRunning, IReadOnlyList<(
 /// Where requests came from, and which replicas they went to. It knows no text and no key.
 /// Those that have ended stay for a while, so that a reader misses no short one. Safe for concurrent use.
 /// </summary>
-internal sealed class LiveRequests(TimeProvider time)
+internal sealed class LiveRequests(IHttpContextAccessor http, TimeProvider time)
 {
     private const int MaxEnded = 1024;
     private static readonly TimeSpan MaxAge = TimeSpan.FromSeconds(30);
@@ -25,13 +25,14 @@ internal sealed class LiveRequests(TimeProvider time)
     /// <summary>Follows a request until its response ends. Call the result with each replica that is asked.</summary>
     public static Action<ExpertId> Follow(HttpContext context)
     {
-        var entry = context.RequestServices.GetRequiredService<LiveRequests>().Begin(context);
+        var entry = context.RequestServices.GetRequiredService<LiveRequests>().Begin(isBackground: false);
         context.Response.RegisterForDispose(entry);
         return entry.Add;
     }
 
-    /// <param name="context">Null for the router's own work.</param>
-    public Entry Begin(HttpContext? context) => new(this, context is null ? null : DoorRequests.MachineOf(context));
+    /// <param name="isBackground">Such work may outlive the HTTP request that has caused it, so that request is not read.</param>
+    public Entry Begin(bool isBackground) =>
+        new(this, !isBackground && http.HttpContext is { } context ? DoorRequests.MachineOf(context) : null);
 
     /// <summary>Completes when the revision is another one.</summary>
     public Task ChangeAfter(int revision)

@@ -98,7 +98,7 @@ async function askGovernance(isAsleep) {
       get("/governance/pairing?wake=false"), get("/governance/owner?wake=false"), isDue && refresh()]);
     if (isDue) memberSeen = performance.now();
     restUntil = isAsleep ? performance.now() + everyAsleep : 0;
-    gateways = new Map(known.machines.map(machine => [machine.name, [...new Set(machine.gateways.map(name => hosts[name] ?? name))]]));
+    gateways = new Map(known.machines.map(machine => [machine.name, hostsOf(machine.gateways)]));
     showMachines(machines, gateways);
     showPairing(pairing, known.gateways.length > 0, owner.member);
     showGateways(known);
@@ -109,6 +109,13 @@ async function askGovernance(isAsleep) {
     fail("governance", `Governance is unavailable: ${words(error)}`);
   }
   isAskingGovernance = false;
+}
+
+/** None where the mesh runs on one computer: there is no other way in, and a worker that runs no models is not listed with its host. */
+function hostsOf(workers) {
+  const all = [...new Set(Object.values(hosts))];
+  const isOneComputer = all.length === 1 && !Object.hasOwn(hosts, all[0]);
+  return isOneComputer ? [] : [...new Set(workers.map(name => hosts[name] ?? name))];
 }
 
 function fail(part, text) {

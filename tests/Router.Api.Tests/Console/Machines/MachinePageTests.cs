@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Playwright;
 using Router.Api.Features.Audits;
+using Router.Api.Tests.Admin;
 using Router.Api.Tests.Console.Governance;
 using static Microsoft.Playwright.Assertions;
 
@@ -61,6 +62,18 @@ public sealed class MachinePageTests : GovernanceTest
         await Router.JoinAsync(new JoinedReplica("attic", IsOwn: true));
         await Expect(Row(page, "attic")).ToContainTextAsync("worker-2");
         await Expect(button).ToBeFocusedAsync();
+    }
+
+    [SkippableFact]
+    public async Task Gateways_are_named_by_their_computers_and_only_where_there_are_several()
+    {
+        await Router.JoinAsync(new JoinedReplica("sam"));
+        Router.Experts.Workers = [Household.Worker("worker-1", "desktop", "here")];
+        _machines.Joined = [new("sam", false, ["sam"], "worker-1", "worker-2")];
+        var via = Row(await ShowAsync(await OpenAsync()), "sam").Locator(".gateways");
+        await Expect(via).ToBeEmptyAsync();
+        Router.Experts.Workers = [.. Router.Experts.Workers, Household.Worker("worker-2", "cellar", "there")];
+        await Expect(via).ToHaveTextAsync("via desktop, cellar");
     }
 
     [SkippableFact]

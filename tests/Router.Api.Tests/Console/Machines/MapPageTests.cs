@@ -79,7 +79,7 @@ public sealed class MapPageTests(Browser browser, ITestOutputHelper output) : Co
         var (page, router) = (await ShowAsync(), _house!.Router);
         await router.JoinAsync([.. Enumerable.Range(1, 1000).Select(i => new JoinedReplica($"m{i}", "alpha", true) { IsAway = i % 10 == 0 })]);
         router.Experts.Workers = [.. router.Experts.Workers, Household.Worker("far", Markup, "far")];
-        router.Experts["m777"].Load.AddTokens(1);
+        router.Experts["m777"].Load.AddSessions(1);
         await Expect(page.Locator("#map .host")).ToContainTextAsync([Markup, "m777", "992 others"]);
         var (bytes, elements) = ((await router.Client.GetByteArrayAsync("/mesh/map")).Length, await page.Locator("#map *").CountAsync());
         output.WriteLine($"{bytes} bytes, {elements} elements");
