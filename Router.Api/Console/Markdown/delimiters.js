@@ -13,6 +13,7 @@ const isTex = tex => /[\\^_=]/.test(tex) || /\w/.test(tex) && !/[a-z]{3}(?![a-z]
 function isBetweenDollars(tex, before, after) {
   if (/^\s\d/.test(tex) && /^ \d/.test(after)) return false;   // $ 5 or $ 6
   if (/[A-Za-z\d$]$/.test(before)) return false;   // US$ 5, 5$
+  if (/^\d[^\\^_=+<>]*$/.test(tex) && /[\s(]\p{L}{2}/u.test(tex)) return false;   // $5 (in US$)
   if (/^[,;:)\]"'/?]|(?<![\\^_]|\\right)[/:;=(["–-]$/.test(tex.trim()) && tex.length > 1) return false;   // $(pwd)/$(date), "$a" "$@"
   if (/^\s/.test(tex) !== /\s$/.test(tex)) return false;   // $5 and $ 10
   if (/^\s/.test(tex)) return !/\d\s$/.test(before) && !/[+,]\s+$/.test(tex) && isTex(tex);   // 5 $ or 6 $
