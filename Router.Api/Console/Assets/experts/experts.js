@@ -94,7 +94,7 @@ export async function refresh() {
     say(status.experts_known === 1 && available === 1 ? "1 model" : `${available} of ${count(status.experts_known, "model")}${loaded}`,
       `${replicas}K = ${status.ensemble.k}, ${status.ensemble.gate} gate, ${status.ensemble.mix} mix`, status.status);
   } catch (error) {
-    say(error.status === 401 ? "This router needs an API key: see Settings." : error.message, "", "away");
+    say(error.status === 401 ? "This router needs an API key: see Settings, or run “mesh open”." : error.message, "", "away");
     return;
   }
   show();
