@@ -91,5 +91,7 @@ function table({ header, rows, align, raw }, links) {
     { tag: "tbody", children: () => rows.map(cells => row(cells, "td")) },
   ];
   const attributes = { class: "rows", tabindex: 0, role: "group", "aria-label": "Table" };
-  return { tag: "div", attributes, children: () => [{ tag: "table", children }] };
+  // A long table gets columns of equal width, or each new row would have all others measured again.
+  const layout = rows.length > 200 && header.length <= 6 ? { "data-long": "" } : {};
+  return { tag: "div", attributes, children: () => [{ tag: "table", attributes: layout, children }] };
 }

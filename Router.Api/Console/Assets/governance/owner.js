@@ -36,8 +36,14 @@ export async function apply(operation, reason) {
   return decide(hash, "approve");
 }
 
+/** One order for each member who halted: if two of three did, no two may sign for both. */
 export async function resume() {
   const { mesh, halts } = state.status;
+  for (const name of new Set(halts.map(halt => halt.requester))) await end(mesh, halts.filter(halt => halt.requester === name));
+  return "Resumed.";
+}
+
+async function end(mesh, halts) {
   const [first, second] = heldMembers().filter(({ name, roles }) =>
     roles.some(role => ["approver", "oncall", "admin"].includes(role)) && !halts.some(halt => halt.requester === name));
   if (!second) throw new Error("Resuming needs two members who did not halt, and the data folder does not have two such keys.");
@@ -45,8 +51,7 @@ export async function resume() {
   const note = `${await signed(text, first.name)}${parse(await signed(text, second.name)).signatures[0].line}\n`;
   for (let tries = 1; ; tries++) {
     try {
-      await send("/governance/resume", note);
-      return "Resumed.";
+      return await send("/governance/resume", note);
     } catch (error) {
       // A new halt is first recorded, and then it undoes the last changes.
       if (!["not_found", "too_early"].includes(error.code) || tries === undoTries) throw error;

@@ -56,13 +56,7 @@ class View extends Box {
     this.drawSoon();
   }
 
-  /** Formulas change the height, so a log that was at its end is kept there. */
   drawSoon() {
-    this.nextFrame ||= requestAnimationFrame(() => {
-      const log = this.node.closest("#log");
-      const isAtEnd = log && log.scrollHeight - log.scrollTop - log.clientHeight < 8;
-      this.draw();
-      if (isAtEnd) log.scrollTop = log.scrollHeight;
-    });
+    this.nextFrame ||= requestAnimationFrame(() => this.draw());
   }
 }

@@ -14,7 +14,7 @@ const standings = { running: "running", halted: "halted: no runs start until the
 export const showAgent = status => fill($("agent"), status, () => [facts({
   Agent: status.enabled ? `on, as ${status.member}` : "off",
   Mesh: standings[status.mesh] ?? status.mesh,
-  Model: `${status.model} of ${status.endpoint}`,
+  Model: `${status.model} (on ${status.endpoint})`,
   "Next run": status.next_seconds === undefined ? "manual only" : `in ${length(status.next_seconds)}`,
   "Budget per run": `${count(status.budget.calls, "call")}, ${count(status.budget.tokens, "token")}, ${length(status.budget.seconds)}`,
   "In progress": count(status.open.length, "run"),

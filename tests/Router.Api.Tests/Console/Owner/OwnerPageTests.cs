@@ -67,6 +67,8 @@ public sealed class OwnerPageTests(Browser browser, ServedMesh mesh) : ConsoleTe
         await page.Locator("#halt").ClickAsync();
         await Button(page, "Halt now").ClickAsync();
         await Expect(page.Locator("#halted")).ToContainTextAsync("by ada");
+        await mesh.RunAsync("halt", "--reason", "A second halt", "--as", "ben", "--yes");
+        await page.ReloadAsync();
         await Button(page, "Resume the mesh").ClickAsync();
         await Expect(page.Locator("#announce")).ToHaveTextAsync("Resumed.");
         await Expect(page.Locator("#halted")).ToBeHiddenAsync();
@@ -93,6 +95,25 @@ public sealed class OwnerPageTests(Browser browser, ServedMesh mesh) : ConsoleTe
         await Button(page, "Remove arithmetic").ClickAsync();
         await Button(page, "Remove").ClickAsync();
         await Expect(page.Locator("#model-rows [data-id=arithmetic]")).ToHaveCountAsync(0);
+    }
+
+    [SkippableFact]
+    public async Task The_owner_downloads_a_model_and_removes_it_with_its_file()
+    {
+        mesh.Hub.Add("acme/Heron-GGUF", "heron-Q8_0.gguf", await File.ReadAllBytesAsync(Checkout.Model("unix")));
+        var page = await SignInAsync("models");
+        await page.Locator("#hub-name").FillAsync("acme/Heron-GGUF");
+        await Button(page, "Add").ClickAsync();
+        var row = page.Locator("#model-rows tr", new() { HasText = "heron" });
+        await Expect(row).ToContainTextAsync("parameters");
+        Assert.NotEmpty(Downloads());
+        await row.Locator(".remove").ClickAsync();
+        await Button(page, "Remove").ClickAsync();
+        await Expect(page.Locator("#models-told")).ToContainTextAsync("Removed");
+        await Expect(row).ToHaveCountAsync(0);
+        Assert.Empty(Downloads());
+
+        string[] Downloads() => Directory.GetFiles(mesh.Variables["HF_HOME"], "*.gguf", SearchOption.AllDirectories);
     }
 
     [SkippableFact]
@@ -132,6 +153,7 @@ public sealed class OwnerPageTests(Browser browser, ServedMesh mesh) : ConsoleTe
     }
 
     [SkippableTheory, InlineData(390, ColorScheme.Light), InlineData(1400, ColorScheme.Dark)]
+    [InlineData(390, ColorScheme.Dark), InlineData(1400, ColorScheme.Light)]
     public async Task The_owners_pages_are_accessible_and_fit(int width, ColorScheme scheme)
     {
         var page = await SignInAsync("chat", null, scheme, width);

@@ -1,5 +1,6 @@
 using Mesh.Platform.Keys;
 using Mesh.Testing;
+using Mesh.Testing.Hub;
 using Mesh.Testing.Sidecars;
 
 namespace Router.Api.Tests.Console.Owner;
@@ -32,6 +33,8 @@ public sealed class ServedMesh : IAsyncLifetime, IDisposable
         };
     }
 
+    public StandInHub Hub { get; private set; } = null!;
+
     public string Data => _data.Path;
     public Dictionary<string, string> Variables { get; }
     public Uri Address => new($"http://127.0.0.1:{_ports[0]}/");
@@ -53,9 +56,18 @@ public sealed class ServedMesh : IAsyncLifetime, IDisposable
         return said;
     }
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public async Task InitializeAsync()
+    {
+        Hub = await StandInHub.StartAsync();
+        (Variables["HF_ENDPOINT"], Variables["HF_HOME"]) = (Hub.Url, Path.Combine(Data, "downloads"));
+    }
 
-    public Task DisposeAsync() => OperatingSystem.IsLinux() ? RunAsync("down") : Task.CompletedTask;
+    public async Task DisposeAsync()
+    {
+        if (OperatingSystem.IsLinux())
+            await RunAsync("down");
+        await Hub.DisposeAsync();
+    }
 
     public void Dispose() => _data.Dispose();
 }

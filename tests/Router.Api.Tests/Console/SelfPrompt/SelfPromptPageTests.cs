@@ -23,7 +23,7 @@ public sealed class SelfPromptPageTests(Browser browser) : ConsoleTest(browser)
     public async Task How_the_agent_stands_is_told()
     {
         var page = await VisitAsync();
-        foreach (var told in new[] { "on, as self", "running", "mesh of the mesh", "in 1\u00a0h 30\u00a0min", "200 calls, 400,000 tokens, 30\u00a0min", "0 runs" })
+        foreach (var told in new[] { "on, as self", "running", "mesh (on the mesh)", "in 1\u00a0h 30\u00a0min", "200 calls, 400,000 tokens, 30\u00a0min", "0 runs" })
             await Expect(page.Locator("#agent")).ToContainTextAsync(told);
         await Expect(page.Locator("#no-runs")).ToBeVisibleAsync();
         await Expect(page.Locator("#no-report")).ToBeVisibleAsync();
