@@ -12,7 +12,8 @@ public sealed class OneModelTests(Browser browser) : ConsoleTest(browser)
     public async Task One_real_model_is_one_entry_writes_plain_text_and_continues_where_it_was_cut_off()
     {
         var catalogue = Path.Combine(Data, "catalog.json");
-        var entry = new { name = "heron", path = Checkout.Model("generalist"), aliases = new[] { "bird" }, replicas = 2 };
+        var entry = new { name = "heron", path = Path.Combine(Data, "heron.gguf"), aliases = new[] { "bird" }, replicas = 2 };
+        File.Copy(Checkout.Model("generalist"), entry.path);
         await File.WriteAllTextAsync(catalogue, JsonSerializer.Serialize(new { experts = new[] { entry } }));
         await using var router = await WholeRouter.StartAsync(catalogue);
         await router.AskAsync("/v1/completions", new { prompt = "The", max_tokens = 1 });

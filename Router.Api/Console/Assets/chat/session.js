@@ -58,6 +58,7 @@ function show(other, key) {
 
 /** Takes in what another tab or an import did to the conversation in view. */
 async function catchUp({ id, isElsewhere }) {
+  await loading;
   const shown = current;
   if (shown.messages.length === 0 || (id && (id !== shown.id || !isElsewhere))) return;
   const stored = await load(shown.id).catch(() => shown);
