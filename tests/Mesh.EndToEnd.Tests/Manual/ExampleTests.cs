@@ -9,8 +9,9 @@ public sealed class ExampleTests
 {
     private static readonly string Base = Path.Combine(Checkout.Shared, "models", "smollm2-135m-instruct.Q4_1.gguf");
 
-    /// <summary>How such commands begin. The build has run the first two, and the tests of archives run the others.</summary>
-    private static readonly string[] RunElsewhere = ["dotnet test", "dotnet build tools/mesh", "sh install.sh", "mesh run"];
+    /// <summary>How such commands begin. The build has run the first two. The tests of archives, the owner and coding tools run the others.</summary>
+    private static readonly string[] RunElsewhere =
+        ["dotnet test", "dotnet build tools/mesh", "sh install.sh", "mesh run", "mesh open", "mesh launch"];
 
     [SkippableTheory]
     [InlineData("README.md")]
