@@ -141,6 +141,14 @@ public sealed record ExpertStatus
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool WasEvicted { get; init; }
 
+    /// <summary>Its host follows a <see cref="ModelTuning"/>. An earlier release does not.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool TakesTuning { get; init; }
+
+    /// <summary>Its KV cache has outgrown the GPU, and lies in main memory.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool CacheInRam { get; init; }
+
     /// <summary>Its joined machine is connected to no gateway.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsAway { get; init; }

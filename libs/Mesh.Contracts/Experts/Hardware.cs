@@ -31,6 +31,10 @@ public sealed record Offload(string Device, int GpuLayers, int Layers, long GpuB
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int CpuExpertLayers { get; init; }
 
+    /// <summary>Tokens whose cache is part of <see cref="GpuBytes"/>. 0 from an earlier release.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int CacheTokens { get; init; }
+
     /// <summary>The CPU only looks up the input.</summary>
     [JsonIgnore]
     public bool IsWhole => GpuLayers == Layers && CpuExpertLayers == 0;

@@ -94,6 +94,10 @@ public sealed record ModelCard
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long BytesPerToken { get; init; }
 
+    /// <summary>What a <c>q8_0</c> cache would save for each token. 0 where it has one, or cannot have one.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long SmallCacheSaving { get; init; }
+
     /// <summary>Single-session decode speed in tokens per second, guessed from one decode at load. <see cref="ExpertStatus.Speed"/> has what is measured since.</summary>
     public required float TokensPerSecond { get; init; }
 

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using Mesh.Contracts.Labels;
 using Mesh.Governance.Operations;
@@ -15,6 +16,10 @@ public sealed record Proposal(string Mesh, string Proposer, Operation Operation,
 
     /// <summary>Longest that a value is promoted for.</summary>
     public const int MostPromotionDays = 366;
+
+    /// <summary>Whoever approves it also lets its proposer undo it with an <see cref="EndTrial"/>. Format 20.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Trial { get; init; }
 
     static string IAct<Proposal>.Kind => "proposal";
 

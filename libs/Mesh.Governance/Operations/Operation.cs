@@ -33,6 +33,8 @@ public enum Domain
 [JsonDerivedType(typeof(SetReplicas), "set_replicas")]
 [JsonDerivedType(typeof(SetExamples), "set_examples")]
 [JsonDerivedType(typeof(SetVoters), "set_voters")]
+[JsonDerivedType(typeof(TuneModels), "tune_models")]
+[JsonDerivedType(typeof(EndTrial), "end_trial")]
 [JsonDerivedType(typeof(SetPhase), "set_phase")]
 [JsonDerivedType(typeof(SetLearning), "set_learning")]
 [JsonDerivedType(typeof(IgnoreFeedback), "ignore_feedback")]
@@ -106,10 +108,21 @@ public sealed record SetExamples(ExpertId Expert, IReadOnlyList<string> Examples
 /// <summary>Makes these experts the only members of the default ensemble. An empty list leaves the choice to the routers again. Format 11.</summary>
 public sealed record SetVoters(IReadOnlyList<ExpertId> Experts) : Operation
 {
-    public bool Equals(SetVoters? other) => other is not null && (Experts ?? []).SequenceEqual(other.Experts ?? []);
+    /// <summary>A named ensemble instead. These of its experts stay; an empty list means all again. Format 20.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Ensemble { get; init; }
+
+    public bool Equals(SetVoters? other) => other is not null && Ensemble == other.Ensemble && (Experts ?? []).SequenceEqual(other.Experts ?? []);
 
     public override int GetHashCode() => Experts?.Count ?? 0;
 }
+
+/// <summary>Changes the named settings of these experts. An entry that names none removes all of its expert's. Format 20.</summary>
+public sealed record TuneModels(IReadOnlyList<ModelTuning> Models) : Operation;
+
+/// <summary>Undoes a change that was approved as a trial. Its proposer needs no votes for that. Format 20.</summary>
+/// <param name="Proposal">The hash of the trial.</param>
+public sealed record EndTrial(string Proposal) : Operation;
 
 public sealed record SetPhase(int Phase) : PoolOperation;
 
