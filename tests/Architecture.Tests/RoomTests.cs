@@ -18,6 +18,7 @@ public sealed class RoomTests
         ["Mesh.Ensemble"] = ["Mesh.Contracts"],
         ["Mesh.Pools"] = ["Mesh.Ensemble", "Mesh.Training", "Mesh.Chat", "Mesh.Platform"],
         ["Mesh.Serving"] = ["Mesh.Pools"],
+        ["Mesh.Diagnosis"] = ["Mesh.Pools", "Mesh.Governance"],
         ["Mesh.Memory"] = [],
         ["Mesh.Ledger"] = ["Mesh.Platform"],
         ["Mesh.Servers"] = ["Mesh.Platform"],
@@ -34,7 +35,7 @@ public sealed class RoomTests
         ["Protocols"] = (["Settings", "Http"], ["Mesh.Serving", "Mesh.Platform", "Mesh.Hub"]),
         ["Protocols/Grpc"] = (["Settings", "Http"], ["Mesh.Pools", "Mesh.Governance.Http"]),
         ["Features"] = (["Settings", "Http"], ["Mesh.Serving", "Mesh.Governance.Http", "Mesh.Fieldprint", "Mesh.Memory"]),
-        ["Admin"] = (["Settings", "Http", "Protocols", "Features"], ["Mesh.Serving", "Mesh.Governance.Http", "Mesh.Hub"]),
+        ["Admin"] = (["Settings", "Http", "Protocols", "Features"], ["Mesh.Serving", "Mesh.Governance.Http", "Mesh.Hub", "Mesh.Diagnosis"]),
         // A machine's router has other stores than the home's.
         ["Local"] = (["Settings", "Http", "Workers", "Protocols", "Features"], ["Mesh.Pools", "Mesh.Governance.Http"]),
         // The page gets the ensemble's settings and the models' short names as modules.

@@ -25,7 +25,7 @@ public enum CauseKind { Eviction, KeepAlive, ChangingPrompt, LostCache, Queue, L
 /// <param name="Text">What to do, in sentences.</param>
 public sealed record Cure(string Text)
 {
-    /// <summary>The mesh has changed since, and the same requests would not lose this time again.</summary>
+    /// <summary>Later requests have not lost this time, and no further change would help.</summary>
     public bool Done { get; init; }
 
     /// <summary>Null where only a person can do it, or where no change helped in the replay.</summary>

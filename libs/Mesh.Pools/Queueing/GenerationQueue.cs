@@ -14,6 +14,9 @@ public sealed class GenerationQueue(QueueLimits limits, BackgroundPace backgroun
     /// <summary>As of now.</summary>
     public QueueLimits Limits => _slots.Limits;
 
+    /// <summary>With one replica.</summary>
+    public QueueLimits BaseLimits => limits;
+
     public BackgroundPace Background => background;
     public Shutdown Shutdown => shutdown;
 

@@ -30,6 +30,13 @@ public sealed record QueueLimits(int MaxConcurrent, int MaxQueued, TimeSpan Queu
         var (replicas, writers) = (1, 0);
         foreach (var expert in peers.Experts)
             (replicas, writers) = (Math.Max(replicas, expert.Count(peer => !peer.OnlyByName)), writers + expert.Count(peer => peer is { Writes: true, OnlyByName: false }));
+        return For(replicas, writers);
+    }
+
+    /// <param name="replicas">Of the expert that has most, 1 or more.</param>
+    /// <param name="writers">The pool's replicas that write text.</param>
+    public QueueLimits For(int replicas, int writers)
+    {
         var factor = Math.Min(Math.Max(replicas, writers / WritersAsOne), MaxFactor);
         return this with { MaxConcurrent = MaxConcurrent * factor, MaxQueued = QueuedGrows ? Math.Min(MaxQueued * factor, MaxGrownQueue) : MaxQueued };
     }
