@@ -37,6 +37,7 @@ internal static class MachineStatus
             ? new(Math.Clamp(download.Done, 0, MostBytes), Math.Clamp(download.Total, 0, MostBytes)) { Libraries = Line(download.Libraries, MostNameLength) }
             : null,
         Model = told.Model is { } card ? CleanCard(card, machine) : null,
+        CacheInRam = told.CacheInRam,
         ActiveSessions = Math.Clamp(told.ActiveSessions, 0, MostCount),
         Speed = told.Speed is { } speed
             ? new(Clamp(speed.TokensPerSecond, MostSpeed), Clamp(speed.PromptTokensPerSecond, MostSpeed), Math.Clamp(speed.Threads, 0, MostCount))

@@ -53,7 +53,10 @@ public sealed partial class ModelRunner
                     return;
                 }
             }
-            expert.Loaded(await (loader.IsPrepared(spec) ? LoadAsync(expert, spec, most) : InTurnAsync(_loads, () => LoadAsync(expert, spec, most), expert.Stopping)));
+            var loaded = await (loader.IsPrepared(spec) ? LoadAsync(expert, spec, most)
+                : InTurnAsync(_loads, () => LoadAsync(expert, spec, most), expert.Stopping));
+            loaded.WatchCache(OnChanged);
+            expert.Loaded(loaded);
         }
         catch (OperationCanceledException) when (expert.Stopping.IsCancellationRequested)
         {

@@ -24,7 +24,7 @@ public sealed partial class ModelRunner(
     private StatusFeed? _feed;
     private bool _draining;
 
-    /// <summary>Completes when the next loading or unloading has ended.</summary>
+    /// <summary>Completes when the next loading or unloading has ended, or a KV cache has moved.</summary>
     public Task Changed => Volatile.Read(ref _changed).Task;
 
     private StatusFeed Feed => _feed ?? LazyInitializer.EnsureInitialized(ref _feed, () => new(List, time));

@@ -83,11 +83,14 @@ public sealed class CacheTests
         gpu.Model.Plan.GpuCache!.Hold(plan.FirstCells, plan.FirstSequences);
         using var others = claims.Add(device.Id, GpuDevice.BudgetOf(device.TotalBytes, 0) - claims.On(device.Id));
 
+        var moves = new List<bool>();
+        gpu.WatchCache(() => moves.Add(gpu.CacheInRam));
         using (var longChat = new Chat(gpu))
             await longChat.AddAsync(Chat.Text("scripture", plan.FirstCells + 1));
         Assert.True(SaysMainMemory(log));
         using var shortChat = new Chat(gpu);
         await shortChat.AddAsync(Chat.Text("scripture", 34, skip: 100));
+        Assert.Equal([true, false], moves);
 
         Assert.Equal("The KV cache is on the GPU again.", log.Collector.GetSnapshot().Last(line => line.Message.Contains("KV cache", StringComparison.Ordinal)).Message);
         await Band.AssertWithinAsync(shortChat.Steps, cpu);

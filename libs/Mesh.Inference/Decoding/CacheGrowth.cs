@@ -30,6 +30,12 @@ internal sealed partial class CacheGrowth(ModelPlan plan, CacheBudget budget, Gp
     /// <summary>Where the next cache is made.</summary>
     public bool IsOnGpu => gpu is not null && !_hasLeftGpu;
 
+    /// <summary>May be read by any thread.</summary>
+    public bool HasLeftGpu => Volatile.Read(ref _hasLeftGpu);
+
+    /// <summary>Is called when <see cref="HasLeftGpu"/> has changed.</summary>
+    public Action? OnMoved { get; set; }
+
     /// <summary>The cells that it would grow to for so many tokens; those that it has where it cannot or need not grow.</summary>
     public int CellsFor(int tokens)
     {
@@ -82,6 +88,7 @@ internal sealed partial class CacheGrowth(ModelPlan plan, CacheBudget budget, Gp
         {
             _hasLeftGpu = false;
             LogBackOnGpu(logger);
+            OnMoved?.Invoke();
         }
         Claim(cells, sequences);
         return (cells, sequences);
@@ -127,6 +134,7 @@ internal sealed partial class CacheGrowth(ModelPlan plan, CacheBudget budget, Gp
     {
         LogLeftGpu(logger, cells);
         _hasLeftGpu = true;
+        OnMoved?.Invoke();
     }
 
     [LoggerMessage(EventId = 4, Level = LogLevel.Warning, Message = "The GPU has no room for a KV cache of {Cells} tokens. "

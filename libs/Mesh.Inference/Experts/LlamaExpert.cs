@@ -109,6 +109,16 @@ public sealed class LlamaExpert : IExpertChannel, IAsyncDisposable
     public long UsedBytes => Card.MemoryBytes + _lanes.Sum(lane => lane.Context.GrownBytes) + (_store?.KeptBytes ?? 0)
         + (Images is { ProcessId: > 0 } ? Card.Projector!.MemoryBytes : 0);
 
+    /// <inheritdoc cref="ExpertStatus.CacheInRam"/>
+    public bool CacheInRam => _lanes.Any(lane => lane.Context.Growth.HasLeftGpu);
+
+    /// <param name="onMoved">Is called when <see cref="CacheInRam"/> may have changed, before the step that caused it is computed.</param>
+    public void WatchCache(Action onMoved)
+    {
+        foreach (var lane in _lanes)
+            lane.Context.Growth.OnMoved = onMoved;
+    }
+
     /// <summary>Tokens computed since the expert was loaded; one read from the cache is none.</summary>
     public long DecodedTokens => _lanes.Sum(lane => lane.Loop.DecodedTokens);
 

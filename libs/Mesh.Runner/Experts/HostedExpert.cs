@@ -30,7 +30,7 @@ public sealed class HostedExpert : IProgress<float>
     private volatile Phase _phase;
     private volatile bool _draining, _isTooLarge;
     private float _progress;
-    private long _touched, _stepped, _missingBytes;
+    private long _touched, _stepped, _steps, _missingBytes;
     private int _streams, _links, _embeddings;
 
     /// <param name="before">The one whose place it takes. What is known of the same model stays known.</param>
@@ -174,6 +174,7 @@ public sealed class HostedExpert : IProgress<float>
             Model = state == ExpertState.Refused || (IsFetching && _phase is Phase.Inspecting or Phase.Freeing) ? null : Card,
             Speed = _backend?.Speed,
             ActiveSessions = _backend?.ActiveSessions ?? 0,
+            CacheInRam = _backend?.CacheInRam ?? false,
             Alignment = _backend?.Alignment,
             Memory = Memory,
             Computer = Computer,
@@ -194,6 +195,10 @@ public sealed class HostedExpert : IProgress<float>
         {
             var now = _time.GetTimestamp();
             if (_time.GetElapsedTime(Interlocked.Exchange(ref _stepped, now), now) >= ActiveTime)
+                _steps = 0;
+            // The record of a short answer needs the times of a chain sooner than the feed's pace brings them.
+            var step = Interlocked.Increment(ref _steps);
+            if (step == 1 || (step is 3 or 8 or 32 && backend is ISplitBackend))
                 OnChanged();
             return backend.StepAsync(request, reply, cancellationToken);
         }

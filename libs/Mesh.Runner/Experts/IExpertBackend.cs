@@ -21,6 +21,12 @@ public interface IExpertBackend : IAsyncDisposable
     /// <inheritdoc cref="ExpertStatus.UsedBytes"/>
     long UsedBytes => Card.MemoryBytes;
 
+    /// <inheritdoc cref="ExpertStatus.CacheInRam"/>
+    bool CacheInRam => false;
+
+    /// <inheritdoc cref="LlamaExpert.WatchCache"/>
+    void WatchCache(Action onMoved) { }
+
     /// <summary>How long a step has been under way without any progress, as seen by those who ask every second or so.</summary>
     TimeSpan Stalled => TimeSpan.Zero;
 

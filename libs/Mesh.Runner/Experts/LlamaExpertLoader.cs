@@ -174,6 +174,10 @@ public sealed class LlamaExpertLoader : IExpertLoader, IDisposable
 
         public long UsedBytes => expert.UsedBytes;
 
+        public bool CacheInRam => expert.CacheInRam;
+
+        public void WatchCache(Action onMoved) => expert.WatchCache(onMoved);
+
         public TimeSpan Stalled => expert.Stalled;
 
         public Task Broken => expert.Broken;
