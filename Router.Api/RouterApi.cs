@@ -16,8 +16,9 @@ using Router.Api.Features.Learning.Answers;
 using Router.Api.Features.Learning.Reports;
 using Router.Api.Features.Memory;
 using Router.Api.Features.Memory.Routes;
-using Router.Api.Features.Observations;
 using Router.Api.Features.Owner;
+using Router.Api.Features.Requests;
+using Router.Api.Features.Requests.Observing;
 using Router.Api.Http;
 using Router.Api.Http.Errors;
 using Router.Api.Http.Json;
@@ -64,6 +65,7 @@ public static class RouterApi
         services.AddLearning();
         services.AddLabs();
         services.AddFieldprint();
+        services.AddRequests();
         services.AddObservations();
         services.AddLabels();
         services.AddMemories();
@@ -105,6 +107,7 @@ public static class RouterApi
         app.UseMiddleware(app.Services.GetService<IOwnMachine>() is null ? typeof(DoorRequests) : typeof(LocalRequests));
         app.UseMiddleware<Authentication>();
         app.Use(app.Services.GetRequiredService<RateLimits>().InvokeAsync);
+        app.Use(app.Services.GetRequiredService<RequestRecorder>().InvokeAsync);
         app.MapMeshDocument();
         app.MapChat();
         app.MapCompletions();
@@ -128,6 +131,7 @@ public static class RouterApi
         app.MapFeedback();
         app.MapLearning();
         app.MapLabs();
+        app.MapRequests();
         app.MapObservations();
         app.MapLabels();
         app.MapMemories();

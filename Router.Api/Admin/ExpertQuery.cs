@@ -2,6 +2,7 @@ using System.ComponentModel;
 using Mesh.Contracts.Experts;
 using Mesh.Pools.Experts;
 using Microsoft.AspNetCore.Mvc;
+using Router.Api.Http;
 
 namespace Router.Api.Admin;
 

@@ -4,6 +4,7 @@ using Mesh.Governance.Http.Hosting;
 using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.AspNetCore.Mvc;
 using Microsoft.Extensions.Options;
+using Router.Api.Http;
 using Router.Api.Http.OpenApi;
 
 namespace Router.Api.Admin;

@@ -4,6 +4,7 @@ using Mesh.Governance.Http;
 using Mesh.Pools;
 using Mesh.Pools.Experts;
 using Microsoft.Extensions.Options;
+using Router.Api.Http;
 using Router.Api.Http.Security;
 using Router.Api.Settings;
 

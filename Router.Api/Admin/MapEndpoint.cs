@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using Microsoft.AspNetCore.Http.HttpResults;
+using Router.Api.Http;
 using Router.Api.Http.Live;
 using Router.Api.Http.OpenApi;
 

@@ -3,7 +3,7 @@ using Mesh.Ensemble.Experts;
 using Mesh.Governance.Http;
 using Mesh.Pools;
 using Mesh.Pools.Experts;
-using Router.Api.Features.Observations;
+using Router.Api.Features.Requests;
 
 namespace Router.Api.Admin;
 

@@ -1,5 +1,6 @@
 using Mesh.Contracts.Labels;
 using Mesh.Contracts.Requests;
+using Mesh.Serving.Requests;
 using Router.Api.Http.Security;
 
 namespace Router.Api.Features;
@@ -9,6 +10,14 @@ internal interface IRatingListener
 {
     /// <param name="completion">The answer's id.</param>
     void OnRating(string completion, bool up);
+}
+
+/// <summary>Makes the record of a request for text.</summary>
+internal interface IAnswerRecorder
+{
+    /// <param name="context">Null: the router itself asks.</param>
+    /// <param name="answer">Gets the request with its meter.</param>
+    Task RecordAsync(HttpContext? context, AnswerRequest request, Func<AnswerRequest, Task> answer);
 }
 
 /// <summary>Where ratings are kept, one JSON object a line.</summary>

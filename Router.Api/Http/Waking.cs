@@ -5,12 +5,16 @@ namespace Router.Api.Http;
 /// <summary>A request keeps the mesh awake. While the mesh wakes, it waits for the lease, which comes together with any halt.</summary>
 internal static class Waking
 {
-    /// <summary>Probes, collectors, the sidecar and other nodes ask all the time, and need no lease.</summary>
-    private static readonly string[] Unnoticed = ["/health", "/alive", "/metrics", "/healthz", "/dapr", "/chorus"];
+    /// <summary>Probes, collectors, the sidecar and other nodes ask all the time, and need no lease. Nor does a reader of records.</summary>
+    private static readonly string[] Unnoticed =
+        ["/health", "/alive", "/metrics", "/healthz", "/dapr", "/chorus", "/mesh/requests", "/mesh/why"];
 
     /// <summary>An open page reads these again and again. With <c>wake=false</c> it gets what is known, and the mesh may sleep.</summary>
     private static readonly string[] Watched =
-        ["/mesh/status", "/mesh/experts", "/mesh/machines", "/mesh/map", "/governance/machines", "/governance/pairing", "/governance/owner"];
+    [
+        "/mesh/status", "/mesh/experts", "/mesh/machines", "/mesh/map", "/mesh/observations",
+        "/governance/machines", "/governance/pairing", "/governance/owner",
+    ];
 
     /// <summary>A halt waits for nothing.</summary>
     private static readonly string[] Halts = ["/governance/halt", "/worldcompute.v1.MeshLlmService/HaltMesh"];

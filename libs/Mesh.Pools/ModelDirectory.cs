@@ -4,6 +4,7 @@ using Mesh.Contracts.Requests;
 using Mesh.Ensemble.Experts;
 using Mesh.Pools.Experts;
 using Mesh.Pools.Memory;
+using Mesh.Pools.Metering;
 
 namespace Mesh.Pools;
 
@@ -34,6 +35,9 @@ public readonly record struct ModelNeeds(ModelUse Use, IReadOnlyList<string>? Ex
 
     /// <summary>The request chooses a gate, so every expert of the default family takes part.</summary>
     public bool ChoosesGate { get; init; }
+
+    /// <summary>Null: the work is no request of its own, and leaves no record.</summary>
+    public IRequestMeter? Meter { get; init; }
 }
 
 /// <summary>All models that clients can name: the default ensemble, the ensembles of the catalogue, and each expert. Safe for concurrent use.</summary>
@@ -170,6 +174,9 @@ public sealed class ModelDirectory(
     /// <exception cref="ApiException">Not found: no model has that name. Invalid: it cannot do that. Unavailable: it cannot now.</exception>
     public async ValueTask<ModelLease> LeaseAsync(string? model, ModelNeeds needs, CancellationToken cancellationToken)
     {
+        needs.Meter?.Begin(model ?? Mixture, needs.KeepAlive);
+        using var loading = needs.Meter.Measure(RequestPhase.Load);
+        var loadsBefore = residency.Loads;
         if (needs.Use == ModelUse.Embed && FixedEmbedder is not null && experts.Named(model ?? Mixture) is { Expert: null, Ensemble: null })
             model = FixedEmbedder()?.Value ?? throw ApiErrors.NotFound("The model that embeds for 'mesh' is not here.", "model", "model_not_found");
         var chooser = needs.OwnMachines ? _atHome : _chooser;
@@ -182,12 +189,15 @@ public sealed class ModelDirectory(
         if (choice.Tag is { } tag && needs.Use != ModelUse.Inspect)
             _lastTags[choice.Members[0].Id] = tag.Names[0];
         var claim = new ModelClaim(choice, chooser, needs.KeepAlive, experts, rules, residency, _loading, Random);
+        var watch = needs is { Meter: { } meter, Use: not ModelUse.Inspect }
+            ? new LoadWatch(meter, claim, chooser.Replicas, residency, loadsBefore)
+            : null;
         try
         {
             if (!needs.Waits && claim.IsLoading)
                 throw choice.IsAlone ? ModelChooser.NotReady(choice.Members[0]) : ModelChooser.StillLoading();
             if (choice.Pool.Tokenizers is not { } tokenizers)
-                return new(claim, null, rules, time);
+                return new(claim, null, rules, time, watch);
             var first = choice.Members is [var one, ..] && !HasCommonTemplate(choice) ? one : null;
             if (!tokenizers.IsPrepared(first?.Model))
             {
@@ -195,10 +205,11 @@ public sealed class ModelDirectory(
                     await claim.BeginAsync(cancellationToken);
                 await tokenizers.PrepareAsync(first is null ? null : chooser.Replicas.Best(first.Id) is { Model: not null } now ? now : first, cancellationToken);
             }
-            return new(claim, first is null ? tokenizers.Current : tokenizers.Of(first.Id, first.Model!), rules, time);
+            return new(claim, first is null ? tokenizers.Current : tokenizers.Of(first.Id, first.Model!), rules, time, watch);
         }
         catch
         {
+            watch?.Report(isLoaded: false);
             claim.Dispose();
             throw;
         }

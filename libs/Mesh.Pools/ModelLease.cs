@@ -7,6 +7,7 @@ using Mesh.Ensemble.Routing;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Platform.Catalog;
 using Mesh.Pools.Experts;
+using Mesh.Pools.Metering;
 using Mesh.Pools.Queueing;
 using Mesh.Pools.Servers;
 using Mesh.Templates;
@@ -22,11 +23,12 @@ public sealed class ModelLease : IDisposable
     private readonly ModelClaim _claim;
     private readonly TimeProvider _time;
     private readonly IPoolRules _rules;
+    private readonly LoadWatch? _watch;
     private IRoutingSource? _routing;
     private QueueSlot? _slot;
 
-    internal ModelLease(ModelClaim claim, ITokenizer? tokenizer, IPoolRules rules, TimeProvider time) =>
-        (_claim, Tokenizer, _rules, _time, Wanted) = (claim, tokenizer, rules, time, claim.Wanted);
+    internal ModelLease(ModelClaim claim, ITokenizer? tokenizer, IPoolRules rules, TimeProvider time, LoadWatch? watch) =>
+        (_claim, Tokenizer, _rules, _time, _watch, Wanted) = (claim, tokenizer, rules, time, watch, claim.Wanted);
 
     public ModelPool Pool => _claim.Choice.Pool;
 
@@ -84,6 +86,8 @@ public sealed class ModelLease : IDisposable
     /// <summary>The ensemble is too large to be considered whole.</summary>
     public bool NeedsDraw => _claim.Choice.IsPartial;
 
+    private IRequestMeter? Meter => _watch?.Meter;
+
     /// <summary>For work that cannot be done without token ids.</summary>
     /// <exception cref="ApiException">Invalid: the model has no <see cref="Tokenizer"/>.</exception>
     public ITokenizer RequireTokenizer() => Tokenizer ?? throw ApiErrors.NoTokenizer("model");
@@ -110,7 +114,7 @@ public sealed class ModelLease : IDisposable
     /// <exception cref="ApiException">Unavailable: it failed to load, the wait was too long, or the mesh is halted.</exception>
     public async ValueTask LoadAsync(int longest, long tokens, CancellationToken cancellationToken)
     {
-        await _claim.LoadAsync(longest, tokens, cancellationToken);
+        await (_watch?.LoadAsync(longest, tokens, cancellationToken) ?? _claim.LoadAsync(longest, tokens, cancellationToken));
         (Wanted, _routing) = (_claim.Wanted, null);
     }
 
@@ -125,8 +129,14 @@ public sealed class ModelLease : IDisposable
     /// <summary>Waits for places for so many answers. Once for a lease.</summary>
     /// <param name="isBackground">The mesh's own work, which waits for a place in each round instead.</param>
     /// <exception cref="ApiException">Busy: the queue is full or the wait was too long. Unavailable: the router is stopping, or the mesh is halted.</exception>
-    public async ValueTask<QueueSlot> EnterAsync(int answers, bool isBackground, CancellationToken cancellationToken) =>
-        _slot = isBackground ? Pool.Queue.EnterBackground() : await Pool.Queue.EnterAsync(answers, cancellationToken);
+    public async ValueTask<QueueSlot> EnterAsync(int answers, bool isBackground, CancellationToken cancellationToken)
+    {
+        if (isBackground)
+            return _slot = Pool.Queue.EnterBackground();
+        var entering = Pool.Queue.EnterAsync(answers, cancellationToken);
+        using (entering.IsCompleted ? default : Meter.Measure(RequestPhase.Queue))
+            return _slot = await entering;
+    }
 
     /// <summary>Is cancelled with <paramref name="cancellationToken"/>, and when there is a <see cref="StopReason"/>.</summary>
     public CancellationTokenSource StopWith(CancellationToken cancellationToken) =>
@@ -149,6 +159,7 @@ public sealed class ModelLease : IDisposable
     public async Task<IReadOnlyList<float[]>> EmbedAsync(IReadOnlyList<int[]> texts, bool isRaw, CancellationToken cancellationToken)
     {
         var longest = texts.Select(text => text.Length).DefaultIfEmpty().Max();
+        Meter?.OnPrompt(texts.Sum(text => text.Length), null);
         await LoadAsync(longest, longest, cancellationToken);
         using var slot = await EnterAsync(1, isBackground: false, cancellationToken);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, slot.Halted);
@@ -159,6 +170,8 @@ public sealed class ModelLease : IDisposable
                 try
                 {
                     OnAsked?.Invoke(replicas[i].Replica.Name);
+                    Meter?.OnAsked(replicas[i]);
+                    using (Meter.Measure(RequestPhase.Read))
                     using (replicas[i].Load.Begin(_time))
                         return await Pool.Embedder.EmbedAsync(replicas[i], texts, isRaw, stop.Token);
                 }
@@ -175,8 +188,14 @@ public sealed class ModelLease : IDisposable
 
     /// <summary>As the other overload, for a model without a <see cref="Tokenizer"/>.</summary>
     /// <param name="texts">Its model is ignored: each server has its own name for it.</param>
-    public Task<ServerVectors> EmbedAsync(ServerTexts texts, CancellationToken cancellationToken) => AskServersAsync(
-        at => at.Server.EmbedAsync(texts with { Model = at.Model, KeepAlive = _claim.KeepAlive }, at.Stopped), cancellationToken);
+    public Task<ServerVectors> EmbedAsync(ServerTexts texts, CancellationToken cancellationToken) => AskServersAsync(async at =>
+    {
+        using var reading = Meter.Measure(RequestPhase.Read);
+        Meter?.OnAsked(at.Peer);
+        var vectors = await at.Server.EmbedAsync(texts with { Model = at.Model, KeepAlive = _claim.KeepAlive }, at.Stopped);
+        Meter?.OnPrompt(vectors.Tokens, null);
+        return vectors;
+    }, cancellationToken);
 
     /// <summary>Takes a place in the queue, and asks the model's servers until one succeeds.</summary>
     /// <exception cref="ApiException">As <see cref="EnterAsync"/>, or all have refused or failed.</exception>
@@ -220,6 +239,7 @@ public sealed class ModelLease : IDisposable
 
     public void Dispose()
     {
+        Meter?.OnReleasing();
         _slot?.Dispose();
         _claim.Dispose();
     }

@@ -31,6 +31,7 @@ internal sealed class AnswerPlanner(ModelDirectory models, IRoutingFilter[] filt
         var settings = request.Settings;
         var needs = new ModelNeeds(ModelUse.Write, handedOver?.Experts ?? settings.Ensemble?.Experts, KeepAlive: settings.KeepAlive)
         {
+            Meter = request.Meter,
             OwnMachines = settings.Ensemble is { OwnMachines: true },
             ChoosesGate = settings.Ensemble is { } own && (own.GateHash ?? own.Settings["gate"]) is not null,
             HasImages = images is not null && request.Input.Images.Any(),
@@ -46,11 +47,13 @@ internal sealed class AnswerPlanner(ModelDirectory models, IRoutingFilter[] filt
             if (model.Tokenizer is null)
             {
                 var forServers = ServerRequests.Of(request);
+                request.Meter?.OnPrompt(0, maxTokens);
                 CheckCount(settings, model, forServers.Count);
                 await model.LoadAsync(0, 0, cancellationToken);
                 return new(new(request, forServers, maxTokens, handedOver?.Id), model);
             }
             var prompts = PromptWriter.Write(request, model);
+            request.Meter?.OnPrompt(prompts.Sum(prompt => prompt.Length), maxTokens);
             Check(request, model, prompts);
             if (model.NeedsDraw)
                 model.Draw(prompts.MaxBy(p => p.Length)!, settings.Sampling.Seed, Options(request, model), await FavouritesAsync(request, model.Pool, cancellationToken));

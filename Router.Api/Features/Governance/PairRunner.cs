@@ -9,7 +9,9 @@ namespace Router.Api.Features.Governance;
 /// <summary>
 /// Puts each of <see cref="PairedQuestions"/> to both sides, as background work. The user's own answer is of no use as one half: it was drawn, and ratings guided it.
 /// </summary>
-internal sealed partial class PairRunner(PairedQuestions questions, PoolGovernance governance, ModelServer server, ILogger<PairRunner> log) : BackgroundService, IAnswerSink
+internal sealed partial class PairRunner(
+    PairedQuestions questions, PoolGovernance governance, ModelServer server, IAnswerRecorder recorder, ILogger<PairRunner> log)
+    : BackgroundService, IAnswerSink
 {
     ValueTask IAnswerSink.WriteAsync(AnswerEvent next, CancellationToken cancellationToken) => default;
 
@@ -32,7 +34,8 @@ internal sealed partial class PairRunner(PairedQuestions questions, PoolGovernan
         try
         {
             var measurement = questions.Begin();
-            await server.AnswerAsync(question.Request with { Canary = new(proposal, isCandidate) }, this, cancellationToken);
+            await recorder.RecordAsync(null, question.Request with { Canary = new(proposal, isCandidate) },
+                request => server.AnswerAsync(request, this, cancellationToken));
             return measurement.Scores;
         }
         catch (Exception fault) when (!cancellationToken.IsCancellationRequested)

@@ -2,6 +2,7 @@ using Mesh.Chat;
 using Mesh.Contracts.Requests;
 using Mesh.Pools;
 using Mesh.Pools.Experts;
+using Mesh.Pools.Metering;
 using Mesh.Serving.Requests;
 using Microsoft.Extensions.Options;
 using Router.Api.Http;
@@ -30,12 +31,14 @@ internal sealed class OllamaAnswers(Responder responder, ModelDirectory models, 
             await context.SendJsonAsync(json => format.WriteEmpty(json, "unload"));
             return;
         }
+        var meter = SettingsReader.MeterOf(context.Request);
+        meter?.Begin(settings.Model, settings.KeepAlive);
         if (model.Expert?.Model?.EmbeddingsOnly == true)
             throw OllamaErrors.Lacks(settings.Model, isChat ? "chat" : "generate");
         if (thinks)
-            await RequireAsync(settings, Capabilities.Thinking, context.RequestAborted);
+            await RequireAsync(settings, Capabilities.Thinking, meter, context.RequestAborted);
         if (request?.Input is AnswerInput.Infill)
-            await RequireAsync(settings, Capabilities.Insert, context.RequestAborted);
+            await RequireAsync(settings, Capabilities.Insert, meter, context.RequestAborted);
         if (request is not null)
         {
             await responder.AnswerAsync(context, request, format);
@@ -43,7 +46,7 @@ internal sealed class OllamaAnswers(Responder responder, ModelDirectory models, 
         }
         var atHome = OwnMachines.AreDemanded(context.Request) || settings.Ensemble is { OwnMachines: true };
         var needs = new ModelNeeds(ModelUse.Write, settings.Ensemble?.Experts, KeepAlive: settings.KeepAlive) { OwnMachines = atHome };
-        using (var lease = await models.LeaseAsync(settings.Model, needs, context.RequestAborted))
+        using (var lease = await models.LeaseAsync(settings.Model, needs with { Meter = meter }, context.RequestAborted))
             await lease.LoadAsync(0, 0, context.RequestAborted);
         await context.SendJsonAsync(json => format.WriteEmpty(json, "load"));
     }
@@ -71,9 +74,10 @@ internal sealed class OllamaAnswers(Responder responder, ModelDirectory models, 
         return (settings, isChat ? OllamaRequest.ReadChat(body, settings) : OllamaRequest.ReadGenerate(body, settings), model, thinks);
     }
 
-    private async Task RequireAsync(CompletionSettings settings, string capability, CancellationToken cancellationToken)
+    private async Task RequireAsync(CompletionSettings settings, string capability, IRequestMeter? meter, CancellationToken cancellationToken)
     {
-        using var lease = await models.LeaseAsync(settings.Model, new(ModelUse.Inspect, settings.Ensemble?.Experts), cancellationToken);
+        var needs = new ModelNeeds(ModelUse.Inspect, settings.Ensemble?.Experts) { Meter = meter };
+        using var lease = await models.LeaseAsync(settings.Model, needs, cancellationToken);
         // Not every server tells what its models can do, but each refuses what they cannot.
         if (Capabilities.Of(lease)?.Contains(capability) == false)
             throw OllamaErrors.Lacks(settings.Model, capability);

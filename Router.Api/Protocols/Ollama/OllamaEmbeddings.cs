@@ -62,7 +62,7 @@ internal sealed class OllamaEmbeddings(ModelDirectory models, AnswerBuffers buff
             : [.. body.Array(field, EmbeddingInputs.MaxTexts)!.Value.EnumerateArray().Select((text, i) => JsonFields.TextOf(text, $"{field}[{i}]"))];
         return new(OllamaFields.ReadModel(body, models).Name, new(field, [.. texts.Select(text => RawText.Of(field, text))], body.Flag("truncate", otherwise: true)),
             (int)(body.Integer("dimensions", int.MinValue, int.MaxValue) ?? 0),
-            new(ModelUse.Embed, KeepAlive: OllamaFields.ReadKeepAlive(body)) { OwnMachines = OwnMachines.AreDemanded(body, request) });
+            SettingsReader.ReadNeeds(ModelUse.Embed, body, request) with { KeepAlive = OllamaFields.ReadKeepAlive(body) });
     }
 
     /// <param name="mayBeRaw">The older route does not normalise the vectors of some models, and indexes that were built on it compare distances.</param>

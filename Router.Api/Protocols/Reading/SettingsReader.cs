@@ -8,6 +8,7 @@ using Mesh.Ensemble;
 using Mesh.Ensemble.Mixing;
 using Mesh.Ensemble.Sampling;
 using Mesh.Pools;
+using Mesh.Pools.Metering;
 using Mesh.Serving.Requests;
 using Microsoft.Extensions.Options;
 using Router.Api.Http;
@@ -88,7 +89,10 @@ internal sealed class SettingsReader(ModelDirectory models, IOptions<RouterOptio
 
     /// <summary>Of a request that embeds or ranks.</summary>
     public static ModelNeeds ReadNeeds(ModelUse use, in JsonFields body, HttpRequest request) =>
-        new(use, KeepAlive: ReadKeepAlive(body)) { OwnMachines = OwnMachines.AreDemanded(body, request) };
+        new(use, KeepAlive: ReadKeepAlive(body)) { OwnMachines = OwnMachines.AreDemanded(body, request), Meter = MeterOf(request) };
+
+    /// <summary>A lease with it makes the request leave a record.</summary>
+    public static IRequestMeter? MeterOf(HttpRequest request) => request.HttpContext.Features.Get<IRequestMeter>();
 
     /// <summary>See <see cref="ModelNeeds.KeepAlive"/>. A value that is not a valid time is ignored, as it is by the APIs that have no such field.</summary>
     private static TimeSpan? ReadKeepAlive(in JsonFields body) => body.TryGet("keep_alive", out var value) ? KeepAliveTime.Read(value) : null;

@@ -15,6 +15,17 @@ public sealed record RequestRecord(string Id, DateTimeOffset At, string Model)
     /// <summary>The name of the API key, or of the machine whose door was used. Null without either.</summary>
     public string? Key { get; init; }
 
+    /// <summary><see cref="Key"/> names a machine. An API key may have the same name.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Door { get; init; }
+
+    /// <summary>Tells its caller from a later one of the same name. Only the router knows it.</summary>
+    [JsonIgnore]
+    public string? Owner { get; init; }
+
+    /// <summary>Its <c>x-request-id</c>. The requests of one trace share it.</summary>
+    public string? RequestId { get; init; }
+
     public RequestOutcome Outcome { get; init; }
 
     /// <summary>The code of the error that the client got.</summary>
@@ -46,7 +57,7 @@ public sealed record RequestRecord(string Id, DateTimeOffset At, string Model)
     /// <summary>Waiting for memory, and for its models to load.</summary>
     public double LoadSeconds { get; init; }
 
-    /// <summary>From the slot to the first token.</summary>
+    /// <summary>From the slot to the first token, and the router's own work on the prompt: template, memories, images and gate.</summary>
     public double ReadSeconds { get; init; }
 
     /// <summary>From the first token to the last, without waits for a slow client.</summary>

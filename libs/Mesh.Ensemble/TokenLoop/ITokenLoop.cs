@@ -163,6 +163,10 @@ public interface IGenerationObserver
     /// <summary>As <see cref="OnVote"/>, for the replica that gave the vote.</summary>
     void OnWeight(ExpertPeer replica, float weight, int tokens) { }
 
+    /// <summary>For each token that several experts were asked to mix, and for each of them.</summary>
+    /// <param name="agrees">It has answered, and gives no token more than the mixture's most probable one.</param>
+    void OnMixed(ExpertPeer replica, bool agrees) { }
+
     /// <summary>At the end, for every expert that scored tokens of the text: by how much it foresaw them better than the mixture, in nats.</summary>
     void OnExpert(ExpertId expert, double sum, int tokens) { }
 }

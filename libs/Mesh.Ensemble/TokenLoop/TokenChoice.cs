@@ -128,6 +128,8 @@ internal sealed class TokenChoice(LanePool buffers, GenerationRequest request, S
         Span<float> weights = stackalloc float[_voters.Count];
         Mix(scores[.._voters.Count], weights, mixture, routing.Options.Mix);
         Keep(lanes, scores);
+        if (lanes.Count > 1 && routing.Options.K > 1 && request.Observer is { } observer)
+            Agreement.Tell(observer, lanes, place, mixture);
         for (var i = 0; i < _voters.Count; i++)
         {
             _voters[i].Weigh(weights[i], text.Answered);

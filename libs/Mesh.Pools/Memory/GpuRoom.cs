@@ -33,7 +33,7 @@ internal sealed class GpuRoom(IEnumerable<Resident> machine, Resident[] wanted)
             if (!FitsOnceFree(victims) && (next.OnGpu.Bytes < MuchLarger * coming || idleFor(next) > InUse))
                 victims.Add(next);
         Eviction.Spare(victims, FitsOnceFree);
-        victims.ForEach(r => r.Leave());
+        victims.ForEach(r => r.LeaveFor(wanted));
         return Array.Exists(_others, r => r.IsLeaving) && !FitsWhole;
     }
 

@@ -1,4 +1,5 @@
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Records;
 
 namespace Mesh.Pools.Memory;
 
@@ -74,7 +75,7 @@ internal sealed class MachineAccount(string name, TimeProvider time, TimerCallba
         foreach (var copy in Copies.Where(c => budget.Covers(c.Machine)))
             copy.Recall();
         var victims = Eviction.Choose(Staying(budget), wanted, demand, budget.BudgetBytes);
-        victims.FindAll(r => !r.IsHeld).ForEach(r => r.Leave());
+        victims.FindAll(r => !r.IsHeld).ForEach(r => r.LeaveFor(wanted));
         return victims;
     }
 
@@ -87,7 +88,8 @@ internal sealed class MachineAccount(string name, TimeProvider time, TimerCallba
     {
         foreach (var budget in _residents.Where(r => r.IsIn).Select(r => r.Machine!).Distinct().ToArray())
             if (BytesOn(budget, [], 0) > budget.BudgetBytes)
-                Eviction.Choose(Staying(budget), [], 0, budget.BudgetBytes).FindAll(r => r.IsIdle).ForEach(r => r.Leave());
+                Eviction.Choose(Staying(budget), [], 0, budget.BudgetBytes).FindAll(r => r.IsIdle)
+                    .ForEach(r => r.LeaveFor(Staying(budget).OrderByDescending(other => other.LastTicket)));
     }
 
     /// <summary>Unloads the experts whose time is up, and sets the timer for the next.</summary>
@@ -100,7 +102,7 @@ internal sealed class MachineAccount(string name, TimeProvider time, TimerCallba
             if (TimeLeft(resident) is { Ticks: > 0 } left)
                 next = left > (next ?? MaxSleep) ? next ?? MaxSleep : left;
             else
-                resident.Leave();
+                resident.Leave(new(LoadReason.Expired));
         if (next is not null)
             _expiry ??= CreateTimer();
         _expiry?.Change(next is { } due ? due + TimeSpan.FromMilliseconds(1) : Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);

@@ -1,4 +1,5 @@
 using Mesh.Contracts.Experts;
+using Mesh.Pools.Metering;
 
 namespace Mesh.Pools.Memory;
 
@@ -17,7 +18,7 @@ public sealed class Residency : IDisposable
     private readonly Dictionary<ExpertId, List<Resident>> _further = [];
 
     private readonly HashSet<ExpertId> _changed = [];
-    private long _added;
+    private long _added, _loads;
 
     public Residency(TimeProvider time) => (_time, _accounts) = (time, new(time, OnExpiry, OnGranted));
 
@@ -31,6 +32,9 @@ public sealed class Residency : IDisposable
     internal Lock Gate { get; } = new();
 
     internal long LastTicket { get; private set; }
+
+    /// <summary>How many replicas have become ready so far.</summary>
+    internal long Loads => Interlocked.Read(ref _loads);
 
     internal long Now => _time.GetTimestamp();
 
@@ -88,7 +92,7 @@ public sealed class Residency : IDisposable
     {
         foreach (var resident in Find(experts).SelectMany(r => (_further.GetValueOrDefault(r.Id) ?? []).Prepend(r)).Where(r => r.IsIn))
         {
-            resident.AskedKeepAlive = TimeSpan.Zero;
+            (resident.AskedKeepAlive, resident.IsStopped) = (TimeSpan.Zero, true);
             _accounts.Open(resident);
         }
     });
@@ -122,6 +126,14 @@ public sealed class Residency : IDisposable
             return Find([expert]) is [{ IsIn: true, KeepAlive: { } time, Account: { } account } resident]
                 ? _time.GetUtcNow() + (resident.IsHeld ? time : account.TimeLeft(resident))
                 : null;
+    }
+
+    /// <summary>A number that rises whenever the replica becomes ready, and the cause of its present or coming load.</summary>
+    public (long Number, LoadCause Cause) LoadOf(ExpertId replica)
+    {
+        lock (Gate)
+            return !_residents.TryGetValue(replica, out var one) ? default
+                : one is { IsReady: true, IsLeaving: false } ? one.LastLoad : (one.LastLoad.Number, one.NextCause);
     }
 
     /// <summary>Those of the experts, from the first on, that their machines can hold at the same time.</summary>
@@ -178,6 +190,8 @@ public sealed class Residency : IDisposable
         Of(replica).SupersededAt = isSuperseded ? LastTicket : null;
         _accounts.Open(Of(replica));
     });
+
+    internal long CountLoad() => Interlocked.Increment(ref _loads);
 
     internal void OnChanged(Resident resident) => _changed.Add(resident.Id);
 

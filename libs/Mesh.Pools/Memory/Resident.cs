@@ -1,4 +1,6 @@
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Records;
+using Mesh.Pools.Metering;
 
 namespace Mesh.Pools.Memory;
 
@@ -120,6 +122,15 @@ public sealed class Resident : IDisposable
 
     internal TimeSpan? AskedKeepAlive { get; set; }
 
+    /// <summary>Somebody has asked to unload it, and no request has come since.</summary>
+    internal bool IsStopped { get; set; }
+
+    /// <summary>Why it has left. Its next load gets this cause.</summary>
+    internal LoadCause NextCause { get; private set; }
+
+    /// <summary>The number is one of <see cref="Residency.Loads"/>.</summary>
+    internal (long Number, LoadCause Cause) LastLoad { get; private set; }
+
     /// <summary>A worker has it in memory, or was just told to load it.</summary>
     internal bool IsAtWorker { get; set; }
 
@@ -168,20 +179,30 @@ public sealed class Resident : IDisposable
         _residency.OnChanged(this);
     }
 
-    internal void Leave() => Become(IsAtWorker ? WantedState.Unloading : WantedState.Unloaded);
+    internal void Leave(LoadCause cause = default)
+    {
+        if (IsIn && WasReady)
+            NextCause = IsStopped ? default : cause;
+        Become(IsAtWorker ? WantedState.Unloading : WantedState.Unloaded);
+    }
+
+    /// <summary>Leaves its room to the first of the others. With a keep-alive of 0 it would have left anyway.</summary>
+    internal void LeaveFor(IEnumerable<Resident> needy) => Leave(KeepAlive == TimeSpan.Zero ? new(LoadReason.Expired)
+        : needy.OrderBy(r => r.IsReady).FirstOrDefault(r => r != this) is { } other ? new(LoadReason.Evicted, other.Expert) : default);
 
     internal void Grant(Hold hold)
     {
         Enter();
         (Holds, Tokens, LastTicket, AskedKeepAlive) = (Holds + 1, Tokens + hold.Demand.Tokens, Math.Max(LastTicket, hold.Ticket), hold.KeepAlive);
         PeakTokens = Math.Max(PeakTokens, Tokens);
+        IsStopped = false;
         HadImages |= hold.Demand.HasImages;
     }
 
     internal void Release(Hold hold) => (Holds, Tokens, IdleSince) = (Holds - 1, Tokens - hold.Demand.Tokens, _residency.Now);
 
     /// <summary>Another replica of its expert got the request.</summary>
-    internal void Renew(Hold hold) => (AskedKeepAlive, IdleSince) = (hold.KeepAlive, _residency.Now);
+    internal void Renew(Hold hold) => (AskedKeepAlive, IdleSince, IsStopped) = (hold.KeepAlive, _residency.Now, false);
 
     internal TimeSpan? KeepAliveAfter(Hold hold) => KeepAliveBy(hold.KeepAlive);
 
@@ -204,6 +225,7 @@ public sealed class Resident : IDisposable
             (OpenUntil, IdleSince) = (_residency.LastTicket, _residency.Now);
             WasCrowded = !IsFurther && status.Model?.Offload is { Reason: not null } && (MayMeetOldCopy || _residency.IsCrowded(this));
             MayMeetOldCopy = false;
+            (LastLoad, NextCause) = ((_residency.CountLoad(), NextCause), default);
         }
         IsReady = status.State == ExpertState.Ready;
         WasReady |= IsReady;
@@ -219,7 +241,7 @@ public sealed class Resident : IDisposable
             return;
         _wanted = wanted;
         if (wanted == WantedState.Unloaded)
-            (PeakTokens, AskedKeepAlive, IsReady, WasReady, HadImages) = (0, null, false, false, false);
+            (PeakTokens, AskedKeepAlive, IsReady, WasReady, HadImages, IsStopped) = (0, null, false, false, false, false);
         _residency.OnChanged(this);
     }
 }

@@ -48,6 +48,12 @@ internal sealed class ChoiceObservers(IChoiceObserver[] all, AnswerRun run) : IC
             one.OnWeight(replica, weight, tokens);
     }
 
+    public void OnMixed(ExpertPeer replica, bool agrees)
+    {
+        foreach (var one in all)
+            one.OnMixed(replica, agrees);
+    }
+
     public void OnExpert(ExpertId expert, double sum, int tokens)
     {
         foreach (var one in all)

@@ -1,4 +1,5 @@
 using Mesh.Ensemble.TokenLoop;
+using Mesh.Pools.Metering;
 using Mesh.Serving.Answers;
 
 namespace Mesh.Serving.Running;
@@ -16,7 +17,8 @@ internal sealed class ChoiceWriter(IAnswerSource source, Completion completion, 
     {
         if (run.Plan.Settings.Echo)
         {
-            await source.EchoAsync(run, choice, cancellationToken);
+            using (run.Plan.Request.Meter.Measure(RequestPhase.Read))
+                await source.EchoAsync(run, choice, cancellationToken);
             if (run.Plan.MaxTokens == 0)
                 choice.EndCut();
             await SendAsync(new(choice), cancellationToken);
@@ -42,12 +44,16 @@ internal sealed class ChoiceWriter(IAnswerSource source, Completion completion, 
         // A later part and a continued stream read their prompts in the middle of the answer.
         if (outlet is not null && run.Plan is { Settings.ShowsProgress: true, Request.Begun: null } && choice.Parts.Count <= 1)
             request = request with { OnProgress = (progress, token) => outlet.WriteProgressAsync(new(choice, progress), token) };
-        await foreach (var grown in source.WriteAsync(request, cancellationToken))
-        {
-            if (completion.FirstTokenAt == 0)
-                completion.FirstTokenAt = time.GetTimestamp();
-            await SendAsync(grown, cancellationToken);
-        }
+        using var reading = run.Plan.Request.Meter.Measure(RequestPhase.Read);
+        await using var events = source.WriteAsync(request, cancellationToken).GetAsyncEnumerator(cancellationToken);
+        if (!await events.MoveNextAsync())
+            return;
+        if (completion.FirstTokenAt == 0)
+            completion.FirstTokenAt = time.GetTimestamp();
+        using var writing = run.Plan.Request.Meter.Measure(RequestPhase.Write);
+        do
+            await SendAsync(events.Current, cancellationToken);
+        while (await events.MoveNextAsync());
     }
 
     private ValueTask SendAsync(AnswerEvent.Grown grown, CancellationToken cancellationToken) => outlet?.WriteAsync(grown, cancellationToken) ?? default;

@@ -1,4 +1,5 @@
 using Mesh.Ensemble.TokenLoop;
+using Mesh.Pools.Metering;
 using Mesh.Pools.Queueing;
 using Mesh.Serving.Answers;
 
@@ -53,18 +54,22 @@ internal sealed class StreamOutlet(AnswerRun run, Completion completion, IAnswer
     {
         if (slot.IsHeld || completion.IsFinished)
             return;
-        await slot.ReturnAsync(cancellationToken);
+        using (run.Plan.Request.Meter.Measure(RequestPhase.QueueAgain))
+            await slot.ReturnAsync(cancellationToken);
         CompletionSpan.OnSlot();
     }
 
     private ValueTask HandOver(AnswerEvent next, CancellationToken cancellationToken)
     {
         var written = sink.WriteAsync(next, cancellationToken);
-        if (!written.IsCompleted)
-        {
-            slot.Leave();
-            CompletionSpan.OnPause();
-        }
-        return written;
+        return written.IsCompleted ? written : PauseAsync(written);
+    }
+
+    private async ValueTask PauseAsync(ValueTask written)
+    {
+        slot.Leave();
+        CompletionSpan.OnPause();
+        using (run.Plan.Request.Meter.Measure(RequestPhase.Client))
+            await written;
     }
 }

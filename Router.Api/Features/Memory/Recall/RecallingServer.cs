@@ -10,9 +10,14 @@ using Router.Api.Http.Security;
 namespace Router.Api.Features.Memory.Recall;
 
 /// <summary>Offers the caller's memories with a request, and names those that the planner has put into the prompt.</summary>
-internal sealed class RecallingServer(ModelServer server, KeptMemories kept, MemoryTable table, RecentAnswers recent, IHttpContextAccessor http) : IAnswerServer
+internal sealed class RecallingServer(
+    ModelServer server, KeptMemories kept, MemoryTable table, RecentAnswers recent, IHttpContextAccessor http, IAnswerRecorder recorder)
+    : IAnswerServer
 {
-    public async Task AnswerAsync(AnswerRequest request, IAnswerSink sink, CancellationToken cancellationToken)
+    public Task AnswerAsync(AnswerRequest request, IAnswerSink sink, CancellationToken cancellationToken) =>
+        recorder.RecordAsync(http.HttpContext, request, metered => RecallAsync(metered, sink, cancellationToken));
+
+    private async Task RecallAsync(AnswerRequest request, IAnswerSink sink, CancellationToken cancellationToken)
     {
         var context = http.HttpContext!;
         var isOff = MemoryHeaders.TurnOff(context.Request) || request.Settings.SkipsMemory;

@@ -2,7 +2,7 @@ using System.Net;
 using System.Text.RegularExpressions;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
-using Router.Api.Features.Observations;
+using Router.Api.Features.Requests.Observing;
 
 namespace Router.Api.Tests.Http.Security;
 
@@ -45,7 +45,7 @@ public sealed class NetworkTests(NetworkRouter network) : IClassFixture<NetworkR
     }
 
     [SkippableFact]
-    public void Nobodys_texts_are_observed() => Assert.False(network.Router.Services.GetRequiredService<ObservationWindow>().KeepsTexts);
+    public void Nobodys_texts_are_observed() => Assert.False(network.Router.Services.GetRequiredService<UnsureAnswers>().KeepsTexts);
 
     [Theory, InlineData("/console"), InlineData("/console/")]
     public async Task The_folder_of_the_console_is_not_found(string path)

@@ -1,6 +1,6 @@
 using System.Net.Http.Json;
 using Microsoft.Extensions.DependencyInjection;
-using Router.Api.Features.Observations;
+using Router.Api.Features.Requests.Observing;
 
 namespace Router.Api.Tests.Protocols.Reading.Images;
 
@@ -22,7 +22,7 @@ public sealed class ImageRequestTests(SeeingModel model) : IClassFixture<SeeingM
         using var response = await router.Client.PostAsJsonAsync("/v1/chat/completions", History);
         Assert.True(response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync());
         Assert.Equal(label, response.Headers.GetValues("x-mesh-label").Single());
-        Assert.Equal(observed, router.Services.GetRequiredService<ObservationWindow>().Read([]).LowConfidence.Count);
+        Assert.Equal(observed, router.Services.GetRequiredService<UnsureAnswers>().Read().Count);
     }
 
     [SkippableFact]

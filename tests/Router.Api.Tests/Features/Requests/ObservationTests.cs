@@ -4,7 +4,7 @@ using System.Text.Json;
 using Mesh.Contracts.Observations;
 using Mesh.Testing;
 
-namespace Router.Api.Tests.Features.Observations;
+namespace Router.Api.Tests.Features.Requests;
 
 /// <summary><c>GET /mesh/observations</c> through the whole router.</summary>
 public sealed class ObservationTests : IDisposable

@@ -3,7 +3,7 @@ using Mesh.Contracts.Experts;
 using Mesh.Pools;
 using Mesh.Pools.Experts;
 
-namespace Router.Api.Features.Observations;
+namespace Router.Api.Features.Requests;
 
 /// <summary>What the router tells a collector about completions.</summary>
 internal sealed class RouterMeter

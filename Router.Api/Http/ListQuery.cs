@@ -2,7 +2,7 @@ using System.Globalization;
 using Mesh.Contracts.Requests;
 using Microsoft.OpenApi;
 
-namespace Router.Api.Admin;
+namespace Router.Api.Http;
 
 /// <summary>Reads the query of a long list. Numbers are bound as text, so that a wrong one gets a message that names it.</summary>
 internal static class ListQuery
@@ -33,6 +33,6 @@ internal static class ListQuery
         return Task.CompletedTask;
     });
 
-    private static ApiException Invalid(string name, string given, string expected) =>
+    public static ApiException Invalid(string name, string given, string expected) =>
         ApiErrors.Invalid(name, $"Invalid '{name}': expected {expected}, but got '{(given.Length <= MaxShown ? given : given[..MaxShown] + "...")}'.");
 }

@@ -1,6 +1,6 @@
 using Mesh.Contracts.Observations;
 
-namespace Router.Api.Features.Observations;
+namespace Router.Api.Features.Requests.Observing;
 
 /// <summary>Texts of people and models as they are observed: cut, and never within a character.</summary>
 internal static class ObservedText

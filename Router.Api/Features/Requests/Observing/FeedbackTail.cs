@@ -2,7 +2,7 @@ using System.Text.Json;
 using Mesh.Contracts.Observations;
 using Router.Api.Http;
 
-namespace Router.Api.Features.Observations;
+namespace Router.Api.Features.Requests.Observing;
 
 /// <summary>The newest lines of the file of feedback.</summary>
 internal static class FeedbackTail

@@ -4,21 +4,25 @@ using Router.Api.Http;
 using Router.Api.Http.Errors;
 using Router.Api.Http.Security;
 
-namespace Router.Api.Features.Observations;
+namespace Router.Api.Features.Requests.Observing;
 
-/// <summary>Tells the window which requests were refused, and whose key was used. It sees how an answer ended, so it stands before what words errors.</summary>
-internal sealed class RequestWatch(RequestDelegate next, ObservationWindow window)
+/// <summary>Notes which requests were refused, and whose key was used. It sees how an answer ended, so it stands before what words errors.</summary>
+internal sealed class RequestWatch(RequestDelegate next, RecentAccess access)
 {
     public async Task InvokeAsync(HttpContext context)
     {
         await next(context);
         var source = context.Connection.RemoteIpAddress?.ToString() ?? "";
         var key = Authentication.KeyName(context);
+        // A page that follows the records would look like heavy use of its key.
         if (key is not null)
-            window.OnKey(key, context.Response.StatusCode, source, BackgroundRequests.IsMarked(context));
+            access.OnKey(key, context.Response.StatusCode, source, BackgroundRequests.IsMarked(context) || ReadsRecords(context));
         if (ErrorBody.SentTo(context) is { } error && KindOf(error) is { } kind)
-            window.OnRefused(kind, key, source, context.Request.Path.Value ?? "");
+            access.OnRefused(kind, key, source, context.Request.Path.Value ?? "");
     }
+
+    private static bool ReadsRecords(HttpContext context) =>
+        context is { Request.Path.Value: "/mesh/requests" or "/mesh/why", Response.StatusCode: StatusCodes.Status200OK };
 
     private static string? KindOf(ApiException error) => error switch
     {

@@ -1,5 +1,4 @@
 using System.Runtime.InteropServices;
-using Mesh.Contracts.Experts;
 using Mesh.Contracts.Images;
 using Mesh.Contracts.Observations;
 using Mesh.Ensemble.TokenLoop;
@@ -9,11 +8,13 @@ using Mesh.Pools;
 using Mesh.Serving;
 using Mesh.Serving.Answers;
 using Mesh.Serving.Requests;
+using Router.Api.Features.Requests.Observing;
 
-namespace Router.Api.Features.Observations;
+namespace Router.Api.Features.Requests;
 
-/// <summary>Tells the window what users' answers were like, and the meter how much work they and the mesh's own requests were.</summary>
-internal sealed class ObservationFilter(ObservationWindow window, RouterMeter meter, HomeAnswers atHome, IMeshNode node, TimeProvider time) : IAnswerFilter, IAnswerObserver
+/// <summary>Lets a request's recording watch its answer, keeps unsure answers, and tells the meter how much work it was.</summary>
+internal sealed class ObservationFilter(UnsureAnswers unsure, RouterMeter meter, HomeAnswers atHome, IMeshNode node)
+    : IAnswerFilter, IAnswerObserver
 {
     private volatile UntrustedMachines _untrusted = new(null, false);
 
@@ -21,20 +22,17 @@ internal sealed class ObservationFilter(ObservationWindow window, RouterMeter me
     {
         if (run.Plan.Settings.Kind != RequestKind.Preview)
             run.AddObserver(this);
+        if (run.Plan.Request.Meter is IAnswerObserver recording)
+            run.AddObserver(recording);
         return next(run, sink, cancellationToken);
     }
 
-    public void OnStart(Completion completion)
-    {
-        if (completion.Settings.Kind == RequestKind.User)
-            window.OnBegin();
-        KeepAtHome(completion);
-    }
+    public void OnStart(Completion completion) => KeepAtHome(completion);
 
     public IChoiceObserver? Observe(Completion completion, CompletionChoice choice)
     {
-        var showsText = !KeepAtHome(completion);
-        return completion.Settings.Kind == RequestKind.User ? new ChoiceObserver(window, completion, choice, showsText, time) : null;
+        var showsText = !KeepAtHome(completion) && unsure.KeepsTexts;
+        return showsText && completion.Settings.Kind == RequestKind.User ? new ChoiceObserver(unsure, completion, choice) : null;
     }
 
     public void OnEnd(Completion completion, Ending ending, TimeSpan held)
@@ -42,14 +40,9 @@ internal sealed class ObservationFilter(ObservationWindow window, RouterMeter me
         var read = completion.PromptTokens + completion.Discarded.PromptTokens;
         var written = completion.CompletionTokens + completion.Discarded.CompletionTokens;
         if (completion.Settings.Kind == RequestKind.Background)
-        {
             meter.OnBackground(read + written);
-            return;
-        }
-        if (ending != Ending.Abandoned)
-            window.OnCompletion(ending == Ending.Failed);
-        window.OnEnd();
-        meter.OnCompletion(read, written, held);
+        else
+            meter.OnCompletion(read, written, held);
     }
 
     private bool KeepAtHome(Completion completion)
@@ -77,22 +70,9 @@ internal sealed class ObservationFilter(ObservationWindow window, RouterMeter me
 
     private sealed record UntrustedMachines(MeshConfiguration? Configuration, bool AreThere);
 
-    private sealed class ChoiceObserver(ObservationWindow window, Completion completion, CompletionChoice choice, bool showsText, TimeProvider time) : IChoiceObserver
+    private sealed class ChoiceObserver(UnsureAnswers unsure, Completion completion, CompletionChoice choice) : IChoiceObserver
     {
-        private readonly long _begun = time.GetTimestamp();
-        private readonly List<int> _tokens = [];   // the first ones, where texts are kept
-        private bool _isFirst = true;
-
-        public void OnRound(TimeSpan elapsed, int tokens)
-        {
-            window.OnRound(elapsed, tokens, _isFirst);
-            if (_isFirst)
-                window.OnFirstToken(time.GetElapsedTime(_begun));
-            _isFirst = false;
-        }
-
-        public void OnVote(ExpertId expert, float weight, TimeSpan? answered, int tokens) =>
-            window.OnVote(expert, weight, answered, tokens, choice.PartFamily ?? completion.Family);
+        private readonly List<int> _tokens = [];   // the first ones
 
         public void OnToken(in TokenEvent token)
         {
@@ -101,13 +81,13 @@ internal sealed class ObservationFilter(ObservationWindow window, RouterMeter me
                 CollectionsMarshal.SetCount(_tokens, Math.Min(_tokens.Count, choice.TokenCount));
                 return;
             }
-            if (window.KeepsTexts && token.Finish != FinishReason.Stop && _tokens.Count < RouterObservations.MostText)
+            if (token.Finish != FinishReason.Stop && _tokens.Count < RouterObservations.MostText)
                 _tokens.Add(token.Token);
             // No expert wrote the parts as one text after this prompt, so scoring it would say nothing of the mixture.
             // Nor can the agent repeat a prompt with an image.
-            if (showsText && completion.Tokenizer is not null
+            if (completion.Tokenizer is not null
                 && choice is { Finish: not FinishReason.None, Parts.Count: 0 } && ImageCells.End(completion.PromptOf(choice)) == 0)
-                window.OnAnswer(
+                unsure.Add(
                     completion.Id, completion.Tokenizer, completion.PromptOf(choice), CollectionsMarshal.AsSpan(_tokens),
                     choice.MeanLogProbability, choice.Drawn, completion.Family);
         }

@@ -1,9 +1,9 @@
 using System.Text.Json;
 using Mesh.Contracts.Observations;
 using Mesh.Testing;
-using Router.Api.Features.Observations;
+using Router.Api.Features.Requests.Observing;
 
-namespace Router.Api.Tests.Features.Observations;
+namespace Router.Api.Tests.Features.Requests;
 
 public sealed class FeedbackTailTests : IDisposable
 {

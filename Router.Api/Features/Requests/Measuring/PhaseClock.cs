@@ -1,0 +1,41 @@
+using Mesh.Pools.Metering;
+
+namespace Router.Api.Features.Requests.Measuring;
+
+/// <summary>Gives each moment of a request to one phase, however many choices or members work at once. For one thread.</summary>
+internal sealed class PhaseClock(TimeProvider time)
+{
+    private const int Phases = (int)RequestPhase.QueueAgain + 1;
+
+    /// <summary>A lease on a loaded model takes a moment too, which is no wait.</summary>
+    private static readonly TimeSpan MinLoad = TimeSpan.FromMilliseconds(100);
+
+    private readonly int[] _inside = new int[Phases];
+    private readonly TimeSpan[] _spent = new TimeSpan[Phases];
+    private long _since = time.GetTimestamp();
+
+    /// <summary>A model has got the prompt.</summary>
+    public bool HasRead { get; private set; }
+
+    private TimeSpan this[RequestPhase phase] => _spent[(int)phase];
+
+    /// <inheritdoc cref="IRequestMeter.Count"/>
+    public void Count(RequestPhase phase, int change)
+    {
+        _spent[Math.Max(0, _inside.AsSpan().LastIndexOfAnyExcept(0))] += time.GetElapsedTime(_since, _since = time.GetTimestamp());
+        _inside[(int)phase] += change;
+        HasRead |= phase == RequestPhase.Read;
+    }
+
+    /// <param name="wasCold">It has waited for the load of a replica.</param>
+    public (double Load, double Queue, double Read, double Write) ReadSeconds(bool wasCold)
+    {
+        Count(RequestPhase.Prepare, 0);
+        var load = wasCold || this[RequestPhase.Load] >= MinLoad ? this[RequestPhase.Load] : default;
+        var read = HasRead ? this[RequestPhase.Read] + this[RequestPhase.Prepare] + this[RequestPhase.Load] - load : default;
+        var queue = this[RequestPhase.Queue] + this[RequestPhase.QueueAgain];
+        return (Seconds(load), Seconds(queue), Seconds(read), Seconds(this[RequestPhase.Write]));
+    }
+
+    private static double Seconds(TimeSpan span) => Math.Round(span.TotalSeconds, 6);
+}

@@ -1,0 +1,176 @@
+using Mesh.Contracts.Experts;
+using Mesh.Contracts.Records;
+using Mesh.Contracts.Requests;
+using Mesh.Contracts.Steps;
+using Mesh.Ensemble.Experts;
+using Mesh.Ensemble.TokenLoop;
+using Mesh.Pools;
+using Mesh.Pools.Experts;
+using Mesh.Pools.Memory;
+using Mesh.Pools.Metering;
+using Mesh.Serving.Answers;
+using Mesh.Serving.Requests;
+using Router.Api.Features.Requests.Storage;
+using Router.Api.Http;
+
+namespace Router.Api.Features.Requests.Measuring;
+
+/// <summary>One request, from its arrival to its record. Safe for concurrent use.</summary>
+/// <param name="blank">Has its caller and its <c>x-request-id</c>.</param>
+/// <param name="showsId">The answers of its API have an id.</param>
+internal sealed class Recording(
+    RequestRecord blank, bool showsId, Action<StoredRequest> keep, ExpertDirectory experts, Residency residency, PromptHistory history,
+    TimeProvider time) : IRequestMeter, IAnswerObserver
+{
+    private readonly Lock _gate = new();
+    private readonly ReplicaNotes _replicas = new(experts, residency);
+    private readonly Dictionary<CompletionChoice, ChoiceTally> _choices = [];
+    private RequestRecord _record = blank;
+    private PhaseClock? _clock;
+    private Completion? _completion;
+    private Ending _ending;
+    private DateTimeOffset _started;
+    private string? _name;
+    private long _arrived;
+    private bool _hasEnded;
+
+    /// <summary>Null unless it asks for text.</summary>
+    public RequestKind? Kind { get; set; }
+
+    public void Begin(string model, TimeSpan? keepAlive)
+    {
+        lock (_gate)
+        {
+            if (_clock is not null)
+                return;
+            (_clock, _arrived) = (new(time), time.GetTimestamp());
+            var seconds = keepAlive < TimeSpan.Zero ? -1 : keepAlive?.TotalSeconds;
+            _record = _record with { At = time.GetUtcNow(), Model = model, KeepAliveSeconds = seconds };
+            _name = ListedName();
+        }
+    }
+
+    public void Count(RequestPhase phase, int change)
+    {
+        lock (_gate)
+            _clock?.Count(phase, change);
+    }
+
+    public void OnPrompt(int tokens, int? maxTokens)
+    {
+        lock (_gate)
+            _record = _record with { PromptTokens = tokens, MaxTokens = maxTokens };
+    }
+
+    public void OnNeeded(ExpertId replica, LoadCause? load)
+    {
+        lock (_gate)
+            _replicas.OnNeeded(replica, load);
+    }
+
+    public void OnAsked(ExpertPeer replica)
+    {
+        lock (_gate)
+            _replicas.OnAsked(replica);
+    }
+
+    public void OnRead(ExpertPeer replica) => OnAsked(replica);
+
+    public void OnReleasing()
+    {
+        lock (_gate)
+            _replicas.Refresh();
+    }
+
+    public void OnStart(Completion completion) => (_completion, _started) = (completion, time.GetUtcNow());
+
+    public IChoiceObserver Observe(Completion completion, CompletionChoice choice)
+    {
+        lock (_gate)
+            return _choices[choice] = new(() => choice.PartFamily ?? completion.Family, time);
+    }
+
+    /// <summary>A stream of llama-server has no event behind its last token, and its client may ask for the record at once.</summary>
+    public void OnGrown(AnswerEvent.Grown grown)
+    {
+        if (!showsId && grown.Choice.Finish != FinishReason.None && _completion is { Choices: [var only] } && only == grown.Choice)
+            End(null, hasLeft: false);
+    }
+
+    public void OnEnd(Completion completion, Ending ending, TimeSpan held) => (_completion, _ending) = (completion, ending);
+
+    /// <summary>Makes the record, once. A request that has named no known model leaves none.</summary>
+    /// <param name="error">What the client is told.</param>
+    /// <param name="hasLeft">The client is gone.</param>
+    public void End(ApiException? error, bool hasLeft)
+    {
+        lock (_gate)
+        {
+            if (_hasEnded || _clock is null || (_name ??= ListedName()) is not { } name)
+                return;
+            _hasEnded = true;
+            var (load, queue, read, write) = _clock.ReadSeconds(_replicas.WasCold);
+            var counts = _completion is not null && Kind == RequestKind.User
+                ? ChoiceTally.Sum([.. _choices.Values], _started, time.GetUtcNow()) with { Ending = _ending }
+                : null;
+            // A server may send several tokens in one piece.
+            foreach (var (choice, tally) in _choices)
+                if (choice.Parts.Count == 0 && tally.Replicas.Count == 1 && tally.Replicas.First() is { Key.Card.IsOnServer: true } server)
+                    server.Value.Asked = choice.TokenCount;
+            keep(new(_record.Owner!, WithAnswer(error) with
+            {
+                Model = name,
+                Background = Kind == RequestKind.Background,
+                Outcome = OutcomeOf(error, hasLeft),
+                Error = error?.Code ?? error?.Type,
+                LoadSeconds = load,
+                QueueSeconds = queue,
+                ReadSeconds = read,
+                WriteSeconds = write,
+                Replicas = _replicas.Describe(_choices.Values),
+            }, counts));
+        }
+    }
+
+    private string? ListedName() => experts.Named(_record.Model) is not { } target ? null
+        : target.Expert is { } expert ? experts.NameOf(expert.Id) : target.Ensemble?.Name ?? ModelDirectory.Mixture;
+
+    private RequestRecord WithAnswer(ApiException? error) => _completion is not { } answer
+        ? _record with { PromptTokens = error?.Overflow?.Tokens ?? _record.PromptTokens }
+        : _record with
+        {
+            Id = showsId && (error is null || answer is { Settings.Stream: true, FirstTokenAt: not 0 }) ? answer.Id : _record.Id,
+            PromptTokens = Math.Max(answer.PromptTokens, error?.Overflow?.Tokens ?? 0),
+            CachedTokens = answer.CachedTokens,
+            CompletionTokens = answer.CompletionTokens,
+            ReasoningTokens = answer.ThoughtTokens,
+            CacheMiss = MissOf(answer),
+        };
+
+    private RequestOutcome OutcomeOf(ApiException? error, bool hasLeft) => error switch
+    {
+        null when hasLeft && (_completion is not { IsFinished: true } || _ending != Ending.Finished) => RequestOutcome.Abandoned,
+        null => _completion?.Best.Any(one => one.Finish == FinishReason.Length) == true ? RequestOutcome.Length : RequestOutcome.Finished,
+        { Kind: ErrorKind.Unavailable } when !_clock!.HasRead && (_replicas.AreSound || error.Code == ApiErrors.MeshHalted) =>
+            RequestOutcome.Refused,
+        { Kind: ErrorKind.Unavailable or ErrorKind.Internal } => RequestOutcome.Failed,
+        _ => RequestOutcome.Refused,
+    };
+
+    /// <summary>Of the first prompt. Only its first token tells what the cache had.</summary>
+    private CacheMiss? MissOf(Completion answer)
+    {
+        var (settings, first) = (answer.Settings, answer.Choices[0]);
+        if (answer.FirstTokenAt == 0 || !_choices.TryGetValue(first, out var tally))
+            return null;
+        if (answer.Tokenizer is null || settings.Caching == PromptCaching.Off)
+            return new(answer.Tokenizer is null ? MissReason.Unknown : MissReason.Off);
+        // In these cases the experts read another text than the prompt, or do not tell what they had of it.
+        if (first.Parts.Count > 1 || answer.Request.Begun is not null || settings is { Echo: true, LogProbabilities: not null }
+            || tally.Replicas.Keys.Any(peer => peer.Card.ContextLength < answer.Prompts[0].Length))
+            return new(MissReason.New);
+        return history.Explain(
+            $"{_record.Owner}\n{_name}\n{answer.Family}\n{Kind}\n{settings.Caching}", new(answer.PromptOf(first), answer.Request),
+            answer.Choices.Take(settings.Candidates).Min(one => one.CachedTokens), [.. tally.Replicas.Keys.Select(_replicas.ReaderOf)], _arrived);
+    }
+}

@@ -1,0 +1,56 @@
+using Mesh.Contracts.Observations;
+using Mesh.Templates;
+using Microsoft.Extensions.Options;
+using Router.Api.Http.Security;
+using Router.Api.Settings;
+
+namespace Router.Api.Features.Requests.Observing;
+
+/// <summary>The least probable answers of the period, with their texts. They are only in RAM. Safe for concurrent use.</summary>
+internal sealed class UnsureAnswers(ObservedPeriod period, IOptions<RouterOptions> options, ApiKeys keys)
+{
+    private readonly List<ObservedAnswer> _answers = [];
+
+    /// <summary>Whether prompts and answers may be shown: people who need no key are one and the same.</summary>
+    public bool KeepsTexts { get; } = options.Value.ObserveTexts ?? !keys.AreInUse;
+
+    /// <param name="answer">Its first tokens.</param>
+    public void Add(
+        string id, ITokenizer tokenizer, ReadOnlySpan<int> prompt, ReadOnlySpan<int> answer, double logProbability, int tokens,
+        string? pool = null)
+    {
+        if (!KeepsTexts || tokens == 0 || !double.IsFinite(logProbability))
+            return;
+        lock (_answers)
+        {
+            Expire();
+            // It competes only with recent ones, since it outlasts the others.
+            if (_answers.FindAll(one => period.IsCurrent(one.At)) is { Count: >= RouterObservations.MostAnswers } rivals)
+            {
+                var surest = rivals.MaxBy(one => one.LogProbability)!;
+                if (surest.LogProbability <= logProbability)
+                    return;
+                _answers.Remove(surest);
+            }
+            _answers.Add(new(id, period.Now, Text(prompt), Text(answer), logProbability, tokens) { Pool = pool });
+        }
+
+        string Text(ReadOnlySpan<int> part) => ObservedText.Cut(tokenizer.Decode(part[..Math.Min(part.Length, RouterObservations.MostText)]))!;
+    }
+
+    /// <summary>The worst first.</summary>
+    public IReadOnlyList<ObservedAnswer> Read()
+    {
+        lock (_answers)
+        {
+            Expire();
+            return [.. _answers.OrderBy(one => one.LogProbability).Take(RouterObservations.MostAnswers)];
+        }
+    }
+
+    private void Expire()
+    {
+        var from = period.From;
+        _answers.RemoveAll(one => one.At < from);
+    }
+}

@@ -1,0 +1,81 @@
+using Mesh.Contracts.Records;
+using Mesh.Contracts.Requests;
+using Mesh.Governance.Http;
+using Mesh.Pools.Experts;
+using Mesh.Pools.Memory;
+using Mesh.Pools.Metering;
+using Mesh.Serving.Requests;
+using Router.Api.Features.Requests.Measuring;
+using Router.Api.Http.Security;
+
+namespace Router.Api.Features.Requests;
+
+/// <summary>Gives each request a recording, and ends that before the client has the end of its answer.</summary>
+internal sealed class RequestRecorder(RequestLog log, ExpertDirectory experts, Residency residency, IMeshNode node, TimeProvider time)
+    : IAnswerRecorder
+{
+    private readonly PromptHistory _history = new(time);
+
+    /// <summary>A middleware, behind the authentication.</summary>
+    public Task InvokeAsync(HttpContext context, RequestDelegate next)
+    {
+        if (!HttpMethods.IsPost(context.Request.Method))
+            return next(context);
+        var recording = Create(context);
+        context.Features.Set<IRequestMeter>(recording);
+        context.Response.OnStarting(() =>
+        {
+            // Only text is sent before all of it is computed.
+            if (recording.Kind is null)
+                recording.End(null, hasLeft: false);
+            return Task.CompletedTask;
+        });
+        return RunAsync(recording, () => next(context), context.RequestAborted);
+    }
+
+    public Task RecordAsync(HttpContext? context, AnswerRequest request, Func<AnswerRequest, Task> answer)
+    {
+        if (request.Settings.Kind == RequestKind.Preview)
+            return answer(request);
+        var recording = context?.Features.Get<IRequestMeter>() as Recording ?? Create(context);
+        recording.Kind = request.Settings.Kind;
+        recording.Begin(request.Settings.Model, request.Settings.KeepAlive);
+        return RunAsync(recording, () => answer(Metered(request)), context?.RequestAborted ?? default);
+
+        AnswerRequest Metered(AnswerRequest one) => one with { Meter = recording, Fallback = one.Fallback is { } next ? Metered(next) : null };
+    }
+
+    private async Task RunAsync(Recording recording, Func<Task> work, CancellationToken aborted)
+    {
+        try
+        {
+            await work();
+        }
+        catch (Exception fault)
+        {
+            var error = fault switch
+            {
+                _ when aborted.IsCancellationRequested => null,
+                OperationCanceledException or ApiException { Code: ApiErrors.NoneReady } when !node.MaySpeak => ApiErrors.Halted(),
+                OperationCanceledException => null,
+                _ => fault as ApiException ?? ApiErrors.Internal(),
+            };
+            recording.End(error, hasLeft: error is null);
+            throw;
+        }
+        recording.End(null, hasLeft: false);
+    }
+
+    private Recording Create(HttpContext? context)
+    {
+        var (id, door) = context is null ? default : ((string?)context.Response.Headers["x-request-id"], DoorRequests.MachineOf(context));
+        var blank = new RequestRecord(id ?? $"req_{Guid.NewGuid():n}", default, "")
+        {
+            RequestId = id,
+            Key = context is null ? null : door ?? Authentication.KeyName(context),
+            Door = door is not null,
+            Owner = context is null ? "" : Caller.Of(context).Id,
+        };
+        return new(blank, context?.Request.Path.StartsWithSegments("/v1") ?? true, log.Add, experts, residency, _history, time);
+    }
+}

@@ -1,0 +1,28 @@
+using System.Text.Json.Serialization;
+using Mesh.Contracts.Records;
+using Mesh.Serving.Answers;
+
+namespace Router.Api.Features.Requests.Storage;
+
+/// <summary>One line of a segment.</summary>
+/// <param name="Counts">Only of a user's answer that got a slot.</param>
+internal sealed record StoredRequest(string Owner, RequestRecord Record, TokenCounts? Counts = null);
+
+/// <summary>The same line, for a reader who needs no counts.</summary>
+internal sealed record BareRequest(string Owner, RequestRecord Record);
+
+/// <summary>What <c>GET /mesh/observations</c> adds up. Times are packed <see cref="LatencyCounts"/>.</summary>
+internal sealed record TokenCounts(
+    DateTimeOffset Begun, DateTimeOffset Ended, int Tokens, int[] TokenTimes, int[] FirstTokens, ExpertCounts[] Experts)
+{
+    [JsonConverter(typeof(RecordEnum<Ending>))]
+    public Ending Ending { get; init; }
+}
+
+/// <param name="Weight">The sum over its tokens.</param>
+internal sealed record ExpertCounts(string Expert, string Pool, int Asked, int Dropped, float Weight, int[] Times);
+
+[JsonSourceGenerationOptions(
+    PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
+[JsonSerializable(typeof(StoredRequest)), JsonSerializable(typeof(BareRequest)), JsonSerializable(typeof(StoredDays))]
+internal sealed partial class StoredJson : JsonSerializerContext;
