@@ -5,7 +5,6 @@ using Governance.Workflows.Nodes;
 using Mesh.Governance;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Canaries;
-using Mesh.Governance.Operations;
 using Mesh.Governance.State;
 using Mesh.Governance.Tiers;
 
@@ -25,7 +24,7 @@ internal sealed class DryRunActivity(GovernanceLedger ledger) : WorkflowActivity
             return new(false, $"It was {status.ToString().ToLowerInvariant()} before its workflow was restarted.");
         try
         {
-            _ = Change.Of(operation, state.Configuration!);
+            _ = state.ChangeOf(operation);
             return new(TierTable.NeedsCanary(operation));
         }
         catch (ActRefusedException refused)

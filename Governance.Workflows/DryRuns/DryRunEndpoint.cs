@@ -35,7 +35,7 @@ internal static class DryRunEndpoint
                 throw new ActRefusedException(ActCode.Halted, "The mesh is halted.");
             if (state.Locked.TryGetValue(row.Domain, out var rejected))
                 throw new ActRefusedException(ActCode.DomainReadOnly, $"The domain is read-only because the proposal {rejected} was rejected.");
-            var change = Change.Of(operation, state.Configuration!);
+            var change = state.ChangeOf(operation);
             var (before, after) = (Shown(change.Before), Shown(change.After));
             return TypedResults.Ok(new DryRun(row.Tier, row.Domain, TierTable.NeedsCanary(change.Operation), before, after, change.Diff, change.BlastRadius, null));
         }

@@ -24,9 +24,11 @@ public sealed record DeploymentView(double Share, int Sessions, ArmReport Contro
 /// <param name="Effect">Which nodes run what came of it.</param>
 /// <param name="Label">Of what the operation says; null: people or code wrote it.</param>
 /// <param name="Diff">Against the newest configuration, while nothing is decided.</param>
+/// <param name="Trial">Its proposer may undo it without a vote.</param>
 public sealed record ProposalView(
     string Hash, long Revision, ProposalStatus Status, Tier Tier, Domain Domain, string Proposer, Operation Operation, string Reason, long Created, long Deadline, long Effective, long Index,
-    int Needed, IReadOnlyList<string> Voters, IReadOnlyList<VoteView> Votes, string? Outcome, string? Effect, DeploymentView? Deployment, IReadOnlyList<FieldChange> Diff, BlastRadius? BlastRadius, Label? Label);
+    int Needed, IReadOnlyList<string> Voters, IReadOnlyList<VoteView> Votes, string? Outcome, string? Effect, DeploymentView? Deployment, IReadOnlyList<FieldChange> Diff, BlastRadius? BlastRadius, Label? Label,
+    bool Trial = false);
 
 public sealed record ProposalList(IReadOnlyList<ProposalView> Proposals);
 
@@ -62,7 +64,7 @@ internal sealed class ProposalViews(Trials trials, Revisions revisions)
             act.Created, act.Deadline, proposal.ReviewEnds / 1000, proposal.Index, state.Tally(proposal).Needed,
             [.. state.Configuration!.Members.Where(m => Approvals.MayVote(m, proposal.Parties)).Select(m => m.Name)],
             [.. proposal.Votes.OrderBy(v => v.Key, StringComparer.Ordinal).Select(v => new VoteView(v.Key, v.Value.Choice, v.Value.Reason))],
-            proposal.Reason, proposal.Effect, deployment, change?.Diff ?? [], change?.BlastRadius, act.Label);
+            proposal.Reason, proposal.Effect, deployment, change?.Diff ?? [], change?.BlastRadius, act.Label, act.Trial);
     }
 
     private static bool IsWaiting(GovernanceState state, ProposalState proposal, string member) =>
@@ -85,7 +87,7 @@ internal sealed class ProposalViews(Trials trials, Revisions revisions)
             return null;
         try
         {
-            return Change.Of(proposal.Act.Operation, state.Configuration!);
+            return state.ChangeOf(proposal.Act.Operation);
         }
         catch (ActRefusedException)
         {

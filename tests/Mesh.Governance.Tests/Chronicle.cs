@@ -35,9 +35,9 @@ internal sealed class Chronicle
         new(People.Mesh, proposer.Name, operation, "Because.", (long)Now, (long)Now + seconds, $"{++_nonce:x16}");
 
     /// <returns>The proposal's hash.</returns>
-    public string Propose(SigningKey proposer, Operation operation, long seconds = 7200)
+    public string Propose(SigningKey proposer, Operation operation, long seconds = 7200, bool trial = false)
     {
-        var signed = SignedAct.Sign(Draft(proposer, operation, seconds), proposer);
+        var signed = SignedAct.Sign(Draft(proposer, operation, seconds) with { Trial = trial }, proposer);
         Append(Drafts.Proposal(signed));
         return signed.Hash;
     }
@@ -80,9 +80,9 @@ internal sealed class Chronicle
 
     /// <summary>The whole way of an operation, with the votes of everyone who may.</summary>
     /// <returns>The proposal's hash.</returns>
-    public string Apply(SigningKey proposer, Operation operation)
+    public string Apply(SigningKey proposer, Operation operation, bool trial = false)
     {
-        var proposal = Approve(proposer, operation);
+        var proposal = Approve(proposer, operation, trial);
         if (TierTable.Of(operation).HasCanary)
             Configure(Stage.Canary, proposal);
         Configure(Stage.Promoted, proposal);
@@ -90,9 +90,9 @@ internal sealed class Chronicle
     }
 
     /// <summary>Proposes, has everyone vote who may, waits for the review and decides.</summary>
-    public string Approve(SigningKey proposer, Operation operation)
+    public string Approve(SigningKey proposer, Operation operation, bool trial = false)
     {
-        var proposal = Propose(proposer, operation);
+        var proposal = Propose(proposer, operation, trial: trial);
         foreach (var voter in new[] { People.Ada, People.Ben, People.Cam })
             if (State.Configuration!.Find(voter.Name) is { } member && Approvals.MayVote(member, State.Find(proposal).Parties))
                 Vote(proposal, voter);

@@ -25,6 +25,8 @@ public static class OperationSamples
         ["admit_expert"] = new AdmitExpert(new ExpertSpec { Id = Unix, ModelPath = "/models/unix.gguf", Adapters = [new("/models/lora.gguf", 0.3f)] }),
         ["remove_expert"] = new RemoveExpert(Unix),
         ["set_voters"] = new SetVoters([Unix]),
+        ["tune_models"] = new TuneModels([new(Unix) { KeepAliveSeconds = -1, ContextLength = 512, CacheType = "q8_0", Machines = ["pc"] }]),
+        ["end_trial"] = new EndTrial(new string('f', 64)),
         ["set_replicas"] = new SetReplicas(Unix, 2),
         ["set_examples"] = new SetExamples(Unix, ["a", "b", "c", "d", "e"]),
         ["set_phase"] = new SetPhase(2),

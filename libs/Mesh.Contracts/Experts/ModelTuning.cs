@@ -5,6 +5,8 @@ namespace Mesh.Contracts.Experts;
 /// <summary>How people have voted to run an expert. It goes over the catalogue and the machines' settings. Null decides nothing.</summary>
 public sealed record ModelTuning(ExpertId Expert)
 {
+    public const int MaxKeepAliveSeconds = 366 * 86_400, MinContextLength = 16, MaxContextLength = 1 << 24, MaxMachines = 16;
+
     /// <summary>-1: until memory is short. A request's own value still comes first.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public int? KeepAliveSeconds { get; init; }
@@ -20,4 +22,13 @@ public sealed record ModelTuning(ExpertId Expert)
     /// <summary>The names of the workers and own machines that run it. Others do so only while none of these can.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? Machines { get; init; }
+
+    /// <summary>It names no setting.</summary>
+    [JsonIgnore]
+    public bool IsEmpty => this is { KeepAliveSeconds: null, ContextLength: null, CacheType: null, Machines: null };
+
+    public bool Equals(ModelTuning? other) => other is not null && (Machines ?? []).SequenceEqual(other.Machines ?? [])
+        && (Expert, KeepAliveSeconds, ContextLength, CacheType) == (other.Expert, other.KeepAliveSeconds, other.ContextLength, other.CacheType);
+
+    public override int GetHashCode() => HashCode.Combine(Expert, KeepAliveSeconds, ContextLength, CacheType);
 }

@@ -32,6 +32,10 @@ public sealed record Proposal(string Mesh, string Proposer, Operation Operation,
         SignedAct.Require<Proposal>(Deadline > Created && Deadline - Created <= MostDays * 86_400L, $"its deadline must be within {MostDays} days after it was created.");
         SignedAct.CheckNonce<Proposal>(Nonce);
         SignedAct.Require<Proposal>(
+            !Trial || Operation is TuneModels or SetReplicas or SetVoters, "only tune_models, set_replicas and set_voters can be trials.");
+        SignedAct.Require<Proposal>(
+            Operation is not EndTrial end || SignedAct.IsHash(end.Proposal), "a trial must be given as its hash, 64 lowercase hex digits.");
+        SignedAct.Require<Proposal>(
             Operation is not PromoteValue promotion || (promotion.Until > Created && promotion.Until - Created <= MostPromotionDays * 86_400L),
             $"a promotion must expire within {MostPromotionDays} days after the proposal was created.");
     }

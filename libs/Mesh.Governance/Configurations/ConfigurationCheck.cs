@@ -75,10 +75,10 @@ public static class ConfigurationCheck
 
     internal const string PoolRule = "A pool must be given as the hash of its family, 64 lowercase hex digits. GET /mesh/status lists the pools.";
 
-    private const string NameRule = "1 to 64 letters, digits, '.', '_', '@' or '-', starting with a letter or digit.";
+    internal const string NameRule = "1 to 64 letters, digits, '.', '_', '@' or '-', starting with a letter or digit.";
 
     /// <summary>Names of members are parts of entries' ids and look like one thing only, so they are plain.</summary>
-    private static bool IsName(string name) =>
+    internal static bool IsName(string name) =>
         name.Length is > 0 and <= 64 && char.IsAsciiLetterOrDigit(name[0]) && name.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '@' or '-');
 
     private static void CheckMembers(Faults faults, IReadOnlyList<Member> members)

@@ -17,7 +17,7 @@ public sealed record Promotion(string Hash, string Purpose, long Until)
     internal bool IsAlone => this is (_, AlonePurpose, 1);
 
     /// <summary>It holds a decision, so it never makes room for a promoted value.</summary>
-    internal bool IsSetting => IsAlone || StoredVoters.IsPiece(this);
+    internal bool IsSetting => IsAlone || StoredWords.Voters.IsPiece(this) || StoredWords.Models.IsPiece(this);
 
     /// <summary>How <see cref="MeshConfiguration.AllowsAlone"/> is stored (format 15), for the reason of <see cref="OfMemory"/>.</summary>
     internal static Promotion OfAlone(bool isAllowed) => new(new(isAllowed ? '1' : '0', 64), AlonePurpose, 1);

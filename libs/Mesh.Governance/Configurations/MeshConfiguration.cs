@@ -45,7 +45,15 @@ public sealed record MeshConfiguration
 
     /// <summary>The only members of the default ensemble; empty: the routers choose them. They are stored in <see cref="Labels"/> too.</summary>
     [JsonIgnore]
-    public IReadOnlyList<ExpertId> Voters => [.. StoredVoters.Read(Labels?.Promotions ?? [])];
+    public IReadOnlyList<ExpertId> Voters => StoredModels.IdsOf(StoredWords.Voters.Read(Labels));
+
+    /// <summary>The experts that stay in named ensembles, by the ensemble's name. They are stored in <see cref="Labels"/> too.</summary>
+    [JsonIgnore]
+    public IReadOnlyDictionary<string, IReadOnlyList<ExpertId>> EnsembleVoters => StoredModels.Ensembles(Labels);
+
+    /// <summary>At most one for each expert. They are stored in <see cref="Labels"/> too, and each read makes a new list.</summary>
+    [JsonIgnore]
+    public IReadOnlyList<ModelTuning> Tunings => [.. StoredModels.Tunings(Labels)];
 
     /// <summary>Whether own machines may answer without the home; null: there was no vote. It is stored in <see cref="Labels"/> too.</summary>
     [JsonIgnore]
@@ -82,7 +90,16 @@ public sealed record MeshConfiguration
         return this with { Labels = all.Length == 0 ? null : new() { Promotions = all } };
     }
 
-    public MeshConfiguration WithVoters(IEnumerable<ExpertId> voters) => WithSetting([.. StoredVoters.Write(voters)], StoredVoters.IsPiece);
+    public MeshConfiguration WithVoters(IEnumerable<ExpertId> voters) =>
+        WithSetting(StoredWords.Voters.Write(voters.Select(id => id.Value)), StoredWords.Voters.IsPiece);
+
+    /// <summary>Has exactly these tunings and voters of named ensembles. Empty ones are left out.</summary>
+    public MeshConfiguration WithModels(IEnumerable<ModelTuning> tunings, IReadOnlyDictionary<string, IReadOnlyList<ExpertId>> ensembles) =>
+        StoredModels.Write(tunings, ensembles) is var words && words.SequenceEqual(StoredWords.Models.Read(Labels)) ? this
+        // The voters stay first, so that the same voters again are no change.
+        : WithSetting(StoredWords.Models.Write(words), StoredWords.Models.IsPiece).WithVoters(Voters);
+
+    internal MeshConfiguration WithoutModels() => WithSetting([], StoredWords.Models.IsPiece);
 
     public MeshConfiguration WithAlone(bool? isAllowed) =>
         AllowsAlone == isAllowed ? this : WithSetting(isAllowed is { } voted ? [Promotion.OfAlone(voted)] : [], p => p.IsAlone);
@@ -91,7 +108,8 @@ public sealed record MeshConfiguration
     private MeshConfiguration WithSetting(Promotion[] pieces, Func<Promotion, bool> isReplaced)
     {
         Promotion[] others = [.. Labels?.Promotions.Where(p => !isReplaced(p)) ?? []];
-        var surplus = others.Where(p => !p.IsMemory).OrderByDescending(p => (p.IsSetting, p.Until)).Skip(LabelSettings.MostPromotions - pieces.Length);
+        var surplus = others.Where(p => !p.IsMemory).OrderByDescending(p => (p.IsSetting, p.Until)).Skip(LabelSettings.MostPromotions - pieces.Length)
+            .Where(p => !p.IsSetting);
         Promotion[] all = [.. pieces, .. others.Except(surplus)];
         return this with { Labels = all.Length == 0 ? null : new() { Promotions = all } };
     }

@@ -1,3 +1,4 @@
+using Mesh.Contracts.Experts;
 using Mesh.Governance.Configurations;
 using Mesh.Governance.Tiers;
 
@@ -14,7 +15,9 @@ public sealed record BlastRadius(IReadOnlyList<string> Experts, double SessionsS
     {
         if (change.Operation is SetVoters voters)
             return new([.. voters.Experts.Select(id => id.Value)], 1, change.After.Nodes.Count,
-                $"The model mesh: all sessions at once; {change.After.Nodes.Count} nodes.{MemoryChanges.WarningOf(change.After)}");
+                $"The model {voters.Ensemble ?? "mesh"}: all sessions at once; {change.After.Nodes.Count} nodes.{MemoryChanges.WarningOf(change.After)}");
+        if (change.Operation is TuneModels or EndTrial)
+            return OfSettings(change);
         string[] experts = change.Operation switch
         {
             QuarantineExpert o => [o.Expert.Value],
@@ -36,5 +39,15 @@ public sealed record BlastRadius(IReadOnlyList<string> Experts, double SessionsS
                 ? $"{reached}, at all routers at once; {nodes} nodes.{(change.Operation is ShareMemories or PromoteValue ? MemoryChanges.WarningOf(change.After) : "")}"
             : share == 0 ? $"No sessions; {nodes} nodes apply the new members or rules."
             : $"{(experts.Length == 0 ? all : $"Mixtures with {string.Join(", ", experts)}")}: {tried}; {nodes} nodes.");
+    }
+
+    private static BlastRadius OfSettings(Change change)
+    {
+        var settings = TrialSetting.Between(change.Before, change.After).ToArray();
+        var experts = settings.Select(setting => setting.Expert).OfType<ExpertId>().Distinct().ToArray();
+        var nodes = change.After.Nodes.Count;
+        return new([.. experts.Select(id => id.Value)], 1, nodes,
+            $"Only {string.Join(", ", settings.Select(setting => setting.Name))}: all sessions at once; {nodes} nodes. "
+            + TuningChanges.EffectOf(change, experts) + MemoryChanges.WarningOf(change.After));
     }
 }

@@ -21,9 +21,13 @@ public sealed record Change(Operation Operation, MeshConfiguration Before, MeshC
     public static bool IsDeployable(Operation operation) => TierTable.Of(operation).Tier >= Tier.DeployMinor;
 
     /// <exception cref="ActRefusedException">It cannot be applied to this configuration; the message says why and what is allowed.</exception>
-    public static Change Of(Operation operation, MeshConfiguration before)
+    public static Change Of(Operation operation, MeshConfiguration before) => Checked(operation, before, Applied(operation, before));
+
+    /// <inheritdoc cref="Of"/>
+    internal static Change Checked(Operation operation, MeshConfiguration before, MeshConfiguration after)
     {
-        var after = Applied(operation, before);
+        Require(StoredWords.Fit(after.Labels),
+            "The configuration has no room for more settings of models and voters. Remove some with `mesh propose model NAME --auto`.");
         if (IsDeployable(operation) && operation is not LiftDomain && after == before)
             throw new ActRefusedException(ActCode.Invalid, "It changes nothing: the configuration already has these values.");
         if (ConfigurationCheck.Faults(after) is { Count: > 0 } faults)
@@ -49,8 +53,14 @@ public sealed record Change(Operation Operation, MeshConfiguration Before, MeshC
                 Require(signature is not null, "The policy requires a signer's signature on the gate file.");
                 ArtifactStatement.Verify(signature!, hash, before);
                 return RoutingChanges.Apply(operation, before);
-            case SetEnsemble or SetGate or QuarantineExpert or ReleaseExpert or AdmitExpert or RemoveExpert or SetReplicas or SetExamples or SetPhase:
+            case SetEnsemble or SetGate or QuarantineExpert or ReleaseExpert or AdmitExpert or SetReplicas or SetExamples or SetPhase:
                 return RoutingChanges.Apply(operation, before);
+            case RemoveExpert removal:
+                return TuningChanges.With(RoutingChanges.Apply(operation, before), [new(removal.Expert)]);
+            case TuneModels tuning:
+                return TuningChanges.Apply(tuning, before);
+            case EndTrial:
+                throw new ActRefusedException(ActCode.Invalid, "Only the ledger knows what the end of a trial changes.");
             case SetVoters voters:
                 return VoterChanges.Apply(voters, before);
             case StartRound:

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Mesh.Contracts.Experts;
 using Mesh.Governance.Configurations;
 
 namespace Mesh.Governance.Operations;
@@ -22,9 +23,19 @@ public sealed record FieldChange(string Path, JsonElement? Before, JsonElement? 
                 JsonSerializer.SerializeToElement(after.AllowsAlone)));
         changes.AddRange(after.Voters.Except(before.Voters).Select(voter => new FieldChange($"voters.{voter}", null, yes)));
         changes.AddRange(before.Voters.Except(after.Voters).Select(voter => new FieldChange($"voters.{voter}", yes, null)));
+        foreach (var name in before.EnsembleVoters.Keys.Union(after.EnsembleVoters.Keys))
+            Compare(changes, $"ensembles.{name}.voters", Voters(before, name), Voters(after, name));
+        foreach (var id in before.Tunings.Concat(after.Tunings).Select(tuning => tuning.Expert).Distinct())
+            Compare(changes, $"models.{id}", Tuning(before, id), Tuning(after, id));
         return changes;
 
-        static MeshConfiguration Plain(MeshConfiguration stored) => stored.WithSharedMemories([]).WithVoters([]).WithAlone(null);
+        static JsonElement? Voters(MeshConfiguration stored, string name) => stored.EnsembleVoters.TryGetValue(name, out var voters)
+            ? JsonSerializer.SerializeToElement(voters, GovernanceJson.Default.IReadOnlyListExpertId) : null;
+
+        static JsonElement Tuning(MeshConfiguration stored, ExpertId id) =>
+            JsonSerializer.SerializeToElement(TuningChanges.Of(stored, id), GovernanceJson.Default.ModelTuning);
+
+        static MeshConfiguration Plain(MeshConfiguration stored) => stored.WithSharedMemories([]).WithVoters([]).WithAlone(null).WithoutModels();
     }
 
     private static JsonElement Json(MeshConfiguration configuration, MeshConfiguration other)

@@ -118,11 +118,22 @@ public sealed record SetVoters(IReadOnlyList<ExpertId> Experts) : Operation
 }
 
 /// <summary>Changes the named settings of these experts. An entry that names none removes all of its expert's. Format 20.</summary>
-public sealed record TuneModels(IReadOnlyList<ModelTuning> Models) : Operation;
+public sealed record TuneModels(IReadOnlyList<ModelTuning> Models) : Operation
+{
+    public const int MaxModels = 64;
+
+    public bool Equals(TuneModels? other) => other is not null && (Models ?? []).SequenceEqual(other.Models ?? []);
+
+    public override int GetHashCode() => Models?.Count ?? 0;
+}
 
 /// <summary>Undoes a change that was approved as a trial. Its proposer needs no votes for that. Format 20.</summary>
 /// <param name="Proposal">The hash of the trial.</param>
-public sealed record EndTrial(string Proposal) : Operation;
+public sealed record EndTrial(string Proposal) : Operation
+{
+    /// <summary>Counted from when the trial took effect.</summary>
+    public const int MaxDays = 14;
+}
 
 public sealed record SetPhase(int Phase) : PoolOperation;
 

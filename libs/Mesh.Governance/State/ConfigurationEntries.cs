@@ -59,6 +59,8 @@ internal static class ConfigurationEntries
                     state = state with { Locked = state.Locked.Remove(lift.Domain) };
                 if (proposal.Act.Operation is ReleaseExpert released)
                     state = state with { Breaches = state.Breaches.Remove(released.Expert.Value) };
+                if (proposal.Act.Operation is EndTrial end)
+                    state = TrialEntries.Ended(state, end, id);
                 var history = state.History.Add(new(id, proposal.Act.Operation, state.Size, entry.Time, before with { Canary = null }, after));
                 return (state with { History = history.Count > GovernanceState.MostHistory ? history.RemoveAt(0) : history }).With(proposal with { Status = ProposalStatus.Promoted });
         }
@@ -97,7 +99,7 @@ internal static class ConfigurationEntries
             $"The proposal is {proposal.Status.ToString().ToLowerInvariant()}{(TierTable.NeedsCanary(operation) ? "; it must pass its canary first" : "")}.");
         if (operation is LiftDomain lift)
             Require(state.Locked.ContainsKey(lift.Domain), ActCode.Invalid, "That domain is no longer read-only.");
-        return Change.Of(operation, isTried ? now with { Canary = null } : now).After;
+        return (isTried ? Change.Of(operation, now with { Canary = null }) : state.ChangeOf(operation)).After;
     }
 
     /// <summary>An approval holds as long as those who gave it: a key that was taken away, because somebody else may have it, may have voted too.</summary>
@@ -111,7 +113,8 @@ internal static class ConfigurationEntries
     /// <summary>
     /// A halt takes back what changed the answers. It leaves members and policy, or one member could bring a revoked key back by halting, and quarantines, which make the mesh safer.
     /// </summary>
-    public static bool IsUndoable(AppliedChange change) => change.UndoneBy is null && (TierTable.Of(change.Operation).HasCanary || change.Operation is ShareMemories or SetVoters);
+    public static bool IsUndoable(AppliedChange change) =>
+        change.UndoneBy is null && (TierTable.Of(change.Operation).HasCanary || change.Operation is ShareMemories or SetVoters or TuneModels);
 
     /// <summary>
     /// The changes that are still in effect are a stack: each was made on top of the one before. Taken back newest first, a field that several of them changed ends as the oldest one found it,
@@ -125,11 +128,12 @@ internal static class ConfigurationEntries
         var routing = Last(state) is [.., var oldest] ? LearningChanges.KeepExpelled(state.History[oldest].Before.Routing, now.Routing) : now.Routing;
         var quarantined = routing.Experts.Quarantined.Union(now.Routing.Experts.Quarantined).ToArray();
         var pools = Last(state) is [.., var first] ? state.History[first].Before.Pools : now.Pools;
-        if (Last(state) is [.., var earliest])
-            now = now.WithVoters(state.History[earliest].Before.Voters);
+        if (Last(state) is [.., var earliest] && state.History[earliest].Before is var found)
+            now = now.WithoutModels().WithVoters(found.Voters).WithModels(found.Tunings, found.EnsembleVoters);
         // What was unshared since then stays so.
         now = now.WithSharedMemories((now.SharedMemories ?? []).Except(Last(state).SelectMany(at => MemoryChanges.Added(state.History[at].Before, state.History[at].After))));
-        return now with { Version = now.Version + 1, Canary = null, Pools = pools, Routing = routing with { Experts = routing.Experts with { Quarantined = quarantined } } };
+        now = now with { Version = now.Version + 1, Canary = null, Pools = pools, Routing = routing with { Experts = routing.Experts with { Quarantined = quarantined } } };
+        return Last(state) is [.., var start] ? TrialEntries.KeepEnded(state, start, now) : now;
     }
 
     private static GovernanceState AfterUndo(GovernanceState state, MeshConfiguration before, string halt)

@@ -125,8 +125,14 @@ public sealed record GovernanceState
     /// <summary>The proposal of the pool that a round made; null if there is none.</summary>
     public ProposalState? PoolOf(string round) => Proposals.Values.FirstOrDefault(p => p.Act.Operation is SetPool set && set.Round == round);
 
+    /// <summary>What an operation would do to the newest configuration.</summary>
+    /// <exception cref="ActRefusedException">It cannot be applied now.</exception>
+    public Change ChangeOf(Operation operation) => operation is EndTrial end ? TrialEntries.ChangeOf(this, end) : Change.Of(operation, Governed);
+
     /// <summary>How a proposal's votes stand.</summary>
-    public Tally Tally(ProposalState proposal) => proposal.IsProven ? new(0, 0, 0, 0) : Approvals.Count(proposal.Tier, proposal.Parties, proposal.Votes, Governed);
+    public Tally Tally(ProposalState proposal) =>
+        proposal.IsProven || proposal.Act.Operation is EndTrial ? new(0, 0, 0, 0)
+        : Approvals.Count(proposal.Tier, proposal.Parties, proposal.Votes, Governed);
 
     /// <summary>
     /// What a proposal's votes allow at a time (unix ms); null: it goes on. After the deadline only what stood before it and still does: neither an approval nor a rejection comes of

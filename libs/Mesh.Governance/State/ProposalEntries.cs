@@ -38,11 +38,14 @@ internal static class ProposalEntries
             state.RequireRunning();
         if (act.Operation is LiftDomain lift)
             Require(state.Locked.ContainsKey(lift.Domain), ActCode.Invalid, "That domain is not read-only.");
-        _ = Change.Of(act.Operation, configuration);
+        if (act.Operation is EndTrial end)
+            TrialEntries.RequireAllowed(state, end, proposer.Name, entry.Time);
+        _ = state.ChangeOf(act.Operation);
         state.RequireOwnKey(act.Operation);
         RoundEntries.Check(state, act.Operation, isOfGovernance: node is not null);
 
-        var review = tier == Tier.DeployMajor ? (long)Math.Ceiling(configuration.Policy.MajorReviewSeconds * 1000) : 0;
+        var review = tier == Tier.DeployMajor && act.Operation is not EndTrial
+            ? (long)Math.Ceiling(configuration.Policy.MajorReviewSeconds * 1000) : 0;
         var proposal = new ProposalState(
             signed.Hash, act, tier, new(proposer.Name, proposer.PublicKey, MemberChanges.SubjectOf(act.Operation)), state.Size, entry.Time,
             Math.Max(act.Created * 1000, entry.Time) + review)

@@ -25,6 +25,8 @@ public static class TierTable
         Routing = new(Tier.DeployMinor, Domain.Routing, true, Role.Deployer),
         // A canary judges by likelihood and speed. Neither tells whether more answers are right.
         Voters = Routing with { HasCanary = false },
+        // A model is loaded in one way for all sessions.
+        Tuning = Routing with { HasCanary = false },
         // Tried on a share of the sessions, a bad expert would go on with the others.
         Quarantine = new(Tier.DeployMinor, Domain.Experts, false, Role.Deployer, Role.Oncall),
         Expulsion = Quarantine with { Domain = Domain.Routing },
@@ -80,6 +82,7 @@ public static class TierTable
         EvaluateRouting => Sandbox,
         SetEnsemble or SetGate or SetLearning or IgnoreFeedback or CountFeedback or SetPool or ReadmitToPool => Routing,
         SetVoters => Voters,
+        TuneModels or EndTrial => Tuning,
         StartRound => Round,
         ExpelFromPool => Expulsion,
         QuarantineExpert => Quarantine,

@@ -49,6 +49,8 @@ public sealed class TierTableTests
     [InlineData("admit_expert", Tier.DeployMajor, "ben dan")]
     [InlineData("remove_expert", Tier.DeployMajor, "ben dan")]
     [InlineData("set_voters", Tier.DeployMinor, "ben dan")]
+    [InlineData("tune_models", Tier.DeployMinor, "ben dan")]
+    [InlineData("end_trial", Tier.DeployMinor, "ben dan")]
     [InlineData("set_replicas", Tier.DeployMajor, "ben dan")]
     [InlineData("set_examples", Tier.DeployMajor, "ben dan")]
     [InlineData("set_phase", Tier.DeployMajor, "ben dan")]
