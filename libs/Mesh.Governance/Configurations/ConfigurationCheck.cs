@@ -75,10 +75,10 @@ public static class ConfigurationCheck
 
     internal const string PoolRule = "A pool must be given as the hash of its family, 64 lowercase hex digits. GET /mesh/status lists the pools.";
 
-    private const string NameRule = "1 to 64 letters, digits, '.', '_', '@' or '-', starting with a letter or digit.";
+    internal const string NameRule = "1 to 64 letters, digits, '.', '_', '@' or '-', starting with a letter or digit.";
 
     /// <summary>Names of members are parts of entries' ids and look like one thing only, so they are plain.</summary>
-    private static bool IsName(string name) =>
+    internal static bool IsName(string name) =>
         name.Length is > 0 and <= 64 && char.IsAsciiLetterOrDigit(name[0]) && name.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '@' or '-');
 
     private static void CheckMembers(Faults faults, IReadOnlyList<Member> members)
@@ -204,6 +204,7 @@ public static class ConfigurationCheck
         faults.Unless(spec.Stages is null or (>= 1 and <= Chain.MaxStages), $"The stages of '{spec.Id}' must be 1 to {Chain.MaxStages}.");
         var conflict = SplitSetting.ConflictOf(spec with { Replicas = replicas });
         faults.Unless(conflict is null, $"'{spec.Id}' asks for a split, but {conflict}");
+        faults.Unless(spec.Tuning is null, $"'{spec.Id}' cannot be admitted with a tuning. Propose tune_models for that.");
         faults.Unless(spec.Threads is null or (>= 1 and <= 1024), $"The threads of '{spec.Id}' must be 1 to 1024.");
         faults.Unless(spec.GpuLayers is >= -1 and <= 10_000, $"The GPU layers of '{spec.Id}' must be -1 (all) to 10000.");
         faults.Unless(spec.ContextLength is null or (>= 1 and <= 16_777_216), $"The context length of '{spec.Id}' must be 1 to 16777216.");
