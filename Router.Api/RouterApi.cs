@@ -124,6 +124,7 @@ public static class RouterApi
         app.MapExperts();
         app.MapMachines();
         MapEndpoint.Map(app);
+        WhyEndpoint.Map(app);
         MachineNeeds.Map(app);
         app.MapAudits();
         app.MapSelect();

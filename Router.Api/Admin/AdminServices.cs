@@ -11,6 +11,7 @@ internal static class AdminServices
         services.AddSingleton<ExpertViews>().AddSingleton<MachineViews>().AddSingleton<PhaseHealth>();
         services.AddSingleton<RecentWork>().AddHostedService(provider => provider.GetRequiredService<RecentWork>());
         services.AddSingleton<LiveRequests>().AddSingleton<MapViews>();
+        services.AddSingleton<LayoutViews>().AddSingleton<WhyEndpoint>();
         services.AddHealthChecks().AddCheck<PhaseHealth>("phase");
     }
 }

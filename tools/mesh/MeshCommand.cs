@@ -11,6 +11,7 @@ using Mesh.Tool.Verbs.Ledger;
 using Mesh.Tool.Verbs.Machines;
 using Mesh.Tool.Verbs.Memories;
 using Mesh.Tool.Verbs.Models;
+using Mesh.Tool.Verbs.Requests;
 using Mesh.Tool.Verbs.SelfPrompt;
 using Mesh.Tool.Verbs.Services;
 using Mesh.Tool.Verbs.Simulate;
@@ -27,7 +28,7 @@ internal static class MeshCommand
             Everyday.StopVerb.Create(terminal), Everyday.RemoveVerb.Create(terminal), ServeVerb.Create(terminal), Everyday.DownVerb.Create(terminal),
             Everyday.LeaveVerb.Create(terminal), Everyday.LaunchVerb.Create(terminal),
             ChatVerb.Create(terminal), RememberVerb.Create(terminal), DoctorVerb.Create(terminal),
-            Everyday.OpenVerb.Create(terminal),
+            Everyday.OpenVerb.Create(terminal), RequestsVerb.Create(terminal), WhyVerb.Create(terminal),
             InitVerb.Create(terminal), KeysVerb.Create(terminal), SignVerb.Create(terminal), MemberVerb.Create(terminal),
             ProposeVerb.Create(terminal), WaitingVerb.Create(terminal), ShowVerb.Create(terminal), VoteVerb.Approve(terminal), VoteVerb.Reject(terminal), WithdrawVerb.Create(terminal),
             StatusVerb.Create(terminal), PhaseVerb.Create(terminal), HaltVerb.Create(terminal), ResumeVerb.Create(terminal), OverrideVerb.Create(terminal), LedgerVerb.Create(terminal),

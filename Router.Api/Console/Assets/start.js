@@ -22,6 +22,7 @@ import { drawIcons } from "./page/dom.js";
 import { startNumbers } from "./page/numbers.js";
 import { isDoor, startPages } from "./page/pages.js";
 import { startPanel } from "./page/panels.js";
+import { startRequests } from "./requests/view.js";
 import { startSelfPrompt } from "./selfprompt/view.js";
 import { startSettings } from "./settings/settings.js";
 import { startThinking } from "./settings/thinking.js";
@@ -51,6 +52,7 @@ if (!isDoor) {
   startGovernance();
   startSelfPrompt();
   startMachines();
+  startRequests();
   startLearning();
   startMemories();
   startKeys();

@@ -7,8 +7,8 @@ internal static class Overview
 {
     private static readonly (string Title, string Names)[] Groups =
     [
-        ("Everyday commands", "run open launch pull list ps stop rm serve down doctor"),
-        ("Models and answers", "chat remember experts models cache verify"),
+        ("Everyday commands", "run open launch pull list ps stop rm serve down why doctor"),
+        ("Models and answers", "chat remember experts models requests cache verify"),
         ("Hosting", "up service api-keys backup restore"),
         ("Several machines", "join leave pair invite machines revoke"),
         ("Proposals and votes", "status propose waiting show approve reject withdraw phase selfprompt"),

@@ -2,7 +2,7 @@
 
 import { $ } from "./dom.js";
 
-const names = ["chat", "models", "governance", "selfprompt", "machines", "learning", "memories", "keys"];
+const names = ["chat", "models", "governance", "selfprompt", "machines", "requests", "learning", "memories", "keys"];
 
 /** A joined machine's door serves only the chat. */
 export const isDoor = "door" in document.body.dataset;

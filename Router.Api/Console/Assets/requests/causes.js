@@ -1,0 +1,15 @@
+// The causes of waiting, each with its cure.
+
+import { typed } from "../governance/commands.js";
+import { hint } from "../learning/parts.js";
+import { element } from "../page/dom.js";
+import { time } from "./words.js";
+
+export const causesOf = report => report.causes.length === 0 ? hint("No avoidable waiting was found.")
+  : element("ol", { className: "causes" }, ...report.causes.map(({ text, lost_seconds, cure }) => element("li", {},
+    element("strong", { textContent: `${time(lost_seconds)} lost` }),
+    element("div", {},
+      element("p", { textContent: text }),
+      element("p", {}, element("b", { textContent: cure.done ? "It has stopped. If it comes back: " : "Cure: " }), cure.text),
+      cure.change && hint(`Replayed so, a request takes ${time(cure.change.replay.after)} instead of ${time(cure.change.replay.before)}.`),
+      cure.change && element("p", {}, typed(cure.change.command))))));
