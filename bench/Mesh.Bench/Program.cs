@@ -50,6 +50,7 @@ internal static class Program
         new("rows", "", "The time and allocations of top-256 and log-sum-exp over a row of logits.", RowBench.Help, _ => Task.FromResult(RowBench.Run())),
         new("latency", "[tokens] [models]", "Tokens per second with 4 of 8 experts behind a simulated network delay.", LatencyBench.Help, LatencyBench.RunAsync),
         new("busy", "[router]", "Greedy answers of a running mesh under load, against its answers when idle.", BusyBench.Help, BusyBench.RunAsync),
+        new("agent", "[model] [parts...]", "Waiting before and after the agent's cure of a planted cause.", AgentBench.Help, AgentBench.RunAsync),
         new("selfwork", "[rounds]", "Users' time per token with and without background work.", SelfWorkBench.Help, SelfWorkBench.RunAsync),
         new("failover", "[meshes]", "The pause in a streamed answer when a worker is killed with SIGKILL.", FailoverBench.Help, FailoverBench.RunAsync),
         new("size", "[--machines N] [option...]", "Hundreds of machines with scripted experts join a real mesh over TLS.", SizeBench.Help, SizeBench.RunAsync),

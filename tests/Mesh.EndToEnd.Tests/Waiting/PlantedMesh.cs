@@ -1,0 +1,111 @@
+using System.Net.Http.Json;
+using System.Text.Json;
+using System.Text.RegularExpressions;
+using Mesh.Contracts.Records;
+using Mesh.EndToEnd.Tests.Hosts;
+using Mesh.EndToEnd.Tests.Household;
+using Mesh.EndToEnd.Tests.Pairing;
+using Mesh.Testing;
+using Mesh.Testing.Sidecars;
+
+namespace Mesh.EndToEnd.Tests.Waiting;
+
+/// <summary><c>mesh serve</c> with a catalogue, and perhaps an own machine.</summary>
+internal sealed class PlantedMesh : IAsyncDisposable
+{
+    private readonly TemporaryFolder _folder = new();
+    private HomeComputer? _laptop;
+    private Running? _serving;
+
+    public static string Smol => Shared("models", "smollm2-135m-instruct.Q4_1.gguf");
+
+    public HomeComputer Home { get; } = new();
+
+    public static string Shared(params string[] parts)
+    {
+        var path = Path.GetFullPath(Path.Combine([Checkout.Root, "..", "shared", .. parts]));
+        Skip.IfNot(OperatingSystem.IsLinux() && File.Exists(path), "It needs Linux, and the models of ../shared.");
+        return path;
+    }
+
+    public static string Text(int seed, int words) => string.Join(' ', new Random(seed).GetItems(
+        "river stone light bird road house green small under over wind paper seven table cloud winter".Split(' '), words));
+
+    /// <summary>A copy shares no weights with its original.</summary>
+    public string Copy(string model) => new FileInfo(model).CopyTo(Path.Combine(_folder.Path, "copy.gguf")).FullName;
+
+    public async Task StartAsync(object[] experts, params string[] settings)
+    {
+        var catalogue = Path.Combine(_folder.Path, "models.json");
+        await File.WriteAllTextAsync(catalogue, JsonSerializer.Serialize(new { experts }));
+        _serving = Home.Start(["serve", catalogue, "--Mesh:SelfPrompt:Interval=00:00:00", .. settings]);
+        await Eventually.HoldsAsync(
+            async () => (await Home.AskAsync("/selfprompt/status")).Contains("\"mesh\":\"running\"", StringComparison.Ordinal),
+            "the agent runs", Running.Limit, () => _serving.Said);
+    }
+
+    public static string[] Gateway(HomeNetwork? network = null) =>
+        [$"--Mesh:Gateway:Address={network?.Gateway ?? "127.0.0.1"}", $"--Mesh:Gateway:Port={Ports.Free(1)[0]}"];
+
+    /// <summary>It brings a model of its own, so it fetches none by itself.</summary>
+    public async Task JoinAsync(HomeNetwork? network = null)
+    {
+        var token = Regex.Match(await Home.RunAsync("invite", "--name", "laptop", "--own", "--json"), "\"token\": ?\"([^\"]+)").Groups[1].Value;
+        (_laptop = new(network?.Launcher)).Start("join", token, "--models", Running.Model);
+        await Home.ListsAsync("laptop");
+    }
+
+    public async Task<JsonElement> ChatAsync(string model, string question, int tokens = 4, string system = "Be brief.", int? keepAlive = null)
+    {
+        var messages = new[] { new { role = "system", content = system }, new { role = "user", content = question } };
+        return await PostAsync(new { model, messages, max_tokens = tokens, ignore_eos = true, seed = 1, keep_alive = keepAlive });
+    }
+
+    public async Task<JsonElement> PostAsync(object request)
+    {
+        using var response = await Home.Http.PostAsJsonAsync("/v1/chat/completions", request);
+        Assert.True(response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync());
+        return JsonElement.Parse(await response.Content.ReadAsStringAsync());
+    }
+
+    /// <param name="kind">Null: <c>mesh why</c> must name no cause.</param>
+    public async Task<WaitCause?> ExpectAsync(CauseKind? kind)
+    {
+        var said = await Home.RunAsync("why", "--json");
+        var first = JsonSerializer.Deserialize(said, RecordJson.Default.WaitReport)!.Causes.ElementAtOrDefault(0);
+        Assert.True(first?.Kind == kind, $"{said} {await Home.AskAsync("/mesh/requests?limit=8")}");
+        return first;
+    }
+
+    /// <summary>Runs the agent, and approves its proposal.</summary>
+    public async Task CureAsync()
+    {
+        var said = await Home.RunAsync("selfprompt", "run");
+        var proposal = Regex.Match(said, "mesh show ([0-9a-f]+)");
+        Assert.True(proposal.Success, said);
+        await Home.RunAsync("approve", proposal.Groups[1].Value, "--yes");
+        await Home.RunAsync("show", proposal.Groups[1].Value, "--wait");
+    }
+
+    /// <summary>Repeats the traffic until the agent has judged its change.</summary>
+    /// <returns>The run's outcome and summary.</returns>
+    public async Task<string> OutcomeAsync(Func<Task> traffic)
+    {
+        JsonElement run = default;
+        await Eventually.HoldsAsync(async () =>
+        {
+            await traffic();
+            run = (await Home.Http.GetFromJsonAsync<JsonElement>("/selfprompt/report")).GetProperty("runs").EnumerateArray()
+                .Where(one => one.TryGetProperty("proposal", out _)).MaxBy(one => one.TryGetProperty("promised", out _));
+            return run.TryGetProperty("promised", out _) && run.TryGetProperty("outcome", out _);
+        }, "the change is measured", Running.Limit, () => $"{run}");
+        return $"{run.GetProperty("outcome")}: {run.GetProperty("summary")}";
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await (_laptop?.DisposeAsync() ?? default);
+        await Home.DisposeAsync();
+        _folder.Dispose();
+    }
+}
