@@ -151,6 +151,10 @@ public sealed record ModelCard
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool TakesScopes { get; init; }
 
+    /// <summary>It reads every prompt whole, as tiny models and deterministic workers do. An earlier release does not tell.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool LacksPromptCache { get; init; }
+
     /// <summary>It is loaded and answers a <see cref="Steps.StateStep"/>. An earlier release would take that for a broken stream.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool SharesStates { get; init; }

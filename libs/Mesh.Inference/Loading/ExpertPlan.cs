@@ -69,6 +69,7 @@ internal sealed record ExpertPlan(ExpertSpec Spec, InferenceOptions Options, Mod
         ReportsProgress = true,
         TakesBiases = true,
         TakesScopes = true,
+        LacksPromptCache = Model.IsExact,
         Projector = Projector?.Card,
         ProjectorRefusal = Projector?.Refusal,
         EmbeddingsOnly = Model.Embeddings.OnlyEmbeds,
