@@ -233,6 +233,8 @@ public sealed class ModelDirectory(
             }
             catch (NotReadyException missing) when (needs.Waits && waitedFor.Add(missing.Expert))
             {
+                if (missing.Expert is { } late && _chooser.IsPending(late))
+                    needs.Meter?.OnNeeded(late, residency.LoadOf(late).Cause);
                 if (!await _loading.WhileAsync(() => _chooser.IsPending(missing.Expert), missing.Expert, Default.Queue, began, cancellationToken))
                     throw;
             }

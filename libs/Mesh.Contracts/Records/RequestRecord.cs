@@ -114,4 +114,7 @@ public enum MissReason
 
     /// <summary>Another server answered.</summary>
     Unknown,
+
+    /// <summary>The model has no prompt cache: it is tiny, or its worker is deterministic.</summary>
+    NoCache,
 }

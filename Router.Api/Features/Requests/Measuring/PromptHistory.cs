@@ -4,7 +4,7 @@ using Mesh.Contracts.Records;
 namespace Router.Api.Features.Requests.Measuring;
 
 /// <param name="Load">Differs for each load of the replica.</param>
-internal readonly record struct PromptReader(ExpertId Expert, ExpertId Replica, long Load);
+internal readonly record struct PromptReader(ExpertId Expert, ExpertId Replica, long Load, bool IsRecurrent = false);
 
 /// <summary>Explains a cache miss by the prompts that came before. It is bounded, and only in RAM. Safe for concurrent use.</summary>
 internal sealed class PromptHistory(TimeProvider time)
@@ -44,7 +44,7 @@ internal sealed class PromptHistory(TimeProvider time)
         var goesOn = matches.Any(match => match.IsWhole && match.Common >= best!.Common - Slack && match.Common > Near)
             || matches.Any(match => prompt.Continues(match.Seen.Prompt));
         var (changed, editedAt) = best is null || goesOn ? default : FindChange(prompt, Math.Max(cached, best.Common), matches);
-        var lost = best is null ? null : FindLoss(best, Math.Min(best.Common, prompt.Length - 1) - cached, readers);
+        var lost = best is null ? null : FindLoss(best, prompt, cached, readers);
         Remember(
             new(scope, prompt, readers, time.GetTimestamp(), editedAt),
             [.. matches.Where(match => match.IsWhole || prompt.Continues(match.Seen.Prompt)).Select(match => match.Seen)]);
@@ -73,14 +73,22 @@ internal sealed class PromptHistory(TimeProvider time)
         return (miss, editedAt);
     }
 
-    private static CacheMiss? FindLoss(Match match, int reread, PromptReader[] readers)
+    private static CacheMiss? FindLoss(Match match, PromptPrint prompt, int cached, PromptReader[] readers)
     {
-        if (reread < (match.IsWhole ? Slack : Near))
+        var (before, isNextTurn) = (match.Seen.Readers, match.IsWhole || prompt.Continues(match.Seen.Prompt));
+        var reread = Math.Min(match.Common, prompt.Length - 1) - cached;
+        if (reread < (isNextTurn ? 2 * Slack : Near))
             return null;
-        var before = match.Seen.Readers;
-        return readers.Any(now => before.All(one => one.Expert != now.Expert)) ? new(MissReason.New)
-            : readers.Any(now => before.All(one => one.Replica != now.Replica)) ? new(MissReason.OtherMachine, reread)
-            : new(readers.Except(before).Any() ? MissReason.Unloaded : MissReason.Evicted, reread);
+        if (readers.Any(now => before.All(one => one.Expert != now.Expert)))
+            return new(MissReason.New);
+        if (readers.Any(now => before.All(one => one.Replica != now.Replica)))
+            return new(MissReason.OtherMachine, reread);
+        if (readers.Except(before).Any())
+            return new(MissReason.Unloaded, reread);
+        // A cache that has lost nothing may still read some again: from a checkpoint on, or for the scores that a mix needs.
+        return (isNextTurn && readers.Length == 1) || (reread > cached && (isNextTurn || readers is [{ IsRecurrent: false }]))
+            ? new(MissReason.Evicted, reread)
+            : null;
     }
 
     /// <param name="outdated">The earlier turns of its conversation.</param>

@@ -165,12 +165,15 @@ internal sealed class Recording(
             return null;
         if (answer.Tokenizer is null || settings.Caching == PromptCaching.Off)
             return new(answer.Tokenizer is null ? MissReason.Unknown : MissReason.Off);
+        if (tally.Replicas.Keys.Any(peer => peer.Card.LacksPromptCache))
+            return new(MissReason.NoCache);
         // In these cases the experts read another text than the prompt, or do not tell what they had of it.
         if (first.Parts.Count > 1 || answer.Request.Begun is not null || settings is { Echo: true, LogProbabilities: not null }
             || tally.Replicas.Keys.Any(peer => peer.Card.ContextLength < answer.Prompts[0].Length))
             return new(MissReason.New);
         return history.Explain(
             $"{_record.Owner}\n{_name}\n{answer.Family}\n{Kind}\n{settings.Caching}", new(answer.PromptOf(first), answer.Request),
-            answer.Choices.Take(settings.Candidates).Min(one => one.CachedTokens), [.. tally.Replicas.Keys.Select(_replicas.ReaderOf)], _arrived);
+            answer.Choices.Take(settings.Candidates).Min(one => one.CachedTokens),
+            [.. tally.Replicas.Keys.Select(_replicas.ReaderOf)], _arrived);
     }
 }

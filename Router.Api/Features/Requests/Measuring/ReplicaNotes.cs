@@ -18,8 +18,8 @@ internal sealed class ReplicaNotes(ExpertDirectory experts, Residency residency)
     public bool WasCold => _notes.Values.Any(note => note.Load is not null);
 
     /// <summary>Nothing is wrong with them: they would have answered after a longer wait.</summary>
-    public bool AreSound => _notes.Count > 0
-        && _notes.Keys.All(id => experts.Find(id) is { State: not (ExpertState.Refused or ExpertState.Unreachable) });
+    public bool AreSound => _notes.Count == 0 ? experts.IsLoading(null)
+        : _notes.Keys.All(id => experts.Find(id) is { State: not (ExpertState.Refused or ExpertState.Unreachable) });
 
     public void OnNeeded(ExpertId replica, LoadCause? load) => Of(replica).Load ??= load;
 
@@ -37,7 +37,8 @@ internal sealed class ReplicaNotes(ExpertDirectory experts, Residency residency)
                 note.Status = status;
     }
 
-    public PromptReader ReaderOf(ExpertPeer peer) => new(peer.Id, peer.Replica.Name, Of(peer.Replica.Name).LoadNumber);
+    public PromptReader ReaderOf(ExpertPeer peer) =>
+        new(peer.Id, peer.Replica.Name, Of(peer.Replica.Name).LoadNumber, peer.Card.IsRecurrent);
 
     /// <summary>Where nobody was asked, all that the request has waited for.</summary>
     public ReplicaWork[] Describe(IEnumerable<ChoiceTally> choices)
