@@ -3,7 +3,6 @@ using System.Text.Json;
 using Mesh.Contracts.Requests;
 using Mesh.Pools;
 using Mesh.Serving.Requests;
-using Router.Api.Http;
 using Router.Api.Http.Json;
 using Router.Api.Http.Live;
 using Router.Api.Http.Security;
