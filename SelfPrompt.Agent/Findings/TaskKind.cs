@@ -17,4 +17,6 @@ public enum TaskKind
     TestGeneration,
     /// <summary>Texts for people, and major changes with their blast radius.</summary>
     GovernanceProposalDraft,
+    /// <summary>Why people wait for their answers: seconds per request.</summary>
+    Waiting,
 }
