@@ -11,11 +11,10 @@ using SelfPrompt.Agent.Findings;
 using SelfPrompt.Agent.Policy;
 using SelfPrompt.Agent.Runs;
 using SelfPrompt.Agent.Settings;
-using SelfPrompt.Agent.Tasks;
 
 namespace SelfPrompt.Agent.Api;
 
-/// <param name="Kind">Of the five; null: all of them.</param>
+/// <param name="Kind">Null: all of them.</param>
 /// <param name="Idea">An operation on settings or gate, as governance writes it, to try in place of what the analysers find.</param>
 /// <param name="Run">32 hex digits of the caller's choice, so that asking again begins no second run.</param>
 public sealed record RunRequest(string? Kind = null, JsonElement? Idea = null, string? Run = null);
@@ -59,7 +58,7 @@ internal static class RunEndpoints
         SelfStep.IsRun(run) && await views.FindAsync(run, cancellationToken) is { } view ? TypedResults.Ok(view) : TypedResults.NotFound();
 
     private static async Task<Ok<AgentStatus>> StatusAsync(
-        Runs.Runs runs, MeshStanding standing, AgentKeys keys, TaskRegistry tasks, IOptions<SelfPromptOptions> options, TimeProvider time, CancellationToken cancellationToken)
+        Runs.Runs runs, MeshStanding standing, AgentKeys keys, IOptions<SelfPromptOptions> options, TimeProvider time, CancellationToken cancellationToken)
     {
         var self = options.Value;
         double? next = self.Enabled && self.Interval > TimeSpan.Zero ? (self.Interval - TimeSpan.FromTicks(time.GetUtcNow().Ticks % self.Interval.Ticks)).TotalSeconds : null;
@@ -75,7 +74,7 @@ internal static class RunEndpoints
         }
         return TypedResults.Ok(new AgentStatus(
             self.Enabled, mesh, keys.Member, self.Model, self.Endpoint.Length > 0 ? new Uri(self.Endpoint).Host : "the mesh", next,
-            new(self.MaxCalls, self.MaxTokens, self.MaxSeconds), open, [.. tasks.All.Select(t => t.Kind)]));
+            new(self.MaxCalls, self.MaxTokens, self.MaxSeconds), open, Enum.GetValues<TaskKind>()));
     }
 
     /// <exception cref="RunRefusedException">There is no such kind.</exception>

@@ -1,5 +1,6 @@
 using Mesh.Governance.Acts;
 using SelfPrompt.Agent.Findings;
+using SelfPrompt.Agent.Runs.Children;
 using SelfPrompt.Agent.RunState;
 
 namespace SelfPrompt.Agent.Api;
@@ -11,7 +12,16 @@ public sealed record StepView(long Index, string Step, string Summary, long At, 
 
 /// <param name="Status">The step that was written last, or how it ended.</param>
 /// <param name="Steps">Oldest first.</param>
-public sealed record RunView(string Run, TaskKind? Kind, string Status, bool IsOver, long Begun, string? Proposal, IReadOnlyList<StepView> Steps);
+public sealed record RunView(string Run, TaskKind? Kind, string Status, bool IsOver, long Begun, string? Proposal, IReadOnlyList<StepView> Steps)
+{
+    /// <summary>The run that began this one as a task.</summary>
+    public string? Parent { get; init; }
+
+    /// <summary>Of a task, while its artifact is kept. No other open task has any of them.</summary>
+    public IReadOnlyList<string>? Machines { get; init; }
+
+    internal Finding? Finding { get; init; }
+}
 
 public sealed record RunList(IReadOnlyList<RunView> Runs);
 
@@ -23,17 +33,22 @@ public sealed record ReportLine(
 public sealed record Report(IReadOnlyList<ReportLine> Runs);
 
 /// <summary>Runs as people see them, made of the ledger's entries.</summary>
-internal sealed class RunViews(RunLog log)
+internal sealed class RunViews(RunLog log, ChildLog children)
 {
     private const int MostRuns = 200;
     private const int AtOnce = 8;
 
-    public async Task<IReadOnlyList<RunView>> ListAsync(int limit, CancellationToken cancellationToken) =>
-        [.. (await log.NewestAsync(Math.Clamp(limit, 1, MostRuns), cancellationToken)).GroupBy(s => s.Act.Run).Select(Of).OrderByDescending(r => r.Begun)];
+    public async Task<IReadOnlyList<RunView>> ListAsync(int limit, CancellationToken cancellationToken)
+    {
+        var runs = new List<RunView>();
+        foreach (var steps in (await log.NewestAsync(Math.Clamp(limit, 1, MostRuns), cancellationToken)).GroupBy(s => s.Act.Run))
+            runs.Add(await OfAsync(steps, cancellationToken));
+        return [.. runs.OrderByDescending(r => r.Begun)];
+    }
 
     /// <summary>Null: there is no such run.</summary>
     public async Task<RunView?> FindAsync(string run, CancellationToken cancellationToken) =>
-        (await log.OfAsync(run, cancellationToken)) is { Count: > 0 } steps ? Of(steps) : null;
+        (await log.OfAsync(run, cancellationToken)) is { Count: > 0 } steps ? await OfAsync(steps, cancellationToken) : null;
 
     public async Task<Report> ReportAsync(int limit, CancellationToken cancellationToken)
     {
@@ -48,9 +63,20 @@ internal sealed class RunViews(RunLog log)
         var last = run.Steps[^1];
         var end = last.Step == SelfStep.Last && last.Artifact is { } artifact ? await log.ResultAsync<RunReport>(artifact, cancellationToken) : null;
         var report = end?.Result;
+        var finding = report?.Finding ?? run.Finding;
+        var isKept = report is not { Promised: { } promised, Measured: { } measured } ? (bool?)null
+            : run.Parent is null ? measured.Keeps(promised) : report.Outcome == RunOutcome.Kept;
         return new(
-            run.Run, run.Kind, run.Begun, run.IsOver ? report?.Outcome ?? last.Summary.Split(':')[0] : null, report?.Summary ?? last.Summary, report?.Finding?.Text, report?.Finding?.Operation.GetType().Name,
-            report?.Promised, report?.Measured, report is { Promised: { } promised, Measured: { } measured } ? measured.Keeps(promised) : null, report?.Proposal ?? run.Proposal);
+            run.Run, run.Kind, run.Begun, run.IsOver ? report?.Outcome ?? last.Summary.Split(':')[0] : null, report?.Summary ?? last.Summary,
+            finding?.Text, finding?.Operation.GetType().Name, run.IsOver ? report?.Promised : finding?.Promise, report?.Measured, isKept,
+            report?.Proposal ?? run.Proposal);
+    }
+
+    private async Task<RunView> OfAsync(IEnumerable<LoggedStep> steps, CancellationToken cancellationToken)
+    {
+        var run = LoggedRun.AllOf(steps)[0];
+        var remedy = (await children.InputAsync(run, cancellationToken))?.Remedy;
+        return Of(steps) with { Parent = run.Parent, Machines = remedy?.Machines, Finding = remedy?.Finding };
     }
 
     private static RunView Of(IEnumerable<LoggedStep> entries)

@@ -10,6 +10,7 @@ using SelfPrompt.Agent.Policy;
 using SelfPrompt.Agent.Proposing;
 using SelfPrompt.Agent.Reviewing;
 using SelfPrompt.Agent.Runs;
+using SelfPrompt.Agent.Runs.Children;
 using SelfPrompt.Agent.Runs.Steps;
 using SelfPrompt.Agent.RunState;
 using SelfPrompt.Agent.Settings;
@@ -52,6 +53,8 @@ internal static class AgentServices
         services.AddSingleton<Observer>().AddSingleton<IModelKernels, ModelKernels>().AddSingleton<Chooser>().AddSingleton<Submitting>();
         services.AddSelfTasks();
         services.AddSingleton<RunProgress>().AddSingleton<RunMeter>().AddSingleton<RunLog>().AddSingleton<StepServices>().AddSingleton<Runs.Runs>().AddSingleton<RunViews>();
+        services.AddSingleton<MeshWatch>().AddSingleton<RequestRecords>().AddSingleton<ChildLog>().AddSingleton<Assignments>().AddSingleton<News>();
+        services.AddSingleton<StoppedTrials>().AddHostedService(provider => provider.GetRequiredService<StoppedTrials>());
         services.AddHostedService<RunScheduler>().AddSingleton<IRequiredWorkflows, OpenRuns>();
         // The package's generator registers the rest by the names of their classes.
         services.AddMeshWorkflows(StoredActivityNames.Register, workflows => workflows.RestartPeriod = TimeSpan.FromSeconds(5));

@@ -5,6 +5,7 @@ using SelfPrompt.Agent.Tasks.GovernanceProposalDraft;
 using SelfPrompt.Agent.Tasks.SchedulerOptimization;
 using SelfPrompt.Agent.Tasks.SecurityLogAnalysis;
 using SelfPrompt.Agent.Tasks.TestGeneration;
+using SelfPrompt.Agent.Tasks.Waits;
 
 namespace SelfPrompt.Agent.Hosting;
 
@@ -15,7 +16,7 @@ internal static class SelfTaskServices
         services.AddOptions<SelfTaskOptions>()
             .Configure<IConfiguration>((options, configuration) => options.CasesFolder = Path.Combine(GovernanceOptions.DataFolder(configuration), "self-prompt"))
             .BindConfiguration(SelfTaskOptions.Section).ValidateDataAnnotations().ValidateOnStart();
-        services.AddSingleton<AcceptedCases>().AddSingleton<CaseReplay>().AddSingleton<TaskRegistry>();
+        services.AddSingleton<AcceptedCases>().AddSingleton<CaseReplay>().AddSingleton<TaskRegistry>().AddSingleton<TrialStart>();
         services.AddSingleton<ISelfTask, SchedulerOptimizationTask>();
         services.AddSingleton<ISelfTask, ConfigTuningTask>();
         services.AddSingleton<ISelfTask, SecurityLogAnalysisTask>();

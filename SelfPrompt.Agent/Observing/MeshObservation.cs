@@ -49,6 +49,9 @@ public sealed record SeenExpert(string Id, string State, string? Description, do
     /// <summary>The hash of its family; null where that is not known.</summary>
     public string? Pool { get; init; }
 
+    /// <summary>The computer of its first replica; null where that is not known.</summary>
+    public string? Machine { get; init; }
+
     /// <summary>It is a fallback or a specialist of <c>mesh</c>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool HasNoVote { get; init; }
@@ -56,6 +59,12 @@ public sealed record SeenExpert(string Id, string State, string? Description, do
 
 public sealed record OwnProposal(string Hash, string Status, Operation Operation, string? Outcome)
 {
+    /// <summary>Unix seconds.</summary>
+    public long Created { get; init; }
+
+    /// <inheritdoc cref="Created"/>
+    public long Deadline { get; init; }
+
     /// <summary>Something may still come of it.</summary>
     [JsonIgnore]
     public bool IsOpen => Status is "open" or "deploying" || (Status == "approved" && Change.IsDeployable(Operation));

@@ -46,7 +46,7 @@ internal sealed class Observer(MeshClient mesh, AgentKeys keys, TimeProvider tim
     /// <summary>This agent's proposals, newest first.</summary>
     public async Task<IReadOnlyList<OwnProposal>> OwnAsync(CancellationToken cancellationToken) =>
     [
-        .. (await mesh.GetAsync($"governance/proposals?limit={MostProposals}", cancellationToken)).GetProperty("proposals").EnumerateArray()
+        .. (await mesh.GetAsync($"governance/proposals?wake=false&limit={MostProposals}", cancellationToken)).GetProperty("proposals").EnumerateArray()
             .Where(p => p.GetProperty("proposer").GetString() == keys.Member).Select(Own),
     ];
 
@@ -90,12 +90,20 @@ internal sealed class Observer(MeshClient mesh, AgentKeys keys, TimeProvider tim
         return new(id, state, words is { Length: > MostDescription } ? words[..MostDescription] : words, model.GetProperty("tokens_per_second").GetDouble())
         {
             Pool = expert.TryGetProperty("pool", out var pool) ? pool.GetString() : null,
+            Machine = TextOf(expert, "host_name") ?? TextOf(expert, "worker"),
             HasNoVote = expert.TryGetProperty("in_mesh", out var part) && part.ValueKind == JsonValueKind.Object
                 && part.GetProperty("role").GetString() is "fallback" or "specialist",
         };
     }
 
-    private static OwnProposal Own(JsonElement proposal) => new(
+    internal static OwnProposal Own(JsonElement proposal) => new(
         proposal.GetProperty("hash").GetString()!, proposal.GetProperty("status").GetString()!, proposal.GetProperty("operation").Deserialize(GovernanceJson.Default.Operation)!,
-        proposal.TryGetProperty("outcome", out var outcome) ? outcome.GetString() : null);
+        proposal.TryGetProperty("outcome", out var outcome) ? outcome.GetString() : null)
+    {
+        Created = proposal.GetProperty("created").GetInt64(),
+        Deadline = proposal.GetProperty("deadline").GetInt64(),
+    };
+
+    internal static string? TextOf(JsonElement json, string field) =>
+        json.ValueKind == JsonValueKind.Object && json.TryGetProperty(field, out var value) ? value.GetString() : null;
 }

@@ -16,6 +16,12 @@ public sealed record RunInput(string Run, TaskKind? Kind, long Created, int Most
     /// <summary>A change that somebody asks to be tried, in place of what the analysers find.</summary>
     public Operation? Idea { get; init; }
 
+    /// <summary>The tasks to run where they have work. Null: only what was asked for by name, or a run of an earlier release.</summary>
+    public IReadOnlyList<TaskKind>? Kinds { get; init; }
+
+    /// <summary>Its child runs, once it has some.</summary>
+    public IReadOnlyList<string>? Children { get; init; }
+
     /// <summary>Set while it waits for people, so that a long wait does not grow its history.</summary>
     public Waiting? Waiting { get; init; }
 }
@@ -47,6 +53,8 @@ public static class RunOutcome
     public const string NotValid = "refused_in_validation";
     public const string NotTaken = "not_taken";       // governance refused it, or people did
     public const string Undone = "undone_by_canary";
+    public const string TrialUndone = "undone";       // the mesh runs as before the trial
+    public const string Advised = "advice";           // it names causes, and proposes nothing
     public const string Kept = "kept";
     public const string Broken = "promise_broken";    // its undoing is proposed
     public const string Accepted = "accepted";        // a text

@@ -25,6 +25,20 @@ internal sealed class RunLog(MeshClient mesh, AgentKeys keys, TimeProvider time)
     public const int MostRuns = 256;
     private const int MostSummary = 2000;
 
+    /// <summary>This process has tried to write a run's first entry.</summary>
+    public Signal Begun { get; } = new();
+
+    /// <summary>The same for a last entry.</summary>
+    public Signal Ended { get; } = new();
+
+    /// <summary>Null: there is no such run.</summary>
+    public async Task<LoggedRun?> FindAsync(string run, CancellationToken cancellationToken) =>
+        LoggedRun.AllOf(await OfAsync(run, cancellationToken)).FirstOrDefault();
+
+    /// <summary>Without those that ended long ago.</summary>
+    public async Task<LoggedRun[]> FindAsync(IEnumerable<string> runs, CancellationToken cancellationToken) =>
+        [.. (await Task.WhenAll(runs.Select(run => FindAsync(run, cancellationToken)))).OfType<LoggedRun>()];
+
     /// <summary>Of one run, newest first; empty: there is none.</summary>
     public Task<IReadOnlyList<LoggedStep>> OfAsync(string run, CancellationToken cancellationToken) => ReadAsync($"run={run}", cancellationToken);
 
@@ -58,10 +72,21 @@ internal sealed class RunLog(MeshClient mesh, AgentKeys keys, TimeProvider time)
     {
         var name = (await mesh.GetAsync("governance/configuration?machines=false", cancellationToken)).GetProperty("mesh").GetString()!;
         using var key = keys.Load();
-        var act = new SelfStep(name, keys.Member, run, step, summary.Length <= MostSummary ? summary : summary[..MostSummary], time.GetUtcNow().ToUnixTimeSeconds(), artifact, proposal);
-        var standing = await mesh.PostNoteAsync("governance/self", SignedAct.Sign(act, key).Note.ToString(), cancellationToken);
-        return standing.Deserialize<LoggedStep>(AgentJson.Options)!;
+        var act = new SelfStep(name, keys.Member, run, step, Cut(summary), time.GetUtcNow().ToUnixTimeSeconds(), artifact, proposal);
+        try
+        {
+            var standing = await mesh.PostNoteAsync("governance/self", SignedAct.Sign(act, key).Note.ToString(), cancellationToken);
+            return standing.Deserialize<LoggedStep>(AgentJson.Options)!;
+        }
+        finally
+        {
+            (step switch { LoggedRun.First => Begun, SelfStep.Last => Ended, _ => null })?.Raise();
+        }
     }
 
-    private async Task<IReadOnlyList<LoggedStep>> ReadAsync(string query, CancellationToken cancellationToken) => (await mesh.GetAsync<LoggedSteps>($"governance/self?{query}", cancellationToken)).Steps;
+    private static string Cut(string summary) =>
+        summary.Length <= MostSummary ? summary : summary[..(char.IsLowSurrogate(summary[MostSummary]) ? MostSummary - 1 : MostSummary)];
+
+    private async Task<IReadOnlyList<LoggedStep>> ReadAsync(string query, CancellationToken cancellationToken) =>
+        (await mesh.GetAsync<LoggedSteps>($"governance/self?wake=false&{query}", cancellationToken)).Steps;
 }

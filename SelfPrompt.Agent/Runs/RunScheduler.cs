@@ -4,8 +4,10 @@ using SelfPrompt.Agent.Settings;
 
 namespace SelfPrompt.Agent.Runs;
 
-/// <summary>Begins the runs that are due.</summary>
-internal sealed partial class RunScheduler(Runs runs, AgentKeys keys, IOptions<SelfPromptOptions> options, TimeProvider time, ILogger<RunScheduler> logger) : BackgroundService
+/// <summary>Looks for news in each interval, and begins a run only if there is some.</summary>
+internal sealed partial class RunScheduler(
+    Runs runs, News news, AgentKeys keys, IOptions<SelfPromptOptions> options, TimeProvider time, ILogger<RunScheduler> logger)
+    : BackgroundService
 {
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(5);
 
@@ -42,18 +44,18 @@ internal sealed partial class RunScheduler(Runs runs, AgentKeys keys, IOptions<S
         }
     }
 
-    /// <summary>One run in each interval; its id follows from the interval, so that a process that starts again begins no second one.</summary>
+    /// <summary>At most one run in each interval; its id follows from the interval, so that a process that starts again begins no second one.</summary>
     private async Task BeginDueAsync(CancellationToken cancellationToken)
     {
         var slot = time.GetUtcNow().Ticks / options.Value.Interval.Ticks;
         if (slot == _slot)
             return;
         // Not in the moment of its first start: there is nothing to be seen of a mesh that nobody has asked yet.
-        if (_slot is not null)
+        if (_slot is not null && await news.KindsAsync(cancellationToken) is { Length: > 0 } kinds)
         {
             try
             {
-                LogDue((await runs.BeginAsync(Runs.IdOf(slot, keys.Member), null, null, "on time", cancellationToken)).Run);
+                LogDue((await runs.BeginDueAsync(Runs.IdOf(slot, keys.Member), kinds, cancellationToken)).Run);
             }
             catch (RunRefusedException refused)
             {

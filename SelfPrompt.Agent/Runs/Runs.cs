@@ -3,7 +3,6 @@ using System.Text;
 using System.Text.Json;
 using Dapr.Workflow;
 using Grpc.Core;
-using Mesh.Governance.Acts;
 using Mesh.Governance.Operations;
 using Mesh.Workflows;
 using Microsoft.Extensions.Options;
@@ -11,6 +10,7 @@ using SelfPrompt.Agent.Client;
 using SelfPrompt.Agent.Findings;
 using SelfPrompt.Agent.Json;
 using SelfPrompt.Agent.Policy;
+using SelfPrompt.Agent.Runs.Steps;
 using SelfPrompt.Agent.RunState;
 using SelfPrompt.Agent.Settings;
 
@@ -32,13 +32,9 @@ public sealed record BegunRun(string Run, TaskKind? Kind, string Preview);
 /// <summary>Begins runs. One is acknowledged when its first entry is committed: whatever dies then, the watchdog starts it again.</summary>
 internal sealed class Runs(RunLog log, MeshClient mesh, MeshStanding standing, DaprWorkflowClient workflows, RunMeter meter, IOptions<SelfPromptOptions> options, TimeProvider time)
 {
-    public const string First = "begin";
+    public const string First = LoggedRun.First, ForIdea = ", to try an idea";
     public const int MostOpen = 8;
     private readonly SemaphoreSlim _turn = new(1, 1);
-    private TaskCompletionSource _next = new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-    /// <summary>Completes when this process has next tried to begin a run.</summary>
-    public Task NextBegin => Volatile.Read(ref _next).Task;
 
     public static string NewId() => RandomNumberGenerator.GetHexString(32, lowercase: true);
 
@@ -48,7 +44,15 @@ internal sealed class Runs(RunLog log, MeshClient mesh, MeshStanding standing, D
     /// <param name="idea">A change to try in place of what the analysers find.</param>
     /// <param name="id">One that is begun already is answered as it is.</param>
     /// <exception cref="RunRefusedException">The agent is off, the mesh is halted or without lease, or too much is under way.</exception>
-    public async Task<BegunRun> BeginAsync(string id, TaskKind? kind, Operation? idea, string who, CancellationToken cancellationToken)
+    public Task<BegunRun> BeginAsync(string id, TaskKind? kind, Operation? idea, string who, CancellationToken cancellationToken) => BeginAsync(
+        id, kind, kind switch { null => Enum.GetValues<TaskKind>(), TaskKind.Waiting => [TaskKind.Waiting], _ => null }, idea, who, cancellationToken);
+
+    /// <summary>Begins a scheduled run of these tasks only.</summary>
+    /// <exception cref="RunRefusedException">As for any run.</exception>
+    public Task<BegunRun> BeginDueAsync(string id, TaskKind[] kinds, CancellationToken cancellationToken) => BeginAsync(
+        id, kinds is [var one] ? one : null, kinds, null, $"on time, for {string.Join(", ", kinds.Select(kind => NameOf(kind)))}", cancellationToken);
+
+    private async Task<BegunRun> BeginAsync(string id, TaskKind? kind, TaskKind[]? kinds, Operation? idea, string who, CancellationToken cancellationToken)
     {
         if (!options.Value.Enabled)
             throw new RunRefusedException(StatusCodes.Status409Conflict, "disabled", $"This agent is off: {SelfPromptOptions.Section}:Enabled is false.");
@@ -68,16 +72,16 @@ internal sealed class Runs(RunLog log, MeshClient mesh, MeshStanding standing, D
                 (long)options.Value.ReviewTime.TotalSeconds)
             {
                 Idea = idea,
+                Kinds = kinds,
             };
             var artifact = await mesh.PutArtifactAsync(JsonSerializer.SerializeToUtf8Bytes(input, AgentJson.Options), cancellationToken);
-            var first = await log.WriteAsync(id, First, $"{NameOf(kind)}: begun {who}{(idea is null ? "" : ", to try an idea")}.", artifact, null, cancellationToken);
+            var first = await log.WriteAsync(id, First, $"{NameOf(kind)}: begun {who}{(idea is null ? "" : ForIdea)}.", artifact, null, cancellationToken);
             meter.OnBegin();
-            await TryStartAsync(new(id, first.Act.Artifact, 1));
+            await TryStartAsync(new(id, first.Act.Artifact));
             return new(id, kind, idea is null ? Preview(kind) : "Test one change offline, and propose it if it helps.");
         }
         finally
         {
-            Interlocked.Exchange(ref _next, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
             _turn.Release();
         }
     }
@@ -85,7 +89,7 @@ internal sealed class Runs(RunLog log, MeshClient mesh, MeshStanding standing, D
     /// <summary>Runs that began and have not ended, by their first entries.</summary>
     public async Task<IReadOnlyList<OpenRun>> OpenAsync(CancellationToken cancellationToken) =>
     [
-        .. (await log.OpenAsync(cancellationToken)).GroupBy(s => s.Act.Run).Select(run => new OpenRun(run.Key, run.FirstOrDefault(s => s.Act.Step == First)?.Act.Artifact, run.Count())),
+        .. (await log.OpenAsync(cancellationToken)).GroupBy(s => s.Act.Run).Select(run => new OpenRun(run.Key, run.FirstOrDefault(s => s.Act.Step == First)?.Act.Artifact)),
     ];
 
     /// <summary>What a run was begun with.</summary>
@@ -109,14 +113,16 @@ internal sealed class Runs(RunLog log, MeshClient mesh, MeshStanding standing, D
     /// <exception cref="RunRefusedException">So many are open, or were begun within an hour: each is a few entries of the ledger for ever.</exception>
     private async Task RequireRoomAsync(string id, CancellationToken cancellationToken)
     {
-        var begun = (await log.NewestAsync(RunLog.MostRuns, cancellationToken)).GroupBy(s => s.Act.Run).ToDictionary(run => run.Key, run => run.ToArray());
-        if (begun.ContainsKey(id))
+        var all = LoggedRun.AllOf(await log.NewestAsync(RunLog.MostRuns, cancellationToken));
+        if (all.Any(run => run.Id == id))
             return;
-        var open = begun.Values.Count(run => run.All(s => s.Act.Step != SelfStep.Last));
+        // Children have their own limit, which also bounds the parents that wait for them.
+        var begun = Array.FindAll(all, run => run.Parent is null);
+        var open = begun.Count(run => !run.IsOver && !all.Any(child => child.Parent == run.Id && !child.IsOver));
         if (open >= MostOpen)
             throw new RunRefusedException(StatusCodes.Status429TooManyRequests, "too_many_runs", $"{open} runs are in progress; the limit is {MostOpen}.");
         var since = time.GetUtcNow().AddHours(-1).ToUnixTimeSeconds();
-        if (begun.Values.Count(run => run[^1].Act.Created > since) >= options.Value.MaxRunsPerHour)
+        if (begun.Count(run => run.Steps[0].Created > since) >= options.Value.MaxRunsPerHour)
             throw new RunRefusedException(StatusCodes.Status429TooManyRequests, "too_many_runs", $"The limit of {options.Value.MaxRunsPerHour} runs per hour is reached.");
     }
 
@@ -125,7 +131,7 @@ internal sealed class Runs(RunLog log, MeshClient mesh, MeshStanding standing, D
         try
         {
             using var soon = new CancellationTokenSource(TimeSpan.FromSeconds(5), time);
-            await workflows.StartOnceAsync(nameof(SelfPromptWorkflow), SelfPromptWorkflow.IdOf(run.Run), await InputAsync(run, soon.Token), soon.Token);
+            await workflows.StartOnceAsync(nameof(SelfPromptWorkflow), StepCalls.InstanceOf(run.Run), await InputAsync(run, soon.Token), soon.Token);
         }
         catch (Exception fault) when (fault is RpcException or OperationCanceledException or HttpRequestException)
         {
@@ -141,10 +147,10 @@ internal sealed class Runs(RunLog log, MeshClient mesh, MeshStanding standing, D
         TaskKind.SecurityLogAnalysis => "Check refused requests, API keys and unusual experts for attacks, and propose revocations, rate limits or quarantines.",
         TaskKind.TestGeneration => "Turn unlikely or badly rated answers into regression cases, and propose those that fail today.",
         TaskKind.GovernanceProposalDraft => "Find issues that members should decide, and draft a text or a major change with its blast radius.",
+        TaskKind.Waiting => "Find out why requests wait, replay them with each cure, and propose the cures that save time.",
         _ => "Search the mesh's measurements for improvements, test them offline, and propose those that help.",
     };
 }
 
 /// <param name="Artifact">What it was begun with.</param>
-/// <param name="Steps">That are written.</param>
-public sealed record OpenRun(string Run, string? Artifact, int Steps);
+public sealed record OpenRun(string Run, string? Artifact);

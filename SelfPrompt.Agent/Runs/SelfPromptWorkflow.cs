@@ -2,8 +2,10 @@ using Dapr.Workflow;
 using SelfPrompt.Agent.Findings;
 using SelfPrompt.Agent.Proposing;
 using SelfPrompt.Agent.Reviewing;
+using SelfPrompt.Agent.Runs.Children;
 using SelfPrompt.Agent.Runs.Steps;
 using SelfPrompt.Agent.RunState;
+using static SelfPrompt.Agent.Runs.Steps.StepCalls;
 
 namespace SelfPrompt.Agent.Runs;
 
@@ -13,23 +15,14 @@ namespace SelfPrompt.Agent.Runs;
 /// </summary>
 internal sealed class SelfPromptWorkflow : Workflow<RunInput, RunReport>
 {
-    private const string Prefix = "selfprompt-";
-    private const int LooksPerHistory = 100;
-
-    /// <summary>A step may wait for a lease, a store, a router that starts again: what was begun is not given up for a fault of the machine.</summary>
-    private static readonly WorkflowTaskOptions Retry = new(new WorkflowRetryPolicy(
-        maxNumberOfAttempts: 200, firstRetryInterval: TimeSpan.FromSeconds(1), backoffCoefficient: 1.5, maxRetryInterval: TimeSpan.FromSeconds(15)));
-
-    public static string IdOf(string run) => Prefix + run;
-
-    public static string RunOf(string id) => id[Prefix.Length..];
-
     public override async Task<RunReport> RunAsync(WorkflowContext context, RunInput input)
     {
         var report = new RunReport(input.Run, input.Kind, RunOutcome.Stopped, "");
         try
         {
-            report = input.Waiting is { } waiting ? await ReviewedAsync(context, input, waiting) : await LookedAsync(context, input);
+            report = input.Waiting is { } waiting ? await ReviewedAsync(context, input, waiting)
+                : input.Kinds?.Contains(TaskKind.Waiting) == true ? await DelegatedAsync(context, input)
+                : await LookedAsync(context, input);
         }
         catch (WorkflowTaskFailedException failed)
         {
@@ -39,9 +32,51 @@ internal sealed class SelfPromptWorkflow : Workflow<RunInput, RunReport>
         return report.Summary.Length == 0 ? report : await context.CallActivityAsync<RunReport>(StoredActivityNames.EndRun, report, Retry);
     }
 
+    /// <summary>Each cause of waiting gets a child workflow. The other tasks need the whole mix, and stay in this one.</summary>
+    private static async Task<RunReport> DelegatedAsync(WorkflowContext context, RunInput input)
+    {
+        var assigned = await context.StepAsync<Assignment>(nameof(AssignActivity), input);
+        if (assigned.Value is not { } assignment)
+            return Stopped(Nothing(input), assigned);
+        var report = assignment.Children.Count == 0 ? await LookedAsync(context, input)
+            : await WithChildrenAsync(context, input with { Children = assignment.Children }, assignment.Unstarted);
+        return assignment.Advice.Length == 0 || report.Summary.Length == 0 ? report
+            : report.Outcome == RunOutcome.Nothing ? report with { Outcome = RunOutcome.Advised, Summary = assignment.Advice }
+            : report with { Summary = $"{report.Summary} {assignment.Advice}" };
+    }
+
+    private static async Task<RunReport> WithChildrenAsync(WorkflowContext context, RunInput input, IReadOnlyList<ChildInput> unstarted)
+    {
+        var family = new Family(input.Run, input.Children!);
+        Task[] children = [.. unstarted.Select(child => context.CallChildWorkflowAsync<RunReport>(
+            nameof(TrialWorkflow), child, new ChildWorkflowTaskOptions(InstanceOf(child.Run.Run))))];
+        var gathered = await context.StepAsync<Family>(nameof(GatherActivity), family);
+        var own = gathered.Stop is null ? await LookedAsync(context, input) : Stopped(Nothing(input), gathered);
+        StepResult<RunReport> joined;
+        do
+            joined = await context.StepAsync<RunReport>(nameof(JoinActivity), family);
+        while (joined is { Value: null, Stop: null });
+        if (joined.Value is not { } theirs)
+            return Stopped(own, joined);
+        try
+        {
+            await Task.WhenAll(children);
+        }
+        catch (WorkflowTaskFailedException)
+        {
+            // The watchdog has restarted that child, and the ledger has its end.
+        }
+        return own.Outcome == RunOutcome.Nothing ? theirs with { Kind = input.Kind, Spent = own.Spent }
+            : own with { Outcome = own.Outcome == RunOutcome.NotValid ? theirs.Outcome : own.Outcome, Summary = $"{own.Summary} {theirs.Summary}" };
+    }
+
+    private static RunReport Nothing(RunInput input) => new(input.Run, input.Kind, RunOutcome.Nothing, "Nothing was found that could be better.");
+
     private static async Task<RunReport> LookedAsync(WorkflowContext context, RunInput input)
     {
-        var report = new RunReport(input.Run, input.Kind, RunOutcome.Nothing, "Nothing was found that could be better.");
+        var report = Nothing(input);
+        if (input.Kind == TaskKind.Waiting)
+            return report;
         // 1. Observe.
         var seen = await context.CallActivityAsync<StepResult<string>>(nameof(ObserveActivity), input, Retry);
         if (seen.Stop is not null)
@@ -86,9 +121,12 @@ internal sealed class SelfPromptWorkflow : Workflow<RunInput, RunReport>
     private static async Task<RunReport> ReviewedAsync(WorkflowContext context, RunInput input, Waiting waiting)
     {
         // 6. Apply: governance tries it on a share of the sessions, and promotes or undoes it.
-        for (var look = 0; look < LooksPerHistory; look++)
+        // A parent keeps its history, because its children report to that.
+        var isParent = input.Children is not null;
+        for (var look = 0; isParent || look < LooksPerHistory; look++)
         {
-            var outcome = await context.CallActivityAsync<ProposalOutcome>(nameof(OutcomeActivity), new LookInput(input.Run, waiting.Proposal), Retry);
+            var outcome = await context.CallActivityAsync<ProposalOutcome>(
+                nameof(OutcomeActivity), new LookInput(input.Run, waiting.Proposal, EndsAtHalt: isParent), Retry);
             if (outcome.IsOver)
                 return await OverAsync(context, input, waiting, outcome);
             await context.CreateTimer(input.Look);
@@ -102,7 +140,7 @@ internal sealed class SelfPromptWorkflow : Workflow<RunInput, RunReport>
         var (finding, validation, hash, observation, spent) = waiting;
         var report = new RunReport(input.Run, input.Kind, outcome.IsUndone ? RunOutcome.Undone : RunOutcome.NotTaken, $"{outcome.Status}: {outcome.Reason}", finding, validation.Promise, Proposal: hash, Spent: spent);
         if (!outcome.IsInForce)
-            return report;
+            return outcome.IsHalted ? report with { Outcome = RunOutcome.Stopped } : report;
         // What is this agent's own to do once people said yes.
         await context.CallActivityAsync<bool>(nameof(AcceptActivity), new AcceptInput(input.Run, finding, spent), Retry);
         // 7. Measure what was promised.
@@ -123,6 +161,4 @@ internal sealed class SelfPromptWorkflow : Workflow<RunInput, RunReport>
             Undo = undo.Value?.Hash,
         };
     }
-
-    private static RunReport Stopped<T>(RunReport report, StepResult<T> step) => report with { Outcome = RunOutcome.Stopped, Summary = step.Stop!, Spent = step.Spent, Told = step.Told };
 }

@@ -11,7 +11,7 @@ public sealed class SelfPromptOptions
     /// <summary>Run the self-improvement agent. Needs governance.</summary>
     public bool Enabled { get; set; }
 
-    /// <summary>Time between runs. 0: manual, the default under <c>mesh serve</c>. Otherwise at least 1 min.</summary>
+    /// <summary>How often it checks for something new, and only then runs. 0: manual. Otherwise at least 1 min.</summary>
     [TimeRange("00:00:00", "30.00:00:00")]
     public TimeSpan Interval { get; set; } = TimeSpan.FromHours(1);
 
@@ -51,7 +51,7 @@ public sealed class SelfPromptOptions
     [TimeRange("00:01:00", "90.00:00:00")]
     public TimeSpan ReviewTime { get; set; } = TimeSpan.FromDays(1);
 
-    /// <summary>How often it polls a proposal's status.</summary>
+    /// <summary>How often it polls for votes and requests while the mesh is awake.</summary>
     [TimeRange("00:00:00.200", "01:00:00")]
     public TimeSpan PollInterval { get; set; } = TimeSpan.FromSeconds(5);
 

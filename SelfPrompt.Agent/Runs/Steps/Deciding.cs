@@ -2,11 +2,11 @@ using System.Globalization;
 using System.Text.Json;
 using Dapr.Workflow;
 using Mesh.Contracts.Labels;
-using Mesh.Governance;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Operations;
 using SelfPrompt.Agent.Client;
 using SelfPrompt.Agent.Findings;
+using SelfPrompt.Agent.Observing;
 using SelfPrompt.Agent.Policy;
 using SelfPrompt.Agent.Proposing;
 using SelfPrompt.Agent.Reviewing;
@@ -34,32 +34,47 @@ internal sealed class SubmitActivity(StepServices steps, Submitting submitting, 
 /// <param name="IsOver">Nothing more becomes of it.</param>
 /// <param name="IsInForce">People said yes, and the mesh runs it; or it is a text that they took.</param>
 /// <param name="IsUndone">Its canary or a halt took it back.</param>
-public sealed record ProposalOutcome(string Status, string Reason, bool IsOver, bool IsInForce, bool IsUndone);
+public sealed record ProposalOutcome(string Status, string Reason, bool IsOver, bool IsInForce, bool IsUndone)
+{
+    /// <summary>A halt has ended the wait, not the proposal.</summary>
+    internal bool IsHalted => Status == PolicyRefusedException.Halted;
 
-public sealed record LookInput(string Run, string Proposal);
+    internal static ProposalOutcome Of(JsonElement proposal)
+    {
+        var own = Observer.Own(proposal);
+        return new(own.Status, own.Outcome ?? "", !own.IsOpen, own is { IsOpen: false, Status: "promoted" or "approved" }, own.Status == "undone");
+    }
+}
 
-/// <summary>6. What became of a proposal.</summary>
-internal sealed class OutcomeActivity(MeshClient mesh, RunProgress progress, TimeProvider time) : WorkflowActivity<LookInput, ProposalOutcome>
+public sealed record LookInput(string Run, string Proposal, bool EndsAtHalt = false);
+
+/// <summary>6. Waits a while for what becomes of a proposal.</summary>
+internal sealed class OutcomeActivity(MeshClient mesh, MeshWatch watch, RunProgress progress, TimeProvider time)
+    : WorkflowActivity<LookInput, ProposalOutcome>
 {
     /// <summary>Governance says why a change ended a moment after it did, then where that runs.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20), Pause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
 
     public override async Task<ProposalOutcome> RunAsync(WorkflowActivityContext context, LookInput input)
     {
-        var (run, hash) = input;
-        progress.Touch(run);
-        var (proposal, status) = await ReadAsync(hash);
-        for (var start = time.GetTimestamp(); status is "promoted" or "undone" && !proposal.TryGetProperty("effect", out _) && time.GetElapsedTime(start) < Patience; (proposal, status) = await ReadAsync(hash))
-            await Task.Delay(Pause, time);
-        var reason = proposal.TryGetProperty("outcome", out var outcome) ? outcome.GetString() ?? "" : "";
-        var isText = !Change.IsDeployable(proposal.GetProperty("operation").Deserialize(GovernanceJson.Default.Operation)!);
-        return new(status, reason, status is not ("open" or "approved" or "deploying") || (isText && status == "approved"), status == "promoted" || (isText && status == "approved"), status == "undone");
-    }
-
-    private async Task<(JsonElement Proposal, string Status)> ReadAsync(string hash)
-    {
-        var proposal = await mesh.GetAsync($"governance/proposals/{hash}", CancellationToken.None);
-        return (proposal, proposal.GetProperty("status").GetString()!);
+        ProposalOutcome outcome = null!;
+        long? ended = null;
+        try
+        {
+            await watch.UntilAsync(async stop =>
+            {
+                progress.Touch(input.Run);
+                var proposal = await mesh.GetAsync($"governance/proposals/{input.Proposal}?wake=false", stop);
+                outcome = ProposalOutcome.Of(proposal);
+                var lacksEffect = outcome.Status is "promoted" or "undone" && !proposal.TryGetProperty("effect", out _);
+                return outcome.IsOver && (!lacksEffect || time.GetElapsedTime(ended ??= time.GetTimestamp()) >= Patience) ? outcome : null;
+            }, input.EndsAtHalt);
+            return outcome;
+        }
+        catch (PolicyRefusedException halted)
+        {
+            return new(halted.Code, halted.Message, IsOver: true, IsInForce: false, IsUndone: false);
+        }
     }
 }
 
@@ -76,9 +91,6 @@ internal sealed class AcceptActivity(StepServices steps, TaskRegistry tasks) : W
 }
 
 public sealed record MeasureInput(RunInput Run, Finding Finding, Estimate? Promised, string Observation, string Proposal, Spent Spent);
-
-/// <param name="Effect">Null: nothing was promised in numbers.</param>
-public sealed record Measurement(Estimate? Effect, bool IsKept, string Reason);
 
 /// <summary>7. The same measure as was promised, of the mesh as it runs now.</summary>
 internal sealed class MeasureActivity(StepServices steps, TaskRegistry tasks) : WorkflowActivity<MeasureInput, StepResult<Measurement>>

@@ -7,6 +7,7 @@ using SelfPrompt.Agent.Json;
 using SelfPrompt.Agent.Observing;
 using SelfPrompt.Agent.Policy;
 using SelfPrompt.Agent.Proposing;
+using SelfPrompt.Agent.Reviewing;
 using SelfPrompt.Agent.RunState;
 using SelfPrompt.Agent.Tasks;
 
@@ -44,15 +45,15 @@ internal sealed class AnalyseActivity(StepServices steps, TaskRegistry tasks) : 
             return ([new Finding("idea", kind, $"Submitted idea: {Fence.Line(Text(idea), 600)}.", idea, null, 0, 0) { Pool = (idea as PoolOperation)?.Pool }],
                     "Testing the submitted idea instead of searching.", null);
         var seen = await steps.SeenAsync(input.Observation);
-        var asked = tasks.All.Where(t => input.Run.Kind is null || t.Kind == input.Run.Kind).ToArray();
+        var asked = tasks.All.Where(t => input.Run.Kinds?.Contains(t.Kind) ?? (input.Run.Kind is null || t.Kind == input.Run.Kind)).ToArray();
         var found = new List<Finding>();
-        foreach (var part in PoolParts.Of(seen))
-            foreach (var task in asked)
+        foreach (var task in asked)
+            foreach (var part in input.Run.Kinds is null ? PoolParts.Of(seen) : TaskScope.PartsFor(task.Kind, seen))
                 found.AddRange((await task.AnalyseAsync(part, steps.Sandbox(gate, part.Scope), CancellationToken.None))
                     .Select(finding => part.Scope?.Pool is { IsDefault: false } pool ? finding.In(pool.Family) : finding));
         // What is asked for already is not asked for twice.
-        var open = seen.Proposals.Where(p => p.IsOpen).Select(p => Text(p.Operation)).ToHashSet();
-        Finding[] best = [.. found.Where(f => !open.Contains(Text(f.Operation))).OrderByDescending(f => f.Rank).Take(MostFindings)];
+        Finding[] best = [.. found.Where(f => !seen.Proposals.Any(p => p.IsOpen && Conflicts.Between(p.Operation, f.Operation)))
+            .OrderByDescending(f => f.Rank).Take(MostFindings)];
         return (best, best.Length == 0 ? $"No findings from {Names(asked)}." : $"{best.Length} from {Names(asked)}: {string.Join(' ', best.Select(f => f.Text))}", null);
     });
 

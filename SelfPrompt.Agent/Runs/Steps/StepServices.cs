@@ -25,13 +25,23 @@ internal sealed partial class StepServices(
     /// Does a step once. What passes (a router that starts, a lease that is lost for a moment) is tried again by the workflow; a halt, a spent budget and whatever would fail the same way the
     /// next time end the run, and the run says why.
     /// </summary>
-    public async Task<StepResult<T>> RunAsync<T>(string run, string step, Spent spent, Func<ToolGate, Task<(T Result, string Summary, string? Proposal)>> work)
+    public Task<StepResult<T>> RunAsync<T>(string run, string step, Spent spent, Func<ToolGate, Task<(T Result, string Summary, string? Proposal)>> work) =>
+        GuardAsync<T>(run, step, spent, async gate =>
+        {
+            var (record, artifact) = await runs.OnceAsync(run, step, gate, () => work(gate), CancellationToken.None);
+            return new(record.Result, record.Spent) { Artifact = artifact };
+        });
+
+    /// <summary>The same for work that writes its own entries, if any.</summary>
+    public Task<StepResult<T>> TryAsync<T>(string run, string step, Func<ToolGate, Task<T?>> work) where T : class =>
+        GuardAsync<T>(run, step, new(), async gate => new(await work(gate), gate.Spent));
+
+    private async Task<StepResult<T>> GuardAsync<T>(string run, string step, Spent spent, Func<ToolGate, Task<StepResult<T>>> work)
     {
         var gate = Gate(run, spent);
         try
         {
-            var (record, artifact) = await runs.OnceAsync(run, step, gate, () => work(gate), CancellationToken.None);
-            return new(record.Result, record.Spent) { Artifact = artifact };
+            return await work(gate);
         }
         catch (Exception stop) when (!Passes(stop))
         {

@@ -23,7 +23,8 @@ internal sealed class SecurityLogAnalysisTask : ISelfTask
     public async Task<IReadOnlyList<Finding>> AnalyseAsync(MeshObservation seen, ISandbox sandbox, CancellationToken cancellationToken)
     {
         var findings = Suspicions.Of(seen).Select(s => FindingOf(s, seen)).OfType<Finding>().ToList();
-        findings.AddRange(await NoisyAsync(seen, sandbox, cancellationToken));
+        if (seen.Scope is not { IsUnloaded: true })
+            findings.AddRange(await NoisyAsync(seen, sandbox, cancellationToken));
         return [.. findings.DistinctBy(f => f.Id).Where(f => IsPossible(f.Operation, seen)).Take(Most)];
     }
 

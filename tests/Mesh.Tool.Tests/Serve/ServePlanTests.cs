@@ -7,8 +7,8 @@ namespace Mesh.Tool.Tests.Serve;
 
 public sealed class ServePlanTests
 {
-    [Theory, InlineData("--Mesh:Verbose=false", "00:00:00"), InlineData("--mesh:selfprompt:interval=02:00:00", "02:00:00")]
-    public void The_agent_runs_by_itself_only_with_an_interval(string setting, string interval)
+    [Theory, InlineData("--Mesh:Verbose=false", null), InlineData("--mesh:selfprompt:interval=02:00:00", "02:00:00")]
+    public void The_agent_keeps_its_own_interval_unless_one_is_given(string setting, string? interval)
     {
         using var data = new TemporaryFolder();
         using PrivatePorts router = new(), others = new();
@@ -16,6 +16,6 @@ public sealed class ServePlanTests
             .AddCommandLine([setting, $"--Mesh:Data={data.Path}", $"--Mesh:Port={router.Take()}"]).Build();
         router.HandOver();
         var plan = new ServePlan(MeshSettings.Read(configuration, Checkout.Root), configuration, Checkout.Root, others);
-        Assert.Equal(interval, plan.VariablesOf(plan.Agent!)["Mesh__SelfPrompt__Interval"]);
+        Assert.Equal(interval, plan.VariablesOf(plan.Agent!).GetValueOrDefault("Mesh__SelfPrompt__Interval"));
     }
 }

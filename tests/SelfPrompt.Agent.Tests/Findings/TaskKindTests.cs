@@ -11,6 +11,7 @@ public sealed class TaskKindTests
     [InlineData(TaskKind.SecurityLogAnalysis, "security_log_analysis")]
     [InlineData(TaskKind.TestGeneration, "test_generation")]
     [InlineData(TaskKind.GovernanceProposalDraft, "governance_proposal_draft")]
+    [InlineData(TaskKind.Waiting, "waiting")]
     public void Names_are_fixed(TaskKind kind, string name)
     {
         Assert.Equal($"\"{name}\"", JsonSerializer.Serialize(kind));

@@ -19,15 +19,18 @@ internal static class AgentViews
         ProposalView.Row(grid, "agent", status.Enabled ? $"on, as {status.Member}" : "off (Mesh__SelfPrompt__Enabled)");
         ProposalView.Row(grid, "mesh", status.Mesh);
         ProposalView.Row(grid, "model", $"{status.Model} ({status.Endpoint})");
-        ProposalView.Row(grid, "next run", status.NextSeconds is { } next ? $"in {Durations.Text(TimeSpan.FromSeconds(next))}" : "manual only");
+        ProposalView.Row(grid, "next run",
+            status.NextSeconds is { } next ? $"in {Durations.Text(TimeSpan.FromSeconds(next))}, if there is something new" : "manual only");
         ProposalView.Row(grid, "budget",
             string.Create(CultureInfo.InvariantCulture, $"{status.Budget.Calls} calls, {status.Budget.Tokens} tokens, {status.Budget.Seconds:0} s per run"));
         ProposalView.Row(grid, "kinds", string.Join(", ", status.Kinds));
         if (runs.Count == 0)
             return grid;
-        var table = ProposalView.Table("run", "begun", "kind", "status", "proposal");
+        var table = ProposalView.Table("run", "begun", "kind", "status", "proposal", "task of");
         foreach (var run in runs)
-            table.AddRow(ProposalView.Cells(Short(run.Run), $"{DateTimeOffset.FromUnixTimeSeconds(run.Begun):u}", run.Kind ?? "all", run.Status, run.Proposal is { } hash ? ProposalView.Short(hash) : ""));
+            table.AddRow(ProposalView.Cells(
+                Short(run.Run), $"{DateTimeOffset.FromUnixTimeSeconds(run.Begun):u}", run.Kind ?? "all", run.Status,
+                run.Proposal is { } hash ? ProposalView.Short(hash) : "", TaskOf(run, 3)));
         return new Rows(grid, table);
     }
 
@@ -36,6 +39,8 @@ internal static class AgentViews
         var grid = ProposalView.Grid();
         ProposalView.Row(grid, "run", run.Run);
         ProposalView.Row(grid, "status", run.Status);
+        if (run.Parent is not null)
+            ProposalView.Row(grid, "task of", TaskOf(run, int.MaxValue));
         foreach (var step in run.Steps)
             ProposalView.Row(grid, step.Step, step.Summary);
         return grid;
@@ -53,8 +58,16 @@ internal static class AgentViews
             if (line.Measured is not null)
                 table.AddRow(ProposalView.Cells("", "", "", "measured", Text(line.Measured), line.Kept switch { true => "yes", false => "no", _ => "" }, axis.Bar(line.Measured, '=')));
         }
-        return table;
+        // An interval alone does not say why a trial was undone.
+        var notes = ProposalView.Grid();
+        foreach (var line in report.Runs.Where(line => line is { Kind: "waiting", Promised: not null, Outcome: "undone" or "promise_broken" }))
+            ProposalView.Row(notes, Short(line.Run), line.Summary);
+        return notes.Rows.Count == 0 ? table : new Rows(table, notes);
     }
+
+    private static string TaskOf(RunAnswer run, int maxMachines) => Short(run.Parent ?? "") + (run.Machines is { Count: > 0 } machines
+        ? $" on {string.Join(", ", machines.Take(maxMachines))}{(machines.Count > maxMachines ? $" and {machines.Count - maxMachines} more" : "")}"
+        : "");
 
     private static string Text(EstimateAnswer? estimate) =>
         estimate is null ? "" : string.Create(CultureInfo.InvariantCulture, $"{estimate.Gain:+0.###;-0.###} {estimate.Unit} ({estimate.Low:+0.###;-0.###} to {estimate.High:+0.###;-0.###})");

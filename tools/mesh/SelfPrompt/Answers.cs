@@ -8,7 +8,9 @@ internal sealed record BegunAnswer(string Run, string Preview, string? Kind = nu
 internal sealed record StepAnswer(long Index, string Step, string Summary, long At, string? Artifact = null, string? Proposal = null);
 
 /// <param name="Begun">Unix seconds.</param>
-internal sealed record RunAnswer(string Run, string Status, bool IsOver, long Begun, IReadOnlyList<StepAnswer> Steps, string? Kind = null, string? Proposal = null);
+internal sealed record RunAnswer(
+    string Run, string Status, bool IsOver, long Begun, IReadOnlyList<StepAnswer> Steps, string? Kind = null, string? Proposal = null,
+    string? Parent = null, IReadOnlyList<string>? Machines = null);
 
 internal sealed record RunsAnswer(IReadOnlyList<RunAnswer> Runs);
 

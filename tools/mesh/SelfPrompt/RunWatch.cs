@@ -22,8 +22,9 @@ internal sealed class RunWatch(Terminal terminal, GovernanceClient client, bool 
             var (raw, answer) = await FollowAsync(run, toEnd, either.Token);
             if (isJson)
                 terminal.Print(raw.GetRawText());
-            else if (!answer.IsOver && answer.Proposal is { } hash)
-                terminal.Print($"Waiting for approval: mesh show {hash[..12]}");
+            else if (!answer.IsOver && answer.Proposal is { } last)
+                foreach (var hash in answer.Steps.Select(step => step.Proposal).OfType<string>().Append(last).Distinct())
+                    terminal.Print($"Waiting for approval: mesh show {hash[..12]}");
             else
                 terminal.Print($"Finished: {answer.Status}");
             return ExitCode.Ok;
@@ -49,7 +50,7 @@ internal sealed class RunWatch(Terminal terminal, GovernanceClient client, bool 
                 foreach (var step in answer.Steps.Skip(shown))
                     terminal.Say($"{step.Step}: {step.Summary}");
                 shown = answer.Steps.Count;
-                if (answer.IsOver || (!toEnd && answer.Steps[^1].Step == Review && answer.Proposal is not null))
+                if (answer.IsOver || (!toEnd && answer.Steps.Any(step => step.Step == Review) && answer.Proposal is not null))
                     return (raw, answer);
             }
             catch (ToolException fault) when (shown > 0 && fault.Code is ExitCode.Unreachable or ExitCode.TimedOut)

@@ -94,8 +94,6 @@ internal sealed class ServePlan
         if (app == Agent)
             (variables["Mesh__SelfPrompt__Router"], variables[MeshSettings.ModelKey]) = (Router.Address, _mesh.ApiKeyOfModel ?? "");
         variables.TryAdd("Mesh__Inference__PromptCacheFolder", PathSettings.PromptCacheIn(_mesh.Data));
-        // At home, nobody expects a computer to get busy on the hour.
-        variables.TryAdd("Mesh__SelfPrompt__Interval", "00:00:00");
         return variables;
     }
 

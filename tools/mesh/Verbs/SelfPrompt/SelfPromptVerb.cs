@@ -11,7 +11,8 @@ namespace Mesh.Tool.Verbs.SelfPrompt;
 /// <summary><c>mesh selfprompt</c>: the mesh looks for what it could do better; people decide.</summary>
 internal static class SelfPromptVerb
 {
-    private static readonly string[] Kinds = ["scheduler_optimization", "config_tuning", "security_log_analysis", "test_generation", "governance_proposal_draft"];
+    private static readonly string[] Kinds =
+        ["scheduler_optimization", "config_tuning", "security_log_analysis", "test_generation", "governance_proposal_draft", "waiting"];
 
     public static Command Create(Terminal terminal) => new("selfprompt", "Control the self-improvement agent.")
     {

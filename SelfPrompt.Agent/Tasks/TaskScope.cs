@@ -1,0 +1,19 @@
+using SelfPrompt.Agent.Findings;
+using SelfPrompt.Agent.Observing;
+
+namespace SelfPrompt.Agent.Tasks;
+
+/// <summary>What a task may look at when nobody asked for it by name.</summary>
+internal static class TaskScope
+{
+    /// <summary>One model has no mix to tune. So tasks find it unloaded and send it nothing, except for badly rated prompts.</summary>
+    public static IEnumerable<MeshObservation> PartsFor(TaskKind kind, MeshObservation seen)
+    {
+        var main = PoolParts.Of(seen, null);
+        if (main.Experts.Count(expert => expert.State is "ready" or "unloaded") > 1)
+            return PoolParts.Of(seen);
+        return kind == TaskKind.TestGeneration
+            ? [main with { Router = main.Router with { LowConfidence = [] } }]
+            : [main with { Scope = new(seen, main.Scope?.Pool ?? new("", IsDefault: true, seen.Settings), []) }];
+    }
+}
