@@ -4,6 +4,7 @@ using Mesh.Governance.Configurations;
 using Mesh.Governance.Http;
 using Mesh.Governance.Http.Nodes;
 using Mesh.Governance.Members;
+using Mesh.Governance.State;
 using Mesh.Workflows;
 
 namespace Governance.Workflows.Witnessing;
@@ -28,8 +29,10 @@ internal sealed class MeshSleep(GovernanceLedger ledger, MeshNodes nodes, NewsDe
     public async Task SleepAsync(CancellationToken cancellationToken)
     {
         var (state, configuration) = (ledger.State, ledger.State.Configuration!);
-        if (state.IsHalted || state.Unfinished.Count > 0 || ledger.Committed < state.Size || !configuration.Nodes.All(n => news.IsIdle(n.Name))
-            || !IsPossible(configuration, nodes.UrlOf) || (await workflows.ListAsync(cancellationToken)).Count > 0)
+        // A proposal may wait days for its votes. Each vote and its expiry are entries, which wake the mesh.
+        var isDeploying = state.Unfinished.Any(hash => state.Proposals[hash].Status != ProposalStatus.Open);
+        if (state.IsHalted || isDeploying || ledger.Committed < state.Size || !configuration.Nodes.All(n => news.IsIdle(n.Name))
+            || !IsPossible(configuration, nodes.UrlOf) || (await workflows.ListAsync(cancellationToken)).Any(workflow => workflow.IsReady))
             return;
         var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         Task[] calls = [.. configuration.Nodes.Select(n => nodes.SleepAsync(n.Name, node.Sign(SleepOrder.TextOf(configuration.Mesh, n.Name))!.ToString(), end.Token))];

@@ -21,14 +21,31 @@ internal static class Waking
     /// </summary>
     private static readonly string[] Answers = ["/v1/chat/completions", "/v1/completions", "/v1/responses", "/v1/messages", "/api/chat", "/api/generate"];
 
+    /// <summary>The agent reads these and what lies below them with <c>wake=false</c>, for days on end.</summary>
+    private static readonly string[] Followed = ["/governance/self", "/governance/proposals", "/governance/artifacts", "/ledger/find"];
+
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(25);
+
     private static readonly TimeSpan HeadStart = TimeSpan.FromSeconds(1);
 
     public static void UseWaking(this WebApplication app)
     {
         var (sleep, time) = (app.Services.GetRequiredService<NodeSleep>(), app.Services.GetRequiredService<TimeProvider>());
-        app.Use((context, next) => IsAmong(context.Request.Path, Unnoticed) || OnlyWatches(context.Request) ? next(context)
+        app.Use((context, next) => IsAmong(context.Request.Path, Unnoticed) ? next(context)
+            : OnlyWatches(context.Request) ? WatchAsync(context, next, sleep, time, app.Lifetime.ApplicationStopping)
             : !sleep.Awake.IsCompleted && IsAmong(context.Request.Path, Answers) ? RunAheadAsync(context, next, sleep, time)
             : RunAwakeAsync(context, next, sleep));
+    }
+
+    /// <summary>With <c>wait=true</c> the answer is held back while the mesh sleeps, so that a watcher need not poll.</summary>
+    private static async Task WatchAsync(HttpContext context, RequestDelegate next, NodeSleep sleep, TimeProvider time, CancellationToken stopping)
+    {
+        if (context.Request.Query["wait"] == "true")
+        {
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, stopping);
+            await sleep.Awake.WaitAsync(MaxWait, time, either.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+        await next(context);
     }
 
     private static async Task RunAheadAsync(HttpContext context, RequestDelegate next, NodeSleep sleep, TimeProvider time)
@@ -62,7 +79,8 @@ internal static class Waking
     }
 
     private static bool OnlyWatches(HttpRequest request) =>
-        HttpMethods.IsGet(request.Method) && Watched.Contains(request.Path.Value) && request.Query["wake"] == "false";
+        HttpMethods.IsGet(request.Method) && request.Query["wake"] == "false"
+        && (Watched.Contains(request.Path.Value) || IsAmong(request.Path, Followed));
 
     private static bool IsAmong(PathString path, string[] starts) => starts.Any(start => path.StartsWithSegments(start));
 }

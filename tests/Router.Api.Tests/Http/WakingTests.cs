@@ -33,6 +33,16 @@ public sealed class WakingTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_watcher_that_waits_is_answered_when_the_mesh_wakes()
+    {
+        var waiting = _router.Client.GetAsync("/mesh/status?wake=false&wait=true");
+        using var other = await _router.Client.GetAsync("/mesh/status?wake=false");
+        Assert.False(waiting.IsCompleted || _sleep.Awake.IsCompleted);
+        _sleep.Wake();
+        Assert.True((await waiting).IsSuccessStatusCode);
+    }
+
+    [Fact]
     public async Task An_answer_in_an_unbroken_sleep_needs_no_head_and_then_wakes_the_mesh()
     {
         Assert.True((await _router.PostAsync("/v1/chat/completions", Chat)).IsSuccessStatusCode);
