@@ -18,16 +18,10 @@ internal sealed class RequestRecords(MeshClient mesh)
     /// <param name="models">Empty: all.</param>
     public async Task<RequestRecord[]> SinceAsync(DateTimeOffset since, IReadOnlyList<string> models, CancellationToken cancellationToken)
     {
-        var list = await ListAsync($"limit=1000&since={since.UtcDateTime:O}&{Filter("model", models)}", cancellationToken);
+        var path = $"mesh/requests?limit=1000&since={since.UtcDateTime:O}&{Filter("model", models)}";
+        var list = (await mesh.GetAsync(path, cancellationToken)).Deserialize(RecordJson.Default.RequestList)!;
         return [.. list.Requests.Where(request => models.Count == 0 || models.Contains(request.Model)).OrderBy(request => request.At)];
     }
-
-    /// <summary>The names of all keys that were used lately.</summary>
-    public async Task<HashSet<string>> KeysAsync(CancellationToken cancellationToken) =>
-        [.. (await ListAsync("limit=1", cancellationToken)).Days.Select(day => day.Key).OfType<string>()];
-
-    private async Task<RequestList> ListAsync(string query, CancellationToken cancellationToken) =>
-        (await mesh.GetAsync($"mesh/requests?{query}", cancellationToken)).Deserialize(RecordJson.Default.RequestList)!;
 
     private static string Filter(string name, IEnumerable<string> values) =>
         string.Join('&', values.Select(value => $"{name}={Uri.EscapeDataString(value)}")) is { Length: <= MaxFilter } query ? query : "";

@@ -34,15 +34,15 @@ internal sealed class Assignments(ChildLog children, StoppedTrials stopped, Requ
             if (causes.Length == 0)
                 return new(own, "");
             var open = await children.InputsAsync(known.Where(run => !run.IsOver), cancellationToken);
-            var (keys, proposals) = (await records.KeysAsync(cancellationToken), await observer.OwnAsync(cancellationToken));
+            var proposals = await observer.OwnAsync(cancellationToken);
             var advice = new List<string>();
             foreach (var cause in causes)
             {
                 var id = ChildLog.IdOf(parent.Run, cause.Id);
                 if (own.Contains(id))
                     continue;
-                if (Remedy.Of(cause, keys) is not { } remedy)
-                    advice.Add(Remedy.TextOf(cause, keys));
+                if (Remedy.Of(cause) is not { } remedy)
+                    advice.Add(Remedy.TextOf(cause));
                 else if (WhyNot(remedy, open, proposals) is { } why)
                     advice.Add($"{remedy.Finding.Text} {why}");
                 else
@@ -63,7 +63,7 @@ internal sealed class Assignments(ChildLog children, StoppedTrials stopped, Requ
     /// <summary>Whether a run would give a child requests that none has looked at. It does not wake the mesh.</summary>
     public async Task<bool> HasNewsAsync(CancellationToken cancellationToken)
     {
-        Remedy[] remedies = [.. (await CausesAsync(cancellationToken)).Select(cause => Remedy.Of(cause, [])).OfType<Remedy>()];
+        Remedy[] remedies = [.. (await CausesAsync(cancellationToken)).Select(Remedy.Of).OfType<Remedy>()];
         if (remedies.Length == 0)
             return false;
         var (known, proposals) = (await children.ListAsync(cancellationToken), await observer.OwnAsync(cancellationToken));

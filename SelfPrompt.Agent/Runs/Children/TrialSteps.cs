@@ -29,7 +29,7 @@ internal sealed class ReplayActivity(StepServices steps, RequestRecords records)
     {
         var report = await records.WhyAsync(found.Machines, cancellationToken);
         if (report.Causes.FirstOrDefault(one => one.Id == found.Finding.Id) is not { } cause
-            || Remedy.Of(cause, await records.KeysAsync(cancellationToken)) is not { Finding.Promise.Gain: > 0 } remedy
+            || Remedy.Of(cause) is not { Finding.Promise.Gain: > 0 } remedy
             || remedy.Machines.Except(found.Machines).Any() || !Conflicts.Between(remedy.Finding.Operation, found.Finding.Operation))
             return new(null, "A second replay on its machines did not confirm the gain.");
         var trial = new Trial(remedy, Baseline.Of(await records.SinceAsync(report.Since, remedy.Models, cancellationToken)));

@@ -18,27 +18,27 @@ public sealed partial record Remedy(Finding Finding, IReadOnlyList<string> Machi
     private const int MaxText = 750;
 
     /// <summary>Null where there is nothing to propose.</summary>
-    internal static Remedy? Of(WaitCause cause, HashSet<string> keys)
+    internal static Remedy? Of(WaitCause cause)
     {
         if (cause.Cure is not { Done: false, Change: { Replay: var replay } change })
             return null;
         var promise = new Estimate(Metric, Unit, replay.Before, replay.After, replay.Before - replay.After, replay.Low, replay.High, replay.Requests);
         var operation = change.Operation.Deserialize(GovernanceJson.Default.Operation)!;
-        // A machine's door counts as a key, but the names in a change are public.
-        var text = TextOf(cause, [.. keys.Except(change.Machines).Except(change.Models)]);
-        return new(new(cause.Id, TaskKind.Waiting, text, operation, promise, 1, cause.LostSeconds), change.Machines, change.Models, cause.Latest);
+        var finding = new Finding(cause.Id, TaskKind.Waiting, TextOf(cause), operation, promise, 1, cause.LostSeconds);
+        return new(finding, change.Machines, change.Models, cause.Latest);
     }
 
     /// <summary>The cause and its cure for the ledger, which everybody can read for ever: without secrets or names of keys.</summary>
-    internal static string TextOf(WaitCause cause, HashSet<string> keys) => $"{Public(cause.Text, keys)} {Public(cause.Cure.Text, keys)}";
+    internal static string TextOf(WaitCause cause) => $"{Public(cause.Text)} {Public(cause.Cure.Text)}";
 
-    private static string Public(string text, HashSet<string> keys)
+    private static string Public(string text)
     {
-        var line = Fence.Line(text, 4 * MaxText).Replace("PRIVATE", "private", StringComparison.Ordinal);
-        return Fence.Line(Name().Replace(line, word => word.Value.TrimEnd('.') is var name
-            && (keys.Contains(name) || keys.Contains(word.Value) || Secrets.AreIn(name)) ? $"…{word.Value[name.Length..]}" : word.Value), MaxText);
+        // The mark of a private key spans several words.
+        var words = Fence.Line(KeyName().Replace(text, "a key"), MaxText).Replace("PRIVATE KEY", "private key", StringComparison.Ordinal).Split(' ');
+        return string.Join(' ', words.Select(word => Secrets.AreIn($"{word}.") ? "…" : word));
     }
 
-    [GeneratedRegex("[A-Za-z0-9._@-]+", RegexOptions.None, 1000)]
-    private static partial Regex Name();
+    /// <summary>How a report names a key.</summary>
+    [GeneratedRegex("the key '[^']*'", RegexOptions.IgnoreCase, 1000)]
+    private static partial Regex KeyName();
 }

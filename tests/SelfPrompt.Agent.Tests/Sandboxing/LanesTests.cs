@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using SelfPrompt.Agent.Observing;
 using SelfPrompt.Agent.Sandboxing;
 
@@ -5,6 +6,21 @@ namespace SelfPrompt.Agent.Tests.Sandboxing;
 
 public sealed class LanesTests
 {
+    [Fact]
+    public async Task The_experts_of_one_machine_take_turns()
+    {
+        SeenExpert[] experts = [.. "a1 a2 a3 b1".Split(' ').Select(id => new SeenExpert(id, "ready", null) { Machine = id[..1] })];
+        var (begun, release) = (new ConcurrentQueue<string>(), new TaskCompletionSource<bool>());
+        var work = Lanes.EachAsync([.. experts.Select(e => e.Id)], Sightings.Of(new SyntheticMesh()) with { Experts = experts }, expert =>
+        {
+            begun.Enqueue(expert);
+            return release.Task;
+        });
+        Assert.Equal(["a1", "b1"], begun);
+        release.SetResult(true);
+        Assert.DoesNotContain(false, await work);
+    }
+
     [Fact]
     public async Task Every_expert_is_worked_on_once_and_disjoint_subsets_at_the_same_time()
     {

@@ -26,6 +26,16 @@ public sealed class SelfPromptVerbTests : ServedTests
     }
 
     [Fact]
+    public async Task Every_proposal_of_a_run_is_printed_once()
+    {
+        (string Name, string Hash)[] made = [("task-1", Hash), ("task-2", new('d', 64)), ("review", Hash)];
+        var steps = made.Select((step, index) => new { index, step = step.Name, summary = "Proposed.", at = 1, proposal = step.Hash });
+        ServeRuns(() => new { run = Id, status = "review", is_over = false, begun = 1, proposal = Hash, steps });
+        var ran = await Cli.RunAsync("selfprompt", "run", "--kind", "waiting");
+        Assert.Equal(made[..2].Select(step => $"Waiting for approval: mesh show {step.Hash[..12]}"), ran.Output.Trim().ReplaceLineEndings("\n").Split('\n'));
+    }
+
+    [Fact]
     public async Task Waiting_follows_it_also_while_people_decide()
     {
         var looks = 0;
