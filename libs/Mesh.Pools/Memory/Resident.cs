@@ -1,4 +1,6 @@
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Records;
+using Mesh.Pools.Metering;
 
 namespace Mesh.Pools.Memory;
 
@@ -72,12 +74,22 @@ public sealed class Resident : IDisposable
     internal bool CanLoad => Facts is not null && !IsBarred;
 
     /// <summary>
-    /// For a split replica: the last ticket before another replica had the model whole. A later request holds it only if that one may not answer, as in a quarantine.
+    /// The last ticket before another replica had a split model whole, or could answer on a voted machine.
+    /// A later request holds it only if that one may not answer, as in a quarantine.
     /// </summary>
     internal long? SupersededAt { get; set; }
 
     /// <summary>It is not loaded, and leaves when its answers have ended.</summary>
     internal bool GivesWay => LastTicket <= SupersededAt;
+
+    /// <summary>The last ticket before it reported <see cref="ExpertStatus.NeedsReload"/>. Later requests wait for the reload.</summary>
+    internal long? OutdatedAt { get; private set; }
+
+    /// <summary>It leaves only to be loaded again.</summary>
+    internal bool Reloads { get; set; }
+
+    /// <summary>It goes over that of its entry.</summary>
+    internal TimeSpan? VotedKeepAlive { get; set; }
 
     /// <summary>The last attempt to load it found too little free memory.</summary>
     internal bool LacksMemory { get; set; }
@@ -119,6 +131,15 @@ public sealed class Resident : IDisposable
         : KeepAliveBy(AskedKeepAlive) ?? (SupersededAt is null ? null : SupersededKeepAlive);
 
     internal TimeSpan? AskedKeepAlive { get; set; }
+
+    /// <summary>Somebody has asked to unload it, and no request has come since.</summary>
+    internal bool IsStopped { get; set; }
+
+    /// <summary>Why it has left. Its next load gets this cause.</summary>
+    internal LoadCause NextCause { get; private set; }
+
+    /// <summary>The number is one of <see cref="Residency.Loads"/>.</summary>
+    internal (long Number, LoadCause Cause) LastLoad { get; private set; }
 
     /// <summary>A worker has it in memory, or was just told to load it.</summary>
     internal bool IsAtWorker { get; set; }
@@ -168,20 +189,30 @@ public sealed class Resident : IDisposable
         _residency.OnChanged(this);
     }
 
-    internal void Leave() => Become(IsAtWorker ? WantedState.Unloading : WantedState.Unloaded);
+    internal void Leave(LoadCause cause = default)
+    {
+        if (IsIn && WasReady)
+            NextCause = IsStopped ? default : cause;
+        Become(IsAtWorker ? WantedState.Unloading : WantedState.Unloaded);
+    }
+
+    /// <summary>Leaves its room to the first of the others. With a keep-alive of 0 it would have left anyway.</summary>
+    internal void LeaveFor(IEnumerable<Resident> needy) => Leave(KeepAlive == TimeSpan.Zero ? new(LoadReason.Expired)
+        : needy.OrderBy(r => r.IsReady).FirstOrDefault(r => r != this) is { } other ? new(LoadReason.Evicted, other.Expert) : default);
 
     internal void Grant(Hold hold)
     {
         Enter();
         (Holds, Tokens, LastTicket, AskedKeepAlive) = (Holds + 1, Tokens + hold.Demand.Tokens, Math.Max(LastTicket, hold.Ticket), hold.KeepAlive);
         PeakTokens = Math.Max(PeakTokens, Tokens);
+        IsStopped = false;
         HadImages |= hold.Demand.HasImages;
     }
 
     internal void Release(Hold hold) => (Holds, Tokens, IdleSince) = (Holds - 1, Tokens - hold.Demand.Tokens, _residency.Now);
 
     /// <summary>Another replica of its expert got the request.</summary>
-    internal void Renew(Hold hold) => (AskedKeepAlive, IdleSince) = (hold.KeepAlive, _residency.Now);
+    internal void Renew(Hold hold) => (AskedKeepAlive, IdleSince, IsStopped) = (hold.KeepAlive, _residency.Now, false);
 
     internal TimeSpan? KeepAliveAfter(Hold hold) => KeepAliveBy(hold.KeepAlive);
 
@@ -204,14 +235,16 @@ public sealed class Resident : IDisposable
             (OpenUntil, IdleSince) = (_residency.LastTicket, _residency.Now);
             WasCrowded = !IsFurther && status.Model?.Offload is { Reason: not null } && (MayMeetOldCopy || _residency.IsCrowded(this));
             MayMeetOldCopy = false;
+            (LastLoad, NextCause) = ((_residency.CountLoad(), NextCause), default);
         }
         IsReady = status.State == ExpertState.Ready;
         WasReady |= IsReady;
+        OutdatedAt = IsReady && status.NeedsReload && _residency.IsUsedElsewhere?.Invoke(Id) != true ? OutdatedAt ?? _residency.LastTicket : null;
         if (Holds == 0)
             PeakTokens = 0;
     }
 
-    private TimeSpan? KeepAliveBy(TimeSpan? asked) => (asked ?? _keepAlive ?? Facts?.KeepAlive) is { Ticks: >= 0 } time ? time : null;
+    private TimeSpan? KeepAliveBy(TimeSpan? asked) => (asked ?? VotedKeepAlive ?? _keepAlive ?? Facts?.KeepAlive) is { Ticks: >= 0 } time ? time : null;
 
     private void Become(WantedState wanted)
     {
@@ -219,7 +252,7 @@ public sealed class Resident : IDisposable
             return;
         _wanted = wanted;
         if (wanted == WantedState.Unloaded)
-            (PeakTokens, AskedKeepAlive, IsReady, WasReady, HadImages) = (0, null, false, false, false);
+            (PeakTokens, AskedKeepAlive, IsReady, WasReady, HadImages, IsStopped) = (0, null, false, false, false, false);
         _residency.OnChanged(this);
     }
 }

@@ -30,7 +30,7 @@ public sealed class HostedExpert : IProgress<float>
     private volatile Phase _phase;
     private volatile bool _draining, _isTooLarge;
     private float _progress;
-    private long _touched, _stepped, _missingBytes;
+    private long _touched, _stepped, _steps, _missingBytes;
     private int _streams, _links, _embeddings;
 
     /// <param name="before">The one whose place it takes. What is known of the same model stays known.</param>
@@ -43,6 +43,9 @@ public sealed class HostedExpert : IProgress<float>
             return;
         (_card, Downloads, Projector, ProjectorFailure) = (before._card, before.Downloads, before.Projector, before.ProjectorFailure);
         HeadPath = before.HeadPath;
+        // With its old card, it would look as if it were being loaded.
+        if (before is { Tuning.IsApplied: false, State: ExpertState.Unloaded })
+            _card = null;
         (_phase, _freed) = (before.HoldsMemory || before._phase == Phase.Freeing ? Phase.Freeing : Phase.Inspecting, before.UsedBytes);
     }
 
@@ -53,6 +56,9 @@ public sealed class HostedExpert : IProgress<float>
     public Action OnChanged { get; init; } = () => { };
 
     public ExpertSpec Spec { get; }
+
+    /// <summary>Changed under its host's lock.</summary>
+    public HostedTuning Tuning { get; set; } = new(null, null);
 
     public RouterStreams Routers { get; }
 
@@ -174,11 +180,15 @@ public sealed class HostedExpert : IProgress<float>
             Model = state == ExpertState.Refused || (IsFetching && _phase is Phase.Inspecting or Phase.Freeing) ? null : Card,
             Speed = _backend?.Speed,
             ActiveSessions = _backend?.ActiveSessions ?? 0,
+            CacheInRam = _backend?.CacheInRam ?? false,
             Alignment = _backend?.Alignment,
             Memory = Memory,
             Computer = Computer,
             UsedBytes = UsedBytes,
-            KeepAlive = KeepAlive,
+            KeepAlive = Tuning.OfMachine?.KeepAlive ?? KeepAlive,
+            TakesTuning = true,
+            Tuning = Tuning.Ordered,
+            NeedsReload = !Tuning.IsApplied,
             WasEvicted = WasEvicted && !IsWanted,
         };
     }
@@ -194,6 +204,10 @@ public sealed class HostedExpert : IProgress<float>
         {
             var now = _time.GetTimestamp();
             if (_time.GetElapsedTime(Interlocked.Exchange(ref _stepped, now), now) >= ActiveTime)
+                _steps = 0;
+            // The record of a short answer needs the times of a chain sooner than the feed's pace brings them.
+            var step = Interlocked.Increment(ref _steps);
+            if (step == 1 || (step is 3 or 8 or 32 && backend is ISplitBackend))
                 OnChanged();
             return backend.StepAsync(request, reply, cancellationToken);
         }

@@ -139,7 +139,8 @@ public sealed class LlamaExpertLoader : IExpertLoader, IDisposable
     }
 
     private LlamaModel? Find(ExpertSpec spec) =>
-        _prepared.TryGetValue(spec.Id, out var prepared) && prepared.Model.Spec == spec && prepared.File == FileStamp.Of(spec) ? prepared.Model : null;
+        _prepared.TryGetValue(spec.Id, out var prepared) && prepared.Model.Spec == spec && prepared.File == FileStamp.Of(spec)
+        && ModelTuning.LoadAlike(prepared.Model.Spec.Tuning, spec.Tuning) ? prepared.Model : null;
 
     private InferenceOptions OptionsFor(long mostBytes) =>
         Options with { MemoryBudget = _options.MemoryBudget > 0 ? Math.Min(_options.MemoryBudget, mostBytes) : mostBytes };
@@ -173,6 +174,10 @@ public sealed class LlamaExpertLoader : IExpertLoader, IDisposable
         public bool IsStepping => expert.IsStepping;
 
         public long UsedBytes => expert.UsedBytes;
+
+        public bool CacheInRam => expert.CacheInRam;
+
+        public void WatchCache(Action onMoved) => expert.WatchCache(onMoved);
 
         public TimeSpan Stalled => expert.Stalled;
 
