@@ -6,12 +6,14 @@ export const kinds = {
   security_log_analysis: "Attacks in the logs",
   test_generation: "Regression cases",
   governance_proposal_draft: "Proposal drafts",
+  waiting: "Waiting times",
 };
 
 const states = {
   begin: "started", observe: "observed", analyse: "analysed", propose: "chosen", review: "awaiting votes", measure: "measured", undo: "undo proposed",
   nothing_found: "nothing found", refused_in_validation: "refused in validation", not_taken: "not accepted", undone_by_canary: "undone by its canary", kept: "kept",
   promise_broken: "prediction not confirmed", accepted: "accepted", stopped: "stopped",
+  waiting: "causes found", advice: "advice only", applied: "on trial", fetching: "downloading a model", fetched: "on trial",
 };
 
 export const kindOf = kind => kind === undefined ? "Everything" : kinds[kind] ?? kind;
