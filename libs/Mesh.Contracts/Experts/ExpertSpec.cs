@@ -99,6 +99,11 @@ public sealed record ExpertSpec
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public int? Stages { get; init; }
 
+    /// <summary>What people voted for its expert; only a router sets it. It is not compared, so a change cuts no answer.</summary>
+    /// <seealso cref="ExpertStatus.NeedsReload"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ModelTuning? Tuning { get; init; }
+
     /// <summary>Adapters are compared one by one, so that a specification equals its copy from the wire.</summary>
     public bool Equals(ExpertSpec? other) =>
         other is not null && (Id, ModelPath, Threads, GpuLayers, ContextLength, Description, ChatTemplate, DraftModelPath) ==

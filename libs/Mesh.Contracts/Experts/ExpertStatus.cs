@@ -141,6 +141,14 @@ public sealed record ExpertStatus
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool WasEvicted { get; init; }
 
+    /// <summary>The last <see cref="ExpertSpec.Tuning"/> that its worker was given.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ModelTuning? Tuning { get; init; }
+
+    /// <summary>It was loaded before a vote changed its context or cache type. The router reloads it between two answers.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool NeedsReload { get; init; }
+
     /// <summary>Its host follows a <see cref="ModelTuning"/>. An earlier release does not.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool TakesTuning { get; init; }

@@ -27,6 +27,20 @@ public sealed record ModelTuning(ExpertId Expert)
     [JsonIgnore]
     public bool IsEmpty => this is { KeepAliveSeconds: null, ContextLength: null, CacheType: null, Machines: null };
 
+    [JsonIgnore]
+    public TimeSpan? KeepAlive => KeepAliveSeconds is not { } seconds ? null : seconds < 0 ? Timeout.InfiniteTimeSpan : TimeSpan.FromSeconds(seconds);
+
+    /// <summary>Whether a model that was loaded with one need not be reloaded for the other.</summary>
+    public static bool LoadAlike(ModelTuning? one, ModelTuning? other) =>
+        (one?.ContextLength, one?.CacheType) == (other?.ContextLength, other?.CacheType);
+
+    /// <summary>Whether it is one of <see cref="Machines"/>.</summary>
+    public bool Names(string? machine) => Machines?.Contains(machine) == true;
+
+    /// <summary>The specification as it runs.</summary>
+    public ExpertSpec Over(ExpertSpec spec) =>
+        spec with { Tuning = this, KeepAlive = KeepAlive ?? spec.KeepAlive, ContextLength = ContextLength ?? spec.ContextLength };
+
     public bool Equals(ModelTuning? other) => other is not null && (Machines ?? []).SequenceEqual(other.Machines ?? [])
         && (Expert, KeepAliveSeconds, ContextLength, CacheType) == (other.Expert, other.KeepAliveSeconds, other.ContextLength, other.CacheType);
 

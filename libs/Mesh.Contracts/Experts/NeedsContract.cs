@@ -28,7 +28,12 @@ public sealed record MeshNeeds(bool UntrustedReplicas, IReadOnlyList<NeededExper
 
 /// <summary>How clients ask the mesh for an expert, so that a machine can answer in the same way when it is alone.</summary>
 /// <param name="Names">The listed one, then the others.</param>
-public sealed record Naming(IReadOnlyList<string> Names, IReadOnlyList<ModelTag> Tags, bool IsDefaultEmbedder = false);
+public sealed record Naming(IReadOnlyList<string> Names, IReadOnlyList<ModelTag> Tags, bool IsDefaultEmbedder = false)
+{
+    /// <summary>What people voted for the expert.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ModelTuning? Tuning { get; init; }
+}
 
 /// <param name="MemoryBytes">With its weights. Both sizes are 0 where no worker has told them.</param>
 public sealed record NeededExpert(ExpertSpec Spec, long MemoryBytes, long WeightBytes)

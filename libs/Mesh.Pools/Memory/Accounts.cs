@@ -127,7 +127,7 @@ internal sealed class Accounts(TimeProvider time, TimerCallback onExpiry, Action
         var (closed, claimed) = (new HashSet<Resident>(), new HashSet<MachineMemory>());
         foreach (var hold in waiting)
         {
-            var mustWait = hold.Experts.Any(r => closed.Contains(r) && hold.Ticket > r.OpenUntil);
+            var mustWait = hold.Experts.Any(r => (closed.Contains(r) && hold.Ticket > r.OpenUntil) || hold.Ticket > r.OutdatedAt);
             foreach (var (account, budget, wanted) in mustWait ? [] : NeedsOf(hold))
             {
                 var isFirst = !claimed.Contains(budget);

@@ -93,6 +93,11 @@ internal sealed class MachineAccount(string name, TimeProvider time, TimerCallba
     /// <summary>Unloads the experts whose time is up, and sets the timer for the next.</summary>
     public void Expire()
     {
+        foreach (var resident in _residents.Where(r => r is { IsIn: true, OutdatedAt: not null, IsHeld: false }))
+        {
+            resident.Reloads = resident.KeepAlive != TimeSpan.Zero;
+            resident.Leave();
+        }
         TimeSpan? next = null;
         foreach (var resident in _residents.Where(r => r is { IsIn: true, GivesWay: true, IsIdle: true }))
             resident.Leave();

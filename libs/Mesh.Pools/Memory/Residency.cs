@@ -161,12 +161,24 @@ public sealed class Residency : IDisposable
     {
         var (couldLoad, counts) = (resident.CanLoad, _residents.GetValueOrDefault(resident.Id) == resident);
         _accounts.Open(resident);
+        var asked = resident.AskedKeepAlive;
         resident.Take(status);
         _accounts.Place(resident, counts);
         foreach (var memory in replaces)
             memory.Dispose();
         if (counts && !couldLoad && ReplicasBeside(resident).Any(other => other.IsIn))
             TryEnter(resident);
+        if (resident is not { Reloads: true, IsLeaving: false })
+            return;
+        resident.Reloads = false;
+        if (counts && status.State == ExpertState.Unloaded && TryEnter(resident))
+            resident.AskedKeepAlive = asked;
+    });
+
+    internal void SetVotedKeepAlive(ReplicaId replica, TimeSpan? keepAlive) => Change(() =>
+    {
+        Of(replica).VotedKeepAlive = keepAlive;
+        _accounts.Open(Of(replica));
     });
 
     /// <summary>For the table, which has added one for each of its rows.</summary>

@@ -72,12 +72,22 @@ public sealed class Resident : IDisposable
     internal bool CanLoad => Facts is not null && !IsBarred;
 
     /// <summary>
-    /// For a split replica: the last ticket before another replica had the model whole. A later request holds it only if that one may not answer, as in a quarantine.
+    /// The last ticket before another replica had a split model whole, or could answer on a voted machine.
+    /// A later request holds it only if that one may not answer, as in a quarantine.
     /// </summary>
     internal long? SupersededAt { get; set; }
 
     /// <summary>It is not loaded, and leaves when its answers have ended.</summary>
     internal bool GivesWay => LastTicket <= SupersededAt;
+
+    /// <summary>The last ticket before it reported <see cref="ExpertStatus.NeedsReload"/>. Later requests wait for the reload.</summary>
+    internal long? OutdatedAt { get; private set; }
+
+    /// <summary>It leaves only to be loaded again.</summary>
+    internal bool Reloads { get; set; }
+
+    /// <summary>It goes over that of its entry.</summary>
+    internal TimeSpan? VotedKeepAlive { get; set; }
 
     /// <summary>The last attempt to load it found too little free memory.</summary>
     internal bool LacksMemory { get; set; }
@@ -207,11 +217,12 @@ public sealed class Resident : IDisposable
         }
         IsReady = status.State == ExpertState.Ready;
         WasReady |= IsReady;
+        OutdatedAt = IsReady && status.NeedsReload && _residency.IsUsedElsewhere?.Invoke(Id) != true ? OutdatedAt ?? _residency.LastTicket : null;
         if (Holds == 0)
             PeakTokens = 0;
     }
 
-    private TimeSpan? KeepAliveBy(TimeSpan? asked) => (asked ?? _keepAlive ?? Facts?.KeepAlive) is { Ticks: >= 0 } time ? time : null;
+    private TimeSpan? KeepAliveBy(TimeSpan? asked) => (asked ?? VotedKeepAlive ?? _keepAlive ?? Facts?.KeepAlive) is { Ticks: >= 0 } time ? time : null;
 
     private void Become(WantedState wanted)
     {
