@@ -109,8 +109,9 @@ internal sealed class ExpertHandler(
         if (spec.Id != owner.Expert)
             throw new ArgumentException($"Actor '{owner.Expert}' was given the specification of '{spec.Id}'.");
         if (spec != _spec)
-        {
             checkHalt();
+        if (spec != _spec || spec.Tuning != _spec?.Tuning)
+        {
             await store(spec);
             _spec = spec;
         }

@@ -15,6 +15,8 @@ internal sealed class EarlyLoad(ModelRunner runner, HubModels hub, IConfiguratio
     public void Begin()
     {
         var spec = new FirstModel(configuration[PathSettings.Data]!, configuration["Mesh:Models"]!).Read();
+        if (spec?.Tuning is { Machines: not null } voted && !voted.Names(configuration["Mesh:Instance"]))
+            return;
         if (spec is { Replicas: 1, Stages: not > 1 } && (spec.Source.Kind == SourceKind.File || (HubModels.IsNamed(spec) && hub.Has(spec))))
             runner.Want(Wanted.Loaded, _unclaimed = spec);
     }

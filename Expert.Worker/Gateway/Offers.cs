@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Mesh.Contracts.Experts;
 using Mesh.Runner.Experts;
 
@@ -31,6 +32,10 @@ internal sealed record Offer(ExpertId Expert, string? Hub, int Weights, long Wei
 {
     /// <summary>Only an own machine is told.</summary>
     public Naming? Naming { get; init; }
+
+    /// <summary>People have voted to run it on this machine, which sets this itself.</summary>
+    [JsonIgnore]
+    public bool IsVoted { get; init; }
 
     /// <summary>It changes when a file is replaced.</summary>
     public string? Stamp { get; init; }

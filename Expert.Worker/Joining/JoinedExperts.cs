@@ -40,6 +40,7 @@ internal sealed class JoinedExperts(
     public void Set(IReadOnlyList<MachineModel> models)
     {
         (var before, _all) = (_all, models);
+        host.Tune(models.ToDictionary(model => model.Spec.Id, model => model.Tuning));
         foreach (var replica in before.Select(model => model.Replica).OfType<ExpertId>())
             _former[replica.Value] = true;
         foreach (var gone in before.ExceptBy(models.Select(model => model.Spec.Id), model => model.Spec.Id))

@@ -28,6 +28,7 @@ internal sealed class JoinedStages(StageRunner runner, MemoryBudget budget, IHar
         {
             Id = ExpertId.Parse(runner.Host),
             HostsOnlyStages = true,
+            TakesTuning = true,
             State = Leaving.IsCancellationRequested ? ExpertState.Draining : ExpertState.Refused,
             Memory = found is null ? null : budget.With(found),
             Computer = found is not null && isAlone ? _computer ??= OwnComputer.With(found) : null,

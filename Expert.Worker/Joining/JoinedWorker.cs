@@ -74,7 +74,8 @@ public static class JoinedWorker
         var facts = isAhead ? known!.Facts : await entrance.ReachAsync(isNew, cancellationToken);
         for (known = (known ?? new(facts)) with { Facts = facts }; ;)
         {
-            var fetched = options.Models is null && !isNew ? ServedModels.Fetched(options.Folder) : [];
+            ExpertSpec[] fetched = isNew ? [] : [.. ServedModels.Fetched(options.Folder)
+                .Where(spec => options.Models is null || known.Namings.GetValueOrDefault(spec.Id.Value)?.Tuning?.Names(joined.Machine) == true)];
             var models = new MachineModels(options.Folder, joined.Machine, known, named, fetched, say);
             await using var run = new MachineRun(options, folder, identity, models, entrance, clock, say);
             if (!await run.RunAsync(isAhead, cancellationToken))

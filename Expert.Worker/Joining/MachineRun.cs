@@ -127,7 +127,10 @@ internal sealed class MachineRun : IAsyncDisposable
             .RunAsync(ended);
         _ = Get<JoinedStages>().TellHaltsAsync(node, _say, ended);
         var serving = UnlessRefusedAsync(_entrance.ServeAsync(_listener, ended));
-        await await Task.WhenAny(serving, RegisterAsync(), Follows ? follower.RunAsync(MayChange, ended) : serving);
+        await await Task.WhenAny(serving, RegisterAsync(), follower.RunAsync(() => MayChange() && (Follows || HasVotes()), ended));
+
+        bool HasVotes() => _models.Membership.IsOwn
+            && (node.Configuration?.Tunings.Any(_models.IsVotedHere) == true || _models.All.Any(model => model.Origin == ModelOrigin.Fetched));
 
         bool MayChange() => _listener.ConnectedFor is not null && !node.IsHalted;
 

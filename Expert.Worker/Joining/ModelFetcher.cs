@@ -37,6 +37,9 @@ internal sealed class ModelFetcher(string folder, Func<Func<IOfferSource, Task>,
     /// <summary>Whether the machine has an own model in its place.</summary>
     public Func<Offer, bool> IsOwn { get; init; } = _ => false;
 
+    /// <summary>See <see cref="VotedOffers"/>.</summary>
+    public Func<Offers, Offers> Narrow { get; init; } = offers => offers;
+
     /// <summary>Called when the catalogue has changed, before files are deleted.</summary>
     public Action OnChanged { get; init; } = () => { };
 
@@ -65,12 +68,13 @@ internal sealed class ModelFetcher(string folder, Func<Func<IOfferSource, Task>,
         {
             Offers offers = null!;
             await RetryAsync(async source => offers = await source.OffersAsync(cancellationToken), cancellationToken);
+            (var listed, offers) = (offers.Listed ?? [], Narrow(offers));
             var (before, held) = (Directory.CreateDirectory(folder).GetFiles("*.gguf*"), HeldIn(folder).Select(spec => spec.Id).ToArray());
             var kept = held.Intersect(offers.Listed ?? offers.Experts.Select(offer => offer.Expert)).ToArray();
             offers = offers with { Experts = [.. offers.Experts.Where(offer => !IsOwn(offer)).OrderBy(offer => !kept.Contains(offer.Expert))] };
             if (kept.Length < held.Length)
             {
-                say($"The mesh has removed {string.Join(", ", held.Except(kept))}.");
+                say($"The mesh has removed {string.Join(", ", held.Except(kept))}{(held.Except(kept).Any(listed.Contains) ? " from here" : "")}.");
                 Write(kept, [], offers);
                 // The same files may come back under another name.
                 if (offers.Experts.All(offer => kept.Contains(offer.Expert) || offer.MemoryBytes > memory))

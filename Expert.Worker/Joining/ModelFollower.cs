@@ -4,7 +4,7 @@ using Expert.Worker.Local;
 
 namespace Expert.Worker.Joining;
 
-/// <summary>Has a machine that named no models follow the home's pulls and removals.</summary>
+/// <summary>Has a machine follow the votes on where models run and, if it named no models, the home's pulls and removals.</summary>
 /// <param name="fetch">See <see cref="ModelFetcher.FetchAsync"/>.</param>
 internal sealed class ModelFollower(
     MachineModels models, Func<CancellationToken, Task<Offers>> ask, Func<CancellationToken, Task<string>> fetch, Action<string> say, TimeProvider time)
@@ -25,6 +25,9 @@ internal sealed class ModelFollower(
         {
             await Task.Delay(pause, time, cancellationToken);
             pause = models.PollPause;
+            // The same vote may come again.
+            if (models.AreNamed && !mayFetch())
+                _followed = null;
             if (!mayFetch() || await TryAskAsync(cancellationToken) is not { } offers)
                 continue;
             try
@@ -77,6 +80,8 @@ internal sealed class ModelFollower(
     [
         offers.Experts.Select(offer => $"{offer.Expert} {offer.Hub} {offer.Stamp}").Order(), offers.Listed, offers.Split.Count, offers.Undecided.Count,
         models.All.Where(model => model.Origin == ModelOrigin.Own).Select(model => model.Spec.Id),
+        offers.Experts.Where(offer => offer.Naming?.Tuning?.Machines is not null)
+            .Select(offer => $"{offer.Expert} {models.IsVotedHere(offer.Naming!.Tuning)} {models.Brings(offer.Expert)}").Order(),
     ]);
 
     private async Task<Offers?> TryAskAsync(CancellationToken cancellationToken)

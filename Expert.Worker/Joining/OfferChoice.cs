@@ -16,11 +16,12 @@ internal static class OfferChoice
     public static IReadOnlyList<Offer> Of(Offers offers, long memory, long disk, Func<Offer, bool> isCached)
     {
         var (chosen, memoryLeft, diskLeft) = (new List<Offer>(), memory, disk);
-        foreach (var offer in offers.Experts.OrderByDescending(offer => offers.Split.Contains(offer.Expert)))
+        foreach (var offer in offers.Experts.OrderByDescending(offer => (offer.IsVoted, offers.Split.Contains(offer.Expert))))
         {
             var isShared = chosen.Exists(other => other.Weights == offer.Weights);
             var (inMemory, onDisk) = (offer.MemoryBytes - (isShared ? offer.WeightBytes : 0), offer.AdapterBytes + (isShared || isCached(offer) ? 0 : offer.WeightBytes));
-            if (chosen.Count == Machine.MostExperts || inMemory > memoryLeft || onDisk > diskLeft)
+            // Voted models may take turns in memory.
+            if (chosen.Count == Machine.MostExperts || inMemory > (offer.IsVoted ? memory : memoryLeft) || onDisk > diskLeft)
                 continue;
             chosen.Add(offer);
             (memoryLeft, diskLeft) = (memoryLeft - inMemory, diskLeft - onDisk);

@@ -51,16 +51,27 @@ internal static class ServedModels
         string folder, Entrance entrance, IServiceProvider services, MachineModels? models, Action<string> say, CancellationToken cancellationToken)
     {
         var memory = services.GetRequiredService<MemoryBudget>().With(await services.GetRequiredService<IHardwareSource>().Found.WaitAsync(cancellationToken));
+        Offers? heard = null;
+        var named = models?.All.Where(model => model is { Origin: ModelOrigin.Named, IsServer: false }).Select(model => model.Spec) ?? [];
         var fetcher = new ModelFetcher(CacheIn(folder), AskAsync, services.GetRequiredService<FileHashes>(), say, Console.Out, TimeProvider.System)
         {
-            Spared = OwnModels.Read(OwnModels.FileIn(folder))?.Pulled ?? [],
-            IsOwn = offer => models?.All.Any(model => model.Origin == ModelOrigin.Own
-                && (model.Spec.Id == offer.Expert || models.NamingOf(model)?.Names.Contains(offer.Expert.Value) == true)) == true,
-            OnChanged = () => models?.SetFetched(Fetched(folder)),
+            Spared = [.. OwnModels.Read(OwnModels.FileIn(folder))?.Pulled ?? [], .. named],
+            IsOwn = offer => models?.Brings(offer.Expert) == true,
+            Narrow = Narrow,
+            OnChanged = () => models?.SetFetched(Fetched(folder), id => heard?.Experts.FirstOrDefault(offer => offer.Expert == id)?.Naming),
         };
         var catalogue = await fetcher.FetchAsync(memory.BudgetBytes, offer => offer.Hub is { } name && IsCached(new() { Id = offer.Expert, ModelPath = name }), cancellationToken);
-        Keep(folder, catalogue);
+        if (models is not { AreNamed: true })
+            Keep(folder, catalogue);
         return catalogue;
+
+        Offers Narrow(Offers offers)
+        {
+            heard = models is null ? offers : VotedOffers.Of(offers, models, memory.BudgetBytes);
+            foreach (var large in heard.Experts.Where(offer => offer.IsVoted && offer.MemoryBytes > memory.BudgetBytes))
+                say($"A vote gives {large.Expert} to this machine, but it does not fit. Raise Mesh__Worker__MemoryBudget.");
+            return heard;
+        }
 
         Task AskAsync(Func<IOfferSource, Task> call) => entrance.AnyAsync(async gateway =>
         {

@@ -22,6 +22,9 @@ internal sealed record MachineModel(ExpertSpec Spec, ModelOrigin Origin, ExpertI
     /// <inheritdoc cref="ModelCard.OwnName"/>
     public string? OwnName { get; init; }
 
+    /// <inheritdoc cref="Naming.Tuning"/>
+    public ModelTuning? Tuning { get; init; }
+
     public bool IsServer => Spec.Source.Kind == SourceKind.Server;
 
     /// <summary>For a machine with several models.</summary>

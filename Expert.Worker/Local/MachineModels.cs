@@ -50,6 +50,9 @@ internal sealed class MachineModels
     /// <inheritdoc cref="IOwnMachine.Catalogue"/>
     public Catalogue Catalogue { get; private set; } = Catalogue.Empty;
 
+    /// <summary>It joined with <c>--models</c>, so it fetches only what a vote gives it.</summary>
+    public bool AreNamed => _named.Experts.Count > 0;
+
     public bool HasOwn => All.Any(model => model.Origin == ModelOrigin.Own);
 
     /// <summary>What the ledger should have. A machine without a model joins under its own name.</summary>
@@ -60,7 +63,22 @@ internal sealed class MachineModels
 
     public Naming? NamingOf(MachineModel model) => Membership.Namings.GetValueOrDefault(model.Spec.Id.Value);
 
-    public void SetFetched(IReadOnlyList<ExpertSpec> fetched) => Change(() => _fetched = fetched);
+    /// <param name="namingOf">For those that are new, so that their first load has the voted settings.</param>
+    public void SetFetched(IReadOnlyList<ExpertSpec> fetched, Func<ExpertId, Naming?>? namingOf = null) => Change(() =>
+    {
+        var namings = Membership.Namings.ToDictionary();
+        foreach (var spec in _fetched = fetched)
+            if (namingOf?.Invoke(spec.Id) is { } naming)
+                namings.TryAdd(spec.Id.Value, naming);
+        Store(Membership with { Namings = namings });
+    });
+
+    /// <summary>Whether a model that was not fetched takes the place of the mesh's expert.</summary>
+    public bool Brings(ExpertId expert) => All.Any(model =>
+        model.Origin != ModelOrigin.Fetched && (model.Spec.Id == expert || NamingOf(model)?.Names.Contains(expert.Value) == true));
+
+    /// <summary>Whether people have voted to run the model on this machine.</summary>
+    public bool IsVotedHere(ModelTuning? tuning) => tuning?.Names(_machine) == true;
 
     /// <summary>Follows the folders that <c>mesh serve</c> was started with.</summary>
     public async Task FollowFoldersAsync(TimeProvider time, CancellationToken cancellationToken)
@@ -143,7 +161,10 @@ internal sealed class MachineModels
             OwnNames = Membership.OwnNames.IntersectBy(all.Select(model => model.Spec.Id.Value), known => known.Key).ToDictionary(),
         });
         All = [.. all.Select(model => !replicas.TryGetValue(model.Spec.Id.Value, out var replica) ? model
-            : model with { Replica = replica, OwnName = Membership.OwnNames.GetValueOrDefault(model.Spec.Id.Value) })];
+            : model with
+            {
+                Replica = replica, OwnName = Membership.OwnNames.GetValueOrDefault(model.Spec.Id.Value), Tuning = NamingOf(model)?.Tuning,
+            })];
         Catalogue = ListForRouter();
         Listed?.Invoke(All);
         Interlocked.Exchange(ref _changed, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();

@@ -47,5 +47,5 @@ internal sealed class Splitter(IStageHosts hosts, IExpertLoader loader, IMeshNod
         }
     }
 
-    private ChainPlanner PlannerOf(ExpertSpec spec) => new(spec, loader.Options!, _survey);
+    private ChainPlanner PlannerOf(ExpertSpec spec) => new(spec, loader.Options!.For(spec), _survey);
 }

@@ -32,6 +32,8 @@ internal static class MachineStatus
         },
         Reason = Line(told.Reason, MostReasonLength),
         IsTooLarge = told.IsTooLarge,
+        TakesTuning = told.TakesTuning,
+        NeedsReload = told.NeedsReload,
         Progress = Clamp(told.Progress, 1),
         Download = told.Download is { Failure: null } download
             ? new(Math.Clamp(download.Done, 0, MostBytes), Math.Clamp(download.Total, 0, MostBytes)) { Libraries = Line(download.Libraries, MostNameLength) }
@@ -53,6 +55,7 @@ internal static class MachineStatus
         Id = told.Id,
         State = ExpertState.Refused,
         HostsOnlyStages = true,
+        TakesTuning = told.TakesTuning,
         Reason = "Its machine has no model of its own. It only hosts stages of split models.",
         Memory = told.Memory is { } memory ? Clean(memory, machine) : null,
         Computer = told.Computer is { } computer ? Clean(computer) : null,
@@ -74,6 +77,7 @@ internal static class MachineStatus
         GpuBytes = Math.Clamp(card.GpuBytes, 0, MostBytes),
         ReservedTokens = Math.Clamp(card.ReservedTokens, 0, MostTokens),
         BytesPerToken = Math.Clamp(card.BytesPerToken, 0, MostBytesPerToken),
+        SmallCacheSaving = Math.Clamp(card.SmallCacheSaving, 0, MostBytesPerToken),
         TokensPerSecond = Clamp(card.TokensPerSecond, MostSpeed),
         PromptTokensPerSecond = Clamp(card.PromptTokensPerSecond, MostSpeed),
         Threads = Math.Clamp(card.Threads, 0, MostCount),
@@ -111,6 +115,7 @@ internal static class MachineStatus
             ? new(Line(offload.Device) ?? "GPU", Math.Min(offload.GpuLayers, layers), layers, Math.Clamp(offload.GpuBytes, 0, MostBytes), Line(offload.Reason))
             {
                 CpuExpertLayers = Math.Clamp(offload.CpuExpertLayers, 0, Math.Min(offload.GpuLayers, layers) - 1),
+                CacheTokens = Math.Clamp(offload.CacheTokens, 0, MostTokens),
             }
             : new(Hardware.Cpu, 0, layers, 0, Line(offload.Reason));
     }

@@ -191,6 +191,8 @@ internal sealed class MachineTunnel : IDisposable
                 return;
             _read = Machine;
             var told = JsonSerializer.Deserialize<ExpertStatus[]>(answer, JsonSerializerOptions.Web) ?? throw new JsonException("It did not list its experts.");
+            if (!Machine.Own)
+                told = [.. told.Select(status => status with { TakesTuning = false, NeedsReload = false })];
             // An untrusted machine gets no stage. Its entry only says that it is a door without a model.
             var host = Machine.HasDoor && told is [.., { HostsOnlyStages: true } last] ? MachineStatus.CleanHost(last, Machine.Name) : null;
             _experts = host is not null && told.Length == 1 && Machine.Experts.Contains(host.Id) ? [host]

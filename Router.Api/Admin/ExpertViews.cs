@@ -91,6 +91,8 @@ internal sealed class ExpertViews(ExpertDirectory experts, ModelDirectory models
             Bundled = Path.GetDirectoryName(spec?.ModelPath) == Installation.Models || experts.Now.Wanted.Bundled.Contains(expert),
             Unlisted = experts.IsUnlisted(status.Id),
             Notes = [.. ModelNotes.All(status.Model, experts.TagsOf(status.Id)), .. ExampleNotesOf(status)],
+            Voted = VoteWords.Of(experts, status.Id),
+            Ensembles = [.. VoteWords.EnsemblesWith(experts.Catalogue?.Ensembles, status.Id)],
             ExampleCount = experts.ExamplesOf(status.Id).Count,
             Machine = MachineOf(status.Id),
             HostName = HostOf(status),

@@ -70,7 +70,10 @@ internal sealed class MachineNeeds(
 
     private Naming NamingOf(ExpertId expert, ExpertId? embedder, string? another = null) => new(
         [.. experts.AliasesOf(expert).Prepend(experts.NameOf(expert)).Union([expert.Value, another ?? expert.Value])],
-        [.. experts.TagsOf(expert).Select(tag => tag with { License = null })], expert == embedder);
+        [.. experts.TagsOf(expert).Select(tag => tag with { License = null })], expert == embedder)
+    {
+        Tuning = experts.Now.Wanted.Tunings.GetValueOrDefault(expert),
+    };
 
     /// <summary>By missing replicas, then by sessions for each ready replica, then in the given order.</summary>
     private MeshNeeds Rank(IEnumerable<ExpertId> names) => new(options.Value.UntrustedReplicas,
@@ -82,7 +85,7 @@ internal sealed class MachineNeeds(
     /// <summary>Null where the mesh has no files of it, does not ask it, or cannot run it for another reason than memory.</summary>
     private Need? NeedOf(ExpertId name)
     {
-        if (!IsOfWorker(name) || experts.SpecOf(name) is not { } spec || experts.ExpertOf(name) != name)
+        if (!IsOfWorker(name) || experts.UntunedSpecOf(name) is not { } spec || experts.ExpertOf(name) != name)
             return null;
         var names = experts.ReplicasOf(name);
         var replicas = names.Where(replica => !experts.IsOffline(replica) && !experts.IsOnlyByName(replica)).Select(experts.Find).OfType<ExpertStatus>().ToArray();

@@ -72,6 +72,12 @@ public sealed record ExpertView(
     [Description("Why this replica answers only under its own name. Null: it also answers for its expert.")]
     public string? OnlyByName { get; init; }
 
+    [Description("How people have voted to run this expert, in words. Null: they have not.")]
+    public string? Voted { get; init; }
+
+    [Description("The token-mixing ensembles in which the catalogue lists it.")]
+    public IReadOnlyList<string> Ensembles { get; init; } = [];
+
     /// <summary>The hash of its family. Null until its header is read.</summary>
     public string? Pool { get; init; }
 

@@ -14,7 +14,7 @@ namespace Router.Api.Workers;
 /// <summary>Runs the table of replicas, and gives the directory what lies outside this process: the catalogue, the store and the files' dates.</summary>
 internal sealed partial class DirectoryService(
     ExpertDirectory directory, ReplicaTable table, IOptions<RegistryOptions> options, IHostEnvironment environment, NodeSleep sleep, TimeProvider time,
-    ILogger<DirectoryService> logger, IOwnMachine? machine = null) : BackgroundService
+    ILogger<DirectoryService> logger, IOwnMachine? machine = null, IMeshNode? node = null) : BackgroundService
 {
     private static readonly TimeSpan StoreGrace = TimeSpan.FromMinutes(1), PollInterval = TimeSpan.FromSeconds(5), MaxRest = TimeSpan.FromMinutes(1);
     private readonly TaskCompletionSource _opened = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -27,6 +27,9 @@ internal sealed partial class DirectoryService(
         var catalogue = models.Length == 0 ? Catalogue.Empty : ModelName.IsOfWorkers(models) ? null : ModelCatalog.ReadAll(models, environment.ContentRootPath);
         await base.StartAsync(cancellationToken);
         await directory.OpenAsync(machine?.Catalogue ?? catalogue, tokenizer, cancellationToken).WaitAsync(cancellationToken);
+        if (node?.Configuration is { Labels: not null } voted)
+            await directory.TuneAsync(ModelVotes.Of(voted.Tunings, voted.EnsembleVoters, voted.Machines?.Select(m => m.Name)), cancellationToken)
+                .WaitAsync(cancellationToken);
         _opened.SetResult();
     }
 

@@ -13,7 +13,8 @@ internal sealed class LeaderNote(ExpertDirectory experts, IConfiguration configu
         ExpertSpec? noted = null;
         for (var now = experts.Now; ; now = experts.Now)
         {
-            if (now.Families.FirstLoaded is { } leader && now.Find(new(leader)) is { State: ReplicaState.Ready } row && row.Spec != noted)
+            if (now.Families.FirstLoaded is { } leader && now.Find(new(leader)) is { } row
+                && ((row.State == ReplicaState.Ready && row.Spec != noted) || row.Spec.Tuning != noted?.Tuning))
                 new FirstModel(configuration[PathSettings.Data]!, configuration["Mesh:Models"]!).Write(noted = row.Spec);
             await now.Replaced.WaitAsync(stoppingToken);
         }

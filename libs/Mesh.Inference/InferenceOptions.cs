@@ -1,3 +1,4 @@
+using Mesh.Contracts.Experts;
 using Mesh.Contracts.Settings;
 using Mesh.Inference.Windows;
 
@@ -34,6 +35,10 @@ public sealed record InferenceOptions
     /// <summary><c>f16</c>, or <c>q8_0</c> for a KV cache of about half the size. Default: <c>f16</c>, unless the model nearly fills its GPU.</summary>
     /// <remarks>A model whose heads are no multiple of 32 numbers long keeps <c>f16</c>, and the log says so.</remarks>
     public string? CacheType { get; init; }
+
+    /// <summary>With what people voted for this model.</summary>
+    public InferenceOptions For(ExpertSpec spec) =>
+        spec.Tuning is { } voted ? this with { CacheType = voted.CacheType ?? CacheType, MaxContext = voted.ContextLength ?? MaxContext } : this;
 
     /// <summary>Folder of the prompt cache. Empty: off. Default: <c>DATA/anchors</c>.</summary>
     /// <remarks>It holds conversations, also over a restart. Created if missing, for its owner alone.</remarks>

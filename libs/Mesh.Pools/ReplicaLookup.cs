@@ -22,12 +22,15 @@ internal sealed class ReplicaLookup(ExpertDirectory experts, IPoolSource pools, 
     public IEnumerable<ExpertStatus> Of(ExpertId name, int from = 0)
     {
         var all = experts.Now.Groups.ServingReplicasOf(name);
+        var onlyVoted = CanVotedAnswer(name);
         for (var i = 0; i < all.Count; i++)
-            if (all[(from + i) % all.Count] is var replica && !(ownMachines && experts.IsUntrusted(replica))
-                && !experts.IsOffline(replica) && rules.MayAnswer(PoolOf(replica), replica) && experts.Find(replica) is { } status
-                && (projector is null || projector == status.Model?.Projector?.Id) && !GivesWay(status, all))
+            if (Allowed(all[(from + i) % all.Count]) is { } status && (!onlyVoted || IsOnVotedMachine(status.Id)) && !GivesWay(status, all))
                 yield return status;
     }
+
+    /// <summary>Those that get no new request for the name, because a vote names other machines and one of these can answer.</summary>
+    public IEnumerable<ExpertId> Relieved(ExpertId name) =>
+        CanVotedAnswer(name) ? experts.Now.Groups.ServingReplicasOf(name).Where(replica => !IsOnVotedMachine(replica)) : [];
 
     /// <summary>The one that answers soonest: one that is ready, else one that can be loaded, else any that may. Null: none may.</summary>
     public ExpertStatus? Best(ExpertId name)
@@ -75,6 +78,16 @@ internal sealed class ReplicaLookup(ExpertDirectory experts, IPoolSource pools, 
         replica.State == ExpertState.Ready
         || (replica is { State: ExpertState.Unloaded, IsHost: false } && experts.Now.Find(new(replica.Id)) is not { Obstacle: Obstacle.NoWorker })
         || experts.IsLoading(replica.Id);
+
+    private ExpertStatus? Allowed(ExpertId replica) => !(ownMachines && experts.IsUntrusted(replica))
+        && !experts.IsOffline(replica) && rules.MayAnswer(PoolOf(replica), replica) && experts.Find(replica) is { } status
+        && (projector is null || projector == status.Model?.Projector?.Id) ? status : null;
+
+    private bool IsOnVotedMachine(ExpertId replica) => experts.Now.Find(new(replica)) is { IsOnVotedMachine: true };
+
+    private bool CanVotedAnswer(ExpertId name) => experts.Now.Wanted.Tunings.GetValueOrDefault(name)?.Machines is not null
+        && experts.Now.Groups.ServingReplicasOf(name).Where(IsOnVotedMachine).Select(Allowed)
+            .Any(status => status is { State: not ExpertState.Unreachable } && IsAvailable(status) && rules.Admits(PoolOf(status.Id), status.Id));
 
     /// <summary>A split replica gets no new requests while a trusted one can answer with the whole model.</summary>
     private bool GivesWay(ExpertStatus replica, IReadOnlyList<ExpertId> all) => experts.Now.Find(new(replica.Id)) is { WholeCopy: WholeCopy.Available }

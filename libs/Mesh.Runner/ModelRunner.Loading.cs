@@ -30,6 +30,7 @@ public sealed partial class ModelRunner
             var refusal = await FindProjectorAsync(expert);
             expert.HeadPath = HeadSearch.Find(expert.Spec, roots, hub);
             spec = spec with { ProjectorPath = expert.Projector.Path, HeadPath = expert.HeadPath };
+            spec = expert.Tuning.Applied?.Over(spec) ?? spec with { Tuning = null };
             var found = await hardware.WaitAsync(expert);
             (expert.Memory, expert.Computer) = (budget.With(found), OwnComputer.With(found));
             var most = budget.BytesFor(spec, bytes);

@@ -44,6 +44,8 @@ public sealed partial class ModelRunner(
                 return Replace(Find(spec.Id), spec, isWanted: wanted == Wanted.Loaded);
             expert.Touch();
             expert.IsLeaving = false;
+            if (wanted is Wanted.Inspected or Wanted.Loaded)
+                expert = Retune(expert, expert.Tuning with { Ordered = spec.Tuning });
             switch (wanted)
             {
                 case Wanted.Inspected when expert.IsRefused || IsOutdated(expert):
@@ -114,6 +116,7 @@ public sealed partial class ModelRunner(
         var expert = _experts[spec.Id] = new HostedExpert(spec, time, old)
         {
             IsWanted = isWanted,
+            Tuning = new(old is not null && old.Spec == spec ? old.Tuning.Ordered : spec.Tuning, _ofMachine.GetValueOrDefault(spec.Id)),
             OnChanged = Feed.OnChanged,
             Memory = old?.Memory ?? new(SystemMemory.Here.Id, budget.Bytes),
             Computer = old?.Computer ?? OwnComputer.With(null),

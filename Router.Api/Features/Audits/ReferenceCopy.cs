@@ -28,7 +28,8 @@ internal sealed class ReferenceCopy(ReplicaTable table, Residency residency, IOp
     /// <summary>The copy of this model, if it is open and may read what <paramref name="audited"/> answered.</summary>
     public EqualModel? Find(ExpertSpec spec, Hosted audited)
     {
-        if (_open is not { } open || open.Spec != spec || open.Model.Replica.IsBeside(audited) || table.Now.Find(_row!.Value)?.Connection != open.Model.Channel)
+        if (_open is not { } open || open.Spec != spec || !ModelTuning.LoadAlike(open.Spec.Tuning, spec.Tuning)
+            || open.Model.Replica.IsBeside(audited) || table.Now.Find(_row!.Value)?.Connection != open.Model.Channel)
             return null;
         _used = time.GetTimestamp();
         return open.Model;

@@ -36,7 +36,7 @@ internal sealed class CanaryReporter(PoolGovernance governance, ModelDirectory m
     {
         var progress = load.Of(report.Proposal);
         // Until the table has followed, the name may still be that of the catalogue's expert.
-        var status = brought is null || experts.SpecOf(expert) == brought ? experts.Find(expert) : null;
+        var status = brought is null || experts.UntunedSpecOf(expert) == brought ? experts.Find(expert) : null;
         report = report with { DownloadSeconds = progress.Download.TotalSeconds };
         if (brought is not null && status is { State: ExpertState.Refused } or { IsAway: true })
             return report with { Refusal = $"The expert '{expert}' was refused: {status.Reason}" };

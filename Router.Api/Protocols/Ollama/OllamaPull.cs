@@ -99,7 +99,7 @@ internal sealed partial class OllamaPull(
     private async Task KeepAsync(HttpContext context, ExpertId? pulled)
     {
         if (pulled is not { } id || experts.IsKept(id) || !Authentication.IsAdmin(context) || !ChangeGuard.MayRegister(context)
-            || experts.SpecOf(id) is not { Source.Kind: SourceKind.Hub, KeepAlive: null, Replicas: 1 } spec || spec != new ExpertSpec { Id = id, ModelPath = spec.ModelPath })
+            || experts.UntunedSpecOf(id) is not { Source.Kind: SourceKind.Hub, KeepAlive: null, Replicas: 1 } spec || spec != new ExpertSpec { Id = id, ModelPath = spec.ModelPath })
             return;
         try
         {
@@ -113,7 +113,7 @@ internal sealed partial class OllamaPull(
 
     /// <summary>A model of the hub that was refused is tried again. Null for any other expert.</summary>
     private ExpertSpec? Again(ExpertStatus expert) =>
-        expert.State == ExpertState.Refused && experts.SpecOf(expert.Id) is { } spec && spec.Source.Kind == SourceKind.Hub ? spec : null;
+        expert.State == ExpertState.Refused && experts.UntunedSpecOf(expert.Id) is { } spec && spec.Source.Kind == SourceKind.Hub ? spec : null;
 
     /// <summary>Until the expert can answer, at once or after a load, waits for machines, or is refused.</summary>
     private async Task<ExpertStatus> FollowAsync(ExpertId id, string name, Func<Download, Task> report, CancellationToken cancellationToken)

@@ -24,9 +24,9 @@ public sealed record FieldChange(string Path, JsonElement? Before, JsonElement? 
         changes.AddRange(after.Voters.Except(before.Voters).Select(voter => new FieldChange($"voters.{voter}", null, yes)));
         changes.AddRange(before.Voters.Except(after.Voters).Select(voter => new FieldChange($"voters.{voter}", yes, null)));
         foreach (var name in before.EnsembleVoters.Keys.Union(after.EnsembleVoters.Keys))
-            Compare(changes, $"ensembles.{name}.voters", Voters(before, name), Voters(after, name));
+            Compare(changes, $"ensembles.{name}.voters", Voters(before, name), Voters(after, name), splitsLists: false);
         foreach (var id in before.Tunings.Concat(after.Tunings).Select(tuning => tuning.Expert).Distinct())
-            Compare(changes, $"models.{id}", Tuning(before, id), Tuning(after, id));
+            Compare(changes, $"models.{id}", Tuning(before, id), Tuning(after, id), splitsLists: false);
         return changes;
 
         static JsonElement? Voters(MeshConfiguration stored, string name) => stored.EnsembleVoters.TryGetValue(name, out var voters)
@@ -46,13 +46,14 @@ public sealed record FieldChange(string Path, JsonElement? Before, JsonElement? 
         return JsonSerializer.SerializeToElement(configuration with { Version = 0, Pools = pools, Machines = null }, GovernanceJson.Default.MeshConfiguration);
     }
 
-    private static void Compare(List<FieldChange> changes, string path, JsonElement? before, JsonElement? after)
+    private static void Compare(List<FieldChange> changes, string path, JsonElement? before, JsonElement? after, bool splitsLists = true)
     {
         if (before is { } a && after is { } b && JsonElement.DeepEquals(a, b))
             return;
-        if (Fields(before) is { } left && Fields(after) is { } right)
+        if ((splitsLists || before?.ValueKind != JsonValueKind.Array) && Fields(before) is { } left && Fields(after) is { } right)
             foreach (var name in left.Keys.Union(right.Keys))
-                Compare(changes, path.Length == 0 ? name : $"{path}.{(path == "pools" ? PoolSettings.Short(name) : name)}", Get(left, name), Get(right, name));
+                Compare(changes, path.Length == 0 ? name : $"{path}.{(path == "pools" ? PoolSettings.Short(name) : name)}",
+                    Get(left, name), Get(right, name), splitsLists);
         else
             changes.Add(new(path, before, after));
     }

@@ -29,7 +29,7 @@ internal static class TuningChanges
     public static string EffectOf(Change change, IEnumerable<ExpertId> experts)
     {
         var pairs = experts.Select(id => (Old: Of(change.Before, id), New: Of(change.After, id))).ToArray();
-        var reloads = pairs.Any(p => (p.Old.ContextLength, p.Old.CacheType) != (p.New.ContextLength, p.New.CacheType));
+        var reloads = pairs.Any(p => !ModelTuning.LoadAlike(p.Old, p.New));
         var moves = pairs.Any(p => !(p.Old.Machines ?? []).SequenceEqual(p.New.Machines ?? []));
         return (reloads, moves) switch
         {

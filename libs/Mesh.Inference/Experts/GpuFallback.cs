@@ -42,7 +42,7 @@ internal static partial class GpuFallback
                 var expert = attempt.Layers == 0 ? await opening : await WithinAsync(opening, options.Time);
                 if (expert.Card.Offload is { Reason: { } why } offload)
                     Report(logger, Path.GetFileName(spec.ModelPath), offload, why);
-                ReportPlan(logger, Path.GetFileName(spec.ModelPath), model.Plan, options, model.Weights.Window);
+                ReportPlan(logger, Path.GetFileName(spec.ModelPath), model.Plan, options.For(spec), model.Weights.Window);
                 return expert;
             }
             catch (ModelLoadException fault) when (plan.Head is not null || plan.LoadsHeadLayer)

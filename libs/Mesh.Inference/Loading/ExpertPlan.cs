@@ -39,6 +39,9 @@ internal sealed record ExpertPlan(ExpertSpec Spec, InferenceOptions Options, Mod
     private long BytesAsDraft =>
         Model.BytesWith(Model.CellsPerLane, Model.Sequences) + (Model.IsRecurrent ? Model.Sequences * Model.StateBytes : 0);
 
+    private CacheShape SmallCache =>
+        CacheShape.Of(Model.File, Model.Facts, CacheShape.Q8) is var small && Model.IsExact ? small.WithoutWindows() : small;
+
     /// <summary>Without speeds.</summary>
     public ModelCard Card => new()
     {
@@ -60,6 +63,7 @@ internal sealed record ExpertPlan(ExpertSpec Spec, InferenceOptions Options, Mod
         GpuBytes = Wish.Max == 0 ? 0 : UsualLayers.BytesOfLast(Wish.Max) + (Draft?.Card.GpuBytes ?? 0),
         ReservedTokens = Model.ReservedCells,
         BytesPerToken = Model.Cells > Model.ReservedCells ? Model.CellBytes + ContextPlan.MaskBytes(1, Model.BatchTokens) : 0,
+        SmallCacheSaving = Model.CellBytes == 0 ? 0 : Model.CellBytes - SmallCache.CellBytes,
         TokensPerSecond = 0,
         PromptTokensPerSecond = 0,
         Threads = Math.Max(Model.Lanes, Model.Threads),
@@ -83,6 +87,7 @@ internal sealed record ExpertPlan(ExpertSpec Spec, InferenceOptions Options, Mod
     /// <exception cref="ModelLoadException">A file cannot be used, or they take more than the budget.</exception>
     public static ExpertPlan Make(ExpertSpec spec, InferenceOptions options)
     {
+        options = options.For(spec);
         options.Validate();
         var weights = ModelHeader.Of(spec.ModelPath, options.Time).Weights;
         if (weights.Architecture == HeadFiles.Architecture)

@@ -54,6 +54,7 @@ internal sealed class GpuLoad(ExpertPlan plan, LayerWish wish, string? reason) :
         return new(Layers > 0 ? device : Hardware.Cpu, Layers, sizes.Count, Placement.Runs.Sum(run => sizes.WeightsOf(run.First, run.Layers)) + (Cache?.Bytes ?? 0), why)
         {
             CpuExpertLayers = withoutExperts,
+            CacheTokens = Cache?.Cells ?? 0,
         };
     }
 

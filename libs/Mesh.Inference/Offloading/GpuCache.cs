@@ -11,14 +11,17 @@ internal sealed class GpuCache(GpuMemory memory, IReadOnlyList<LayerRun> runs, F
     /// <summary>Bytes that are claimed.</summary>
     public long Bytes => _claimed is { } sizes ? runs.Sum(run => sizes.WorkOf(run.First, run.Layers)) : 0;
 
+    /// <summary>Cells whose cache is part of <see cref="Bytes"/>.</summary>
+    public int Cells { get; private set; }
+
     /// <summary>Claims for a cache of this size, whether there is room or not.</summary>
-    public void Hold(int cells, int sequences) => memory.InTurn(() => Replace(sizesOf(cells, sequences)));
+    public void Hold(int cells, int sequences) => memory.InTurn(() => Replace(sizesOf(cells, sequences), cells));
 
     /// <summary>A cache in main memory still needs its masks on the GPU, and room for a copy of one layer.</summary>
     public void HoldForMainMemory(int cells, int sequences)
     {
         var (full, empty) = (sizesOf(cells, sequences), sizesOf(0, 0));
-        memory.InTurn(() => Replace(empty with { PerGpu = full.PerGpu + full.Cache.DefaultIfEmpty().Max() }));
+        memory.InTurn(() => Replace(empty with { PerGpu = full.PerGpu + full.Cache.DefaultIfEmpty().Max() }, cells: 0));
     }
 
     /// <param name="batchBytes">What a larger batch adds on each GPU.</param>
@@ -26,7 +29,7 @@ internal sealed class GpuCache(GpuMemory memory, IReadOnlyList<LayerRun> runs, F
     public bool TryHold(int cells, int sequences, long batchBytes = 0) => memory.InTurn(() =>
     {
         var sizes = SizesOf(cells, sequences, batchBytes);
-        return runs.All(run => More(sizes, run) <= 0) || (HasRoom(sizes) && Replace(sizes));
+        return runs.All(run => More(sizes, run) <= 0) || (HasRoom(sizes) && Replace(sizes, cells));
     });
 
     /// <summary>As <see cref="TryHold"/>, but it claims nothing.</summary>
@@ -44,10 +47,10 @@ internal sealed class GpuCache(GpuMemory memory, IReadOnlyList<LayerRun> runs, F
 
     private long More(LayerSizes sizes, LayerRun run) => sizes.WorkOf(run.First, run.Layers) - (_claimed?.WorkOf(run.First, run.Layers) ?? 0);
 
-    private bool Replace(LayerSizes sizes)
+    private bool Replace(LayerSizes sizes, int cells)
     {
         Dispose();
-        (_claims, _claimed) = (memory.Claim(runs, run => sizes.WorkOf(run.First, run.Layers)), sizes);
+        (_claims, _claimed, Cells) = (memory.Claim(runs, run => sizes.WorkOf(run.First, run.Layers)), sizes, cells);
         return true;
     }
 }

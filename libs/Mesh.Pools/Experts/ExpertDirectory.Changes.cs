@@ -107,6 +107,13 @@ public sealed partial class ExpertDirectory
         await ApplyAsync(_layers with { Governed = governed });
     }
 
+    /// <summary>Changes only <see cref="GovernedExperts.Models"/>. Before the start, this keeps a model from being loaded twice.</summary>
+    public async Task TuneAsync(ModelVotes votes, CancellationToken cancellationToken)
+    {
+        using var turn = await TakeTurnAsync(cancellationToken);
+        await ApplyAsync(_layers with { Governed = _layers.Governed with { Models = votes } });
+    }
+
     /// <summary>Changes only <see cref="GovernedExperts.Withheld"/>. The table is left alone unless models may come or go.</summary>
     public async Task WithholdAsync(IReadOnlyList<ExpertId> withheld, CancellationToken cancellationToken)
     {
@@ -183,6 +190,7 @@ public sealed partial class ExpertDirectory
     {
         (var before, outdated) = (_layers.Catalogue, outdated ?? []);
         (_layers, _entries, _examples) = (layers, layers.Catalogue?.Experts.ToDictionary(spec => spec.Id) ?? [], layers.Examples(_examples));
+        Ensembles = [.. layers.Catalogue?.Ensembles.Select(layers.Governed.Models.Narrow) ?? []];
         // Stamped before a worker reads them, but shown only afterwards: until then requests wait for the turn.
         var files = new ExpertFiles(_files, layers.Own.Values, layers.Catalogue, outdated);
         var wanted = layers.Wanted;
@@ -200,6 +208,7 @@ public sealed partial class ExpertDirectory
             Tokenizer = _tokenizer,
             Folders = layers.Catalogue?.Folders ?? [],
             Voters = layers.Governed.Voters,
+            Tunings = layers.Governed.Models.Tunings.DistinctBy(tuning => tuning.Expert).ToDictionary(tuning => tuning.Expert),
             Examples = _examples,
             Untrusted = WithModels([.. layers.Governed.Joined.Where(joined => !joined.IsOwn).Select(joined => joined.Spec.Id)]),
             Offline = WithModels([.. layers.Stored.Offline]),

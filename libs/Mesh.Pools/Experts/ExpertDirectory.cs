@@ -26,7 +26,8 @@ public sealed partial class ExpertDirectory(ReplicaTable table, ISpecStore store
     /// <inheritdoc cref="ExpertLayers.Catalogue"/>
     public Catalogue? Catalogue => _layers.Catalogue;
 
-    public IReadOnlyList<EnsembleSpec> Ensembles => Catalogue?.Ensembles ?? [];
+    /// <summary>The catalogue's, without the experts that a vote has left out.</summary>
+    public IReadOnlyList<EnsembleSpec> Ensembles { get; private set; } = [];
 
     /// <inheritdoc cref="ReplicaTable.Workers"/>
     public IReadOnlyList<WorkerProfile> Workers => table.Workers;
@@ -53,7 +54,10 @@ public sealed partial class ExpertDirectory(ReplicaTable table, ISpecStore store
     public ExpertStatus? Find(ExpertId name) => RowOf(name)?.Status;
 
     /// <summary>As it was registered; null when no such replica is known.</summary>
-    public ExpertSpec? SpecOf(ExpertId name) => RowOf(name)?.Spec;
+    public ExpertSpec? UntunedSpecOf(ExpertId name) => RowOf(name)?.Spec is { } spec ? spec with { Tuning = null } : null;
+
+    /// <summary>As it shall run, with what people have voted for its expert; null when no such replica is known.</summary>
+    public ExpertSpec? SpecOf(ExpertId name) => RowOf(name)?.Spec is { } spec ? spec.Tuning?.Over(spec) ?? spec : null;
 
     /// <inheritdoc cref="ReplicaGroups.ExpertOf"/>
     public ExpertId ExpertOf(ExpertId name) => Now.Groups.ExpertOf(name);

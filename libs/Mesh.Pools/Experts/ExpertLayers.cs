@@ -44,7 +44,7 @@ internal sealed record ExpertLayers
             var (own, deleted, removed) = (new OrderedDictionary<ExpertId, ExpertSpec>(), Stored.Removed.ToHashSet(), Governed.Removed.ToHashSet());
             foreach (var spec in (Catalogue?.Experts ?? []).Where(spec => !deleted.Contains(spec.Id)).Concat(Stored.Specs).Concat(Governed.Admitted))
                 if (!removed.Contains(spec.Id))
-                    own[spec.Id] = spec with { Replicas = Math.Clamp(Governed.Replicas.GetValueOrDefault(spec.Id, spec.Replicas), 1, ExpertSpec.MaxReplicas) };
+                    own[spec.Id] = spec with { Replicas = Math.Clamp(ReplicasOf(spec), 1, ExpertSpec.MaxReplicas) };
             return own;
         }
     }
@@ -67,6 +67,8 @@ internal sealed record ExpertLayers
 
     /// <summary>A vote has admitted the expert or given it examples, so examples that are set by hand have no effect.</summary>
     public bool HasVotedExamples(ExpertId id) => Governed.Admitted.Any(spec => spec.Id == id) || Governed.Examples.Any(voted => voted.Id == id);
+
+    private int ReplicasOf(ExpertSpec spec) => Governed.Models.ReplicasOf(spec.Id) ?? Governed.Replicas.GetValueOrDefault(spec.Id, spec.Replicas);
 
     /// <summary><c>code.2</c>, or the next number that is free, which it takes. A long name is cut to make room for the number.</summary>
     private static ExpertId FreeName(ExpertId expert, HashSet<string> taken)

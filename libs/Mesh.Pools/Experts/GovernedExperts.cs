@@ -14,6 +14,8 @@ public sealed record GovernedExperts(IReadOnlyList<ExpertSpec> Admitted, IReadOn
     /// <summary>The numbers of replicas that people have voted for. They go over those of the specifications.</summary>
     public IReadOnlyDictionary<ExpertId, int> Replicas { get; init; } = new Dictionary<ExpertId, int>();
 
+    public ModelVotes Models { get; init; } = new();
+
     public IReadOnlyList<GivenExamples> Examples { get; init; } = [];
 
     /// <inheritdoc cref="Mesh.Pools.Replicas.WantedReplicas.Voters"/>

@@ -80,6 +80,7 @@ public sealed record Replica(ExpertSpec Spec)
         (ReplicaState.Inspected, WantedState.Loaded, Obstacle.NoMemory) =>
             Observed with { State = ExpertState.Loading, Progress = 0, Reason = "It waits for memory that other models are still using." },
         (ReplicaState.Inspected, WantedState.Loaded, _) => Observed with { State = ExpertState.Loading, Progress = 0 },
+        (ReplicaState.Inspected, _, _) when IsRelieved => Observed with { Reason = "A vote has moved it to another machine." },
         (ReplicaState.Inspected, _, Obstacle.NoWorker) =>
             Observed with { Reason = "It needs another worker: each replica of an expert runs on a different one.", Worker = null, Memory = null },
         (ReplicaState.Inspected, _, Obstacle.NoMemory) => Observed with { Reason = "It needs more free memory: a further replica never unloads another expert." },
@@ -129,6 +130,15 @@ public sealed record Replica(ExpertSpec Spec)
     internal long? MachineChangedAt { get; init; }
 
     internal WholeCopy WholeCopy { get; init; }
+
+    /// <summary>It is on one of the <see cref="ModelTuning.Machines"/> of its expert.</summary>
+    internal bool IsOnVotedMachine => Spec.Tuning?.Names(Source.Machine ?? Observed.Worker) == true;
+
+    /// <summary>It is not needed, because a replica on a voted machine can answer.</summary>
+    internal bool IsRelieved { get; init; }
+
+    /// <summary>Its worker has not heard of the last vote. A joined machine asks by itself.</summary>
+    internal bool IsMistuned => !IsJoined && Report is { TakesTuning: true } report && report.Tuning != Spec.Tuning;
 
     /// <summary>A machine tells its budget without what its stages hold. A request would wait for that memory in vain.</summary>
     private bool IsDisplaced => IsJoined && Standing.IsOwn && Observed.Model?.MemoryBytes > Observed.Memory?.BudgetBytes;

@@ -28,6 +28,9 @@ public sealed record WantedReplicas(IReadOnlyList<ExpertSpec> Specs)
     /// <summary>The only members of the default ensemble, by a vote. Empty: the mesh chooses them.</summary>
     public IReadOnlyList<ExpertId> Voters { get; init; } = [];
 
+    /// <summary>By expert. The table gives each to all trusted replicas of its expert.</summary>
+    public IReadOnlyDictionary<ExpertId, ModelTuning> Tunings { get; init; } = new Dictionary<ExpertId, ModelTuning>();
+
     /// <summary>The example questions that people gave. They go over those of a card.</summary>
     public IReadOnlyDictionary<ExpertId, ExampleQuestions> Examples { get; init; } = new Dictionary<ExpertId, ExampleQuestions>();
 

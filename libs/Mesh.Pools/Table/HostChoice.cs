@@ -71,6 +71,8 @@ internal sealed class HostChoice(OrderRunner orders, Residency residency, Rows r
     public (Replica Row, string? Worker) Best(Replica row, Tenant? tenant = null)
     {
         (tenant, var split, var workers) = (tenant ?? TenantOf(row), row.History.Split, orders.HostOf(row).Workers);
+        var voted = VotedWorkers(row, tenant);
+        workers = voted ?? workers;
         var taken = rows.Own.Where(other => other.Expert == row.Expert && other.Id != row.Id && other.Wanted == WantedState.Loaded).Select(other => other.Host);
         if (split.WholeBytes > 0 && SplitChoice.Choose(tenant, split, workers, taken) is { } worker)
         {
@@ -79,7 +81,7 @@ internal sealed class HostChoice(OrderRunner orders, Residency residency, Rows r
         }
         // A model that some worker holds whole does not go back to one that would split it.
         tenant = tenant with { RefusedBy = [.. tenant.RefusedBy, .. split.Among(workers).Select(other => other.Key)] };
-        return IsReplicated(row) ? BestAmongReplicas(row, tenant) : BestAlone(row, tenant);
+        return IsReplicated(row) || voted is not null ? BestAmongReplicas(row, tenant, workers) : BestAlone(row, tenant);
     }
 
     /// <summary>The worker for an audit's reference.</summary>
@@ -132,9 +134,15 @@ internal sealed class HostChoice(OrderRunner orders, Residency residency, Rows r
         { State: ExpertState.Refused } => false,
         _ when residency.Of(row.Id).IsSurplus => row.Wanted == WantedState.Unloading,
         { State: ExpertState.Loading, Model: not null } => row.Host is not null,
-        { State: ExpertState.Unloaded } when row.Wanted != WantedState.Loaded && !IsReplicated(row) => row.History.IsChoiceCurrent || row.Source.Kind == SourceKind.Hub,
+        { State: ExpertState.Unloaded } when row.Wanted != WantedState.Loaded && !IsReplicated(row) =>
+            row.History.IsChoiceCurrent || row is { Source.Kind: SourceKind.Hub, Spec.Tuning: not { Machines: not null } },
         _ => row.Wanted == WantedState.Unloading,
     };
+
+    /// <summary>Null: no vote names a worker that can run it now.</summary>
+    private List<WorkerProfile>? VotedWorkers(Replica row, Tenant tenant) =>
+        row.Spec.Tuning is { } tuning && orders.HostOf(row).Workers.Where(worker => tuning.Names(worker.Name)).ToList() is var named
+        && named.Exists(worker => worker.Hardware is not null && !tenant.RefusedBy.Contains(worker.Key)) ? named : null;
 
     private Tenant TenantOf(Replica row) => new(row.Spec, row.History.Card, WorkerOf(row)?.Key)
     {
@@ -162,12 +170,12 @@ internal sealed class HostChoice(OrderRunner orders, Residency residency, Rows r
     }
 
     /// <summary>Dapr could put two on one worker, so each names its own. One without a worker of its own has its header read where another replica is.</summary>
-    private (Replica, string?) BestAmongReplicas(Replica row, Tenant tenant)
+    private (Replica, string?) BestAmongReplicas(Replica row, Tenant tenant, IReadOnlyList<WorkerProfile> allowed)
     {
         var (replicas, workers) = (rows.Own.Where(other => other.Expert == row.Expert).ToList(), orders.HostOf(row).Workers);
         // All replicas must see the same neighbours, or two could choose one worker.
         var neighbours = rows.Own.Where(other => other.Wanted == WantedState.Loaded && other.Expert != row.Expert).Select(PlannedOf);
-        var chosen = ReplicaSpread.Choose(replicas.ConvertAll(other => other.Id == row.Id ? tenant : TenantOf(other)), workers, neighbours);
+        var chosen = ReplicaSpread.Choose(replicas.ConvertAll(other => other.Id == row.Id ? tenant : TenantOf(other)), allowed, neighbours);
         var (own, any) = (chosen[replicas.FindIndex(other => other.Id == row.Id)], Array.Find(chosen, worker => worker is not null));
         residency.Of(row.Id).IsSurplus = own is null && (any is not null || row.Spec.ReplicaOf is not null);
         var stays = tenant.IsLoaded && workers.Any(worker => worker.Key == tenant.Worker && worker.Hardware is not null);

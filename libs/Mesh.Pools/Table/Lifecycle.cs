@@ -49,7 +49,7 @@ internal sealed class Lifecycle(OrderRunner orders, HostChoice hosts, Moves move
             IsCold = row.IsCold || row is { Wanted: WantedState.Unloading, IsJoined: false },
         };
         if (row.Connection is { } connection)
-            return row.Wanted != WantedState.Unloading ? row.Give(OrderKind.Describe)
+            return row.Wanted != WantedState.Unloading ? row.Give(row.IsMistuned ? OrderKind.Inspect : OrderKind.Describe)
                 : Disconnect(row) with { State = ReplicaState.Draining, Order = new(OrderKind.Disconnect) { Connection = connection } };
         if (row.NeedsCheck && !isSuspended)
             return row.Give(OrderKind.Check) with { NeedsCheck = false };
@@ -59,6 +59,7 @@ internal sealed class Lifecycle(OrderRunner orders, HostChoice hosts, Moves move
         row = isSuspended ? row : hosts.Choose(row);
         return row.Give(row switch
         {
+            { IsMistuned: true } => OrderKind.Inspect,
             // The worker plans again by itself when machines come.
             { Report.MissingBytes: > 0 } => OrderKind.Describe,
             // A host that knows nothing has lost its state. A model that has run before may have been refused for a passing reason, such as a disk that was away.
@@ -251,5 +252,6 @@ internal sealed class Lifecycle(OrderRunner orders, HostChoice hosts, Moves move
         row.HasNews || pause == TimeSpan.Zero ? Next(row) : row with { Order = new(OrderKind.Wait) { Pause = pause } };
 
     private Replica Follow(Replica row, TimeSpan atMost, bool sleeps = false) =>
-        row.HasNews ? Next(row) : row with { Order = new(OrderKind.Follow) { Pause = atMost, Sleeps = sleeps } };
+        row.HasNews || row is { IsMistuned: true, Order.Kind: not OrderKind.Inspect } ? Next(row)
+        : row with { Order = new(OrderKind.Follow) { Pause = atMost, Sleeps = sleeps } };
 }

@@ -28,7 +28,8 @@ internal sealed class Membership(Rows rows, HostChoice hosts, Residency residenc
         }
         var listed = wanted.Specs.Select(spec => departures.GetValueOrDefault(spec.Id) switch
         {
-            null when rows.Find(new(spec.Id)) is { } known => known with { Spec = spec },
+            null when rows.Find(new(spec.Id)) is { } known =>
+                known with { Spec = known.Spec.Tuning is { } voted ? spec with { Tuning = voted } : spec },
             { Retires: false } replaced => Create(spec, wanted) with { Hosts = replaced.Row.Hosts, Inherited = replaced.Row.Inherited },
             _ => Create(spec, wanted),
         });

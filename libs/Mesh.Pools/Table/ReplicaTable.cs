@@ -29,6 +29,7 @@ public sealed class ReplicaTable
     private readonly OrderRunner _orders;
     private readonly Lifecycle _lifecycle;
     private readonly Membership _membership;
+    private readonly Tuner _tuner;
     private volatile ReplicaSnapshot _now;
     private Task _settled = Task.CompletedTask;
     private bool _isInTurn;
@@ -43,6 +44,7 @@ public sealed class ReplicaTable
         var choice = new HostChoice(_orders, residency, _rows, time);
         _lifecycle = new(_orders, choice, new(_orders, choice, residency, options, time), residency, _rows, options, time, log);
         _membership = new(_rows, choice, residency, standings, options, time);
+        _tuner = new(_rows, residency, _orders);
         residency.Changed += OnWantedChanged;
         foreach (var host in _hosts)
             host.Changed += machine => _orders.Post(new HostChanged(machine));
@@ -190,6 +192,9 @@ public sealed class ReplicaTable
         // A replica that moves to another file of its model keeps its digest meanwhile.
         Change(groups.Compared.Select(id => _rows.Find(id)!).Where(row => row.Hashing == Order.None || row.Hashing.File != row.Card!.Weights?.Id),
             row => row with { Hashing = new(OrderKind.Digest) { File = row.Card!.Weights?.Id } });
+        Change(_rows.Listed.Where(row => row.Spec.Tuning != _tuner.TuningOf(row, groups)), row => _tuner.Tune(row, _tuner.TuningOf(row, groups)));
+        var relieved = _tuner.FindRelieved(groups);
+        Change(_rows.Listed.Where(row => row.IsRelieved != relieved.Contains(row.Id.Name)), row => _tuner.Relieve(row, !row.IsRelieved, groups));
         Change(_rows.Own.Where(row => row.WholeCopy != WholeCopyOf(row, groups)), row => GiveWay(row, WholeCopyOf(row, groups)));
         Change(families.Unlisted.Except(Now.Families.Unlisted).Select(name => _rows.Find(new(name))).OfType<Replica>(), row =>
         {
@@ -207,7 +212,8 @@ public sealed class ReplicaTable
         return (groups, families);
     }
 
-    private WholeCopy WholeCopyOf(Replica row, ReplicaGroups groups) => row is not { Card.IsSplit: true, Spec.Stages: not > 1 } ? WholeCopy.None
+    private WholeCopy WholeCopyOf(Replica row, ReplicaGroups groups) =>
+        row is not { Card.IsSplit: true, Spec.Stages: not > 1, IsOnVotedMachine: false } ? WholeCopy.None
         // A chain that is being unloaded cannot be ordered back yet.
         : row is { WholeCopy: WholeCopy.Available, Wanted: WantedState.Unloading } ? WholeCopy.Available
         : groups.ReplicasOf(row.Expert).Except(_rows.Wanted.Offline).Select(name => _rows.Find(new(name))!)
@@ -216,7 +222,7 @@ public sealed class ReplicaTable
 
     private Replica GiveWay(Replica row, WholeCopy whole)
     {
-        _residency.Supersede(row.Id, whole == WholeCopy.Available);
+        _residency.Supersede(row.Id, whole == WholeCopy.Available || row.IsRelieved);
         // Answers that have lost the whole replica wait for a load that is under way.
         if (row is { WholeCopy: WholeCopy.Available, State: ReplicaState.Inspected })
             _residency.Preload(row.Id.Name, evicts: false);
@@ -227,6 +233,7 @@ public sealed class ReplicaTable
     /// <summary>The default ensemble, what it embeds with, and what people have just asked for.</summary>
     private bool IsPreloaded(Replica row, ReplicaGroups groups, ExpertFamilies families) => row is { Card: { } card, Preload: not Preload.Done }
         && (_options.Preloads || row.Preload == Preload.Requested)
+        && (row.Spec.Tuning?.Machines is null || row.IsOnVotedMachine)
         && !(card.IsSplit && row.Observed.Model is null) && !families.Unlisted.Contains(row.Id.Name)
         && (row.Preload == Preload.Requested
             || (families.Of(row.Id.Name) == families.All[0] && (card.EmbeddingsOnly || families.Lineup.IsMember(groups.ExpertOf(row.Id.Name))))

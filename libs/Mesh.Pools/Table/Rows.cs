@@ -46,6 +46,7 @@ internal sealed class Rows
         _byMachine = _all.ToLookup(row => row.Source.Machine, row => row.Id);
     }
 
-    private static (ReplicaState, bool, bool, bool, bool, object?, ModelCard?, object?, string?) SortedBy(Replica row) =>
-        (row.State, row.IsLoading, row.Observed.IsDownloading, row.Observed.HasProvenVocabulary, row.IsHost, row.Observed.Server, row.Card, row.Peer, row.Digest);
+    private static (ReplicaState, bool, bool, bool, bool, object?, ModelCard?, object?, string?, bool) SortedBy(Replica row) =>
+        (row.State, row.IsLoading, row.Observed.IsDownloading, row.Observed.HasProvenVocabulary, row.IsHost, row.Observed.Server, row.Card, row.Peer, row.Digest,
+            row.IsOnVotedMachine);
 }

@@ -43,6 +43,9 @@ public sealed class HostedExpert : IProgress<float>
             return;
         (_card, Downloads, Projector, ProjectorFailure) = (before._card, before.Downloads, before.Projector, before.ProjectorFailure);
         HeadPath = before.HeadPath;
+        // With its old card, it would look as if it were being loaded.
+        if (before is { Tuning.IsApplied: false, State: ExpertState.Unloaded })
+            _card = null;
         (_phase, _freed) = (before.HoldsMemory || before._phase == Phase.Freeing ? Phase.Freeing : Phase.Inspecting, before.UsedBytes);
     }
 
@@ -53,6 +56,9 @@ public sealed class HostedExpert : IProgress<float>
     public Action OnChanged { get; init; } = () => { };
 
     public ExpertSpec Spec { get; }
+
+    /// <summary>Changed under its host's lock.</summary>
+    public HostedTuning Tuning { get; set; } = new(null, null);
 
     public RouterStreams Routers { get; }
 
@@ -178,7 +184,10 @@ public sealed class HostedExpert : IProgress<float>
             Memory = Memory,
             Computer = Computer,
             UsedBytes = UsedBytes,
-            KeepAlive = KeepAlive,
+            KeepAlive = Tuning.OfMachine?.KeepAlive ?? KeepAlive,
+            TakesTuning = true,
+            Tuning = Tuning.Ordered,
+            NeedsReload = !Tuning.IsApplied,
             WasEvicted = WasEvicted && !IsWanted,
         };
     }

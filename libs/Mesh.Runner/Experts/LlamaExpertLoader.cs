@@ -139,7 +139,8 @@ public sealed class LlamaExpertLoader : IExpertLoader, IDisposable
     }
 
     private LlamaModel? Find(ExpertSpec spec) =>
-        _prepared.TryGetValue(spec.Id, out var prepared) && prepared.Model.Spec == spec && prepared.File == FileStamp.Of(spec) ? prepared.Model : null;
+        _prepared.TryGetValue(spec.Id, out var prepared) && prepared.Model.Spec == spec && prepared.File == FileStamp.Of(spec)
+        && ModelTuning.LoadAlike(prepared.Model.Spec.Tuning, spec.Tuning) ? prepared.Model : null;
 
     private InferenceOptions OptionsFor(long mostBytes) =>
         Options with { MemoryBudget = _options.MemoryBudget > 0 ? Math.Min(_options.MemoryBudget, mostBytes) : mostBytes };

@@ -82,6 +82,21 @@ public sealed class MachineModelsTests : IDisposable
         Assert.Equal(2, fetched);
     }
 
+    [Fact]
+    public void A_machine_that_follows_the_mesh_takes_a_model_beyond_its_room_only_while_a_vote_says_so()
+    {
+        var (models, voted) = (Open(Small), new Naming([], []) { Tuning = new(Large.Id) { Machines = ["sam"] } });
+        Assert.Equal([Small.Id], Narrowed(voted with { Tuning = voted.Tuning with { Machines = ["kim"] } }, 100).Listed);
+        Assert.Equal(Large.Id, OfferChoice.Of(Narrowed(voted, 10), 10, 100, _ => false)[0].Expert);
+        models.SetFetched([Small, Large], id => id == Large.Id ? voted : null);
+        Assert.Equal([Small.Id], Narrowed(null, 10).Listed);
+        Assert.Equal([Small.Id, Large.Id], Narrowed(null, 100).Listed);
+
+        Offers Narrowed(Naming? naming, long memory) => VotedOffers.Of(
+            new([new(Small.Id, null, 0, 1, 0, 5), new(Large.Id, null, 1, 1, 0, 9) { Naming = naming }], 0, 0) { Listed = [Small.Id, Large.Id] },
+            models, memory);
+    }
+
     private static ExpertSpec Spec(string name) => new() { Id = ExpertId.Parse(name), ModelPath = $"hf:ada/models/{name}.gguf" };
 
     private MachineModels Open(params ExpertSpec[] fetched) => new(_folder.Path, "sam",

@@ -161,6 +161,35 @@ public sealed class PlacementTests
         Assert.Equal(["twin"], history.AfterSuccess(Cpu).RefusedBy([Cpu, twin], _time));
     }
 
+    [Fact]
+    public void A_vote_chooses_among_equal_workers_and_others_stand_in() => Run([Cpu, Other, SimulatedHosts.Worker("third", 100)], [A], async () =>
+    {
+        await ReadyAsync("a");
+        foreach (var workers in (string[][])[["other"], ["cpu"], ["other", "third"], ["cpu", "third"], ["third"]])
+        {
+            await _router.Experts.TuneAsync(new() { Tunings = [new(A.Id) { Machines = workers }] }, default);
+            await _router.UntilAsync(() =>
+                _router.Experts.List().Select(e => e.State == ExpertState.Ready ? e.Worker : null).Order().SequenceEqual(workers));
+        }
+        _script = (_, replica, host) => host.Key == "third" ? throw new ExpertUnreachableException(replica.Id.Name, "It fails.") : null;
+        _router.Hosts["third"].Remove(A.Id);
+        await _router.UntilAsync(() => _router.Row("a").Status is { State: ExpertState.Ready, Worker: not "third" });
+    });
+
+    [Fact]
+    public void A_reload_waits_for_running_requests_and_later_ones_wait_for_it() => Run([Cpu], [A], async () =>
+    {
+        await ReadyAsync("a");
+        var (running, outdated) = (_router.Residency.Hold([A.Id], 0, null), _router.Row("a").Report! with { NeedsReload = true });
+        _script = (_, _, _) => _orders.Contains("UnloadAsync a cpu") ? null : outdated;
+        await _router.UntilAsync(() => _router.Row("a").Status.NeedsReload);
+        using var later = _router.Residency.Hold([A.Id], 0, null);
+        await Task.Delay(TimeSpan.FromMinutes(1), _time);
+        Assert.False(later.IsGranted || _orders.Contains("UnloadAsync a cpu"));
+        running.Dispose();
+        await _router.UntilAsync(() => later.IsGranted && _router.Row("a").Status is { State: ExpertState.Ready, NeedsReload: false });
+    });
+
     private static ExpertSpec Spec(string name) => new() { Id = ExpertId.Parse(name), ModelPath = $"hf:some/{name}" };
 
     private static ExpertStatus Downloading(Replica replica, SimulatedHost host, Download download) =>

@@ -116,7 +116,7 @@ internal sealed partial class ConfigurationFollower(
                 Replicas = control.Replicas,
                 Examples = [.. control.Examples ?? [], .. configuration.Canary?.Routing.Experts.Examples?.Where(e => brought.Exists(b => b.Id == e.Id)) ?? []],
             },
-            node.Configuration?.Machines, string.Join(' ', configuration.Voters));
+            node.Configuration?.Machines, configuration.Labels);
         ExpertId[] withheld = [.. control.Quarantined, .. brought.Select(spec => spec.Id)];
         if (next == _given)
         {
@@ -130,6 +130,7 @@ internal sealed partial class ConfigurationFollower(
         {
             Joined = [.. joined],
             Withheld = withheld,
+            Models = ModelVotes.Of(configuration.Tunings, configuration.EnsembleVoters, next.Machines?.Select(m => m.Name)),
             Voters = configuration.Voters,
             Replicas = (control.Replicas ?? []).ToDictionary(count => count.Id, count => count.Count),
             Examples = next.Experts.Examples!,
@@ -155,5 +156,6 @@ internal sealed partial class ConfigurationFollower(
     private partial void LogBehind(string reason);
 
     /// <param name="Machines">Compared by reference: a node keeps its list until a machine changes.</param>
-    private sealed record Given(ExpertSettings Experts, IReadOnlyList<Machine>? Machines, string Voters);
+    /// <param name="Labels">They hold the voters and the tunings.</param>
+    private sealed record Given(ExpertSettings Experts, IReadOnlyList<Machine>? Machines, LabelSettings? Labels);
 }
