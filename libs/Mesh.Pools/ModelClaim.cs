@@ -31,6 +31,7 @@ internal sealed class ModelClaim(
     private Hold? _hold, _ofJoined;
     private Lineup? _newest = choice.Lineup;
     private ExpertFilter? _wanted;
+    private List<ExpertId>? _relieved;
     private long _tokens;
     private bool _isDisposed;
 
@@ -45,7 +46,7 @@ internal sealed class ModelClaim(
     public IReadOnlyList<ExpertStatus> Members { get; private set => (field, _wanted) = (value, null); } = Residency.Fitting(choice.Members, 0);
 
     /// <summary>Admits <see cref="Members"/>, and to the default ensemble also a voter that joins it later. The same object until it changes.</summary>
-    public ExpertFilter Wanted => _wanted ??= new(Choice.IsOpen ? null : Members.Select(e => e.Id), Choice.IsOpen ? Excluded() : null)
+    public ExpertFilter Wanted => _wanted ??= new(Choice.IsOpen ? null : Members.Select(e => e.Id), Choice.IsOpen ? Excluded() : null, _relieved)
     {
         OwnMachines = _replicas.OwnMachines,
         Projector = _replicas.Projector,
@@ -110,6 +111,7 @@ internal sealed class ModelClaim(
             current = Current();
         }
         while (isLoaded && (HasLostWorker(current) || (++claims < MaxClaims && (ChangeLeader(null) || current.Exists(NeedsNewClaim)))));
+        (_relieved, _wanted) = ([.. Relieved().Except(current.Select(e => e.Id))], null);
         if (Only is { } only && (current.FirstOrDefault() ?? throw ApiErrors.ModelNotFound(only.Value)) is { State: not ExpertState.Ready } expert)
             throw ModelChooser.NotReady(expert);
         if (current is [var first, ..] && current.TrueForAll(e => e.MissingBytes > 0))
@@ -150,6 +152,8 @@ internal sealed class ModelClaim(
             // The token loop waits for a load that is under way.
             if (!_isDisposed && _hold is not null && ChangeLeader(admitted))
                 _hold = residency.Hold(Current().Where(_replicas.IsAvailable).Select(e => e.Id), DemandOf(_tokens), keepAlive, _hold);
+            if (_relieved is { Count: > 0 } && Relieved().ToHashSet() is var still && _relieved.RemoveAll(id => !still.Contains(id)) > 0)
+                _wanted = null;
             return Wanted;
         }
     }
@@ -162,6 +166,8 @@ internal sealed class ModelClaim(
         _ofJoined?.Dispose();
         ReleaseSpares();
     }
+
+    private IEnumerable<ExpertId> Relieved() => Members.SelectMany(e => _replicas.Relieved(e.Id));
 
     private bool IsSpecialist(ExpertId expert) => Choice.Lineup?.RoleOf(expert) == MemberRole.Specialist;
 
