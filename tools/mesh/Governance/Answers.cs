@@ -19,7 +19,8 @@ internal sealed record CanaryAnswer(double Share, int Sessions, ArmReport? Contr
 /// <param name="Created">Unix seconds, as <paramref name="Deadline"/> and <paramref name="Effective"/>.</param>
 internal sealed record ProposalAnswer(
     string Hash, JsonElement Revision, string Status, string Tier, string Proposer, JsonElement Operation, string Reason, long Created, long Deadline, int Needed, IReadOnlyList<VoteAnswer> Votes,
-    IReadOnlyList<string>? Voters = null, string? Domain = null, long? Effective = null, string? Outcome = null, string? Effect = null, CanaryAnswer? Deployment = null)
+    IReadOnlyList<string>? Voters = null, string? Domain = null, long? Effective = null, string? Outcome = null, string? Effect = null, CanaryAnswer? Deployment = null,
+    bool Trial = false)
 {
     public string Kind => Operation.ValueKind == JsonValueKind.Object && Operation.TryGetProperty("kind", out var kind) ? kind.GetString() ?? "?" : "?";
 
@@ -101,7 +102,7 @@ internal sealed record ExpertAnswer(
     string? Name = null, IReadOnlyList<string>? Aliases = null, string? Pool = null, bool? Loaded = null, long UsedBytes = 0, DateTimeOffset? ExpiresAt = null,
     string? Device = null, int? GpuLayers = null, int? Layers = null, string? DeviceReason = null, string? ReplicaOf = null, string? OnlyByName = null, int? CpuExpertLayers = null,
     string? SourceHash = null, bool? Kept = null, ChainAnswer? Chain = null, long? MissingBytes = null, string? OnServer = null,
-    RoleAnswer? InMesh = null)
+    RoleAnswer? InMesh = null, string? Machine = null, IReadOnlyList<string>? Ensembles = null)
 {
     public string Called => Name ?? Id;
 

@@ -30,19 +30,21 @@ export function update(card, proposal) {
   const { hash, status, tier, domain, effective, votes, voters, needed, outcome, effect } = proposal;
   // What may be signed here is drawn from what its proposer signed.
   const { said, fault } = status === "open" ? original(proposal) : {};
-  const { operation, proposer, reason, deadline, label } = said ?? proposal;
+  const { operation, proposer, reason, deadline, label, trial } = said ?? proposal;
   const isTainted = label === "external" || label === "quarantined";
   const title = card.querySelector("h4");
   if (title.textContent !== inWords(operation)) title.textContent = inWords(operation);
-  fill(part(card, "badges"), [tier, domain, status, label], () => [
+  fill(part(card, "badges"), [tier, domain, status, label, trial], () => [
+    trial && badge("trial"),
     isTainted && badge("contains untrusted text", "failed"), badge(names[tier] ?? tier), domain && domain !== "none" && badge(domain), badge(status, status),
   ]);
   fill(part(card, "meta"), [proposer, status, deadline, effective, hash], () => [
     `By ${proposer} · `, element("code", { textContent: hash.slice(0, 12), title: hash }),
     ...(status === "open" ? [" · ", countdown(deadline), ...(effective > now() ? [" · review: ", countdown(effective)] : [])] : []),
   ]);
-  fill(part(card, "reason"), [reason, outcome, effect, said?.operation], () => [
+  fill(part(card, "reason"), [reason, outcome, effect, said?.operation, trial], () => [
     element("p", { textContent: reason || "No reason was given." }), ...[outcome, effect].filter(Boolean).map(textContent => element("p", { className: "hint", textContent })),
+    trial && element("p", { textContent: `This is a trial: ${proposer} may undo it without a vote, for 14 days after it takes effect.` }),
     said && element("details", {}, element("summary", { textContent: "Signed text" }), element("p", {}, element("code", { textContent: canonical(said.operation) }))),
   ]);
   showMemories(part(card, "offered"), status === "open" ? operation : null);

@@ -42,9 +42,24 @@ export const forms = {
     make: ({ expert, examples }) => ({ kind: "set_examples", expert, examples: linesOf(examples) }),
   },
   set_voters: {
-    label: "Choose the voters of mesh",
-    fields: [{ id: "experts", label: "Experts' ids (one per line; none lets the mesh choose)", type: "lines", maxLength: 1100 }],
-    make: ({ experts }) => ({ kind: "set_voters", experts: linesOf(experts) }),
+    label: "Choose the voters of an ensemble",
+    fields: [{ id: "experts", label: "Experts' ids (one per line; none lets the mesh choose)", type: "lines", maxLength: 1100 },
+      { id: "ensemble", label: "Ensemble", maxLength: 256, placeholder: "mesh" }],
+    make: ({ experts, ensemble = "mesh" }) => ({ kind: "set_voters", experts: linesOf(experts), ...(ensemble !== "mesh" && { ensemble }) }),
+  },
+  tune_models: {
+    label: "Change how a model runs",
+    fields: [{ id: "expert", ...name },
+      { id: "keep_alive_seconds", label: "Keep-alive in seconds (-1: no limit)", number: { min: -1, max: 31_622_400, step: 1 } },
+      { id: "context_length", label: "Context in tokens", number: { min: 16, max: 16_777_216, step: 1 } },
+      { id: "cache_type", label: "Cache type", options: ["f16", "q8_0"] },
+      { id: "machines", label: "Workers or own machines (one per line)", type: "lines", maxLength: 1100 }],
+    make: ({ machines, ...rest }) => ({ kind: "tune_models", models: [{ ...rest, ...(machines && { machines: linesOf(machines) }) }] }),
+  },
+  untune_model: {
+    label: "Remove a model's voted settings",
+    fields: [{ id: "expert", ...name }],
+    make: ({ expert }) => ({ kind: "tune_models", models: [{ expert }] }),
   },
   set_replicas: {
     label: "Change the number of replicas",

@@ -9,6 +9,7 @@ import { changeTable, differences } from "./changes.js";
 import { check } from "./proof.js";
 import { fill, keep } from "./render.js";
 import { state } from "./state.js";
+import { readable } from "./stored.js";
 import { date } from "./time.js";
 
 const most = 50;   // that are listed
@@ -36,7 +37,7 @@ const update = (item, entry) => fill(item.firstChild, entry, () => [
   element("details", {}, element("summary", { textContent: "Before and after" }), changeTable(changesOf(entry), `Changes of version ${entry.version}`)),
 ]);
 
-const changesOf = ({ before, after }) => differences(before ?? {}, after ?? {}).filter(change => change.path !== "version");
+const changesOf = ({ before, after }) => differences(readable(before), readable(after)).filter(change => change.path !== "version");
 
 async function prove(entry, button, result) {
   result.className = "result";

@@ -9,6 +9,14 @@ const during = ({ from, until }) => `from ${utc(from)} to ${utc(until)}`;
 const memories = hashes => hashes?.length === 1 ? "a memory" : `${hashes?.length} memories`;
 const caller = key => key ? `the API key ${key}` : "every other caller";
 
+const lasting = seconds => seconds < 0 ? "until memory is short" : seconds > 0 && seconds % 60 === 0 ? `${seconds / 60} min` : `${seconds} s`;
+
+function tuning({ expert, keep_alive_seconds: seconds, context_length: context, cache_type: cache, machines }) {
+  const set = [Number.isFinite(seconds) && `keep-alive ${lasting(seconds)}`, context && `context ${context}`, cache && `cache type ${cache}`];
+  const how = [machines && `on ${machines.join(" and ")}`, set.some(Boolean) && `with ${set.filter(Boolean).join(", ")}`].filter(Boolean);
+  return how.length ? `Run ${expert} ${how.join(" ")}` : `Remove the voted settings of ${expert}`;
+}
+
 const sayings = {
   suggest_text: () => "Suggest a text",
   evaluate_routing: () => "Evaluate settings in a sandbox",
@@ -17,7 +25,10 @@ const sayings = {
   quarantine_expert: ({ expert }) => `Quarantine ${expert}`,
   release_expert: ({ expert }) => `Release ${expert}`,
   admit_expert: ({ spec }) => `Admit ${spec?.id ?? spec?.name}${spec?.replicas > 1 ? ` with ${spec.replicas} replicas` : ""}`,
-  set_voters: ({ experts }) => experts?.length ? `Let only ${experts.join(", ")} answer for mesh` : "Let the mesh choose its voters",
+  set_voters: ({ experts, ensemble }) => experts?.length ? `Let only ${experts.join(", ")} answer for ${ensemble ?? "mesh"}`
+    : ensemble ? `Let all experts of ${ensemble} answer again` : "Let the mesh choose its voters",
+  tune_models: ({ models }) => models?.map(tuning).join(". "),
+  end_trial: ({ proposal }) => `Undo the trial ${String(proposal).slice(0, 12)}`,
   set_replicas: ({ expert, replicas }) => `Set the replicas of ${expert} to ${replicas}`,
   set_examples: ({ expert, examples }) => examples?.length ? `Give ${expert} ${examples.length} example questions` : `Clear the examples of ${expert}`,
   remove_expert: ({ expert }) => `Remove ${expert}`,

@@ -57,6 +57,11 @@ public sealed class OwnerPageTests(Browser browser, ServedMesh mesh) : ConsoleTe
         await page.Locator("#fields textarea").FillAsync("generalist");
         await Button(page, "Apply").ClickAsync();
         await Expect(page.Locator("#history")).ToContainTextAsync("proposed by ada · ben: approve · cleo: approve");
+        await page.Locator("#kind").SelectOptionAsync("tune_models");
+        await page.Locator("#fields [name=expert]").FillAsync("generalist");
+        await page.Locator("#fields [name=keep_alive_seconds]").FillAsync("-1");
+        await Button(page, "Apply").ClickAsync();
+        await Expect(page.Locator("#history")).ToContainTextAsync("models.generalist.keep_alive_seconds");
         foreach (var (button, outcome) in ((string, string)[])[("Approve", "promoted"), ("Reject", "rejected")])
         {
             await mesh.RunAsync("propose", "revoke-api-key", button, "--why", "Lost",

@@ -21,7 +21,8 @@ internal static class ProposalView
     {
         var table = Table("proposal", "status", "tier", "operation", "by", "votes", "time left", "reason");
         foreach (var p in proposals)
-            table.AddRow(Cells(Short(p.Hash), p.Status, p.Tier, p.Pool is { } pool ? $"{p.Kind} in {Short(pool)}" : p.Kind, p.Proposer,
+            table.AddRow(Cells(Short(p.Hash), p.Status, p.Tier,
+                p.Pool is { } pool ? $"{p.Kind} in {Short(pool)}" : p.Trial ? $"{p.Kind} (trial)" : p.Kind, p.Proposer,
                 $"{p.Votes.Count(v => v.Choice == "approve")}/{p.Needed}", p.Status == "open" ? Durations.Until(p.Deadline, now) : "", Cut(p.Reason)));
         return table;
     }
@@ -35,6 +36,8 @@ internal static class ProposalView
         Row(grid, "by", act.Proposer);
         Row(grid, "reason", act.Reason);
         Row(grid, "operation", Text(act.Operation));
+        if (act.Trial)
+            Row(grid, "trial", TrialOf(act.Proposer));
         if (act.Label is { } label)
             Row(grid, "label", $"{label.Name()}{(label.IsTainted() ? ": it contains untrusted text, so it needs the next tier" : "")}");
         Row(grid, "deadline", $"{DateTimeOffset.FromUnixTimeSeconds(act.Deadline):u} ({Durations.Until(act.Deadline, now)})");
@@ -52,6 +55,8 @@ internal static class ProposalView
             Row(grid, "effect", effect);
         Row(grid, "tier", proposal.Tier + (proposal.Domain is { } domain ? $", domain {domain}" : ""));
         Row(grid, "operation", Text(proposal.Operation));
+        if (proposal.Trial)
+            Row(grid, "trial", TrialOf(proposal.Proposer));
         if (proposal.Pool is { } family)
             Row(grid, "pool", pool ?? Short(family));
         Row(grid, "by", $"{proposal.Proposer}: {proposal.Reason}");
@@ -97,6 +102,8 @@ internal static class ProposalView
         var verdict = $"gates: {canary.Verdict} {canary.Reason}{(canary.Ends is { } ends ? $"; ends in {Durations.Until(ends, now)}" : "")}";
         return new Rows(table, new Text(Plain.Of(verdict)));
     }
+
+    private static string TrialOf(string proposer) => $"{proposer} may undo it without a vote, for {EndTrial.MaxDays} days after it takes effect";
 
     private static double P99(ArmReport arm) => LatencyBuckets.At(arm.Latencies, (long)Math.Ceiling(0.99 * arm.Latencies.Sum()));
 

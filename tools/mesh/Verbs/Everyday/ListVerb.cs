@@ -53,6 +53,8 @@ internal static class ListVerb
             rows.Add([Text(expert, "name") ?? Text(expert, "id") ?? "-", size, Text(expert, "state") ?? "-", Text(expert, "source") ?? "-", images, role]);
         }
         Columns.Print(rows, print);
+        foreach (var tuned in experts.EnumerateArray().Where(expert => Text(expert, "voted") is not null))
+            print(Plain.Of($"Voted for {Text(tuned, "name")}: {Text(tuned, "voted")}."));
         foreach (var waiting in experts.EnumerateArray().Where(expert => Field(expert, "missing_bytes").ValueKind == JsonValueKind.Number))
             print(Plain.Of($"{Text(waiting, "name")} is waiting for memory: {Text(waiting, "reason")}"));
     }

@@ -14,7 +14,7 @@ internal static class MachinesVerb
 {
     private const int PageSize = 1000, MaxPages = 100, MaxInvitations = 20;
 
-    private sealed record Seen(MachineFacts Facts, JsonElement Raw);
+    public sealed record Seen(MachineFacts Facts, JsonElement Raw);
 
     public static Command Create(Terminal terminal)
     {
@@ -50,7 +50,7 @@ internal static class MachinesVerb
     }
 
     /// <summary>The address may be that of governance itself, or of a router of an earlier release. Then there is only what governance says.</summary>
-    private static async Task<(List<Seen> Machines, bool IsGoverned)> AskRouterAsync(GovernanceClient client, CancellationToken cancellationToken)
+    public static async Task<(List<Seen> Machines, bool IsGoverned)> AskRouterAsync(GovernanceClient client, CancellationToken cancellationToken)
     {
         var (all, isGoverned) = (new List<Seen>(), true);
         for (var offset = 0; offset < MaxPages * PageSize; offset += PageSize)
