@@ -38,7 +38,8 @@ public static class MeshNodeHosting
         services.AddSingleton<IMeshNode>(provider => provider.GetRequiredService<GovernedNode>());
         services.AddSingleton(provider => provider.GetRequiredService<NodeFiles>().Lamport);
         services.AddSingleton<NodeMeter>();
-        services.AddHostedService<GenesisWatch>();
+        // A router must know the votes on its models before it gives its first order.
+        services.Insert(kind == NodeKind.Router ? 0 : services.Count, ServiceDescriptor.Singleton<IHostedService, GenesisWatch>());
     }
 
     /// <summary>Whether a node of this data folder has stored a halt that is in force. A file that cannot be read counts as one.</summary>
