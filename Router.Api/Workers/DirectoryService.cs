@@ -28,7 +28,8 @@ internal sealed partial class DirectoryService(
         await base.StartAsync(cancellationToken);
         await directory.OpenAsync(machine?.Catalogue ?? catalogue, tokenizer, cancellationToken).WaitAsync(cancellationToken);
         if (node?.Configuration is { Labels: not null } voted)
-            await directory.TuneAsync(ConfiguredVotes.Of(voted), cancellationToken).WaitAsync(cancellationToken);
+            await directory.TuneAsync(ModelVotes.Of(voted.Tunings, voted.EnsembleVoters, voted.Machines?.Select(m => m.Name)), cancellationToken)
+                .WaitAsync(cancellationToken);
         _opened.SetResult();
     }
 

@@ -13,6 +13,11 @@ public sealed record ModelVotes
     /// <summary>The names in <see cref="Tunings"/> that mean joined machines. The others mean workers.</summary>
     public IReadOnlyList<string> Joined { get; init; } = [];
 
+    /// <param name="joined">The names of all joined machines.</param>
+    public static ModelVotes Of(
+        IReadOnlyList<ModelTuning> tunings, IReadOnlyDictionary<string, IReadOnlyList<ExpertId>> ensembles, IEnumerable<string>? joined) =>
+        new() { Tunings = tunings, Ensembles = ensembles, Joined = [.. joined?.Intersect(tunings.SelectMany(one => one.Machines ?? [])) ?? []] };
+
     /// <summary>One for each named worker. Null: none is named.</summary>
     internal int? ReplicasOf(ExpertId expert) =>
         Tunings.FirstOrDefault(tuning => tuning.Expert == expert)?.Machines?.Except(Joined).Count() is > 0 and var count ? count : null;

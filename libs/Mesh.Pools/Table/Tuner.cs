@@ -18,12 +18,16 @@ internal sealed class Tuner(Rows rows, Residency residency, OrderRunner orders)
         return row with { Spec = row.Spec with { Tuning = tuning }, History = row.History with { IsChoiceCurrent = false } };
     }
 
-    /// <summary>See <see cref="Replica.IsRelieved"/>.</summary>
+    /// <summary>See <see cref="Replica.IsRelieved"/>. Between workers, <see cref="HostChoice"/> moves a replica instead.</summary>
     public HashSet<ExpertId> FindRelieved(ReplicaGroups groups) =>
     [
-        .. rows.Wanted.Tunings.Keys.Select(expert => groups.ServingReplicasOf(expert).Select(name => rows.Find(new(name))).OfType<Replica>())
-            .Where(replicas => replicas.Any(row => row.IsOnVotedMachine && CanAnswer(row)))
-            .SelectMany(replicas => replicas.Where(row => !row.IsOnVotedMachine).Select(row => row.Id.Name)),
+        .. from expert in rows.Wanted.Tunings.Keys
+           let replicas = groups.ServingReplicasOf(expert).Select(name => rows.Find(new(name))).OfType<Replica>()
+           let voted = replicas.Where(row => row.IsOnVotedMachine && CanAnswer(row)).ToList()
+           where voted.Count > 0
+           from row in replicas
+           where !row.IsOnVotedMachine && (row.IsJoined || voted.TrueForAll(other => other.IsJoined))
+           select row.Id.Name,
     ];
 
     public Replica Relieve(Replica row, bool isRelieved, ReplicaGroups groups)

@@ -5,7 +5,6 @@ using Mesh.Governance.Http;
 using Mesh.Governance.Members;
 using Mesh.Pools.Experts;
 using Mesh.Pools.Retries;
-using Router.Api.Settings;
 
 namespace Router.Api.Features.Governance.Routing;
 
@@ -131,7 +130,7 @@ internal sealed partial class ConfigurationFollower(
         {
             Joined = [.. joined],
             Withheld = withheld,
-            Models = ConfiguredVotes.Of(configuration with { Machines = next.Machines }),
+            Models = ModelVotes.Of(configuration.Tunings, configuration.EnsembleVoters, next.Machines?.Select(m => m.Name)),
             Voters = configuration.Voters,
             Replicas = (control.Replicas ?? []).ToDictionary(count => count.Id, count => count.Count),
             Examples = next.Experts.Examples!,
