@@ -14,6 +14,9 @@ internal sealed class CacheBudget(ModelPlan plan, InferenceOptions options)
 
     public bool Fits(int cells, int sequences) => Spare(cells, sequences) >= 0;
 
+    /// <summary>About what a conversation of so many tokens takes in the store.</summary>
+    public long SavedBytes(int tokens) => tokens * plan.CellBytes + plan.StateBytes;
+
     /// <summary>What the KV cache leaves; below 0 where it is too large itself.</summary>
     public long Spare(int cells, int sequences) =>
         plan.MaxCacheBytes / plan.Lanes - plan.CacheBytes(cells, sequences) - plan.RollbackBytes(sequences);

@@ -54,6 +54,10 @@ internal sealed partial class CacheGrowth(ModelPlan plan, CacheBudget budget, Gp
         return sequences;
     }
 
+    /// <summary>Whether it can have this size without leaving the GPU.</summary>
+    public bool CanGrowInPlace(int cells, int sequences) =>
+        !_isLargest && budget.Fits(cells, sequences) && (!IsOnGpu || TryHold(cells, sequences));
+
     /// <summary>Whether a conversation of so many tokens would do better in a new cache. Earlier ones gave this cache its size and place.</summary>
     public bool IsInTheWayOf(int tokens)
     {
@@ -121,7 +125,7 @@ internal sealed partial class CacheGrowth(ModelPlan plan, CacheBudget budget, Gp
 
     private bool FitsGpu(int cells) => plan.CacheBytes(cells, plan.FirstSequences) < _failedOnGpu && gpu!.TryHold(cells, plan.FirstSequences);
 
-    private int Rounded(int tokens) => Math.Clamp((tokens + CellStep - 1) / CellStep * CellStep, plan.FirstCells, plan.CellsPerLane);
+    public int Rounded(int tokens) => Math.Clamp((tokens + CellStep - 1) / CellStep * CellStep, plan.FirstCells, plan.CellsPerLane);
 
     private void LeaveGpu(int cells)
     {

@@ -54,6 +54,9 @@ internal sealed partial class DecodeLoop
         StepStatus? admitted;
         try
         {
+            if (work.Request is { Position: 0, Scope.IsSpare: false } prompt && _sequences.Look(prompt.Session) is null)
+                while (_sequences.NewestSpare() is { } spare && !_sequences.TryReserveSpare(prompt))
+                    Displace(spare);
             admitted = _admission.Admit(work, acceptNewSessions: !_draining && !_stopping);
         }
         catch (Exception fault)
@@ -77,6 +80,16 @@ internal sealed partial class DecodeLoop
                 work.Complete(refusal.Value);
                 return true;
         }
+    }
+
+    /// <summary>Ends a session that may use only spare room.</summary>
+    private void Displace(Sequence spare)
+    {
+        if (_running.FindIndex(work => work.Sequence == spare) is >= 0 and var index)
+            Finish(index, StepStatus.Busy, keep: false);
+        else
+            _sequences.Rewinder.Clear(spare);
+        _sequences.Release(spare.Session);
     }
 
     /// <summary>The last continuation has computed all that the newest running step asks for.</summary>

@@ -194,6 +194,11 @@ internal sealed partial class DecodeLoop : IDisposable
         if (Images is not null && AskForImages(Images))
             return;
         _plan.Build(Stage?.Ready ?? _running, _context.BatchTokens);
+        if (_sequences.NewestSpare() is { } spare && !_sequences.TryReserveSpare(_plan.Coming))
+        {
+            Displace(spare);
+            return;
+        }
         Stage?.Feed();
         _sequences.Reserve(_plan.Coming);
         // A larger cache may have left room only for smaller batches.
@@ -223,6 +228,9 @@ internal sealed partial class DecodeLoop : IDisposable
             case DecodeResult.Aborted:
                 AfterAbort();
                 break;
+            case DecodeResult.NoRoom when _sequences.NewestSpare() is { } newest:
+                Displace(newest);
+                break;
             case DecodeResult.NoRoom:
                 LogNoRoom(_logger, _batch.Count);
                 Finish(_running.FindLastIndex(w => w.BatchCount > 0), StepStatus.Busy, keep: false);
@@ -242,7 +250,7 @@ internal sealed partial class DecodeLoop : IDisposable
         var result = _context.Decode(_batch, _plan.Works, sequence);
         if (isPinned)
             _context.Unpin();
-        while (result == DecodeResult.NoRoom && _sequences.Evict())
+        while (result == DecodeResult.NoRoom && _sequences.NewestSpare() is null && _sequences.Evict())
             result = _context.Decode(_batch, _plan.Works, sequence);
         return result;
     }

@@ -126,6 +126,8 @@ internal sealed class Rewinder(DecodeContext context, CheckpointPlaces? places, 
         var (block, bytes) = (CheckpointOf(sequence.Tokens, sequence.Scope), context.SavedBytes(sequence.Id, StatePart.Checkpoint));
         if (store!.TryUse(block, store.NewUse()) || block.RamBytes + bytes > store.Room.Checkpoints)
             return;
+        if (sequence.Scope.IsBackground && !store.HasSpareRoom(block.RamBytes + bytes))
+            return;
         store.Trim(coming: block.RamBytes + bytes);
         try
         {

@@ -9,7 +9,7 @@ namespace Mesh.Inference.Decoding;
 /// above all. Every decode looks over all cells up to the last in use, so what finished sessions hold goes out of them (<see cref="BlockStore"/>) as soon as others work, and comes back for a prompt
 /// that begins like it. Used by the loop's thread only.
 /// </summary>
-internal sealed class SequenceTable : IDisposable
+internal sealed partial class SequenceTable : IDisposable
 {
     /// <summary>llama.cpp looks over cells in blocks of so many.</summary>
     private const int WorthClearing = 256;
@@ -79,7 +79,8 @@ internal sealed class SequenceTable : IDisposable
         if (Loader is null)
             return true;
         // The step of a session that has ended may still be under way.
-        if (work.DiskWait is null && Array.TrueForAll(_sequences, IsFinished) && _context.Growth.IsInTheWayOf(work.Request.TokenCount))
+        if (work.DiskWait is null && Array.TrueForAll(_sequences, IsFinished) && _context.Growth.IsInTheWayOf(work.Request.TokenCount)
+            && !work.Request.Scope.IsSpare && !(work.Request.Scope.IsBackground && TryReserveSpare(Unread(work.Request))))
             Reset(work.Request.TokenCount);
         return !Loader.Waits(work, BestSequence(work.Request).Match.Saved);
     }
@@ -90,10 +91,10 @@ internal sealed class SequenceTable : IDisposable
     /// </summary>
     public Sequence? Allocate(StepRequest prompt, DiskWait? wait = null)
     {
-        if (_sessions.Count == _context.Sequences && _context.Growth.MoreSequences() == _context.Sequences)
+        if (!prompt.Scope.IsSpare && _sessions.Count == _context.Sequences && _context.Growth.MoreSequences() == _context.Sequences)
             DropAbandoned();
         var common = 0;
-        var sequence = Loader is null ? Free() : Begin(prompt, wait, out common);
+        var sequence = Loader is null ? Free(default) : Begin(prompt, wait, out common);
         if (sequence is null)
             return null;
         (sequence.Session, sequence.PromptLength, sequence.Common) = (prompt.Session, prompt.TokenCount, common);
@@ -111,7 +112,7 @@ internal sealed class SequenceTable : IDisposable
         (sequence.Session, sequence.HasDrafts) = (default, false);
         Volatile.Write(ref _active, _sessions.Count);
         // Where nobody else works its cells cost nothing, and the next turn of a chat goes on right there.
-        if (_sessions.Count > 0 && SharesPrefixes)
+        if (SharesPrefixes && !sequence.Scope.IsBackground && Array.Exists(_sequences, IsPersonAtWork))
             PutAside(except: null, WorthClearing);
         Saving?.OnSessionEnded();
         Ended?.Invoke(sequence);
@@ -120,13 +121,12 @@ internal sealed class SequenceTable : IDisposable
     /// <summary>Makes room for tokens to come.</summary>
     public void Reserve(int tokens)
     {
-        foreach (var sequence in _sequences)
-            tokens += sequence.Length;
-        if (tokens > _context.Cells)
-            Grow(_context.Growth.CellsFor(tokens), _context.Sequences);
+        if (CellsNeeded(tokens) is var cells && cells > _context.Cells)
+            Grow(_context.Growth.CellsFor(cells), _context.Sequences);
     }
 
     /// <summary>Frees the cells of the least recently used sequence that nobody works on: finished ones first, then waiting sessions, which must catch up later.</summary>
+    /// <remarks>Background work goes before both.</remarks>
     public bool Evict()
     {
         Sequence? victim = null;
@@ -138,7 +138,7 @@ internal sealed class SequenceTable : IDisposable
         Empty(victim);
         return true;
 
-        static (bool, long) Rank(Sequence s) => (s.Session.Value != 0, s.LastUse);
+        static (bool, bool, long) Rank(Sequence s) => (!s.Scope.IsBackground, s.Session.Value != 0, s.LastUse);
     }
 
     /// <inheritdoc cref="Rewinder.PinDraftWindows"/>
@@ -210,7 +210,8 @@ internal sealed class SequenceTable : IDisposable
         common = Math.Max(match.Common, stored.Match.Common);
         if (state is not null)
             source = null;
-        PutAside(except: source, WorthClearing);
+        if (!prompt.Scope.IsBackground)
+            PutAside(except: source, WorthClearing);
         if (source is not null && IsFinished(source))
         {
             // Nobody's any more: it is taken over. Where the next turn has the answer in another form, nobody will ask for the old one.
@@ -220,7 +221,7 @@ internal sealed class SequenceTable : IDisposable
                 _saver!.Save(source, maySpoil: false);
             return source;
         }
-        if (Free() is not { } sequence)
+        if (Free(prompt.Scope) is not { } sequence)
             return null;
         if (source is not null)
             Rewinder.Copy(source, sequence);
@@ -243,46 +244,6 @@ internal sealed class SequenceTable : IDisposable
 
         // Shared cells count twice here, so there may be room even if not.
         bool HasRoom() => _sequences.Sum(other => other.Length) + text.Length <= _context.Cells;
-    }
-
-    /// <summary>Takes what finished sessions hold out of the cells, if it is at least so many tokens.</summary>
-    private void PutAside(Sequence? except, int least)
-    {
-        var held = 0;
-        foreach (var sequence in _sequences)
-            held += IsFinished(sequence) && sequence != except ? sequence.Length : 0;
-        if (held < least)
-            return;
-        foreach (var sequence in _sequences)
-            if (sequence != except && IsFinished(sequence))
-                Empty(sequence);
-    }
-
-    private void Empty(Sequence sequence)
-    {
-        if (sequence.Length == 0)
-            return;
-        Rewinder.DropDrafts(sequence);
-        _saver?.Save(sequence, maySpoil: true);
-        Rewinder.Clear(sequence);
-    }
-
-    private static bool IsFinished(Sequence sequence) => sequence is { Session.Value: 0, IsBusy: false };
-
-    /// <summary>The sequence that nobody has had for longest, emptied.</summary>
-    private Sequence? Free()
-    {
-        Sequence? oldest = null;
-        foreach (var sequence in _sequences.AsSpan(0, _context.Sequences))
-            if (IsFinished(sequence) && (oldest is null || Key(sequence) < Key(oldest)))
-                oldest = sequence;
-        if (oldest is null)
-            return Grow(_context.Cells, _context.Growth.MoreSequences()) ? Free() : null;
-        Empty(oldest);
-        (oldest.PromptLength, oldest.Scope) = (0, default);
-        return oldest;
-
-        static long Key(Sequence s) => s.Length == 0 ? -1 : s.LastUse;
     }
 
     /// <returns>The one that saves a prompt the most decodes and how many, and the most tokens that any has in common with it.</returns>

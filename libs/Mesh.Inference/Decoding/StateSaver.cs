@@ -24,6 +24,8 @@ internal sealed class StateSaver(DecodeContext context, BlockStore store, Sequen
 
     private void Save(Sequence sequence, int length, bool maySpoil)
     {
+        if (sequence.Scope.IsBackground)
+            return;
         var text = sequence.Tokens[..ImageCells.WholeLength(sequence.Tokens[..length])];
         var publicLength = ImageCells.WholeLength(text[..Math.Min(text.Length, sequence.Scope.PublicLength)]);
         var use = store.NewUse(publicLength >= BlockStore.MinTokens, time.GetElapsedTime(sequence.LastUseTime));

@@ -207,6 +207,7 @@ internal sealed partial class BlockStore(UInt128 model, MemoryKind memory, TimeP
         var room = Room;
         lock (_gate)
         {
+            TrimBackground(room, coming);
             if (!TryTrim(_checkpoints, ref _checkpointBytes, room.Checkpoints - coming, keepsUnwritten))
                 return false;
             var left = Math.Min(room.Conversations + _longestCopy, room.Total - _checkpointBytes - coming);
