@@ -38,6 +38,9 @@ internal sealed class ModelClaim(
 
     public TimeSpan? KeepAlive => keepAlive;
 
+    /// <inheritdoc cref="Demand.SpareOnly"/>
+    public bool SpareOnly { get; init; }
+
     /// <inheritdoc cref="ModelLease.Advice"/>
     public MakerAdvice? Advice => FileNames.AdviceFor(Members, experts);
 
@@ -69,7 +72,7 @@ internal sealed class ModelClaim(
         Choice = chooser.Draw(Choice, prompt, named, readers, key, random, unloaded.Add);
         Members = Residency.Fitting(Choice.Members, 0);
         // They get their turn later, if there is room for them.
-        foreach (var expert in unloaded.Take(keepAlive == TimeSpan.Zero ? 0 : readers))
+        foreach (var expert in unloaded.Take(keepAlive == TimeSpan.Zero || SpareOnly ? 0 : readers))
             residency.Preload(expert, evicts: false);
     }
 
@@ -194,7 +197,7 @@ internal sealed class ModelClaim(
         return true;
     }
 
-    private Demand DemandOf(long tokens) => new(tokens, HasImages: _replicas.Projector is not null);
+    private Demand DemandOf(long tokens) => new(tokens, HasImages: _replicas.Projector is not null) { SpareOnly = SpareOnly };
 
     /// <summary>An ensemble waits in its token loop instead, and only if it has no other member.</summary>
     /// <returns>False: no worker has come in time.</returns>
@@ -228,6 +231,8 @@ internal sealed class ModelClaim(
         if (joined.Count > 0)
             _ofJoined = residency.Hold(joined, DemandOf(tokens), keepAlive, _ofJoined);
         var hold = _hold = residency.Hold(best.Select(e => e.Id).Except(joined), DemandOf(tokens), keepAlive, _hold);
+        if (SpareOnly && (!hold.IsGranted || _ofJoined is { IsGranted: false }))
+            throw ApiErrors.NoRoom();
         // A spare may have the very memory that this request waits for.
         if (!hold.IsGranted)
             ReleaseSpares();
@@ -245,7 +250,7 @@ internal sealed class ModelClaim(
         foreach (var spare in spares)
             if (spare.State == ExpertState.Ready)
                 HoldAtOnce(spare.Id);
-            else if (spare.State == ExpertState.Unloaded && keepAlive != TimeSpan.Zero)
+            else if (spare.State == ExpertState.Unloaded && keepAlive != TimeSpan.Zero && !SpareOnly)
                 residency.Preload(spare.Id, evicts: false);
     }
 

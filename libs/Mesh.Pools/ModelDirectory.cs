@@ -34,6 +34,9 @@ public readonly record struct ModelNeeds(ModelUse Use, IReadOnlyList<string>? Ex
 
     /// <summary>The request chooses a gate, so every expert of the default family takes part.</summary>
     public bool ChoosesGate { get; init; }
+
+    /// <inheritdoc cref="Demand.SpareOnly"/>
+    public bool SpareOnly { get; init; }
 }
 
 /// <summary>All models that clients can name: the default ensemble, the ensembles of the catalogue, and each expert. Safe for concurrent use.</summary>
@@ -181,7 +184,7 @@ public sealed class ModelDirectory(
             (chooser, choice) = seeing;
         if (choice.Tag is { } tag && needs.Use != ModelUse.Inspect)
             _lastTags[choice.Members[0].Id] = tag.Names[0];
-        var claim = new ModelClaim(choice, chooser, needs.KeepAlive, experts, rules, residency, _loading, Random);
+        var claim = new ModelClaim(choice, chooser, needs.KeepAlive, experts, rules, residency, _loading, Random) { SpareOnly = needs.SpareOnly };
         try
         {
             if (!needs.Waits && claim.IsLoading)

@@ -32,6 +32,7 @@ internal sealed class AnswerPlanner(ModelDirectory models, IRoutingFilter[] filt
         var needs = new ModelNeeds(ModelUse.Write, handedOver?.Experts ?? settings.Ensemble?.Experts, KeepAlive: settings.KeepAlive)
         {
             OwnMachines = settings.Ensemble is { OwnMachines: true },
+            SpareOnly = settings.SpareOnly,
             ChoosesGate = settings.Ensemble is { } own && (own.GateHash ?? own.Settings["gate"]) is not null,
             HasImages = images is not null && request.Input.Images.Any(),
             KeepsFamily = settings is { StopTokens.Count: > 0 } or { Sampling.LogitBias.Count: > 0 } || request.Input is AnswerInput.Chat { Before.Parts.Count: > 0 },

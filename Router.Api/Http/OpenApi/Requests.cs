@@ -67,6 +67,10 @@ public sealed record MeshRequest
     [JsonPropertyName("trace"), Description("Report each token's experts and weights.")] public bool? Trace { get; init; }
     [JsonPropertyName("background"), Description("Run as a background request: user requests go first, and it is left out of the traffic statistics.")]
     public bool? Background { get; init; }
+
+    [JsonPropertyName("spare_only")]
+    [Description("As background, but refused with no_room where it would push a model or a conversation out of memory.")]
+    public bool? SpareOnly { get; init; }
     [JsonPropertyName("learning"), DefaultValue(true), Description("If false, feedback does not affect this answer, and ratings of it are not used for learning.")]
     public bool? Learning { get; init; }
     [JsonPropertyName("memory"), DefaultValue(true), Description("If false, the answer uses no memories. The header `x-mesh-memory: off` does the same.")]

@@ -46,6 +46,10 @@ public static class ApiErrors
     public static ApiException NoExperts(string message) =>
         new(ErrorKind.Unavailable, message, code: NoneReady) { RetryAfter = TimeSpan.FromSeconds(5) };
 
+    /// <summary>For a request with <c>mesh.spare_only</c>.</summary>
+    public static ApiException NoRoom() =>
+        new(ErrorKind.Unavailable, "There is no spare memory beside the loaded models and their conversations.", code: "no_room");
+
     public static ApiException NoStore(string reason) =>
         new(ErrorKind.Unavailable, $"Nothing was changed. {reason}", code: "state_unavailable") { RetryAfter = TimeSpan.FromSeconds(5) };
 

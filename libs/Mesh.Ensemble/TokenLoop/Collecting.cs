@@ -1,5 +1,6 @@
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Images;
+using Mesh.Contracts.Requests;
 using Mesh.Contracts.Steps;
 using Mesh.Contracts.Streams;
 using Mesh.Ensemble.Mixing;
@@ -89,6 +90,9 @@ internal sealed partial class Collecting(
                 evidence.Observe(lane);
             return false;
         }
+        // It must not count as a failure of the replica, which would send people's conversations elsewhere.
+        if (reply.Status == StepStatus.Busy && request.Scope.IsSpare && !lane.Peer.IsUntrusted)
+            throw ApiErrors.NoRoom();
         var isBehind = reply.Status == StepStatus.NeedFrom && reply.NeedFrom >= 0 && reply.NeedFrom < request.Position;
         if (isBehind && lane.Miss(reply.NeedFrom))
             return true;

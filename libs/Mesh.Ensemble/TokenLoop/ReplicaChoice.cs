@@ -61,6 +61,9 @@ internal sealed class ReplicaChoice(EnsembleTokenLoop loop, SessionText text, in
     /// <summary>The replica has the text as it is now.</summary>
     public void Remember(ExpertPeer peer)
     {
+        // The list is bounded, and people's conversations must stay in it.
+        if (scope.IsBackground)
+            return;
         Span<ulong> marks = stackalloc ulong[PromptMarks.Max];
         peer.Load.Prompts.Add(marks[..PromptMarks.Write(text.Tokens, marks)]);
     }

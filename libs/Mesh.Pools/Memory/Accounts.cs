@@ -55,6 +55,14 @@ internal sealed class Accounts(TimeProvider time, TimerCallback onExpiry, Action
             Grant(hold);
     }
 
+    public void GrantIfFree(Hold hold)
+    {
+        foreach (var (account, budget, wanted) in NeedsOf(hold))
+            if (!account.HasSpareRoom(budget, wanted, hold.Demand))
+                return;
+        Grant(hold);
+    }
+
     public void Withdraw(Hold hold)
     {
         if (hold.IsWaiting)

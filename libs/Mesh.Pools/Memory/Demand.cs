@@ -5,5 +5,8 @@ namespace Mesh.Pools.Memory;
 /// <param name="HasImages">The expert will load its projector.</param>
 public readonly record struct Demand(long Tokens, bool HasImages)
 {
+    /// <summary>It gets free memory at once, or none. It changes neither the keep-alive nor the age of a model that people use.</summary>
+    public bool SpareOnly { get; init; }
+
     public static implicit operator Demand(long tokens) => new(tokens, HasImages: false);
 }

@@ -14,7 +14,8 @@ internal static class Eviction
     public static List<Resident> Choose(IReadOnlyList<Resident> staying, IReadOnlyList<Resident> wanted, Demand demand, long budget)
     {
         var victims = new List<Resident>();
-        foreach (var next in staying.OrderBy(wanted.Contains).ThenBy(r => r.IsHeld).ThenBy(r => !r.IsFurther).ThenBy(r => r.IsHeld ? 0 : r.IdleSince).ThenBy(r => r.LastTicket))
+        foreach (var next in staying.OrderBy(wanted.Contains).ThenBy(r => r.IsHeld).ThenBy(r => (!r.IsSpare, !r.IsFurther))
+            .ThenBy(r => r.IsHeld ? 0 : r.IdleSince).ThenBy(r => r.LastTicket))
         {
             if (Fits(victims))
                 break;

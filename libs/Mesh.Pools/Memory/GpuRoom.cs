@@ -29,8 +29,9 @@ internal sealed class GpuRoom(IEnumerable<Resident> machine, Resident[] wanted)
             return FitsWithout([.. _others.Where(r => r.IsIn && isIdle(r) && idleFor(r) > InUse)]) && LoadAgain();
         var coming = Footprint.Sum(wanted.Where(r => !r.IsIn).Select(r => r.WholeOnGpu));
         var victims = new List<Resident>();
-        foreach (var next in _others.Where(r => r.IsIn && isIdle(r)).OrderBy(r => !r.IsFurther).ThenBy(r => r.IdleSince).ThenBy(r => r.LastTicket))
-            if (!FitsOnceFree(victims) && (next.OnGpu.Bytes < MuchLarger * coming || idleFor(next) > InUse))
+        foreach (var next in _others.Where(r => r.IsIn && isIdle(r)).OrderBy(r => (!r.IsSpare, !r.IsFurther))
+            .ThenBy(r => r.IdleSince).ThenBy(r => r.LastTicket))
+            if (!FitsOnceFree(victims) && (next.IsSpare || next.OnGpu.Bytes < MuchLarger * coming || idleFor(next) > InUse))
                 victims.Add(next);
         Eviction.Spare(victims, FitsOnceFree);
         victims.ForEach(r => r.Leave());

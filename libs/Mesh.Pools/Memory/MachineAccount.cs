@@ -8,6 +8,9 @@ internal sealed class MachineAccount(string name, TimeProvider time, TimerCallba
     /// <summary>A timer takes 49 days at most, and waking early does no harm.</summary>
     private static readonly TimeSpan MaxSleep = TimeSpan.FromDays(1);
 
+    /// <summary>A KV cache grows by so many tokens at a time.</summary>
+    private const int CacheStep = 1024;
+
     private readonly List<Resident> _residents = [];
     private ITimer? _expiry;
 
@@ -43,6 +46,20 @@ internal sealed class MachineAccount(string name, TimeProvider time, TimerCallba
     /// <summary>Whether it can be loaded into free memory that nobody waits for. Idle further replicas give way to an expert's first one.</summary>
     public bool HasRoomFor(Resident resident) => Waiting.Count == 0 && Array.TrueForAll(
         BudgetsOver([resident.Machine!]), budget => BytesOn(budget, [resident], 0, other => !resident.IsFurther && other is { IsFurther: true, IsIdle: true }) <= budget.BudgetBytes);
+
+    /// <summary>Whether a request fits without any expert having to leave, now or once the caches have grown.</summary>
+    public bool HasSpareRoom(MachineMemory budget, Resident[] wanted, Demand demand)
+    {
+        if (Waiting.Count > 0 || Array.Exists(wanted, r => r.IsLeaving))
+            return false;
+        // A worker keeps a lone model within the budget by itself.
+        if (wanted.Length == 1 && Copies.Count == 0 && !_residents.Except(wanted).Any(r => r.TakesMemory))
+            return BytesOn(budget, wanted, demand) <= budget.BudgetBytes;
+        // Its tokens come on top of the conversations in the caches.
+        var growth = demand.Tokens == 0 ? 0 : wanted.Sum(r => (demand.Tokens + CacheStep) * r.Facts!.Model!.BytesPerToken);
+        return BytesOn(budget, wanted, demand with { Tokens = 0 }) + growth <= budget.BudgetBytes
+            && (Array.TrueForAll(wanted, r => r.IsIn || r.WholeOnGpu.Bytes == 0) || Gpus(wanted).FitsWhole);
+    }
 
     /// <summary>Whether the model fits beside those that the workers have now. Caches are left out: where a request alone is too large, the worker has the last word.</summary>
     public bool CanLoadNow(Resident resident) => Array.TrueForAll(BudgetsOver([resident.Machine!]), budget =>

@@ -64,7 +64,10 @@ public sealed class Residency : IDisposable
             // Where the first replica is asked for too, it has the first right to free memory.
             var held = asked.FindAll(r => !r.IsFurther || r.IsIn || !asked.Exists(first => first.Id == r.Expert));
             var hold = new Hold(this, earlier?.Ticket ?? ++LastTicket, held, demand, keepAlive);
-            _accounts.Enqueue(hold);
+            if (demand.SpareOnly)
+                _accounts.GrantIfFree(hold);
+            else
+                _accounts.Enqueue(hold);
             Settle();
             return hold;
         }
@@ -243,7 +246,7 @@ public sealed class Residency : IDisposable
     /// <summary>A request for one replica counts as a use of all, so they come and go together.</summary>
     private void OnGranted(Hold hold)
     {
-        if (_further.Count == 0)
+        if (_further.Count == 0 || hold.Demand.SpareOnly)
             return;
         foreach (var replica in hold.Experts.DistinctBy(r => r.Expert).SelectMany(ReplicasBeside).Where(r => !r.IsHeld))
             if (replica.IsIn || (replica.KeepAliveAfter(hold) != TimeSpan.Zero && TryEnter(replica)))

@@ -103,6 +103,9 @@ public sealed class Resident : IDisposable
 
     internal bool IsReady { get; private set; }
 
+    /// <summary>It was loaded for work in spare memory, and nobody else has asked for it since. It is the first to make room.</summary>
+    internal bool IsSpare { get; private set; }
+
     internal int Holds { get; private set; }
 
     /// <summary>Of the newest request that got it. An expert that takes no new requests therefore stays the oldest.</summary>
@@ -172,13 +175,17 @@ public sealed class Resident : IDisposable
 
     internal void Grant(Hold hold)
     {
+        IsSpare = hold.Demand.SpareOnly && (IsSpare || !IsIn);
         Enter();
-        (Holds, Tokens, LastTicket, AskedKeepAlive) = (Holds + 1, Tokens + hold.Demand.Tokens, Math.Max(LastTicket, hold.Ticket), hold.KeepAlive);
+        (Holds, Tokens) = (Holds + 1, Tokens + hold.Demand.Tokens);
+        if (CountsAsUse(hold))
+            (LastTicket, AskedKeepAlive) = (Math.Max(LastTicket, hold.Ticket), hold.KeepAlive);
         PeakTokens = Math.Max(PeakTokens, Tokens);
         HadImages |= hold.Demand.HasImages;
     }
 
-    internal void Release(Hold hold) => (Holds, Tokens, IdleSince) = (Holds - 1, Tokens - hold.Demand.Tokens, _residency.Now);
+    internal void Release(Hold hold) =>
+        (Holds, Tokens, IdleSince) = (Holds - 1, Tokens - hold.Demand.Tokens, CountsAsUse(hold) ? _residency.Now : IdleSince);
 
     /// <summary>Another replica of its expert got the request.</summary>
     internal void Renew(Hold hold) => (AskedKeepAlive, IdleSince) = (hold.KeepAlive, _residency.Now);
@@ -211,6 +218,8 @@ public sealed class Resident : IDisposable
             PeakTokens = 0;
     }
 
+    private bool CountsAsUse(Hold hold) => IsSpare || !hold.Demand.SpareOnly;
+
     private TimeSpan? KeepAliveBy(TimeSpan? asked) => (asked ?? _keepAlive ?? Facts?.KeepAlive) is { Ticks: >= 0 } time ? time : null;
 
     private void Become(WantedState wanted)
@@ -218,6 +227,7 @@ public sealed class Resident : IDisposable
         if (_wanted == wanted)
             return;
         _wanted = wanted;
+        IsSpare &= IsIn;
         if (wanted == WantedState.Unloaded)
             (PeakTokens, AskedKeepAlive, IsReady, WasReady, HadImages) = (0, null, false, false, false);
         _residency.OnChanged(this);

@@ -35,6 +35,9 @@ public sealed record CompletionSettings
     /// <inheritdoc cref="Mesh.Pools.ModelNeeds.KeepAlive"/>
     public TimeSpan? KeepAlive { get; init; }
 
+    /// <summary>Background work that is refused where it would push a model or a conversation out of memory.</summary>
+    public bool SpareOnly { get; init; }
+
     public bool Stream { get; init; }
     public bool IncludeUsage { get; init; }
 

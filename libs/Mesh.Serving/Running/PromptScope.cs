@@ -9,7 +9,11 @@ namespace Mesh.Serving.Running;
 /// <summary>Finds the token at which a prompt becomes private. Only the model's template knows where a turn begins, so the public start is written too.</summary>
 internal static class PromptScope
 {
-    public static CacheScope Of(AnswerRun run, ReadOnlySpan<int> prompt) => run.Plan.Request switch
+    public static CacheScope Of(AnswerRun run, ReadOnlySpan<int> prompt) => run.Plan.Settings.Kind == RequestKind.Background
+        ? OfCaller(run, prompt).InBackground(run.Plan.Settings.SpareOnly)
+        : OfCaller(run, prompt);
+
+    private static CacheScope OfCaller(AnswerRun run, ReadOnlySpan<int> prompt) => run.Plan.Request switch
     {
         // The answer itself is the owner, so only its own choices and parts share.
         { Settings.Caching: PromptCaching.Off } => new(run.Plan.Id.Aggregate(PromptMarks.Empty, (hash, c) => PromptMarks.Add(hash, c)) | 1, 0),

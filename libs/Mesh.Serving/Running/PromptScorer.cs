@@ -68,6 +68,8 @@ internal sealed class PromptScorer(TimeProvider time, Action<ExpertPeer>? onAske
         {
             using (peer.Load.Begin(time))
                 await peer.Channel.StepAsync(request, reply, cancellationToken);
+            if (reply.Status == StepStatus.Busy && scope.IsSpare && !peer.IsUntrusted)
+                throw ApiErrors.NoRoom();
             return reply.Status == StepStatus.Ok && reply.ScoreCount == request.Scores && AnswerCheck.Fault(request, reply, peer.Card.VocabularySize) is null ? reply.Scores.ToArray() : null;
         }
         catch (Exception e) when (e is ExpertUnreachableException or OperationCanceledException)
