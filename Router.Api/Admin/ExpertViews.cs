@@ -90,6 +90,7 @@ internal sealed class ExpertViews(ExpertDirectory experts, ModelDirectory models
             OnServer = spec is { Source.IsOnServer: true } ? (spec.ListedBy ?? spec.Id).Value : null,
             Bundled = Path.GetDirectoryName(spec?.ModelPath) == Installation.Models || experts.Now.Wanted.Bundled.Contains(expert),
             Unlisted = experts.IsUnlisted(status.Id),
+            Untrusted = experts.IsUntrusted(status.Id),
             Notes = [.. ModelNotes.All(status.Model, experts.TagsOf(status.Id)), .. ExampleNotesOf(status)],
             ExampleCount = experts.ExamplesOf(status.Id).Count,
             Machine = MachineOf(status.Id),

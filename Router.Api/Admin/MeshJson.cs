@@ -42,6 +42,9 @@ public sealed record ExpertView(
     [Description("It is a bundled model, and a model of the user's has taken its place. It still answers under its name.")]
     public bool Unlisted { get; init; }
 
+    [Description("It runs on an untrusted machine.")]
+    public bool Untrusted { get; init; }
+
     [Description("Where its model does not answer as one may expect: it has no chat template, or a part of its Modelfile does not apply.")]
     public IReadOnlyList<string> Notes { get; init; } = [];
 
@@ -155,6 +158,9 @@ public sealed record ModelView(
     [Description("It drafts tokens with its own head (multi-token prediction).")]
     public bool HasDraftHead { get; init; }
 
+    [Description("Its chat template or its server takes tools.")]
+    public bool CallsTools { get; init; }
+
     internal static ModelView Of(ModelCard card, ExpertSpeed? speed) => new(
         card.Name, card.TokenizerFingerprint, card.VocabularySize, card.ContextLength, card.Parameters, card.IsSplit ? card.WholeBytes : card.MemoryBytes,
         speed?.TokensPerSecond ?? card.TokensPerSecond, speed?.PromptTokensPerSecond ?? card.PromptTokensPerSecond, speed?.Threads ?? card.Threads, card.Description)
@@ -163,6 +169,7 @@ public sealed record ModelView(
         Architecture = card.Weights?.Architecture,
         Quantization = card.Weights?.Quantization,
         FileBytes = card.Weights?.Bytes,
+        CallsTools = card.Details?.CallsTools == true,
         HasDraftHead = card.HasDraftHead,
         Projector = card.Projector,
         ProjectorRefusal = card.ProjectorRefusal is { } why ? ModelOrigin.WithoutFolders(why) : null,
