@@ -18,8 +18,9 @@ public sealed class MeshAnswerException(HttpStatusCode status, string? code, str
     /// <summary>When it is worth asking again, as the answer says; null: it says nothing.</summary>
     public TimeSpan? RetryAfter { get; init; }
 
-    /// <summary>The mesh is busy or not there yet, which passes; a halt ends when people say so.</summary>
-    public bool Passes => Status is HttpStatusCode.TooManyRequests or HttpStatusCode.ServiceUnavailable && Code != MeshClient.Halted;
+    /// <summary>The mesh is busy or not there yet, which passes; a halt ends when people say so, and room may stay short.</summary>
+    public bool Passes => Status is HttpStatusCode.TooManyRequests or HttpStatusCode.ServiceUnavailable
+        && Code is not (MeshClient.Halted or MeshClient.NoRoom);
 
     /// <summary>It is of no use to ask the same again.</summary>
     public bool IsFinal => (int)Status is >= 400 and < 500 && Status is not (HttpStatusCode.TooManyRequests or HttpStatusCode.RequestTimeout);
@@ -28,7 +29,7 @@ public sealed class MeshAnswerException(HttpStatusCode status, string? code, str
 /// <summary>The router's API and what it passes on, as this agent's own key may ask it. Answers are bounded, every call has a deadline; what passes is asked again until a second such deadline.</summary>
 internal sealed class MeshClient(IHttpClientFactory clients, AgentKeys keys, TimeProvider time)
 {
-    public const string Client = "mesh", Halted = "mesh_halted";
+    public const string Client = "mesh", Halted = "mesh_halted", NoRoom = "no_room";
     public const int MostBytes = 8 << 20;
     private const int MostMessage = 500;
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30), Pause = TimeSpan.FromSeconds(2);

@@ -3,6 +3,7 @@ using Mesh.Workflows;
 using Mesh.Workflows.Hosting;
 using Microsoft.Extensions.Options;
 using SelfPrompt.Agent.Api;
+using SelfPrompt.Agent.Asking;
 using SelfPrompt.Agent.Client;
 using SelfPrompt.Agent.Json;
 using SelfPrompt.Agent.Observing;
@@ -42,9 +43,10 @@ internal static class AgentServices
 #pragma warning disable EXTEXP0001
         services.AddHttpClient(MeshClient.Client).ConfigureHttpClient(Reach).RemoveAllResilienceHandlers();
         services.AddTransient<BackgroundHandler>();
-        services.AddHttpClient(ModelKernels.Own).ConfigureHttpClient(client => client.Timeout = MeshClient.LongPatience).AddHttpMessageHandler<BackgroundHandler>().RemoveAllResilienceHandlers();
-        services.AddHttpClient(ModelKernels.Other).ConfigureHttpClient(client => client.Timeout = MeshClient.LongPatience).RemoveAllResilienceHandlers();
+        services.AddHttpClient(ModelKernels.Own).AddHttpMessageHandler<BackgroundHandler>().RemoveAllResilienceHandlers();
+        services.AddHttpClient(ModelKernels.Other).RemoveAllResilienceHandlers();
 #pragma warning restore EXTEXP0001
+        services.AddQuestions();
         services.AddProblemDetails(BadRequests.NameBodyLimit).AddExceptionHandler<AgentRefusals>();
         services.Configure<RouteHandlerOptions>(routes => routes.ThrowOnBadRequest = true);   // else the answer does not say why
         services.ConfigureHttpJsonOptions(json => AgentJson.Shape(json.SerializerOptions));
@@ -63,6 +65,7 @@ internal static class AgentServices
         app.UseStatusCodePages();
         app.UseCallerCheck();
         app.MapRuns();
+        app.MapQuestions();
     }
 
     private static void Reach(IServiceProvider provider, HttpClient client)

@@ -8,6 +8,8 @@ internal static class ToolTable
     public const string ReadMesh = "read_mesh", ReadFindings = "read_findings", ChooseFinding = "choose_finding";
     public const string ScoreText = "score_text", AskMesh = "ask_mesh", KeepArtifact = "keep_artifact", ReadArtifact = "read_artifact";
     public const string SubmitProposal = "submit_proposal", ApplyFinding = "apply_finding";
+    public const string AskModel = "ask_model", Causes = "causes", Requests = "requests", Usage = "usage";
+    public const string Machines = "machines", Proposals = "proposals", QueueTask = "queue_task";
 
     private static readonly Dictionary<string, Tier> Tiers = new(StringComparer.Ordinal)
     {
@@ -15,6 +17,13 @@ internal static class ToolTable
         [ReadFindings] = Tier.ReadOnly,
         [ReadArtifact] = Tier.ReadOnly,
         [ChooseFinding] = Tier.ReadOnly,   // asks the model; its answer is data
+        [AskModel] = Tier.ReadOnly,
+        [Causes] = Tier.ReadOnly,
+        [Requests] = Tier.ReadOnly,
+        [Usage] = Tier.ReadOnly,
+        [Machines] = Tier.ReadOnly,
+        [Proposals] = Tier.ReadOnly,
+        [QueueTask] = Tier.SandboxTest,   // a run only tests and proposes
         [ScoreText] = Tier.SandboxTest,
         [AskMesh] = Tier.SandboxTest,
         [KeepArtifact] = Tier.SandboxTest,

@@ -10,7 +10,8 @@ internal sealed class BackgroundHandler : DelegatingHandler
     {
         if (request.Content?.Headers.ContentType?.MediaType == "application/json" && JsonNode.Parse(await request.Content.ReadAsByteArrayAsync(cancellationToken)) is JsonObject body)
         {
-            body["mesh"] = new JsonObject { ["background"] = true };
+            var mesh = body["mesh"] ??= new JsonObject();
+            (mesh["background"], mesh["spare_only"]) = (true, true);
             request.Content = new ByteArrayContent(JsonSerializer.SerializeToUtf8Bytes(body)) { Headers = { ContentType = new("application/json") } };
         }
         return await base.SendAsync(request, cancellationToken);

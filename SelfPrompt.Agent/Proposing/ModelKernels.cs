@@ -27,16 +27,22 @@ internal sealed class ModelKernels(IOptions<SelfPromptOptions> options, IHttpCli
 
     public bool Writes => options.Value.Writes ?? options.Value.Endpoint.Length > 0;
 
-    public Kernel Make(IReadOnlyList<Finding> findings, ToolGate gate)
+    public Kernel Make(IReadOnlyList<Finding> findings, ToolGate gate) =>
+        Make(options.Value.Model, UsesTools ? MeshTools.Plugin(findings, gate, mesh) : null, gate, MeshClient.LongPatience);
+
+    /// <param name="timeout">Of one answer of the model.</param>
+    public Kernel Make(string model, KernelPlugin? tools, ToolGate gate, TimeSpan timeout)
     {
         var isOwn = options.Value.Endpoint.Length == 0;
         var endpoint = isOwn ? new Uri(new Uri(options.Value.Router), "/v1") : new Uri(options.Value.Endpoint);
         var key = isOwn ? keys.ApiKey : options.Value.ApiKey;
+        var client = clients.CreateClient(isOwn ? Own : Other);
+        client.Timeout = timeout;
         var builder = Kernel.CreateBuilder();
-        builder.AddOpenAIChatCompletion(options.Value.Model, endpoint, key is { Length: > 0 } ? key : "none", httpClient: clients.CreateClient(isOwn ? Own : Other));
+        builder.AddOpenAIChatCompletion(model, endpoint, key is { Length: > 0 } ? key : "none", httpClient: client);
         var kernel = builder.Build();
-        if (UsesTools)
-            kernel.Plugins.Add(MeshTools.Plugin(findings, gate, mesh));
+        if (tools is not null)
+            kernel.Plugins.Add(tools);
         var policy = new PolicyFilter(gate);
         kernel.FunctionInvocationFilters.Add(policy);
         kernel.AutoFunctionInvocationFilters.Add(policy);

@@ -73,7 +73,8 @@ internal sealed class RouterSandbox(MeshClient mesh, ToolGate gate, PoolScope? s
         {
             return await mesh.PostAsync(path, request, cancellationToken, isOfOneExpert ? NoExperts : null);
         }
-        catch (MeshAnswerException refused) when ((refused.IsFinal && refused.Status is not (HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden)) || (isOfOneExpert && refused.Code == NoExperts))
+        catch (MeshAnswerException refused) when ((refused.IsFinal && refused.Status is not (HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden))
+            || (isOfOneExpert && refused.Code is NoExperts or MeshClient.NoRoom))
         {
             return null;
         }
@@ -82,7 +83,7 @@ internal sealed class RouterSandbox(MeshClient mesh, ToolGate gate, PoolScope? s
     private JsonObject Mesh(JsonElement? settings, string? expert, bool trace = false)
     {
         var mesh = settings is { ValueKind: JsonValueKind.Object } given ? JsonObject.Create(given)! : [];
-        mesh["background"] = true;
+        (mesh["background"], mesh["spare_only"]) = (true, true);
         if (expert is null && scope?.Experts is { } loaded)
             mesh["experts"] ??= JsonSerializer.SerializeToNode(loaded);
         if (trace)

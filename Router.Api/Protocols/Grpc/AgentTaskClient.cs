@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Mesh.Contracts.Records;
 using Router.Api.Http.Apps;
 
 namespace Router.Api.Protocols.Grpc;
@@ -8,39 +9,79 @@ internal sealed class AgentTaskClient(MeshApps apps, TimeProvider time)
 {
     public const int MostKindCharacters = 64;
     private const int MostPreview = 200;
-    private const int MostAnswerBytes = 64 << 10;
+    private const int MostAnswerBytes = 1 << 20;
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(15);
 
     /// <summary>What the agent says of it: the beginning of its prompt, or why it does not take it.</summary>
-    public async Task<(bool Accepted, string Preview)> SubmitAsync(string kind, CancellationToken cancellationToken)
+    public async Task<SubmitSelfTaskResponse> SubmitAsync(string kind, CancellationToken cancellationToken)
+    {
+        var (run, refusal) = await SendAsync(
+            HttpMethod.Post, "runs", JsonContent.Create(new { kind }), json => Text(json, "preview"), cancellationToken);
+        return new() { Accepted = run is not null, PromptPreview = Cut(run ?? refusal) };
+    }
+
+    /// <summary>Waits for the answer. The agent's budget bounds the wait, and a caller who leaves ends the question.</summary>
+    public async Task<SubmitSelfTaskResponse> AskAsync(QuestionRequest question, CancellationToken cancellationToken)
+    {
+        var content = JsonContent.Create(question, QuestionJson.Default.QuestionRequest);
+        var (view, refusal) = await SendAsync(HttpMethod.Post, "questions", content, Read, cancellationToken);
+        try
+        {
+            while (view is { IsOver: false })
+            {
+                var path = $"questions/{view.Id}?seen={view.Steps.Count}";
+                (view, refusal) = await SendAsync(HttpMethod.Get, path, null, Read, cancellationToken);
+            }
+        }
+        finally
+        {
+            if (view is { IsOver: false })
+                await SendAsync(HttpMethod.Delete, $"questions/{view.Id}", null, Read, CancellationToken.None);
+        }
+        return view is not { Error: null } ? new() { PromptPreview = Cut(view?.Error ?? refusal) } : new()
+        {
+            Accepted = true,
+            PromptPreview = Cut(question.Question),
+            Answer = view.ToText((question.LocalTime ?? time.GetLocalNow()).Offset),
+            Model = view.Model ?? "",
+            Runs = { view.Tasks.Select(task => task.Run) },
+        };
+
+        static QuestionView? Read(JsonElement json) => json.Deserialize(QuestionJson.Default.QuestionView);
+    }
+
+    private async Task<(T? Answer, string Refusal)> SendAsync<T>(
+        HttpMethod method, string path, HttpContent? content, Func<JsonElement, T?> read, CancellationToken cancellationToken)
+        where T : class
     {
         using var deadline = new CancellationTokenSource(Limit, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
         try
         {
-            using var request = new HttpRequestMessage(HttpMethod.Post, $"{MeshApp.SelfPrompt.Address}/selfprompt/runs") { Content = JsonContent.Create(new { kind }) };
+            using var request = new HttpRequestMessage(method, $"{MeshApp.SelfPrompt.Address}/selfprompt/{path}") { Content = content };
             using var response = await apps.Client.SendAsync(request, either.Token);
             await response.Content.LoadIntoBufferAsync(MostAnswerBytes, either.Token);
             if (await SidecarError.IsAsync(response, either.Token))
-                return (false, MeshApp.SelfPrompt.AwayMessage);
-            using var document = JsonDocument.Parse(await response.Content.ReadAsByteArrayAsync(either.Token));
+                return (null, MeshApp.SelfPrompt.AwayMessage);
+            var json = JsonElement.Parse(await response.Content.ReadAsByteArrayAsync(either.Token));
             return response.IsSuccessStatusCode
-                ? (true, Text(document.RootElement, "preview"))
-                : (false, Text(document.RootElement, "detail") is { Length: > 0 } detail ? detail : Text(document.RootElement, "title"));
+                ? (read(json), "")
+                : (null, Text(json, "detail") is { Length: > 0 } detail ? detail : Text(json, "title"));
         }
         catch (JsonException)
         {
-            return (false, "The self-improvement agent returned an invalid response.");
+            return (null, "The self-improvement agent returned an invalid response.");
         }
         catch (Exception fault) when (fault is HttpRequestException or OperationCanceledException && !cancellationToken.IsCancellationRequested)
         {
-            return (false, MeshApp.SelfPrompt.AwayMessage);
+            return (null, MeshApp.SelfPrompt.AwayMessage);
         }
     }
 
-    private static string Text(JsonElement answer, string field)
-    {
-        var text = answer.ValueKind == JsonValueKind.Object && answer.TryGetProperty(field, out var value) && value.ValueKind == JsonValueKind.String ? value.GetString()! : "";
-        return text.Length <= MostPreview ? text : text[..(char.IsHighSurrogate(text[MostPreview - 1]) ? MostPreview - 1 : MostPreview)];
-    }
+    private static string Text(JsonElement answer, string field) =>
+        answer.ValueKind == JsonValueKind.Object && answer.TryGetProperty(field, out var value) && value.ValueKind == JsonValueKind.String
+            ? value.GetString()! : "";
+
+    private static string Cut(string text) =>
+        text.Length <= MostPreview ? text : text[..(char.IsHighSurrogate(text[MostPreview - 1]) ? MostPreview - 1 : MostPreview)];
 }

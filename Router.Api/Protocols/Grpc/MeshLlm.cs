@@ -1,6 +1,8 @@
+using System.Globalization;
 using System.Text;
 using Grpc.Core;
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Records;
 using Mesh.Contracts.Requests;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Http;
@@ -55,13 +57,15 @@ internal sealed class MeshLlm(ExpertDirectory experts, IMeshNode node, MeshHalt 
     [AdminOnly]
     public override async Task<SubmitSelfTaskResponse> SubmitSelfTask(SubmitSelfTaskRequest request, ServerCallContext context)
     {
-        if (request.TaskType.Length is 0 or > AgentTaskClient.MostKindCharacters)
+        var question = request.Question.Length > 0 ? QuestionOf(request) : null;
+        if (question is null && request.TaskType.Length is 0 or > AgentTaskClient.MostKindCharacters)
             throw Invalid($"task_type: expected 1 to {AgentTaskClient.MostKindCharacters} characters.");
         try
         {
             await ChangeGuard.CheckAsync(node, context.CancellationToken);
-            var (accepted, preview) = await tasks.SubmitAsync(request.TaskType, context.CancellationToken);
-            return new() { Accepted = accepted, PromptPreview = preview };
+            return question is null
+                ? await tasks.SubmitAsync(request.TaskType, context.CancellationToken)
+                : await tasks.AskAsync(question, context.CancellationToken);
         }
         catch (ApiException refused)
         {
@@ -90,6 +94,13 @@ internal sealed class MeshLlm(ExpertDirectory experts, IMeshNode node, MeshHalt 
             throw new RpcException(new(refused.Status == StatusCodes.Status403Forbidden ? StatusCode.PermissionDenied : StatusCode.Unavailable, $"{refused.Code}: {refused.Message}"));
         }
     }
+
+    private static QuestionRequest QuestionOf(SubmitSelfTaskRequest request) =>
+        request.TaskType.Length > 0 ? throw Invalid("Send either task_type or question.")
+        : !QuestionRequest.IsValid(request.Question) ? throw Invalid(QuestionRequest.Rule)
+        : request.LocalTime.Length == 0 ? new(request.Question)
+        : DateTimeOffset.TryParse(request.LocalTime, CultureInfo.InvariantCulture, out var time) ? new(request.Question, time)
+        : throw Invalid("local_time: expected a time such as 2030-01-31T09:30:00+01:00.");
 
     private static RpcException Invalid(string message) => new(new(StatusCode.InvalidArgument, message));
 }

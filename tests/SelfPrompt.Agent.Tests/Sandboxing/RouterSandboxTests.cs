@@ -20,7 +20,7 @@ public sealed class RouterSandboxTests
         Assert.Null(await sandbox.AskAsync("🦄🦄🦄", 8, 1, null, default));
     }
 
-    [Theory, InlineData(404, "model_not_found"), InlineData(503, "no_experts")]
+    [Theory, InlineData(404, "model_not_found"), InlineData(503, "no_experts"), InlineData(503, MeshClient.NoRoom)]
     public async Task An_expert_that_is_away_has_no_scores_and_nobody_waits_for_it(int status, string code)
     {
         var router = new ScriptedRouter(_ => ScriptedRouter.Refusal((HttpStatusCode)status, code, retryAfter: 5));

@@ -4,6 +4,7 @@ import { get, words } from "../governance/api.js";
 import { $ } from "../page/dom.js";
 import { whileShown } from "../page/pages.js";
 import { showAgent, startBegin } from "./agent.js";
+import { startQuestion } from "./question.js";
 import { showReport, startReport } from "./report.js";
 import { showRuns } from "./runs.js";
 
@@ -12,7 +13,9 @@ let reported = "";   // the runs that the report was asked for
 
 export function startSelfPrompt() {
   startReport();
-  startBegin(whileShown("selfprompt", look));
+  const refresh = whileShown("selfprompt", look);
+  startBegin(refresh);
+  startQuestion(refresh);
 }
 
 async function look() {

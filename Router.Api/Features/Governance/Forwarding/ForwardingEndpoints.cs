@@ -25,6 +25,8 @@ internal static class ForwardingEndpoints
         Map("ledger", MeshApp.Governance, [.. Reading, .. Acting]);
         Map("selfprompt", MeshApp.SelfPrompt, Reading);
         Map("selfprompt", MeshApp.SelfPrompt, Acting).ForAdmins().WaitsForTheLease();
+        // An answer tells of everybody's requests.
+        Map("selfprompt/questions", MeshApp.SelfPrompt, Reading).ForAdmins();
         app.MapPost("/governance/halt", HaltAsync).ExcludeFromDescription();
 
         RouteHandlerBuilder Map(string area, MeshApp to, string[] methods) =>

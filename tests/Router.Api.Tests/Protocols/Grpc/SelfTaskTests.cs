@@ -3,6 +3,7 @@ using System.Net.Http.Json;
 using System.Text.Json;
 using Grpc.Core;
 using Grpc.Net.Client;
+using Mesh.Contracts.Records;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
@@ -108,6 +109,35 @@ public sealed class SelfTaskTests : IAsyncLifetime
         using var refused = await router.Client.PostAsJsonAsync("/selfprompt/runs", new { kind = "x" });
         Assert.Equal((HttpStatusCode.Conflict, "application/problem+json"), (refused.StatusCode, refused.Content.Headers.ContentType?.MediaType));
         Assert.Equal(["GET /selfprompt/runs?open=true ", "POST /selfprompt/runs {\"kind\":\"x\"}"], _asked);
+    }
+
+    [Fact]
+    public async Task A_question_waits_for_its_answer_and_ends_when_the_caller_leaves()
+    {
+        var open = new QuestionView("q", false, ["Asking."], []);
+        var done = open with { IsOver = true, Answer = "All is well.", Model = "qwen", Tasks = [new("r1", "waiting")] };
+        _answer = context => context.Response.WriteAsJsonAsync(_asked.Count < 3 ? open : done, QuestionJson.Default.QuestionView);
+        await using var router = await StartAsync();
+        using var channel = GrpcChannel.ForAddress(router.GrpcAddress);
+        var client = new MeshLlmService.MeshLlmServiceClient(channel);
+
+        var answer = await client.SubmitSelfTaskAsync(new() { Question = "Why?", LocalTime = "2030-01-31T09:30:00-05:00" });
+        Assert.Equal((true, "qwen", "r1"), (answer.Accepted, answer.Model, Assert.Single(answer.Runs)));
+        Assert.StartsWith("All is well.", answer.Answer);
+        Assert.Contains("09:30:00-05:00", _asked[0]);
+
+        using var leave = new CancellationTokenSource();
+        var deleted = new TaskCompletionSource();
+        _answer = async context =>
+        {
+            if (context.Request.Method == "GET")
+                await leave.CancelAsync();
+            if (context.Request.Method == "DELETE")
+                deleted.SetResult();
+            await context.Response.WriteAsJsonAsync(open, QuestionJson.Default.QuestionView);
+        };
+        using var left = client.SubmitSelfTaskAsync(new() { Question = "Why?" }, cancellationToken: leave.Token);
+        await deleted.Task.WaitAsync(TimeSpan.FromMinutes(1));
     }
 
     private static async Task<SubmitSelfTaskResponse> SubmitAsync(RouterHost router, string kind = "config_tuning")

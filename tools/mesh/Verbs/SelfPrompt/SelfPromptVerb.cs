@@ -15,7 +15,7 @@ internal static class SelfPromptVerb
 
     public static Command Create(Terminal terminal) => new("selfprompt", "Control the self-improvement agent.")
     {
-        Run(terminal), Status(terminal), Report(terminal),
+        AskVerb.Create(terminal), Run(terminal), Status(terminal), Report(terminal),
     };
 
     private static Verb Run(Terminal terminal)
