@@ -7,7 +7,7 @@ namespace SelfPrompt.Agent.Asking;
 /// <summary>Others choose the names of models, machines and keys, so a model sees only handles such as <c>model-A</c>.</summary>
 internal sealed partial class Handles
 {
-    private const int MaxText = 2000;
+    private const int MaxText = 2000, MinCutName = 32;
     private readonly Dictionary<string, Named> _names = [];
     private readonly Dictionary<Named, string> _handles = [];
 
@@ -36,8 +36,12 @@ internal sealed partial class Handles
     public bool IsUsed(string name) => _names.TryGetValue(Printable(name), out var named) && _handles.ContainsKey(named);
 
     /// <summary>For a text that code wrote. What it quotes is a name too, even if it is not known here.</summary>
-    public string Hide(string text) => Quoted().Replace(Replace(text, StringComparison.Ordinal),
-        quote => Find(quote.Groups[1].Value) is null ? Of("name", Reveal(quote.Groups[1].Value)) : quote.Groups[1].Value);
+    public string Hide(string text)
+    {
+        LearnCutNames(Printable(text));
+        return Quoted().Replace(Replace(text, StringComparison.Ordinal),
+            quote => Find(quote.Groups[1].Value) is null ? Of("name", Reveal(quote.Groups[1].Value)) : quote.Groups[1].Value);
+    }
 
     public string HideInQuestion(string text) =>
         RequestId().Replace(Replace(text, StringComparison.OrdinalIgnoreCase), id => Of("request", id.Value));
@@ -47,6 +51,15 @@ internal sealed partial class Handles
     /// <summary>The first handle that stands for nothing.</summary>
     public string? Unknown(string text) => Handle().Matches(text).Select(match => match.Value)
         .FirstOrDefault(handle => char.IsUpper(handle[^1]) && !handle.Contains(' ') && Find(handle) is null);
+
+    /// <summary>A text has only the start of a long name, and that may have quotation marks of its own.</summary>
+    private void LearnCutNames(string text)
+    {
+        foreach (var (name, named) in _names.Where(pair => pair.Key.Length > MinCutName).ToList())
+            for (var at = 0; (at = text.IndexOf(name[..MinCutName], at, StringComparison.Ordinal)) >= 0; at++)
+                if (text.AsSpan(at).CommonPrefixLength(name) is var length && text.AsSpan(at + length - 1) is ['\'', ..] or [_, '\'', ..])
+                    _names.TryAdd(name[..length], named);
+    }
 
     private string NameOf(string kind, string alias) => _names.TryGetValue(alias, out var named) && named.Kind == kind ? named.Name : alias;
 

@@ -29,8 +29,8 @@ internal sealed class MeshFacts(MeshClient mesh, DateTimeOffset now)
             Experts = (await mesh.GetAsync<ExpertList>("mesh/experts?limit=500&replicas=3", stop)).Experts,
             _machines = await mesh.GetAsync<MachineList>("mesh/machines?limit=1000", stop),
         };
-        foreach (var machine in facts._machines.Machines)
-            facts.Handles.Add("machine", machine.HostName, machine.Name);
+        foreach (var name in facts._machines.Machines.SelectMany(machine => new[] { machine.HostName, machine.Name }))
+            facts.Handles.Add("machine", name);
         foreach (var expert in facts.Experts)
             facts.Handles.Add("model", [expert.Name, expert.Id, .. expert.Aliases ?? []]);
         facts._days = (await facts.ListAsync("limit=200", stop)).Days;
@@ -113,7 +113,8 @@ internal sealed class MeshFacts(MeshClient mesh, DateTimeOffset now)
         {
             Handles.Add("model", replica.Expert, replica.Replica);
             Handles.Add("model", replica.EvictedBy);
-            Handles.Add("machine", replica.HostName, replica.Machine);
+            Handles.Add("machine", replica.HostName);
+            Handles.Add("machine", replica.Machine);
             foreach (var stage in replica.Stages ?? [])
                 Handles.Add("machine", stage.Machine);
         }
@@ -126,7 +127,7 @@ internal sealed class MeshFacts(MeshClient mesh, DateTimeOffset now)
 
     private string Describe(RequestRecord r) =>
         $"{Handles.Of("request", r.Id)} at {Local(r.At)}, {KeyOf(r.Key)}, {Handles.Of("model", r.Model)}"
-        + (r.Replicas is [var first, ..] ? $" on {Handles.Of("machine", first.Machine)}" : "")
+        + (r.Replicas is [var first, ..] ? $" on {Handles.Of("machine", first.HostName ?? first.Machine)}" : "")
         + Invariant($", {r.Outcome}: {r.Seconds:0.##} s (queue {r.QueueSeconds:0.##} s, loading {r.LoadSeconds:0.##} s, ")
         + Invariant($"reading {r.ReadSeconds:0.##} s, writing {r.WriteSeconds:0.##} s), ")
         + $"{r.PromptTokens} prompt tokens ({r.CachedTokens} cached), {r.CompletionTokens} answer tokens"
