@@ -6,6 +6,15 @@ namespace Mesh.Inference.Tests.Decoding;
 public sealed class LaneTableTests
 {
     [Fact]
+    public void Background_work_sends_no_person_to_another_lane()
+    {
+        var table = new LaneTable(2);
+        Assert.Equal(0, table.LaneOf(SessionId.New(), begins: true, isBackground: true));
+        Assert.Equal(0, table.LaneOf(SessionId.New(), begins: true));
+        Assert.Equal(1, table.LaneOf(SessionId.New(), begins: true, isBackground: true));
+    }
+
+    [Fact]
     public void A_session_begins_on_the_lane_with_the_fewest_and_stays_there()
     {
         var table = new LaneTable(2);
