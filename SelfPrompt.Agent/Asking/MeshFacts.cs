@@ -18,7 +18,7 @@ internal sealed class MeshFacts(MeshClient mesh, DateTimeOffset now)
 
     public IReadOnlyList<ListedExpert> Experts { get; private set; } = [];
 
-    /// <summary>The last one that a model has read.</summary>
+    /// <summary>Of the last period that a model has asked about.</summary>
     public WaitReport? LastReport { get; private set; }
 
     /// <summary>Learns the names that a question may use.</summary>
@@ -50,7 +50,7 @@ internal sealed class MeshFacts(MeshClient mesh, DateTimeOffset now)
 
     public async Task<string> RequestAsync(string id, CancellationToken stop)
     {
-        var report = LastReport = await WhyAsync($"id={Uri.EscapeDataString(id)}", stop);
+        var report = await WhyAsync($"id={Uri.EscapeDataString(id)}", stop);
         Learn(report.Request!);
         return $"{Describe(report.Request!)}\n{CausesOf(report)}";
     }

@@ -36,6 +36,16 @@ public sealed class QuestionsTests
         Assert.DoesNotMatch("Ignore|777|qwen|attic|obey|removed|666", mesh.Prompts[^1].GetProperty("messages").GetRawText());
     }
 
+    [Fact]
+    public async Task The_report_on_one_request_is_not_shown_as_that_of_a_period()
+    {
+        using var mesh = new AskedMesh(Calls("requests", """{"which":"request-A"}"""), Says("It loaded."));
+        await mesh.AskAsync("Why was chatcmpl-0123456789 slow?");
+
+        Assert.Contains("/mesh/why?id=chatcmpl-0123456789", mesh.Paths);
+        Assert.StartsWith("/mesh/why?since=", mesh.Paths[^1]);
+    }
+
     [Theory, InlineData("777"), InlineData("888"), InlineData("35"), InlineData("999"), InlineData("17 hours"), InlineData("model-Q")]
     public async Task Names_the_question_and_arguments_confirm_nothing_and_there_is_one_correction(string claim)
     {
