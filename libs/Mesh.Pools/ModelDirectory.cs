@@ -36,6 +36,9 @@ public readonly record struct ModelNeeds(ModelUse Use, IReadOnlyList<string>? Ex
     /// <summary>The request chooses a gate, so every expert of the default family takes part.</summary>
     public bool ChoosesGate { get; init; }
 
+    /// <inheritdoc cref="Demand.SpareOnly"/>
+    public bool SpareOnly { get; init; }
+
     /// <summary>Null: the work is no request of its own, and leaves no record.</summary>
     public IRequestMeter? Meter { get; init; }
 }
@@ -188,7 +191,7 @@ public sealed class ModelDirectory(
             (chooser, choice) = seeing;
         if (choice.Tag is { } tag && needs.Use != ModelUse.Inspect)
             _lastTags[choice.Members[0].Id] = tag.Names[0];
-        var claim = new ModelClaim(choice, chooser, needs.KeepAlive, experts, rules, residency, _loading, Random);
+        var claim = new ModelClaim(choice, chooser, needs.KeepAlive, experts, rules, residency, _loading, Random) { SpareOnly = needs.SpareOnly };
         var watch = needs is { Meter: { } meter, Use: not ModelUse.Inspect }
             ? new LoadWatch(meter, claim, chooser.Replicas, residency, loadsBefore)
             : null;
