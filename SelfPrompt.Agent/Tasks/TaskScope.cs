@@ -7,10 +7,11 @@ namespace SelfPrompt.Agent.Tasks;
 internal static class TaskScope
 {
     /// <summary>One model has no mix to tune. So tasks find it unloaded and send it nothing, except for badly rated prompts.</summary>
-    public static IEnumerable<MeshObservation> PartsFor(TaskKind kind, MeshObservation seen)
+    /// <param name="hasTrials">The same holds then: test requests and a second change would distort what a trial measures.</param>
+    public static IEnumerable<MeshObservation> PartsFor(TaskKind kind, MeshObservation seen, bool hasTrials = false)
     {
         var main = PoolParts.Of(seen, null);
-        if (main.Experts.Count(expert => expert.State is "ready" or "unloaded") > 1)
+        if (!hasTrials && main.Experts.Count(expert => expert.State is "ready" or "unloaded") > 1)
             return PoolParts.Of(seen);
         return kind == TaskKind.TestGeneration
             ? [main with { Router = main.Router with { LowConfidence = [] } }]

@@ -48,7 +48,7 @@ internal sealed class AnalyseActivity(StepServices steps, TaskRegistry tasks) : 
         var asked = tasks.All.Where(t => input.Run.Kinds?.Contains(t.Kind) ?? (input.Run.Kind is null || t.Kind == input.Run.Kind)).ToArray();
         var found = new List<Finding>();
         foreach (var task in asked)
-            foreach (var part in input.Run.Kinds is null ? PoolParts.Of(seen) : TaskScope.PartsFor(task.Kind, seen))
+            foreach (var part in input.Run.Kinds is null ? PoolParts.Of(seen) : TaskScope.PartsFor(task.Kind, seen, input.Run.Children is not null))
                 found.AddRange((await task.AnalyseAsync(part, steps.Sandbox(gate, part.Scope), CancellationToken.None))
                     .Select(finding => part.Scope?.Pool is { IsDefault: false } pool ? finding.In(pool.Family) : finding));
         // What is asked for already is not asked for twice.

@@ -40,6 +40,7 @@ public sealed class PlantedCauseTests : IAsyncLifetime
         await TrafficAsync();
         await _mesh.ExpectAsync(CauseKind.UselessMix);
         await _mesh.CureAsync();
+        Assert.DoesNotContain("\"background\"", await _mesh.Home.AskAsync("/mesh/requests?background=true"));
         Assert.StartsWith("kept", await _mesh.OutcomeAsync(TrafficAsync));
 
         Task TrafficAsync() => RepeatAsync(8, i => _mesh.ChatAsync("mesh", $"Tell story {i}.", tokens: 24));

@@ -18,7 +18,7 @@ const order = element("select", {}, new Option("Newest first", "newest"), new Op
 const causes = element("div", { id: "causes" }), list = element("ul", { id: "request-list" }), days = element("div", { id: "days" });
 const failure = failureLine(), status = hint(), paging = element("div", { className: "pager", hidden: true });
 const pages = pager(paging, size, look);
-let begun = 0, explained = {};
+let begun = 0, latest = 0, shownOffset = 0, explained = {};
 
 export function startRequests() {
   const legend = element("p", { className: "phases" },
@@ -42,11 +42,16 @@ export function startRequests() {
 async function look() {
   const mine = ++begun, since = new Date(Date.now() - period.value * 3_600_000).toISOString();
   try {
+    // A whole list reads every record, so it is asked for only when there is a new one.
+    const newer = await get(`/mesh/requests?limit=1&after=${latest}`);
+    latest = newer.requests[0]?.number ?? latest;
+    const news = JSON.stringify(newer.days);
+    if (news === explained.news && pages.offset === shownOffset && !failure.textContent) return every;
     const found = await get(`/mesh/requests?${new URLSearchParams({ since, order: order.value, limit: size, offset: pages.offset })}`);
     if (mine !== begun) return every;
     if (!pages.show(found.total)) return 0;
     show(found);
-    const news = JSON.stringify([found.total, found.days]);
+    shownOffset = pages.offset;
     if (news !== explained.news && !(Date.now() - explained.at < explainEvery)) {
       const asked = explained, report = await get(`/mesh/why?since=${since}`);
       if (asked !== explained) return 0;

@@ -14,7 +14,7 @@ export const secondsOf = record => Object.keys(phases).reduce((sum, phase) => su
 const outcomes = { length: "token limit", abandoned: "client left", refused: "refused", failed: "failed" };
 const misses = {
   new: "new prompt", start_changed: "start changed", unloaded: "cache unloaded", evicted: "cache evicted",
-  other_machine: "cache on another machine", off: "cache off",
+  other_machine: "cache on another machine", off: "cache off", no_cache: "no cache",
 };
 
 export const notesOf = record => [outcomes[record.outcome], record.error, misses[record.cache_miss?.reason]];

@@ -58,6 +58,7 @@ internal static class RecordWords
         MissReason.Unloaded => "cache unloaded",
         MissReason.Evicted => "cache evicted",
         MissReason.OtherMachine => "cache on another machine",
+        MissReason.NoCache => "no cache",
         MissReason.Off => "cache off",
         _ => null,
     };

@@ -30,7 +30,7 @@ internal static class WhyVerb
         return command;
     }
 
-    public static void Show(WaitReport report, Terminal terminal)
+    private static void Show(WaitReport report, Terminal terminal)
     {
         if (report.Request is { } one)
             Show(one, terminal);

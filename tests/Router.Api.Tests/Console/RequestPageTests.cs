@@ -1,0 +1,35 @@
+using Microsoft.Playwright;
+using Router.Api.Tests.Admin;
+using static Microsoft.Playwright.Assertions;
+
+namespace Router.Api.Tests.Console;
+
+[Trait("Tier", "Full")]
+public sealed class RequestPageTests(Browser browser) : ConsoleTest(browser)
+{
+    [SkippableTheory, InlineData(1400, ColorScheme.Light), InlineData(390, ColorScheme.Dark)]
+    public async Task The_page_shows_causes_bars_and_days_and_follows_new_requests(int width, ColorScheme scheme)
+    {
+        const string Model = "<img src=x onerror=alert(1)>";
+        WhyTests.AddSlow(Router, Model);
+        var page = await OpenAsync(scheme, width, 800);
+        await AskAsync(page, "A private question");
+        await page.GetByRole(AriaRole.Link, new() { Name = "Requests", Exact = true }).ClickAsync();
+        var names = page.Locator("#request-list summary strong");
+        await Expect(names).ToHaveTextAsync(["mesh", Model]);
+        await Expect(page.Locator("#causes")).ToContainTextAsync($"27 s lostThe start of the prompts for '{Model}'");
+        await Expect(page.Locator("#days tr", new() { HasText = "other" })).ToContainTextAsync("10,000");
+        await Expect(page.Locator("#requests")).Not.ToContainTextAsync("private");
+
+        await page.Locator("#requests").GetByLabel("Order").SelectOptionAsync("slowest");
+        await Expect(names).ToHaveTextAsync([Model, "mesh"]);
+        var reading = page.Locator(".time-bar [data-phase=read]").First;
+        Assert.Equal(0.75, await reading.EvaluateAsync<double>("part => part.offsetWidth / part.parentNode.offsetWidth"), 0.02);
+        await names.First.ClickAsync();
+        WhyTests.AddSlow(Router);
+        await Expect(names).ToHaveCountAsync(3);
+        await Expect(page.Locator("#request-list [open]")).ToContainTextAsync("Cure: In the client");
+        Assert.True(await page.Locator("#requests").EvaluateAsync<bool>("sheet => sheet.scrollWidth <= sheet.clientWidth"));
+        await CheckAsync(page, "requests");
+    }
+}
