@@ -24,7 +24,8 @@ public sealed record WaitQuestion(DateTimeOffset Since, DateTimeOffset Until)
 /// <summary>Says why people waited, and what would help. It asks no model, and the same input gives the same report.</summary>
 public static class Diagnoser
 {
-    private const int MaxCauses = 16, MinQuiet = 5;
+    private const int MaxCauses = 16, MinQuiet = 5, MinRepeats = 4;
+    private const double MinShare = 0.1;
 
     /// <summary>The least loss that is named at all, that is named for a single request, and that is named even in a busy day.</summary>
     private const double MinSeconds = 0.05, SingleSeconds = 5, LargeSeconds = 60;
@@ -61,14 +62,18 @@ public static class Diagnoser
         .. HardwareCauses.LeftGpus(jobs, layout), .. HardwareCauses.SlowLinks(jobs, layout),
     ];
 
-    /// <param name="related">All requests for the same models. A first load is unavoidable, so it hides no cause.</param>
+    /// <param name="related">All requests for the same models.</param>
     private static bool Matters(Suspect suspect, List<Loss> losses, List<Job> related)
     {
         var lost = losses.Sum(loss => loss.Seconds);
+        if (lost < (losses.Count == 1 ? SingleSeconds : MinSeconds))
+            return false;
+        // A first load is unavoidable, so it hides no cause.
         var total = related.Select(job => job.Record)
             .Sum(record => record.Seconds - (record.Replicas.Any(work => work.Load == LoadReason.First) ? record.LoadSeconds : 0));
-        return lost >= (losses.Count == 1 ? SingleSeconds : MinSeconds)
-            && (lost >= suspect.MinShare * total || (lost >= LargeSeconds && 2 * lost >= losses.Sum(loss => loss.Record.Seconds)));
+        var isConstant = suspect.UsualShare is null && losses.Count >= MinRepeats && 2 * losses.Count >= related.Count;
+        var isPainful = lost >= LargeSeconds && 2 * lost >= losses.Sum(loss => loss.Record.Seconds);
+        return isConstant || isPainful || lost >= (suspect.UsualShare ?? MinShare) * total;
     }
 
     /// <summary>At its earlier rate it would have happened three more times since. Chance explains that in 5 % of cases (the rule of three).</summary>

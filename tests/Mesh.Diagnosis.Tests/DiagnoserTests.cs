@@ -68,6 +68,15 @@ public sealed class DiagnoserTests
             change.Command, Assert.Single(day.Explain(day.Question with { Machines = change.Machines.ToHashSet() }).Causes).Cure.Change!.Command));
     }
 
+    [Fact, Trait("Tier", "Full")]
+    public void A_full_store_of_crowded_requests_is_explained()
+    {
+        var day = new ScriptedDay().Machine("desk").Machine("spare").Model("chat", "desk");
+        for (var i = 0; i < 20_000; i++)
+            day.Ask("chat", i / 3.0);
+        Assert.Equal(400, Assert.Single(day.Explain().Causes).Cure.Change!.Replay.Requests);
+    }
+
     /// <summary>A healthy day still has first loads, new prompts, answers that meet, idle machines, useful mixes and a rare mishap.</summary>
     [Theory, MemberData(nameof(Seeds))]
     public void A_healthy_mesh_yields_nothing(int seed)

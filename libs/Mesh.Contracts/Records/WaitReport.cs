@@ -28,6 +28,10 @@ public sealed record Cure(string Text)
     /// <summary>Later requests have not lost this time, and no further change would help.</summary>
     public bool Done { get; init; }
 
+    /// <summary>What people read before its text.</summary>
+    [JsonIgnore]
+    public string Lead => Done ? "It has stopped. If it comes back" : "Cure";
+
     /// <summary>Null where only a person can do it, or where no change helped in the replay.</summary>
     public TriedChange? Change { get; init; }
 }

@@ -32,7 +32,10 @@ internal static class HardwareCauses
             CauseKind.SlowLink, $"{link.Key}", link.Select(one => one.Loss),
             _ => $"The chain of {layout.Model(link.Key.Expert)} has a slow link to {Quoted(link.Key.Machine)}. "
                 + $"It takes {Number(link.Average(one => one.Link))} of each token's {Number(link.Average(one => one.Token))} ms.",
-            $"Connect {Quoted(link.Key.Machine)} by cable, or take a quantization that fits without it. A draft model also saves round trips.");
+            $"Connect {Quoted(link.Key.Machine)} by cable, or take a quantization that fits without it. A draft model also saves round trips.")
+        {
+            UsualShare = 0.1,
+        };
 
     private static double SlownessOf(ReplicaWork work) => ReplicaLoad.Slowness(Job.GpuShareOf(work), work.Gpu!.CacheInRam);
 

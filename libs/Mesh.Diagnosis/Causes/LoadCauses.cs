@@ -9,7 +9,7 @@ namespace Mesh.Diagnosis.Causes;
 /// <summary>Models that are loaded again and again.</summary>
 internal static class LoadCauses
 {
-    private const int MaxMoved = 3;
+    private const int MaxMoved = 3, BudgetStep = 100_000_000;
     private static readonly (int Seconds, string Words)[] KeepAlives =
         [(1800, "for 30 minutes"), (4 * 3600, "for 4 hours"), (-1, "until another model needs the room")];
 
@@ -68,7 +68,9 @@ internal static class LoadCauses
         const string Otherwise = "Use one model for these tasks, take a smaller quantization, or join another machine.";
         if (machine is null || bytes <= machine.Memory.BudgetBytes)
             return machine is { Memory.GpuBytes: > 0 } ? $"They do not fit its GPU together. {Otherwise}" : Otherwise;
+        // With a tenth more, so that conversations can grow.
+        var budget = (bytes * 11 / 10 / BudgetStep + 1) * BudgetStep;
         return $"They need {Size(bytes)} together, and the memory budget is {Size(machine.Memory.BudgetBytes)}. "
-            + (bytes < 0.8 * machine.Computer?.MemoryBytes ? "The computer has room, so raise Mesh__Worker__MemoryBudget." : Otherwise);
+            + (budget < 0.9 * machine.Computer?.MemoryBytes ? $"Its RAM allows more: raise Mesh__Worker__MemoryBudget to {budget}." : Otherwise);
     }
 }

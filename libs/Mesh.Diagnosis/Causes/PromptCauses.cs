@@ -14,8 +14,8 @@ internal static class PromptCauses
         from client in Misses(jobs, MissReason.StartChanged)
         select new Suspect(
             CauseKind.ChangingPrompt, $"{client.Key}", client,
-            losses => $"The start of the prompts for {Quoted(client.Key.Model)}{From(client.Key.Key)} keeps changing, "
-                + $"near token {Number(losses.Select(loss => loss.Record.CacheMiss!.ChangedAt ?? 0).Order().ElementAt(losses.Count / 2))}. "
+            losses => $"The start of the prompts for {Quoted(client.Key.Model)}{From(losses[0].Record)} keeps changing "
+                + $"near token {Number(losses.Select(loss => loss.Record.CacheMiss!.ChangedAt ?? 0).Order().ElementAt(losses.Count / 2))}, so "
                 + Reread(losses),
             "In the client, move what changes to the end of the prompt. Look for a time, an id, reordered tools or dropped turns.");
 
@@ -37,7 +37,8 @@ internal static class PromptCauses
         group new Loss(job, job.BusySeconds) by (record.Key, record.Model) into client
         select new Suspect(
             CauseKind.Thinking, $"{client.Key}", client,
-            losses => $"Thinking uses up the token limit of {Quoted(client.Key.Model)}. {Count(losses.Count, "request")}{From(client.Key.Key)} "
+            losses => $"Thinking uses up the token limit of {Quoted(client.Key.Model)}. "
+                + $"{Count(losses.Count, "request")}{From(losses[0].Record)} "
                 + $"got little or no answer within {Count(losses.Max(loss => loss.Record.CompletionTokens), "token")}.",
             "In the client, raise max_tokens, set reasoning_budget_tokens below it, or turn thinking off.");
 

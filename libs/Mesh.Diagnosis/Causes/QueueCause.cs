@@ -11,7 +11,10 @@ namespace Mesh.Diagnosis.Causes;
 internal static class QueueCause
 {
     /// <summary>Two answers at once cost each a third of its time. That is what batches are for.</summary>
-    private const double MinShare = 0.4;
+    private const double CrowdShare = 0.4;
+
+    /// <summary>A request that lost less of its time did not queue.</summary>
+    private const double WaitShare = 0.1;
 
     /// <summary>A machine that worked for less of the waiting time was idle.</summary>
     private const double MaxBusyShare = 0.2;
@@ -20,7 +23,8 @@ internal static class QueueCause
 
     /// <param name="isOfOneRequest">Then a crowd is named even if no machine could have helped.</param>
     public static IEnumerable<Suspect> Find(IReadOnlyList<Job> jobs, MeshLayout layout, bool isOfOneRequest) => jobs
-        .Select(job => new Loss(job, job.Record.QueueSeconds + job.CrowdedSeconds)).Where(loss => loss.IsNoticed)
+        .Select(job => new Loss(job, job.Record.QueueSeconds + job.CrowdedSeconds))
+        .Where(loss => loss.Seconds > WaitShare * loss.Record.Seconds)
         .GroupBy(loss => loss.Record.Model).OrderByDescending(model => model.Sum(loss => loss.Seconds)).Take(MaxModels)
         .Select(model => Of(model, jobs, layout, isOfOneRequest));
 
@@ -42,7 +46,7 @@ internal static class QueueCause
             CauseKind.Queue, waits.Key, losses,
             seen => $"Requests for {Quoted(waits.Key)} queue up{beside}. {Count(seen.Count, "request")} waited for others.", advice)
         {
-            MinShare = idle.Count > 0 ? MinShare : Loss.MinShare,
+            UsualShare = idle.Count > 0 ? CrowdShare : WaitShare,
             Candidates = taken => model is { IsMovable: true } ? Replicas(layout, model, idle.FindAll(one => !taken.Contains(one.Name))) : [],
         };
     }

@@ -6,8 +6,8 @@ namespace Mesh.Diagnosis.Causes;
 
 internal readonly record struct Loss(Job Job, double Seconds)
 {
-    /// <summary>Nobody notices less than this share of a request's time.</summary>
-    public const double MinShare = 0.1;
+    /// <summary>Less than this share of a request's time is noise.</summary>
+    private const double MinShare = 0.01;
 
     public RequestRecord Record => Job.Record;
 
@@ -26,6 +26,6 @@ internal sealed record Suspect(CauseKind Kind, string Subject, IEnumerable<Loss>
     /// <summary>The changes to try, the mildest first. Gets the machines that other cures have taken.</summary>
     public Func<IReadOnlySet<string>, IEnumerable<Candidate>> Candidates { get; init; } = _ => [];
 
-    /// <summary>It matters from this share of its models' time on.</summary>
-    public double MinShare { get; init; } = Loss.MinShare;
+    /// <summary>Set where it also happens in a healthy mesh: it matters only from this share of a model's time on.</summary>
+    public double? UsualShare { get; init; }
 }

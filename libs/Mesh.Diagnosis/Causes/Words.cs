@@ -23,7 +23,8 @@ internal static class Words
         var all => string.Concat(all),
     };
 
-    public static string From(string? key) => key is null ? "" : $" from the key {Quoted(key)}";
+    public static string From(RequestRecord record) =>
+        record.Key is { } key ? $" from the {(record.Door ? "machine" : "key")} {Quoted(key)}" : "";
 
     public static string Number(double value) => value.ToString("N0", CultureInfo.InvariantCulture);
 

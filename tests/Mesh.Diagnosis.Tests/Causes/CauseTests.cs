@@ -40,6 +40,14 @@ public sealed class CauseTests
     }
 
     [Fact]
+    public void Every_load_counts_also_before_a_long_answer()
+    {
+        var day = Desk(6).Model("chat", "desk").Model("code", "desk")
+            .AskOften("chat", record => record with { LoadSeconds = 0.3 }, work => work with { Load = LoadReason.Evicted, EvictedBy = "code" });
+        Assert.Equal(12, Only(day, CauseKind.Eviction, null).Requests);
+    }
+
+    [Fact]
     public void Smaller_caches_let_two_long_conversations_stay() => Only(
         Desk(13).Model("chat", "desk").Model("code", "desk").Swap("chat", "code", 30_000), CauseKind.Eviction, "model chat code --cache-type=q8_0");
 
@@ -55,7 +63,7 @@ public sealed class CauseTests
         var day = Desk().Model("chat", "desk").AskOften("chat").Ask("chat", 4000, record =>
             record with { Key = "ide", PromptTokens = 30_000, ReadSeconds = 150, CacheMiss = new(MissReason.StartChanged, 29_000, 14) });
         var cause = Only(day, CauseKind.ChangingPrompt, null);
-        Assert.EndsWith("from the key 'ide' keeps changing, near token 14. 1 request read 29,000 tokens again.", cause.Text);
+        Assert.EndsWith("from the key 'ide' keeps changing near token 14, so 1 request read 29,000 tokens again.", cause.Text);
         Assert.Equal(145, cause.LostSeconds);
     }
 

@@ -27,6 +27,7 @@ public sealed class PlantedCauseTests : IAsyncLifetime
         await _mesh.JoinAsync();
         Assert.Matches("1. .* lost: 'chat' and 'mail' evict each other .* Cure: Move 'chat' to 'laptop'", await _mesh.Home.RunAsync("why"));
         Assert.Contains("after an eviction", await _mesh.Home.RunAsync("why", "6"));
+        Assert.StartsWith("No request with this id", await _mesh.Home.RunAsync(1, "why", "999"));
         await _mesh.CureAsync();
         Assert.StartsWith("kept", await _mesh.OutcomeAsync(TrafficAsync));
 

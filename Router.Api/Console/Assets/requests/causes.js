@@ -11,5 +11,5 @@ export const causesOf = report => report.causes.length === 0 ? hint("No avoidabl
     element("div", {},
       element("p", { textContent: text }),
       element("p", {}, element("b", { textContent: cure.done ? "It has stopped. If it comes back: " : "Cure: " }), cure.text),
-      cure.change && hint(`Replayed so, a request takes ${time(cure.change.replay.after)} instead of ${time(cure.change.replay.before)}.`),
+      cure.change && hint(`In a replay, a request takes ${time(cure.change.replay.after)} instead of ${time(cure.change.replay.before)}.`),
       cure.change && element("p", {}, typed(cure.change.command))))));

@@ -4,6 +4,7 @@ import { attempt } from "../governance/act.js";
 import { get, post } from "../governance/api.js";
 import { call } from "../page/client.js";
 import { $, element } from "../page/dom.js";
+import { causesOf } from "../requests/causes.js";
 import { kindOf, short } from "./words.js";
 
 let path;   // of the open question
@@ -50,8 +51,7 @@ const when = time => new Date(time).toLocaleString(undefined, { dateStyle: "medi
 
 const findings = ({ since, until, requests, causes }) => [
   element("h4", {}, `Measured from ${when(since)} to ${when(until)}`),
-  causes.length ? element("ol", {}, ...causes.map(cause => element("li", {}, line(cause.text), hint(cause.cure.text))))
-    : line(requests ? "No cause of waiting was found." : "There were no requests."),
+  requests ? causesOf({ causes }) : line("There were no requests."),
 ];
 
 function localTime() {

@@ -42,9 +42,9 @@ internal static class WhyVerb
         foreach (var (i, cause) in report.Causes.Index())
         {
             terminal.Print($"\n{i + 1}. {Time(cause.LostSeconds)} lost: {cause.Text}");
-            terminal.Print($"   {(cause.Cure.Done ? "It has stopped. If it comes back" : "Cure")}: {cause.Cure.Text}");
+            terminal.Print($"   {cause.Cure.Lead}: {cause.Cure.Text}");
             if (cause.Cure.Change is { Replay: var replay } change)
-                terminal.Print($"   Replayed so, a request takes {Time(replay.After)} instead of {Time(replay.Before)}.\n   {change.Command}");
+                terminal.Print($"   In a replay, a request takes {Time(replay.After)} instead of {Time(replay.Before)}.\n   {change.Command}");
         }
         if (report.Causes.Any(cause => cause.Cure.Change is not null))
             terminal.Print("\n`mesh selfprompt run` proposes such changes, measures them, and undoes those that do not help.");
