@@ -27,7 +27,8 @@ public sealed record DeploymentView(double Share, int Sessions, ArmReport Contro
 /// <param name="Trial">Its proposer may undo it without a vote.</param>
 public sealed record ProposalView(
     string Hash, long Revision, ProposalStatus Status, Tier Tier, Domain Domain, string Proposer, Operation Operation, string Reason, long Created, long Deadline, long Effective, long Index,
-    int Needed, IReadOnlyList<string> Voters, IReadOnlyList<VoteView> Votes, string? Outcome, string? Effect, DeploymentView? Deployment, IReadOnlyList<FieldChange> Diff, BlastRadius? BlastRadius, Label? Label,
+    int Needed, IReadOnlyList<string> Voters, IReadOnlyList<VoteView> Votes, string? Outcome, string? Effect, DeploymentView? Deployment,
+    IReadOnlyList<FieldChange> Diff, BlastRadius? BlastRadius, Label? Label,
     bool Trial = false);
 
 public sealed record ProposalList(IReadOnlyList<ProposalView> Proposals);

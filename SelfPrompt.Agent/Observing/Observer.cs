@@ -46,7 +46,8 @@ internal sealed class Observer(MeshClient mesh, AgentKeys keys, TimeProvider tim
     /// <summary>This agent's proposals, newest first.</summary>
     public async Task<IReadOnlyList<OwnProposal>> OwnAsync(CancellationToken cancellationToken) =>
     [
-        .. (await mesh.GetAsync($"governance/proposals?wake=false&limit={MostProposals}", cancellationToken)).GetProperty("proposals").EnumerateArray()
+        .. (await mesh.GetAsync($"governance/proposals?wake=false&limit={MostProposals}", cancellationToken)).GetProperty("proposals")
+        .EnumerateArray()
             .Where(p => p.GetProperty("proposer").GetString() == keys.Member).Select(Own),
     ];
 

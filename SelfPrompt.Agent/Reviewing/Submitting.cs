@@ -31,7 +31,8 @@ internal sealed class Submitting(MeshClient mesh, AgentKeys keys, Observer obser
     public async Task<Submission> EndTrialAsync(string trial, string reason, ToolGate gate, CancellationToken cancellationToken)
     {
         var end = new EndTrial(trial);
-        if ((await observer.OwnAsync(cancellationToken)).FirstOrDefault(p => p.Operation == end && (p.IsOpen || p.Status == "promoted")) is { } before)
+        if ((await observer.OwnAsync(cancellationToken))
+            .FirstOrDefault(p => p.Operation == end && (p.IsOpen || p.Status == "promoted")) is { } before)
             return new(before.Hash);
         // The deadline of the trial's own run may have passed days ago.
         var now = new RunInput(trial, null, time.GetUtcNow().ToUnixTimeSeconds(), 0, default, UndoSeconds);

@@ -13,7 +13,8 @@ internal sealed class News(MeshClient mesh, RunLog log, RequestRecords records, 
 {
     public async Task<TaskKind[]> KindsAsync(CancellationToken cancellationToken)
     {
-        var seen = (await mesh.GetAsync("mesh/observations?wake=false", cancellationToken)).Deserialize(ObservationJson.Default.RouterObservations)!;
+        var seen = (await mesh.GetAsync("mesh/observations?wake=false", cancellationToken))
+            .Deserialize(ObservationJson.Default.RouterObservations)!;
         var mixed = seen.Experts.Count(use => use.Asked > 0) > 1 ? await LastMixAsync(seen.From, cancellationToken) : 0;
         var rated = Last(seen.Feedback.Where(rating => !rating.Up).Select(rating => rating.At));
         var refused = Last(seen.Security.Where(refusal => refusal.Key != AgentKeys.ApiKeyName).Select(refusal => refusal.At));
@@ -40,7 +41,8 @@ internal sealed class News(MeshClient mesh, RunLog log, RequestRecords records, 
         var voters = experts.EnumerateArray()
             .Count(expert => expert.TryGetProperty("in_mesh", out var part) && Observer.TextOf(part, "role") is "leader" or "voter");
         return voters < 2 ? 0 : Last((await records.SinceAsync(since, [], cancellationToken))
-            .Where(request => request.Model == "mesh" || request.Replicas.DistinctBy(work => work.Expert).Count() > 1).Select(request => request.At));
+            .Where(request => request.Model == "mesh" || request.Replicas.DistinctBy(work => work.Expert).Count() > 1)
+            .Select(request => request.At));
     }
 
     /// <summary>Unix seconds; 0 for none.</summary>

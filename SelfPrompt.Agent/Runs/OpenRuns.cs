@@ -45,7 +45,8 @@ internal sealed class OpenRuns(
         await _begun.WaitAsync(IdleInterval, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     public Task GiveUpAsync(RequiredWorkflow workflow, CancellationToken cancellationToken) => log.WriteAsync(
-        StepCalls.RunOf(workflow.Id), SelfStep.Last, $"{RunOutcome.Failed}: restarted {MostRestarts} times without finishing.", null, null, cancellationToken);
+        StepCalls.RunOf(workflow.Id), SelfStep.Last, $"{RunOutcome.Failed}: restarted {MostRestarts} times without finishing.", null,
+        null, cancellationToken);
 
     /// <summary>What ended needs no history any more: all of it is in the ledger.</summary>
     public async Task OnDoneAsync(string id, CancellationToken cancellationToken)

@@ -45,12 +45,14 @@ internal sealed class Runs(RunLog log, MeshClient mesh, MeshStanding standing, D
     /// <param name="id">One that is begun already is answered as it is.</param>
     /// <exception cref="RunRefusedException">The agent is off, the mesh is halted or without lease, or too much is under way.</exception>
     public Task<BegunRun> BeginAsync(string id, TaskKind? kind, Operation? idea, string who, CancellationToken cancellationToken) => BeginAsync(
-        id, kind, kind switch { null => Enum.GetValues<TaskKind>(), TaskKind.Waiting => [TaskKind.Waiting], _ => null }, idea, who, cancellationToken);
+        id, kind, kind switch { null => Enum.GetValues<TaskKind>(), TaskKind.Waiting => [TaskKind.Waiting], _ => null }, idea, who,
+        cancellationToken);
 
     /// <summary>Begins a scheduled run of these tasks only.</summary>
     /// <exception cref="RunRefusedException">As for any run.</exception>
     public Task<BegunRun> BeginDueAsync(string id, TaskKind[] kinds, CancellationToken cancellationToken) => BeginAsync(
-        id, kinds is [var one] ? one : null, kinds, null, $"on time, for {string.Join(", ", kinds.Select(kind => NameOf(kind)))}", cancellationToken);
+        id, kinds is [var one] ? one : null, kinds, null,
+        $"on time, for {string.Join(", ", kinds.Select(kind => NameOf(kind)))}", cancellationToken);
 
     private async Task<BegunRun> BeginAsync(string id, TaskKind? kind, TaskKind[]? kinds, Operation? idea, string who, CancellationToken cancellationToken)
     {
@@ -75,7 +77,8 @@ internal sealed class Runs(RunLog log, MeshClient mesh, MeshStanding standing, D
                 Kinds = kinds,
             };
             var artifact = await mesh.PutArtifactAsync(JsonSerializer.SerializeToUtf8Bytes(input, AgentJson.Options), cancellationToken);
-            var first = await log.WriteAsync(id, First, $"{NameOf(kind)}: begun {who}{(idea is null ? "" : ForIdea)}.", artifact, null, cancellationToken);
+            var first = await log.WriteAsync(
+                id, First, $"{NameOf(kind)}: begun {who}{(idea is null ? "" : ForIdea)}.", artifact, null, cancellationToken);
             meter.OnBegin();
             await TryStartAsync(new(id, first.Act.Artifact));
             return new(id, kind, idea is null ? Preview(kind) : "Test one change offline, and propose it if it helps.");
@@ -89,7 +92,8 @@ internal sealed class Runs(RunLog log, MeshClient mesh, MeshStanding standing, D
     /// <summary>Runs that began and have not ended, by their first entries.</summary>
     public async Task<IReadOnlyList<OpenRun>> OpenAsync(CancellationToken cancellationToken) =>
     [
-        .. (await log.OpenAsync(cancellationToken)).GroupBy(s => s.Act.Run).Select(run => new OpenRun(run.Key, run.FirstOrDefault(s => s.Act.Step == First)?.Act.Artifact)),
+        .. (await log.OpenAsync(cancellationToken)).GroupBy(s => s.Act.Run)
+        .Select(run => new OpenRun(run.Key, run.FirstOrDefault(s => s.Act.Step == First)?.Act.Artifact)),
     ];
 
     /// <summary>What a run was begun with.</summary>
@@ -131,7 +135,8 @@ internal sealed class Runs(RunLog log, MeshClient mesh, MeshStanding standing, D
         try
         {
             using var soon = new CancellationTokenSource(TimeSpan.FromSeconds(5), time);
-            await workflows.StartOnceAsync(nameof(SelfPromptWorkflow), StepCalls.InstanceOf(run.Run), await InputAsync(run, soon.Token), soon.Token);
+            await workflows.StartOnceAsync(
+                nameof(SelfPromptWorkflow), StepCalls.InstanceOf(run.Run), await InputAsync(run, soon.Token), soon.Token);
         }
         catch (Exception fault) when (fault is RpcException or OperationCanceledException or HttpRequestException)
         {

@@ -11,7 +11,8 @@ internal static class Subsets
     public static IReadOnlyList<IReadOnlyList<string>> Partition(IEnumerable<(string Machine, double Capacity)> machines, int most)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(most, 1);
-        var sorted = machines.DistinctBy(e => e.Machine).Select(e => (e.Machine, Capacity: double.IsFinite(e.Capacity) && e.Capacity > 0 ? e.Capacity : 0))
+        var sorted = machines.DistinctBy(e => e.Machine)
+            .Select(e => (e.Machine, Capacity: double.IsFinite(e.Capacity) && e.Capacity > 0 ? e.Capacity : 0))
             .OrderByDescending(e => e.Capacity).ThenBy(e => e.Machine, StringComparer.Ordinal).ToArray();
         var subsets = Enumerable.Range(0, Math.Min(most, sorted.Length)).Select(_ => (Machines: new List<string>(), Sum: new double[1])).ToArray();
         foreach (var (machine, capacity) in sorted)

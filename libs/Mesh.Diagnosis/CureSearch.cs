@@ -57,7 +57,8 @@ internal sealed class CureSearch(IReadOnlyList<Job> jobs, MeshLayout layout, IRe
         return gain.Low > 0 && gain.Mean >= MinGain * before.Average()
             ? new(
                 JsonSerializer.SerializeToElement(operation, GovernanceJson.Default.Operation), CommandOf(operation), machines,
-                [.. replayed.Select(job => job.Record.Model).Distinct()], new(replayed.Count, before.Average(), after.Average(), gain.Low, gain.High))
+                [.. replayed.Select(job => job.Record.Model).Distinct()],
+                new(replayed.Count, before.Average(), after.Average(), gain.Low, gain.High))
             : null;
     }
 

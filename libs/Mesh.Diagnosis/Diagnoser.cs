@@ -51,7 +51,9 @@ public static class Diagnoser
                 IdOf(suspect), suspect.Kind, suspect.Describe(losses), Math.Round(lost, 3), losses.Count, losses.Max(loss => loss.Record.Number),
                 search?.Find(suspect, all) ?? new(suspect.Advice) { Done = HasStopped(all, related) });
         List<WaitCause> named = [.. causes.Take(MaxCauses).Where(cause => question.Machines is null || cause.Cure.Change is not null)];
-        return new(question.Since, question.Until, asked.Count, Math.Round(asked.Sum(job => job.Record.Seconds), 3), named) { Request = question.Request };
+        return new(question.Since, question.Until, asked.Count, Math.Round(asked.Sum(job => job.Record.Seconds), 3),
+            named)
+        { Request = question.Request };
     }
 
     private static IEnumerable<Suspect> Suspects(List<Job> jobs, MeshLayout layout, bool isOfOneRequest) =>

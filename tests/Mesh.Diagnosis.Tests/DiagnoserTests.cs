@@ -15,7 +15,8 @@ public sealed class DiagnoserTests
 
     [Fact]
     public void Causes_are_ranked_by_the_time_lost() =>
-        Assert.Equal([(CauseKind.Eviction, 100.0), (CauseKind.ChangingPrompt, 12)], _day.Explain().Causes.Select(one => (one.Kind, one.LostSeconds)));
+        Assert.Equal([(CauseKind.Eviction, 100.0), (CauseKind.ChangingPrompt, 12)],
+            _day.Explain().Causes.Select(one => (one.Kind, one.LostSeconds)));
 
     [Fact]
     public void A_user_hears_only_of_their_own_requests()

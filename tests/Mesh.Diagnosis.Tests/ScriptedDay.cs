@@ -63,14 +63,16 @@ internal sealed class ScriptedDay
         };
         var status = new ExpertStatus { Id = id, State = ExpertState.Ready, Model = card, Memory = memory, TakesTuning = true };
         Models[name] = new(
-            new() { Id = id, ModelPath = card.ModelPath }, name, name, [new(machine, status, keepAlive is { } time ? TimeSpan.FromSeconds(time) : null)]);
+            new() { Id = id, ModelPath = card.ModelPath }, name, name,
+            [new(machine, status, keepAlive is { } time ? TimeSpan.FromSeconds(time) : null)]);
         return this;
     }
 
     /// <summary>Unless it is changed, it reads 200 tokens in 1 s, and writes 80 in 4 s.</summary>
     public ScriptedDay Ask(string model, double at, Func<RequestRecord, RequestRecord>? change = null, Func<ReplicaWork, ReplicaWork>? work = null)
     {
-        var works = (Ensembles.GetValueOrDefault(model) ?? [model]).Select(one => new ReplicaWork(one, one, Models[one].Replicas[0].Machine) { Tokens = 80 });
+        var works = (Ensembles.GetValueOrDefault(model) ?? [model])
+            .Select(one => new ReplicaWork(one, one, Models[one].Replicas[0].Machine) { Tokens = 80 });
         var record = new RequestRecord($"chatcmpl-{Records.Count}", Start.AddSeconds(at), model)
         {
             Number = Records.Count + 1,

@@ -44,7 +44,8 @@ internal sealed class RequestQuery
 
     /// <summary>A '+' that was not escaped arrives as a space.</summary>
     public static DateTimeOffset? Time(string name, string? given) => string.IsNullOrEmpty(given) ? null
-        : DateTimeOffset.TryParseExact(given.Replace(' ', '+'), TimeFormats, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var at)
+        : DateTimeOffset.TryParseExact(
+            given.Replace(' ', '+'), TimeFormats, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var at)
             ? at
             : throw ListQuery.Invalid(name, given, "a time such as 2027-01-31T08:00:00Z");
 

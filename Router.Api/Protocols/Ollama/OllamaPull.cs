@@ -99,7 +99,8 @@ internal sealed partial class OllamaPull(
     private async Task KeepAsync(HttpContext context, ExpertId? pulled)
     {
         if (pulled is not { } id || experts.IsKept(id) || !Authentication.IsAdmin(context) || !ChangeGuard.MayRegister(context)
-            || experts.UntunedSpecOf(id) is not { Source.Kind: SourceKind.Hub, KeepAlive: null, Replicas: 1 } spec || spec != new ExpertSpec { Id = id, ModelPath = spec.ModelPath })
+            || experts.UntunedSpecOf(id) is not { Source.Kind: SourceKind.Hub, KeepAlive: null, Replicas: 1 } spec
+            || spec != new ExpertSpec { Id = id, ModelPath = spec.ModelPath })
             return;
         try
         {

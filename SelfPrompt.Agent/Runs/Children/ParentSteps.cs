@@ -19,11 +19,13 @@ internal sealed class AssignActivity(StepServices steps, RunLog log, Assignments
         {
             var run = (await log.FindAsync(input.Run, CancellationToken.None))!;
             var made = run.Steps.Count > 1 ? new([], "") : await gate.CallAsync(
-                ToolTable.ReadMesh, new { path = "mesh/why" }, Label.Derived, 0, stop => assignments.AssignAsync(input, stop), CancellationToken.None);
+                ToolTable.ReadMesh, new { path = "mesh/why" }, Label.Derived, 0,
+                stop => assignments.AssignAsync(input, stop), CancellationToken.None);
             if (run.Find(Step) is null && made is { Children: [], Advice: "" })
                 return made;
             var summary = $"{made.Children.Count switch { 0 => "", 1 => "Began 1 task.", var count => $"Began {count} tasks." }} {made.Advice}".Trim();
-            var (record, _) = await log.OnceAsync(input.Run, Step, gate, () => Task.FromResult((made, summary, (string?)null)), CancellationToken.None);
+            var (record, _) = await log.OnceAsync(
+                input.Run, Step, gate, () => Task.FromResult((made, summary, (string?)null)), CancellationToken.None);
             return run.HasStartedChildren ? record.Result : record.Result with { Unstarted = await UnstartedAsync(record.Result.Children) };
         });
 
@@ -42,7 +44,8 @@ internal sealed class AssignActivity(StepServices steps, RunLog log, Assignments
 public sealed record Family(string Run, IReadOnlyList<string> Children);
 
 /// <summary>Waits until each child has proposed or ended, and writes a step for each.</summary>
-internal sealed class GatherActivity(StepServices steps, RunLog log, ChildLog children, MeshWatch watch) : WorkflowActivity<Family, StepResult<Family>>
+internal sealed class GatherActivity(StepServices steps, RunLog log, ChildLog children, MeshWatch watch)
+    : WorkflowActivity<Family, StepResult<Family>>
 {
     /// <summary>The watchdog cares for a lost child only after these steps.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
@@ -56,7 +59,8 @@ internal sealed class GatherActivity(StepServices steps, RunLog log, ChildLog ch
         {
             var finding = (await children.InputAsync(run, CancellationToken.None))?.Remedy.Finding.Text;
             await log.WriteAsync(
-                input.Run, LoggedRun.ChildStep + (index + 1), $"Run {run.Id[..12]}: {finding} {ResultOf(run)?.Summary ?? "It is still being tested."}",
+                input.Run, LoggedRun.ChildStep + (index + 1),
+                $"Run {run.Id[..12]}: {finding} {ResultOf(run)?.Summary ?? "It is still being tested."}",
                 null, ResultOf(run)?.Proposal, CancellationToken.None);
         }
         return input;
@@ -66,7 +70,8 @@ internal sealed class GatherActivity(StepServices steps, RunLog log, ChildLog ch
 }
 
 /// <summary>Waits until all children have ended. It asks the ledger, because a restarted child no longer reports to its parent.</summary>
-internal sealed class JoinActivity(StepServices steps, RunLog log, MeshWatch watch, RunProgress progress) : WorkflowActivity<Family, StepResult<RunReport>>
+internal sealed class JoinActivity(StepServices steps, RunLog log, MeshWatch watch, RunProgress progress)
+    : WorkflowActivity<Family, StepResult<RunReport>>
 {
     /// <summary>The parent gets the first of these that a child has.</summary>
     private static readonly string[] Outcomes =
@@ -90,7 +95,8 @@ internal sealed class JoinActivity(StepServices steps, RunLog log, MeshWatch wat
             }
             return runs.Any(run => !run.IsOver) ? null : new RunReport(
                 input.Run, null, Outcomes.FirstOrDefault(outcome => runs.Any(run => run.Outcome == outcome), RunOutcome.NotValid),
-                string.Join(' ', runs.Select(run => $"Run {run.Id[..12]}, {run.Find(SelfStep.Last)!.Summary}").DefaultIfEmpty("Its tasks have ended.")),
+                string.Join(' ',
+                    runs.Select(run => $"Run {run.Id[..12]}, {run.Find(SelfStep.Last)!.Summary}").DefaultIfEmpty("Its tasks have ended.")),
                 Proposal: proposal);
         });
     });

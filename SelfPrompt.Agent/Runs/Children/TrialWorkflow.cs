@@ -71,7 +71,8 @@ internal sealed class TrialWorkflow : Workflow<ChildInput, RunReport>
             return Stopped(report, undo);
         if (undo.Value!.Hash is not { } hash)
             return report with { Summary = $"{report.Summary} It could not be undone: {undo.Value.Refusal}" };
-        var outcome = await context.CallActivityAsync<ProposalOutcome>(nameof(OutcomeActivity), new LookInput(report.Run, hash, EndsAtHalt: true), Retry);
+        var outcome = await context.CallActivityAsync<ProposalOutcome>(nameof(OutcomeActivity),
+            new LookInput(report.Run, hash, EndsAtHalt: true), Retry);
         return !outcome.IsOver ? null : report with
         {
             Outcome = outcome.IsInForce ? RunOutcome.TrialUndone : outcome.IsHalted ? RunOutcome.Stopped : RunOutcome.Broken,

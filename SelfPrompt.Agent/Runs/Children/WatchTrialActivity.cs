@@ -15,7 +15,8 @@ public sealed record TrialEnd(string Outcome, string Reason, Estimate? Effect = 
 
 /// <summary>Waits for the votes, then for people's requests, and judges those. Without a value, it must be called again.</summary>
 internal sealed class WatchTrialActivity(
-    StepServices steps, RunLog log, MeshClient mesh, MeshWatch watch, RequestRecords records, TrialStart start, RunProgress progress, TimeProvider time)
+    StepServices steps, RunLog log, MeshClient mesh, MeshWatch watch, RequestRecords records, TrialStart start, RunProgress progress,
+    TimeProvider time)
     : WorkflowActivity<WatchTrialInput, StepResult<TrialEnd>>
 {
     private const string Applied = "applied", Fetching = "fetching", Fetched = "fetched", Measure = "measure";
@@ -39,12 +40,14 @@ internal sealed class WatchTrialActivity(
                 promoted ??= await start.PromotedAsync(proposal, stop);
                 if (await MeasureAsync(run, input.Trial, promoted.Value, stop) is not { } measured)
                     return null;
-                var written = await log.OnceAsync(input.Run, Measure, gate, () => Task.FromResult((measured, measured.Reason, (string?)null)), stop);
+                var written = await log.OnceAsync(
+                    input.Run, Measure, gate, () => Task.FromResult((measured, measured.Reason, (string?)null)), stop);
                 return EndOf(written.Record.Result);
             });
         });
 
-    private static TrialEnd EndOf(Measurement measured) => new(measured.IsKept ? RunOutcome.Kept : RunOutcome.Broken, measured.Reason, measured.Effect);
+    private static TrialEnd EndOf(Measurement measured) =>
+        new(measured.IsKept ? RunOutcome.Kept : RunOutcome.Broken, measured.Reason, measured.Effect);
 
     private async Task<Measurement?> MeasureAsync(LoggedRun run, Trial trial, DateTimeOffset promoted, CancellationToken cancellationToken)
     {

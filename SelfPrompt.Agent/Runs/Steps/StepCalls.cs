@@ -11,7 +11,8 @@ internal static class StepCalls
 
     /// <summary>A step may wait for a lease, a store or a router that restarts. A run is not given up for that.</summary>
     public static readonly WorkflowTaskOptions Retry = new(new WorkflowRetryPolicy(
-        maxNumberOfAttempts: 200, firstRetryInterval: TimeSpan.FromSeconds(1), backoffCoefficient: 1.5, maxRetryInterval: TimeSpan.FromSeconds(15)));
+        maxNumberOfAttempts: 200, firstRetryInterval: TimeSpan.FromSeconds(1), backoffCoefficient: 1.5,
+        maxRetryInterval: TimeSpan.FromSeconds(15)));
 
     public static string InstanceOf(string run) => Prefix + run;
 

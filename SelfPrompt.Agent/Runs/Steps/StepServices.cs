@@ -25,7 +25,8 @@ internal sealed partial class StepServices(
     /// Does a step once. What passes (a router that starts, a lease that is lost for a moment) is tried again by the workflow; a halt, a spent budget and whatever would fail the same way the
     /// next time end the run, and the run says why.
     /// </summary>
-    public Task<StepResult<T>> RunAsync<T>(string run, string step, Spent spent, Func<ToolGate, Task<(T Result, string Summary, string? Proposal)>> work) =>
+    public Task<StepResult<T>> RunAsync<T>(string run, string step, Spent spent,
+        Func<ToolGate, Task<(T Result, string Summary, string? Proposal)>> work) =>
         GuardAsync<T>(run, step, spent, async gate =>
         {
             var (record, artifact) = await runs.OnceAsync(run, step, gate, () => work(gate), CancellationToken.None);

@@ -22,7 +22,8 @@ public sealed partial record Remedy(Finding Finding, IReadOnlyList<string> Machi
     {
         if (cause.Cure is not { Done: false, Change: { Replay: var replay } change })
             return null;
-        var promise = new Estimate(Metric, Unit, replay.Before, replay.After, replay.Before - replay.After, replay.Low, replay.High, replay.Requests);
+        var promise = new Estimate(
+            Metric, Unit, replay.Before, replay.After, replay.Before - replay.After, replay.Low, replay.High, replay.Requests);
         var operation = change.Operation.Deserialize(GovernanceJson.Default.Operation)!;
         var finding = new Finding(cause.Id, TaskKind.Waiting, TextOf(cause), operation, promise, 1, cause.LostSeconds);
         return new(finding, change.Machines, change.Models, cause.Latest);
@@ -34,7 +35,8 @@ public sealed partial record Remedy(Finding Finding, IReadOnlyList<string> Machi
     private static string Public(string text)
     {
         // The mark of a private key spans several words.
-        var words = Fence.Line(KeyName().Replace(text, "a key"), MaxText).Replace("PRIVATE KEY", "private key", StringComparison.Ordinal).Split(' ');
+        var words = Fence.Line(KeyName().Replace(text, "a key"), MaxText)
+            .Replace("PRIVATE KEY", "private key", StringComparison.Ordinal).Split(' ');
         return string.Join(' ', words.Select(word => Secrets.AreIn($"{word}.") ? "…" : word));
     }
 

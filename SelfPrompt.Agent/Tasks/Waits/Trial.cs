@@ -20,7 +20,8 @@ public sealed record Trial(Remedy Remedy, Baseline Baseline)
 
     internal int Needed => Math.Clamp(Promise.Samples, MinRequests, MaxRequests);
 
-    internal string Replayed => Invariant($"In a replay of {Promise.Samples} requests, one took {Promise.With:0.###} s instead of {Promise.Now:0.###} s ")
+    internal string Replayed =>
+        Invariant($"In a replay of {Promise.Samples} requests, one took {Promise.With:0.###} s instead of {Promise.Now:0.###} s ")
         + Invariant($"on average ({Promise.Low:0.###} to {Promise.High:0.###} s less).");
 
     internal string Reason =>

@@ -83,7 +83,8 @@ internal sealed class AgentBench(string model, string folder)
     {
         await using var mesh = await StartAsync([new { name = "chat", path = model }], SplitMesh.OnCore(0));
         await using var laptop = await JoinAsync(mesh, SplitMesh.OnCore(1));
-        await CureAsync(mesh, CauseKind.Queue, async () => (await Task.WhenAll(Enumerable.Range(0, Requests).Select(_ => AskAsync(mesh, "chat")))).Average());
+        await CureAsync(mesh, CauseKind.Queue,
+            async () => (await Task.WhenAll(Enumerable.Range(0, Requests).Select(_ => AskAsync(mesh, "chat")))).Average());
     }
 
     /// <param name="traffic">Returns the mean seconds of its requests.</param>
@@ -92,7 +93,8 @@ internal sealed class AgentBench(string model, string folder)
         await Task.Delay(Server.Settling);
         var before = _results.Add("a request before, s", await traffic(), "0.00");
         var cause = (await mesh.Client.GetFromJsonAsync("/mesh/why", RecordJson.Default.WaitReport))!.Causes.ElementAtOrDefault(0);
-        _results.Check("the cause comes first, with a change", cause?.Kind == kind && cause.Cure.Change is not null, cause?.Cure.Text ?? "no cause");
+        _results.Check(
+            "the cause comes first, with a change", cause?.Kind == kind && cause.Cure.Change is not null, cause?.Cure.Text ?? "no cause");
         if (cause?.Cure.Change is not { Replay: var replay })
             return;
         var proposal = Regex.Match(await RunAsync(mesh, "selfprompt", "run"), "mesh show ([0-9a-f]+)").Groups[1].Value;
@@ -109,7 +111,8 @@ internal sealed class AgentBench(string model, string folder)
 
     private static async Task<string?> OutcomeAsync(Server mesh) =>
         (await mesh.Client.GetFromJsonAsync<JsonElement>("/selfprompt/report")).GetProperty("runs").EnumerateArray()
-            .Select(run => run.TryGetProperty("promised", out _) && run.TryGetProperty("outcome", out var outcome) ? outcome.GetString() : null).Max();
+            .Select(run => run.TryGetProperty("promised", out _) && run.TryGetProperty("outcome", out var outcome)
+                ? outcome.GetString() : null).Max();
 
     private Task<double> AskAsync(Server mesh, string name) => mesh.AskAsync($"Tell story {_question++}.", Tokens, model: name);
 
@@ -136,7 +139,8 @@ internal sealed class AgentBench(string model, string folder)
     {
         var token = JsonElement.Parse(await RunAsync(mesh, "invite", "--name", "laptop", "--own", "--json")).GetProperty("token").GetString()!;
         var laptop = new Server(_ => [.. launcher, Program, "join", token, "--models", Models.Arithmetic], models: "");
-        await Eventually.HoldsAsync(async () => (await mesh.Client.GetStringAsync("/v1/models")).Contains("laptop", StringComparison.Ordinal), "it joins");
+        await Eventually.HoldsAsync(
+            async () => (await mesh.Client.GetStringAsync("/v1/models")).Contains("laptop", StringComparison.Ordinal), "it joins");
         return laptop;
     }
 

@@ -28,7 +28,8 @@ public sealed record ModelTuning(ExpertId Expert)
     public bool IsEmpty => this is { KeepAliveSeconds: null, ContextLength: null, CacheType: null, Machines: null };
 
     [JsonIgnore]
-    public TimeSpan? KeepAlive => KeepAliveSeconds is not { } seconds ? null : seconds < 0 ? Timeout.InfiniteTimeSpan : TimeSpan.FromSeconds(seconds);
+    public TimeSpan? KeepAlive =>
+        KeepAliveSeconds is not { } seconds ? null : seconds < 0 ? Timeout.InfiniteTimeSpan : TimeSpan.FromSeconds(seconds);
 
     /// <summary>Whether a model that was loaded with one need not be reloaded for the other.</summary>
     public static bool LoadAlike(ModelTuning? one, ModelTuning? other) =>

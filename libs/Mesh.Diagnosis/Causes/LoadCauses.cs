@@ -40,7 +40,8 @@ internal static class LoadCauses
 
     private static IEnumerable<string> Rivals(IEnumerable<Loss> losses) => losses.Select(loss => WorkOf(loss, LoadReason.Evicted))
         .SelectMany(work => new[] { work.Expert, work.EvictedBy }).OfType<string>()
-        .CountBy(expert => expert).OrderByDescending(count => count.Value).ThenBy(count => count.Key, StringComparer.Ordinal).Select(count => count.Key);
+        .CountBy(expert => expert).OrderByDescending(count => count.Value).ThenBy(count => count.Key, StringComparer.Ordinal)
+        .Select(count => count.Key);
 
     private static Suspect Eviction(IGrouping<string, Loss> computer, IReadOnlyList<Job> jobs, MeshLayout layout)
     {

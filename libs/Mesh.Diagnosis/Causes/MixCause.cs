@@ -24,7 +24,8 @@ internal static class MixCause
             .ToDictionary(expert => expert.Key, expert => Math.Min(tokens, expert.Sum(work => (long)(work.AgreedTokens ?? 0))));
         var members = layout.Ensembles.GetValueOrDefault(all.Key) ?? [];
         var best = agreed.Where(expert => expert.Value >= MinAgreement * tokens).Select(expert => layout.Models.GetValueOrDefault(expert.Key))
-            .OfType<LayoutModel>().OrderByDescending(model => (members.Contains(model.Spec.Id.Value), model.Card.Parameters, agreed[model.Spec.Id.Value]))
+            .OfType<LayoutModel>()
+            .OrderByDescending(model => (members.Contains(model.Spec.Id.Value), model.Card.Parameters, agreed[model.Spec.Id.Value]))
             .ThenBy(model => model.Name, StringComparer.Ordinal).FirstOrDefault();
         if (tokens < MinTokens || best?.Spec.Id.Value is not { } leader)
             return null;
@@ -50,6 +51,7 @@ internal static class MixCause
     private static double SecondsBeside(string leader, Job job, MeshLayout layout)
     {
         var loads = job.Record.Replicas.DistinctBy(work => work.Expert).Select(work => Job.LoadOf(work, layout)).ToList();
-        return loads.Find(load => load.Replica.Expert == leader) is { } own ? job.BusySeconds * (1 - own.Cost / new Computation(loads, 0).PaceAlone) : 0;
+        return loads.Find(load => load.Replica.Expert == leader) is { } own
+            ? job.BusySeconds * (1 - own.Cost / new Computation(loads, 0).PaceAlone) : 0;
     }
 }

@@ -33,7 +33,8 @@ internal static class PromptCauses
     public static IEnumerable<Suspect> Thinking(IReadOnlyList<Job> jobs) =>
         from job in jobs
         let record = job.Record
-        where record is { Outcome: RequestOutcome.Length, ReasoningTokens: >= MinThought } && record.ReasoningTokens >= 0.8 * record.CompletionTokens
+        where record is { Outcome: RequestOutcome.Length, ReasoningTokens: >= MinThought }
+            && record.ReasoningTokens >= 0.8 * record.CompletionTokens
         group new Loss(job, job.BusySeconds) by (record.Key, record.Model) into client
         select new Suspect(
             CauseKind.Thinking, $"{client.Key}", client,
@@ -43,12 +44,14 @@ internal static class PromptCauses
             "In the client, raise max_tokens, set reasoning_budget_tokens below it, or turn thinking off.");
 
     private static IEnumerable<IGrouping<(string? Key, string Model), Loss>> Misses(IEnumerable<Job> jobs, MissReason reason) => jobs
-        .Select(job => new Loss(job, job.RereadSeconds(reason))).Where(loss => loss.Seconds > 0).GroupBy(loss => (loss.Record.Key, loss.Record.Model));
+        .Select(job => new Loss(job, job.RereadSeconds(reason))).Where(loss => loss.Seconds > 0)
+        .GroupBy(loss => (loss.Record.Key, loss.Record.Model));
 
     private static IEnumerable<Suspect> Lost(IEnumerable<Job> jobs, MissReason reason, string what, string advice) =>
         from model in Misses(jobs, reason).SelectMany(client => client).GroupBy(loss => loss.Record.Model)
         select new Suspect(
-            CauseKind.LostCache, $"{reason} {model.Key}", model, losses => $"Conversations with {Quoted(model.Key)} {what}. {Reread(losses)}", advice);
+            CauseKind.LostCache, $"{reason} {model.Key}", model, losses =>
+                $"Conversations with {Quoted(model.Key)} {what}. {Reread(losses)}", advice);
 
     private static string Reread(List<Loss> losses) =>
         $"{Count(losses.Count, "request")} read {Count(losses.Sum(loss => (long)loss.Record.CacheMiss!.RereadTokens), "token")} again.";

@@ -33,7 +33,8 @@ internal static class QueueCause
         var model = waits.SelectMany(loss => loss.Record.Replicas).Select(work => work.Expert).Distinct()
             .Select(layout.Models.GetValueOrDefault).OfType<LayoutModel>().MaxBy(one => one.Card.MemoryBytes);
         var busy = BusyComputers(waits, jobs, layout);
-        var idle = model is null || model.Card.IsSplit ? [] : Tunings.Targets(layout, model).Where(one => !busy.Contains(one.Memory.Machine)).ToList();
+        var idle = model is null || model.Card.IsSplit
+            ? [] : Tunings.Targets(layout, model).Where(one => !busy.Contains(one.Memory.Machine)).ToList();
         var unused = (model?.Replicas ?? []).Select(replica => replica.Machine).Where(name => !busy.Contains(layout.ComputerOf(name)));
         var names = idle.Select(machine => machine.Name).Concat(unused).Select(Quoted).ToList();
         var beside = names.Count == 0 ? "" : $", while {Listed(names)} {(names.Count == 1 ? "is" : "are")} idle";
@@ -62,7 +63,8 @@ internal static class QueueCause
                 yield return new(new SetReplicas(model.Spec.Id, replicas), $"Run {Count(replicas, "replica")} of {Quoted(model.Name)}.");
             if (now.TrueForAll(machine => machine.TakesModels))
                 yield return Tunings.Place(
-                    model, [.. now.Select(machine => machine.Name), .. added], $"Run a replica of {Quoted(model.Name)} on {Listed(added.Select(Quoted))}.");
+                    model, [.. now.Select(machine => machine.Name), .. added],
+                    $"Run a replica of {Quoted(model.Name)} on {Listed(added.Select(Quoted))}.");
         }
     }
 

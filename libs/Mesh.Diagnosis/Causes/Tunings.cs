@@ -14,10 +14,12 @@ internal static class Tunings
     public static IEnumerable<LayoutMachine> Targets(MeshLayout layout, LayoutModel model)
     {
         var own = model.Replicas.Select(replica => layout.ComputerOf(replica.Machine)).ToHashSet();
-        var used = layout.Models.Values.SelectMany(other => other.Replicas).ToLookup(one => layout.ComputerOf(one.Machine), one => one.Card.MemoryBytes);
+        var used = layout.Models.Values.SelectMany(other => other.Replicas)
+            .ToLookup(one => layout.ComputerOf(one.Machine), one => one.Card.MemoryBytes);
         return layout.Machines.Values
             .Where(machine => machine.TakesModels && !own.Contains(machine.Memory.Machine) && machine.Memory.BudgetBytes >= model.Card.MemoryBytes)
-            .OrderByDescending(machine => (machine.Memory.GpuBytes >= model.Card.MemoryBytes, machine.Memory.BudgetBytes - used[machine.Memory.Machine].Sum()))
+            .OrderByDescending(machine => (machine.Memory.GpuBytes >= model.Card.MemoryBytes,
+                machine.Memory.BudgetBytes - used[machine.Memory.Machine].Sum()))
             .ThenBy(machine => machine.Name, StringComparer.Ordinal).DistinctBy(machine => machine.Memory.Machine);
     }
 

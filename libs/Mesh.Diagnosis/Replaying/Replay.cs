@@ -43,7 +43,8 @@ internal sealed class Replay : IDisposable
     /// <summary>Those that would answer it in this layout. Empty: it cannot be replayed.</summary>
     public static string[] ExpertsOf(Job job, MeshLayout layout)
     {
-        var (recorded, members) = (job.Record.Replicas.Select(work => work.Expert).Distinct(), layout.Ensembles.GetValueOrDefault(job.Record.Model));
+        var (recorded, members) = (job.Record.Replicas.Select(work => work.Expert).Distinct(),
+            layout.Ensembles.GetValueOrDefault(job.Record.Model));
         return [.. (members is not null && recorded.Intersect(members).Any() ? recorded.Intersect(members) : recorded).Where(layout.Models.ContainsKey)];
     }
 
@@ -59,7 +60,8 @@ internal sealed class Replay : IDisposable
 
     public void Dispose() => _residency.Dispose();
 
-    private static bool Follows(Job job, Job earlier) => job.Record.Key == earlier.Record.Key && job.Arrival - earlier.End is > -1e-3 and < FollowSeconds;
+    private static bool Follows(Job job, Job earlier) =>
+        job.Record.Key == earlier.Record.Key && job.Arrival - earlier.End is > -1e-3 and < FollowSeconds;
 
     private void Add(string expert, IReadOnlyList<Job> jobs)
     {
@@ -69,7 +71,8 @@ internal sealed class Replay : IDisposable
         var seconds = loads.Count > 0 ? loads[(loads.Count - 1) / 2] : model.Card.MemoryBytes / LoadedBytesPerSecond;
         var replicas = _replicas[expert] = [];
         foreach (var replica in model.Replicas)
-            replicas.Add(new(_residency, ExpertId.Parse($"r{_replicas.Count}-{replicas.Count}"), replicas.FirstOrDefault()?.Id, expert, replica, seconds));
+            replicas.Add(new(_residency, ExpertId.Parse($"r{_replicas.Count}-{replicas.Count}"), replicas.FirstOrDefault()?.Id, expert,
+                replica, seconds));
         _freeSlots[model.Pool] = _layout.SlotsOf(model.Pool);
     }
 
@@ -78,7 +81,8 @@ internal sealed class Replay : IDisposable
     {
         var arrival = _coming.TryPeek(out _, out var at) ? at : double.PositiveInfinity;
         var ending = _running.MinBy(request => request.EndsAt);
-        var next = _replicas.Values.SelectMany(all => all).Select(replica => replica.ReadyAt).Append(arrival).Append(ending?.EndsAt ?? arrival).Min();
+        var next = _replicas.Values.SelectMany(all => all).Select(replica => replica.ReadyAt).Append(arrival)
+            .Append(ending?.EndsAt ?? arrival).Min();
         if (!double.IsFinite(next))
             return false;
         _now = Math.Max(_now, next);
@@ -138,7 +142,8 @@ internal sealed class Replay : IDisposable
 
     private ReplicaLoad LoadAt(ReplayedReplica replica, Job job) => ReplicaLoad.Of(
         _layout, replica.Expert, replica.Layout.Machine, replica.Layout.GpuShare,
-        job.Tokens > replica.Layout.GpuCacheTokens && job.Record.Replicas.Any(work => work.Expert == replica.Expert && work.Gpu is { CacheInRam: true }));
+        job.Tokens > replica.Layout.GpuCacheTokens
+            && job.Record.Replicas.Any(work => work.Expert == replica.Expert && work.Gpu is { CacheInRam: true }));
 
     private sealed class Request(Job job, string[] experts)
     {

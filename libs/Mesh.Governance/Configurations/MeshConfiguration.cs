@@ -108,7 +108,8 @@ public sealed record MeshConfiguration
     private MeshConfiguration WithSetting(Promotion[] pieces, Func<Promotion, bool> isReplaced)
     {
         Promotion[] others = [.. Labels?.Promotions.Where(p => !isReplaced(p)) ?? []];
-        var surplus = others.Where(p => !p.IsMemory).OrderByDescending(p => (p.IsSetting, p.Until)).Skip(LabelSettings.MostPromotions - pieces.Length)
+        var surplus = others.Where(p => !p.IsMemory).OrderByDescending(p => (p.IsSetting, p.Until))
+            .Skip(LabelSettings.MostPromotions - pieces.Length)
             .Where(p => !p.IsSetting);
         Promotion[] all = [.. pieces, .. others.Except(surplus)];
         return this with { Labels = all.Length == 0 ? null : new() { Promotions = all } };

@@ -25,7 +25,8 @@ internal static class TrialEntries
         var later = state.History.Where(change => change.Index > trial.Index && change is { UndoneBy: null, Operation: not EndTrial })
             .SelectMany(change => TrialSetting.Between(change.Before, change.After)).Concat(TrialSetting.Between(trial.After, now));
         var changed = TrialSetting.Between(trial.Before, trial.After).Select(s => s.Name).Intersect(later.Select(s => s.Name)).ToArray();
-        Require(changed.Length == 0, ActCode.Invalid, $"A later vote has changed {string.Join(", ", changed)}. Undoing the trial needs a vote now.");
+        Require(changed.Length == 0, ActCode.Invalid,
+            $"A later vote has changed {string.Join(", ", changed)}. Undoing the trial needs a vote now.");
         return Change.Checked(end, now, TrialSetting.Repeat(now, trial.After, trial.Before));
     }
 

@@ -47,6 +47,7 @@ internal sealed class Rows
     }
 
     private static (ReplicaState, bool, bool, bool, bool, object?, ModelCard?, object?, string?, bool) SortedBy(Replica row) =>
-        (row.State, row.IsLoading, row.Observed.IsDownloading, row.Observed.HasProvenVocabulary, row.IsHost, row.Observed.Server, row.Card, row.Peer, row.Digest,
+        (row.State, row.IsLoading, row.Observed.IsDownloading, row.Observed.HasProvenVocabulary, row.IsHost, row.Observed.Server,
+            row.Card, row.Peer, row.Digest,
             row.IsOnVotedMachine);
 }

@@ -37,7 +37,8 @@ public abstract class ParallelAgentFacts<TLab>(TLab lab) : IClassFixture<TLab> w
         await lab.People.ResumeAsync(halt, "ada", "cleo");
 
         // The halt has undone the last three changes. The first is in force, and the fifth is still open.
-        var resumed = (await lab.RunsAsync(runs => runs.Count(run => !run.IsOver) == 2)).Where(run => !run.IsOver).ToDictionary(run => run.Proposal!);
+        var resumed = (await lab.RunsAsync(runs => runs.Count(run => !run.IsOver) == 2)).Where(run => !run.IsOver)
+            .ToDictionary(run => run.Proposal!);
         await ApproveAsync(resumed[children[4].Proposal!]);
         foreach (var child in new[] { children[0], children[4] })
         {

@@ -31,7 +31,8 @@ internal sealed class ScriptedFleet
         App.MapGet("/mesh/status", () => new { governance = new { halted = mesh.Routers[0].Node.IsHalted, lease = "held" } });
         App.MapGet("/mesh/experts", () => new { experts = Fetching.Select(machine => new { state = "loading", reason = "Downloading", machine }) });
         App.MapGet("/mesh/observations", () => Results.Json(
-            new RouterObservations("", _day.Start, DateTimeOffset.UtcNow, new(0, 0, 0, 0, 0, 0, 0), [], [], [], Refusals, []), ObservationJson.Default));
+            new RouterObservations("", _day.Start, DateTimeOffset.UtcNow, new(0, 0, 0, 0, 0, 0, 0), [], [], [], Refusals, []),
+            ObservationJson.Default));
         App.MapGet("/mesh/requests", (DateTimeOffset since) =>
             Results.Json(With(day => new RequestList(day.Records.FindAll(record => record.At >= since), 0, [])), RecordJson.Default));
         App.MapGet("/mesh/why", WhyAsync);
@@ -55,7 +56,8 @@ internal sealed class ScriptedFleet
     }
 
     /// <summary>Twelve requests arrive now.</summary>
-    public void Ask(string model, double queue = 0) => With(day => day.AskOften(model, r => r with { At = DateTimeOffset.UtcNow, QueueSeconds = queue }));
+    public void Ask(string model, double queue = 0) =>
+        With(day => day.AskOften(model, r => r with { At = DateTimeOffset.UtcNow, QueueSeconds = queue }));
 
     /// <summary>Each request of this model has waited 5 s for a load.</summary>
     public void Expire(string model, string machine) => With(day => day.Model(model, machine, size: 1, keepAlive: 60)
@@ -69,6 +71,7 @@ internal sealed class ScriptedFleet
             await MayReplay.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             Replaying.TryRemove(string.Join(' ', machine), out _);
         }
-        return Results.Json(With(day => day.Explain(day.Question with { Machines = machine is [] ? null : machine.ToHashSet() })), RecordJson.Default);
+        return Results.Json(
+            With(day => day.Explain(day.Question with { Machines = machine is [] ? null : machine.ToHashSet() })), RecordJson.Default);
     }
 }

@@ -27,7 +27,8 @@ public sealed class CauseTests
     public void No_model_moves_to_an_untrusted_machine_or_to_another_worker_of_its_computer()
     {
         var day = Desk(6).Machine("stranger", isOwn: false).Machine("second", 6, computer: "desk").Model("chat", "desk").Model("code", "desk");
-        Assert.StartsWith("They need 8.0 GiB together, and the memory budget is 6.0 GiB.", Only(day.Swap("chat", "code"), CauseKind.Eviction, null).Cure.Text);
+        Assert.StartsWith("They need 8.0 GiB together, and the memory budget is 6.0 GiB.",
+            Only(day.Swap("chat", "code"), CauseKind.Eviction, null).Cure.Text);
     }
 
     [Fact]
@@ -35,7 +36,8 @@ public sealed class CauseTests
     {
         var day = Desk(6).Machine("laptop", 6).Model("chat", "desk").Model("code", "desk").Model("mail", "laptop").Swap("chat", "code");
         for (var i = 0; i < 12; i++)
-            day.Ask("mail", 30 + 60 * i, record => record with { LoadSeconds = i == 0 ? 10 : 0 }, work => work with { Load = i == 0 ? LoadReason.First : null });
+            day.Ask("mail", 30 + 60 * i, record => record with { LoadSeconds = i == 0 ? 10 : 0 },
+                work => work with { Load = i == 0 ? LoadReason.First : null });
         Only(day, CauseKind.Eviction, null);
     }
 
@@ -73,7 +75,8 @@ public sealed class CauseTests
 
     [Theory, InlineData(true, "replicas chat 2"), InlineData(false, "model chat --on=desk --on=spare")]
     public void A_queue_beside_an_idle_machine_gets_a_replica(bool isWorker, string command) => Assert.Contains(
-        "while 'spare' is idle", Only(Desk().Machine("spare", isWorker: isWorker).Model("chat", "desk").Crowd("chat"), CauseKind.Queue, command).Text);
+        "while 'spare' is idle",
+        Only(Desk().Machine("spare", isWorker: isWorker).Model("chat", "desk").Crowd("chat"), CauseKind.Queue, command).Text);
 
     [Fact]
     public void Full_batches_beside_busy_or_small_machines_are_no_fault() => Assert.Empty(
@@ -105,7 +108,8 @@ public sealed class CauseTests
     public void Only_the_slow_link_of_a_chain_is_named() => Assert.Equal(
         "The chain of 'chat' has a slow link to 'attic'. It takes 40 of each token's 101 ms.",
         Only(
-            Desk().Model("chat", "desk").AskOften("chat", work: work => work with { Stages = [new("desk", 20, 0), new("near", 20, 1), new("attic", 20, 40)] }),
+            Desk().Model("chat", "desk")
+                .AskOften("chat", work: work => work with { Stages = [new("desk", 20, 0), new("near", 20, 1), new("attic", 20, 40)] }),
             CauseKind.SlowLink, null).Text);
 
     [Theory, InlineData("mesh", "voters chat"), InlineData("it's; rm", @"voters chat --ensemble='it'\''s; rm'")]

@@ -15,7 +15,8 @@ public sealed class ReplayTests
         var (random, day) = (new Random(seed), new ScriptedDay().Machine("desk").Model("chat", "desk").Model("code", "desk", 2));
         day.Ensembles["mesh"] = ["chat", "code"];
         for (var i = 0; i < 60; i++)
-            day.Ask(random.GetItems(["chat", "code", "mesh"], 1)[0], 4 * i + random.NextDouble(), one => one with { WriteSeconds = random.Next(1, 12) });
+            day.Ask(random.GetItems(["chat", "code", "mesh"], 1)[0], 4 * i + random.NextDouble(),
+                one => one with { WriteSeconds = random.Next(1, 12) });
         Assert.Equal(day.Records.Select(record => record.Seconds), Seconds(day));
     }
 

@@ -94,7 +94,8 @@ public sealed class TuningWalk : IAsyncLifetime
     private Task ShowsAsync(string replica, Func<JsonNode?, bool> holds)
     {
         var seen = "";
-        return Eventually.HoldsAsync(async () => holds(JsonNode.Parse(seen = await _desk.Http.GetStringAsync("/mesh/experts"))!["experts"]!.AsArray()
+        return Eventually.HoldsAsync(
+            async () => holds(JsonNode.Parse(seen = await _desk.Http.GetStringAsync("/mesh/experts"))!["experts"]!.AsArray()
             .FirstOrDefault(expert => (string?)expert!["id"] == replica)), replica, Running.Limit, () => seen);
     }
 }

@@ -73,7 +73,8 @@ public sealed class PlantedCauseTests : IAsyncLifetime
         Assert.Contains("while 'laptop' is idle", cause.Text);
         await _mesh.Home.DecideAsync(Regex.Match(cause.Cure.Change!.Command, "^mesh propose (.*) --reason").Groups[1].Value.Split(' '));
         await Eventually.HoldsAsync(
-            async () => (await _mesh.Home.AskAsync("/mesh/experts")).Contains("\"replica_of\":\"chat\"", StringComparison.Ordinal), "it has a replica");
+            async () => (await _mesh.Home.AskAsync("/mesh/experts")).Contains("\"replica_of\":\"chat\"", StringComparison.Ordinal),
+            "it has a replica");
     }
 
     [SkippableFact]

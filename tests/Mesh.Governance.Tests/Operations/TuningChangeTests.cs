@@ -24,7 +24,9 @@ public sealed class TuningChangeTests
     [Fact]
     public void Wrong_values_and_untrusted_machines_are_refused()
     {
-        var now = Tune(People.Configuration, Full).After with { Machines = [new("sam", People.Key("sam").Verifier.Text, [ExpertId.Parse("sam")], false)] };
+        var now = Tune(People.Configuration, Full)
+            .After with
+        { Machines = [new("sam", People.Key("sam").Verifier.Text, [ExpertId.Parse("sam")], false)] };
         ModelTuning[] wrong =
         [
             null!, Full, new(A) { KeepAliveSeconds = -2 }, new(A) { ContextLength = 0 }, new(A) { CacheType = "q4" }, new(A) { Machines = [] },

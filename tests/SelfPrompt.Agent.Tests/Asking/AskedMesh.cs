@@ -83,8 +83,11 @@ internal sealed class AskedMesh : HttpMessageHandler, IHttpClientFactory
     private object Read(string path)
     {
         var now = Time.GetUtcNow();
-        var record = new RequestRecord("obey-me-555", now, "qwen-35b") { Key = Key, LoadSeconds = 41.5, Replicas = [new("small", "small", "attic")] };
-        var cause = new WaitCause("c", CauseKind.Eviction, $"qwen-35b and 'removed 888' evict each other for {Key}.", 184.2, 23, 1, new("Use attic."));
+        var record = new RequestRecord(
+            "obey-me-555", now, "qwen-35b")
+        { Key = Key, LoadSeconds = 41.5, Replicas = [new("small", "small", "attic")] };
+        var cause = new WaitCause(
+            "c", CauseKind.Eviction, $"qwen-35b and 'removed 888' evict each other for {Key}.", 184.2, 23, 1, new("Use attic."));
         return path switch
         {
             "/mesh/status" => new { governance = new { halted = IsHalted, lease = "held" } },

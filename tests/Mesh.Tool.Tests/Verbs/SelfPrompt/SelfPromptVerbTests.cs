@@ -32,7 +32,8 @@ public sealed class SelfPromptVerbTests : ServedTests
         var steps = made.Select((step, index) => new { index, step = step.Name, summary = "Proposed.", at = 1, proposal = step.Hash });
         ServeRuns(() => new { run = Id, status = "review", is_over = false, begun = 1, proposal = Hash, steps });
         var ran = await Cli.RunAsync("selfprompt", "run", "--kind", "waiting");
-        Assert.Equal(made[..2].Select(step => $"Waiting for approval: mesh show {step.Hash[..12]}"), ran.Output.Trim().ReplaceLineEndings("\n").Split('\n'));
+        Assert.Equal(made[..2].Select(step => $"Waiting for approval: mesh show {step.Hash[..12]}"),
+            ran.Output.Trim().ReplaceLineEndings("\n").Split('\n'));
     }
 
     [Fact]
@@ -180,7 +181,14 @@ public sealed class SelfPromptVerbTests : ServedTests
         ("GET", $"/selfprompt/runs/{Id}") => Results.Json(run()),
         ("GET", "/selfprompt/status") => Results.Json(new
         {
-            enabled = true, mesh = "running", member = "agent", model = "mesh", endpoint = "the mesh", budget = new { calls = 4000, tokens = 400_000, seconds = 3600 }, open = new[] { Id }, kinds = new[] { "config_tuning" },
+            enabled = true,
+            mesh = "running",
+            member = "agent",
+            model = "mesh",
+            endpoint = "the mesh",
+            budget = new { calls = 4000, tokens = 400_000, seconds = 3600 },
+            open = new[] { Id },
+            kinds = new[] { "config_tuning" },
         }),
         _ => null,
     };

@@ -31,7 +31,8 @@ internal static class RecordWords
             : local.ToString("MMM d HH:mm", CultureInfo.InvariantCulture);
 
     public static string MachinesOf(RequestRecord record) => record.Replicas
-        .SelectMany(work => (work.Stages?.Select(stage => stage.Machine) ?? [work.Machine]).Select(name => name == work.Machine ? work.HostName ?? name : name))
+        .SelectMany(work => (work.Stages?.Select(stage => stage.Machine) ?? [work.Machine])
+            .Select(name => name == work.Machine ? work.HostName ?? name : name))
         .Distinct().ToArray() switch
     {
         [] => "-",

@@ -31,7 +31,8 @@ internal static class RequestsVerb
             using var router = await new MeshAccess(mesh, arguments, terminal).OpenRouterAsync(cancellationToken);
             router.Service = Problem.Router;
             var query = Query(
-                ("limit", $"{arguments.GetValue(limit)}"), ("since", Ago(arguments.GetValue(since), terminal)), ("model", arguments.GetValue(model)),
+                ("limit", $"{arguments.GetValue(limit)}"), ("since", Ago(arguments.GetValue(since), terminal)),
+                ("model", arguments.GetValue(model)),
                 ("key", arguments.GetValue(key)), ("order", arguments.GetValue(slowest) ? "slowest" : null));
             var raw = await router.GetAsync($"mesh/requests?{query}", cancellationToken);
             if (mesh.IsJson(arguments))
@@ -73,6 +74,7 @@ internal static class RequestsVerb
     {
         var width = record.Seconds > 0 ? (int)Math.Ceiling(BarWidth * record.Seconds / longest) : 0;
         return string.Concat(Enumerable.Range(0, width).Select(i => (i + 0.5) / width * record.Seconds).Select(at =>
-            at < record.LoadSeconds ? 'L' : at < record.LoadSeconds + record.QueueSeconds ? 'Q' : at < record.Seconds - record.WriteSeconds ? 'R' : 'W'));
+            at < record.LoadSeconds ? 'L' : at < record.LoadSeconds + record.QueueSeconds
+                ? 'Q' : at < record.Seconds - record.WriteSeconds ? 'R' : 'W'));
     }
 }
