@@ -40,15 +40,17 @@ internal sealed class LayoutViews(MachineViews machines, ExpertViews views, Expe
             where row is { Obstacle: not Obstacle.NoWorker, Status: { Model.IsOnServer: false, Memory: not null } }
             where views.StateOf(row.Status).State is "ready" or "unloaded" or "loading" or "draining" or "halted"
             where hosts.ContainsKey(MachineOf(row.Status))
-            select new LayoutReplica(MachineOf(row.Status), row.Status, row.Spec.KeepAlive)).DistinctBy(replica => replica.Machine).ToList();
+            select new LayoutReplica(MachineOf(row.Status), row.Status, experts.SpecOf(id)?.KeepAlive))
+            .DistinctBy(replica => replica.Machine).ToList();
         if (replicas.FindAll(replica => placed?.Contains(replica.Machine) == true) is { Count: > 0 } chosen)
             replicas = chosen;
+        var pool = models.PoolOf(expert);
         return replicas.Count == 0 || experts.SpecOf(expert) is not { } spec ? null
-            : new(spec, experts.NameOf(expert), models.PoolOf(expert).Family, replicas)
+            : new(spec, experts.NameOf(expert), pool.Family, replicas)
             {
                 IsPlaced = placed is not null,
                 IsSpecialist = spec.Adapters.Count > 0 || experts.ExamplesOf(expert).Count > 0
-                    || models.PoolOf(expert).Settings.GateModel?.Experts.Contains(expert.Value) == true,
+                    || (pool.Settings.GateModel is { } gate && gate.Tokenizer == pool.Fingerprint && gate.Experts.Contains(expert.Value)),
             };
     }
 }

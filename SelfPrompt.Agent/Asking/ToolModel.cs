@@ -25,6 +25,8 @@ internal sealed record ToolModel(string Id, string Name, ModelHost Host)
         if (options.Model != "mesh")
             return [new(options.Model, options.Model, HostOf(experts.FirstOrDefault(e => options.Model == e.Id || options.Model == e.Name)))];
         return experts.Where(e => e is { Model.CallsTools: true, Untrusted: false, State: "ready" or "unloaded" or "loading" })
+            // Another server would unload somebody's model to make room.
+            .Where(e => e.OnServer is null || e.Loaded || !experts.Any(other => other.OnServer == e.OnServer && other.Loaded))
             .OrderByDescending(e => (e.Model!.Parameters, e.Model.FileBytes ?? 0, e.Loaded))
             .DistinctBy(e => e.ReplicaOf ?? e.Id)
             .Where((e, rank) => rank < MaxTried || e.Loaded).Take(2 * MaxTried)

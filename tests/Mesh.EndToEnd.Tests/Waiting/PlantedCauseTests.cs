@@ -37,7 +37,8 @@ public sealed class PlantedCauseTests : IAsyncLifetime
     [SkippableFact]
     public async Task A_mix_that_adds_nothing_is_named_and_left_to_one_model()
     {
-        await _mesh.StartAsync([.. Chat, new { name = "twin", path = Smol }, new { name = "triplet", path = Smol }]);
+        // The bundled gate knows these names, but not these models.
+        await _mesh.StartAsync([.. Chat, new { name = "code", path = Smol }, new { name = "unix", path = Smol }]);
         await TrafficAsync();
         await _mesh.ExpectAsync(CauseKind.UselessMix);
         await _mesh.CureAsync();
@@ -54,6 +55,7 @@ public sealed class PlantedCauseTests : IAsyncLifetime
         await RepeatAsync(8, _ => _mesh.ChatAsync("chat", "Hello", tokens: 1));
         await _mesh.ExpectAsync(CauseKind.KeepAlive);
         await _mesh.CureAsync();
+        await Eventually.HoldsAsync(async () => (await _mesh.ExpectAsync(CauseKind.KeepAlive))!.Cure.Change is null, "it is not offered again");
         // Now the clients unload the model themselves, and crowd it too.
         var outcome = await _mesh.OutcomeAsync(() =>
             Task.WhenAll(Enumerable.Range(0, 12).Select(i => _mesh.ChatAsync("chat", Text(i, 8), tokens: 1, keepAlive: 0))));
