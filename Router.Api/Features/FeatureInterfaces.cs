@@ -1,5 +1,6 @@
 using Mesh.Contracts.Labels;
 using Mesh.Contracts.Requests;
+using Mesh.Pools.Metering;
 using Mesh.Serving.Requests;
 using Router.Api.Http.Security;
 
@@ -16,8 +17,8 @@ internal interface IRatingListener
 internal interface IAnswerRecorder
 {
     /// <param name="context">Null: the router itself asks.</param>
-    /// <param name="answer">Gets the request with its meter.</param>
-    Task RecordAsync(HttpContext? context, AnswerRequest request, Func<AnswerRequest, Task> answer);
+    /// <param name="answer">Gets the request's meter; null for a preview.</param>
+    Task RecordAsync(HttpContext? context, AnswerRequest request, Func<IRequestMeter?, Task> answer);
 }
 
 /// <summary>Where ratings are kept, one JSON object a line.</summary>

@@ -86,7 +86,8 @@ public sealed class ModelLease : IDisposable
     /// <summary>The ensemble is too large to be considered whole.</summary>
     public bool NeedsDraw => _claim.Choice.IsPartial;
 
-    private IRequestMeter? Meter => _watch?.Meter;
+    /// <inheritdoc cref="ModelNeeds.Meter"/>
+    public IRequestMeter? Meter => _watch?.Meter;
 
     /// <summary>For work that cannot be done without token ids.</summary>
     /// <exception cref="ApiException">Invalid: the model has no <see cref="Tokenizer"/>.</exception>

@@ -4,6 +4,7 @@ using Mesh.Contracts.Requests;
 using Mesh.Ensemble;
 using Mesh.Ensemble.Experts;
 using Mesh.Pools;
+using Mesh.Pools.Metering;
 using Mesh.Serving.Answers;
 using Mesh.Serving.Requests;
 using Mesh.Serving.Running;
@@ -26,12 +27,13 @@ internal sealed class AnswerPlanner(ModelDirectory models, IRoutingFilter[] filt
     /// <param name="handedOver">The id of the answer that the request is a part of, and the only experts that may write it. Null for a request of its own.</param>
     /// <exception cref="ApiException">The request is refused.</exception>
     public async Task<AnswerRun> PlanAsync(
-        AnswerRequest request, IAnswerSink? sink, CancellationToken cancellationToken, (string Id, IReadOnlyList<string>? Experts)? handedOver = null)
+        AnswerRequest request, IRequestMeter? meter, IAnswerSink? sink, CancellationToken cancellationToken,
+        (string Id, IReadOnlyList<string>? Experts)? handedOver = null)
     {
         var settings = request.Settings;
         var needs = new ModelNeeds(ModelUse.Write, handedOver?.Experts ?? settings.Ensemble?.Experts, KeepAlive: settings.KeepAlive)
         {
-            Meter = request.Meter,
+            Meter = meter,
             OwnMachines = settings.Ensemble is { OwnMachines: true },
             SpareOnly = settings.SpareOnly,
             ChoosesGate = settings.Ensemble is { } own && (own.GateHash ?? own.Settings["gate"]) is not null,
@@ -48,13 +50,13 @@ internal sealed class AnswerPlanner(ModelDirectory models, IRoutingFilter[] filt
             if (model.Tokenizer is null)
             {
                 var forServers = ServerRequests.Of(request);
-                request.Meter?.OnPrompt(0, maxTokens);
+                meter?.OnPrompt(0, maxTokens);
                 CheckCount(settings, model, forServers.Count);
                 await model.LoadAsync(0, 0, cancellationToken);
                 return new(new(request, forServers, maxTokens, handedOver?.Id), model);
             }
             var prompts = PromptWriter.Write(request, model);
-            request.Meter?.OnPrompt(prompts.Sum(prompt => prompt.Length), maxTokens);
+            meter?.OnPrompt(prompts.Sum(prompt => prompt.Length), maxTokens);
             Check(request, model, prompts);
             if (model.NeedsDraw)
                 model.Draw(prompts.MaxBy(p => p.Length)!, settings.Sampling.Seed, Options(request, model), await FavouritesAsync(request, model.Pool, cancellationToken));

@@ -2,6 +2,7 @@ using Mesh.Contracts.Images;
 using Mesh.Contracts.Requests;
 using Mesh.Ensemble.Experts;
 using Mesh.Pools;
+using Mesh.Pools.Metering;
 using Mesh.Serving.Answers;
 using Mesh.Serving.Consensus;
 using Mesh.Serving.Requests;
@@ -12,8 +13,8 @@ namespace Mesh.Serving;
 /// <summary>Writes one answer by a vote, below the filters. Each member has its own lease, routing and place in a queue.</summary>
 /// <param name="write">Routes and writes a member's run.</param>
 internal sealed class ConsensusSource(
-    ModelDirectory models, AnswerPlanner planner, ImagePlanner? images, AnswerStep write, ILogger log, CancellationToken aborted)
-    : IAsyncDisposable
+    ModelDirectory models, AnswerPlanner planner, ImagePlanner? images, AnswerStep write, IRequestMeter? meter, ILogger log,
+    CancellationToken aborted) : IAsyncDisposable
 {
     private readonly CancellationTokenSource _stop = CancellationTokenSource.CreateLinkedTokenSource(aborted);
     private readonly TaskCompletionSource<AnswerRun> _planned = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -73,7 +74,7 @@ internal sealed class ConsensusSource(
 
     private async Task AnswerAsync(MemberRun member, CancellationToken cancellationToken)
     {
-        var run = await planner.PlanAsync(member.Request, null, cancellationToken);
+        var run = await planner.PlanAsync(member.Request, meter, null, cancellationToken);
         using var lease = run.Model;
         _planned.TrySetResult(run);
         (run.Observers, run.Spread) = ([await _allowed.Task.WaitAsync(cancellationToken)], _spread);

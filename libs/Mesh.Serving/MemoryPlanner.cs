@@ -35,7 +35,7 @@ internal sealed class MemoryPlanner(AnswerPlanner planner)
             if (request != planned)
             {
                 var fewer = request with { Settings = request.Settings with { Ensemble = planned.Settings.Ensemble } };
-                var shorter = await planner.PlanAsync(fewer, null, cancellationToken, (run.Plan.Id, run.Part?.Experts));
+                var shorter = await planner.PlanAsync(fewer, run.Model.Meter, null, cancellationToken, (run.Plan.Id, run.Part?.Experts));
                 using var lease = shorter.Model;
                 run.Plan = lease.Pool == run.Model.Pool ? shorter.Plan : throw ApiErrors.NoExperts("The model's server has failed.");
             }

@@ -1,6 +1,7 @@
 using Mesh.Contracts.Requests;
 using Mesh.Ensemble.Experts;
 using Mesh.Pools;
+using Mesh.Pools.Metering;
 using Mesh.Serving.Answers;
 using Mesh.Serving.Consensus;
 using Mesh.Serving.Requests;
@@ -44,15 +45,15 @@ public sealed class ModelServer
 
     /// <summary>Writes the request's events to <paramref name="sink"/>, and ends after the last one.</summary>
     /// <exception cref="ApiException">The request is refused or has failed, before or after the first event.</exception>
-    public async Task AnswerAsync(AnswerRequest request, IAnswerSink sink, CancellationToken cancellationToken)
+    public async Task AnswerAsync(AnswerRequest request, IAnswerSink sink, CancellationToken cancellationToken, IRequestMeter? meter = null)
     {
         if (ConsensusPlan.Of(request, _models) is { } plan)
         {
-            await using var consensus = new ConsensusSource(_models, _planner, _images, RouteAndRunAsync, _log, cancellationToken);
+            await using var consensus = new ConsensusSource(_models, _planner, _images, RouteAndRunAsync, meter, _log, cancellationToken);
             await FilterAsync(await consensus.PlanAsync(plan, sink), sink, consensus.WriteAsync, cancellationToken);
             return;
         }
-        var run = await MemoryPlanner.ChooseAsync(request, one => _planner.PlanAsync(one, sink, cancellationToken), _ => true);
+        var run = await MemoryPlanner.ChooseAsync(request, one => _planner.PlanAsync(one, meter, sink, cancellationToken), _ => true);
         using (run.Model)
             await FilterAsync(run, sink, RouteAndRunAsync, cancellationToken);
     }

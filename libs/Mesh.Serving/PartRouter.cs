@@ -115,7 +115,8 @@ internal sealed partial class PartRouter(AnswerRun whole, AnswerPlanner planner,
         {
             // A gate file is for one family.
             var settings = request.Settings with { Ensemble = request.Settings.Ensemble is { } own ? own with { GateHash = null } : null };
-            var run = await planner.PlanAsync(request with { Settings = settings }, sink, cancellationToken, (whole.Plan.Id, experts));
+            var run = await planner.PlanAsync(
+                request with { Settings = settings }, whole.Model.Meter, sink, cancellationToken, (whole.Plan.Id, experts));
             if (run.Overflow is null && run.Plan.Prompts[0].Length < PromptLimits.WindowOf(run.Writers) && run.Writers.Any())
                 return run;
             run.Model.Dispose();

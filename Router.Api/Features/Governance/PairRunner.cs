@@ -34,8 +34,8 @@ internal sealed partial class PairRunner(
         try
         {
             var measurement = questions.Begin();
-            await recorder.RecordAsync(null, question.Request with { Canary = new(proposal, isCandidate) },
-                request => server.AnswerAsync(request, this, cancellationToken));
+            var request = question.Request with { Canary = new(proposal, isCandidate) };
+            await recorder.RecordAsync(null, request, meter => server.AnswerAsync(request, this, cancellationToken, meter));
             return measurement.Scores;
         }
         catch (Exception fault) when (!cancellationToken.IsCancellationRequested)

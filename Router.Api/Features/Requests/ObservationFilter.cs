@@ -22,7 +22,7 @@ internal sealed class ObservationFilter(UnsureAnswers unsure, RouterMeter meter,
     {
         if (run.Plan.Settings.Kind != RequestKind.Preview)
             run.AddObserver(this);
-        if (run.Plan.Request.Meter is IAnswerObserver recording)
+        if (run.Model.Meter is IAnswerObserver recording)
             run.AddObserver(recording);
         return next(run, sink, cancellationToken);
     }

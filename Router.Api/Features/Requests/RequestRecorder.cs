@@ -33,16 +33,14 @@ internal sealed class RequestRecorder(RequestLog log, ExpertDirectory experts, R
         return RunAsync(recording, () => next(context), context.RequestAborted);
     }
 
-    public Task RecordAsync(HttpContext? context, AnswerRequest request, Func<AnswerRequest, Task> answer)
+    public Task RecordAsync(HttpContext? context, AnswerRequest request, Func<IRequestMeter?, Task> answer)
     {
         if (request.Settings.Kind == RequestKind.Preview)
-            return answer(request);
+            return answer(null);
         var recording = context?.Features.Get<IRequestMeter>() as Recording ?? Create(context);
         recording.Kind = request.Settings.Kind;
         recording.Begin(request.Settings.Model, request.Settings.KeepAlive);
-        return RunAsync(recording, () => answer(Metered(request)), context?.RequestAborted ?? default);
-
-        AnswerRequest Metered(AnswerRequest one) => one with { Meter = recording, Fallback = one.Fallback is { } next ? Metered(next) : null };
+        return RunAsync(recording, () => answer(recording), context?.RequestAborted ?? default);
     }
 
     private async Task RunAsync(Recording recording, Func<Task> work, CancellationToken aborted)

@@ -1,7 +1,6 @@
 using Mesh.Contracts.Images;
 using Mesh.Contracts.Requests;
 using Mesh.Contracts.Tokens;
-using Mesh.Pools.Metering;
 using Mesh.Templates;
 
 namespace Mesh.Serving.Requests;
@@ -39,9 +38,6 @@ public sealed record AnswerRequest(string IdPrefix, AnswerInput Input, Completio
 
     /// <summary>Set where this router goes on with a stream that another has begun.</summary>
     public BegunAnswer? Begun { get; init; }
-
-    /// <inheritdoc cref="Pools.ModelNeeds.Meter"/>
-    public IRequestMeter? Meter { get; init; }
 
     /// <summary>The files of the input's images, in their order. Empty until the request is planned, and for a model without a projector.</summary>
     public IReadOnlyList<ImageFile> Images { get; init; } = [];

@@ -17,7 +17,7 @@ internal sealed class ChoiceWriter(IAnswerSource source, Completion completion, 
     {
         if (run.Plan.Settings.Echo)
         {
-            using (run.Plan.Request.Meter.Measure(RequestPhase.Read))
+            using (run.Model.Meter.Measure(RequestPhase.Read))
                 await source.EchoAsync(run, choice, cancellationToken);
             if (run.Plan.MaxTokens == 0)
                 choice.EndCut();
@@ -44,13 +44,13 @@ internal sealed class ChoiceWriter(IAnswerSource source, Completion completion, 
         // A later part and a continued stream read their prompts in the middle of the answer.
         if (outlet is not null && run.Plan is { Settings.ShowsProgress: true, Request.Begun: null } && choice.Parts.Count <= 1)
             request = request with { OnProgress = (progress, token) => outlet.WriteProgressAsync(new(choice, progress), token) };
-        using var reading = run.Plan.Request.Meter.Measure(RequestPhase.Read);
+        using var reading = run.Model.Meter.Measure(RequestPhase.Read);
         await using var events = source.WriteAsync(request, cancellationToken).GetAsyncEnumerator(cancellationToken);
         if (!await events.MoveNextAsync())
             return;
         if (completion.FirstTokenAt == 0)
             completion.FirstTokenAt = time.GetTimestamp();
-        using var writing = run.Plan.Request.Meter.Measure(RequestPhase.Write);
+        using var writing = run.Model.Meter.Measure(RequestPhase.Write);
         do
             await SendAsync(events.Current, cancellationToken);
         while (await events.MoveNextAsync());

@@ -54,7 +54,7 @@ internal sealed class StreamOutlet(AnswerRun run, Completion completion, IAnswer
     {
         if (slot.IsHeld || completion.IsFinished)
             return;
-        using (run.Plan.Request.Meter.Measure(RequestPhase.QueueAgain))
+        using (run.Model.Meter.Measure(RequestPhase.QueueAgain))
             await slot.ReturnAsync(cancellationToken);
         CompletionSpan.OnSlot();
     }
@@ -69,7 +69,7 @@ internal sealed class StreamOutlet(AnswerRun run, Completion completion, IAnswer
     {
         slot.Leave();
         CompletionSpan.OnPause();
-        using (run.Plan.Request.Meter.Measure(RequestPhase.Client))
+        using (run.Model.Meter.Measure(RequestPhase.Client))
             await written;
     }
 }

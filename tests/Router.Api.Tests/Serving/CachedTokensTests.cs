@@ -51,6 +51,8 @@ public sealed class CachedTokensTests
             var whole = await DecodedAsync("cache_prompt", false);
             Assert.InRange(await DecodedAsync("prompt_cache_retention", "in_memory"), whole / 2, whole);
             Assert.InRange(await DecodedAsync("prompt_cache_retention", "in-memory"), 0, 1);
+            // Background work shares only with its like, so that it cannot cut a person's conversation back.
+            Assert.InRange(await DecodedAsync("mesh", new { background = true }), whole / 2, whole);
             Assert.InRange(await DecodedAsync("mesh", new { background = true }), 0, 1);
             Assert.InRange(await DecodedAsync("store", false), whole / 2, whole);
             Assert.InRange(await DecodedAsync("prompt_cache_retention", "24h"), 0, 1);

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Mesh.Pools.Metering;
 using Mesh.Serving;
 using Mesh.Serving.Answers;
 using Mesh.Serving.Requests;
@@ -15,16 +16,16 @@ internal sealed class RecallingServer(
     : IAnswerServer
 {
     public Task AnswerAsync(AnswerRequest request, IAnswerSink sink, CancellationToken cancellationToken) =>
-        recorder.RecordAsync(http.HttpContext, request, metered => RecallAsync(metered, sink, cancellationToken));
+        recorder.RecordAsync(http.HttpContext, request, meter => RecallAsync(request, meter, sink, cancellationToken));
 
-    private async Task RecallAsync(AnswerRequest request, IAnswerSink sink, CancellationToken cancellationToken)
+    private async Task RecallAsync(AnswerRequest request, IRequestMeter? meter, IAnswerSink sink, CancellationToken cancellationToken)
     {
         var context = http.HttpContext!;
         var isOff = MemoryHeaders.TurnOff(context.Request) || request.Settings.SkipsMemory;
         // Another mesh asks for all its users with one key.
         if (request.Settings.Kind != RequestKind.User || OtherMeshes.Sent(context.Request))
         {
-            await server.AnswerAsync(request, sink, cancellationToken);
+            await server.AnswerAsync(request, sink, cancellationToken, meter);
             return;
         }
         var (caller, question) = (Caller.Of(context), AskedQuestion.Of(request));
@@ -47,7 +48,7 @@ internal sealed class RecallingServer(
             recent.Add(caller, completion.Id, question, isPrivate || used.Length > 0, [.. earlier.Union(used)]);
             kept.Record(placements.Select(one => used.Contains(one) ? one : one with { Memories = [] }));
             return NoteOf(Array.Find(used, one => one.Question == question)?.Memories ?? []);
-        }), cancellationToken);
+        }), cancellationToken, meter);
     }
 
     private static AnswerRequest AtHome(AnswerRequest request) =>
