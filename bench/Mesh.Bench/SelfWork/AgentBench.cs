@@ -4,7 +4,6 @@ using System.Text.Json;
 using System.Text.RegularExpressions;
 using Mesh.Bench.Peer;
 using Mesh.Bench.Running;
-using Mesh.Bench.Split;
 using Mesh.Contracts.Records;
 using Mesh.Testing;
 
@@ -15,11 +14,10 @@ internal sealed class AgentBench(string model, string folder)
 {
     public const string Help = """
         Each part starts `mesh serve`, sends traffic, approves the agent's proposal, and repeats the traffic. Times are the client's.
-        model: a GGUF file or a shape of `peer`, default llama-1b. It needs Linux and two cores. parts, default all:
+        model: a GGUF file or a shape of `peer`, default llama-1b. It needs Linux. parts, default all:
           eviction   two models in turns, with memory for one, beside an idle own machine.
           keepalive  a model that is unloaded after each answer.
           mix        three copies of one model as `mesh`.
-          queue      eight users at once beside an idle own machine. Each side has one core.
         """;
 
     private const int Requests = 8, Tokens = 16;
@@ -40,7 +38,6 @@ internal sealed class AgentBench(string model, string folder)
                 ["eviction"] = bench.EvictionAsync,
                 ["keepalive"] = bench.KeepAliveAsync,
                 ["mix"] = bench.MixAsync,
-                ["queue"] = bench.QueueAsync,
             };
             if (arguments.Skip(1).Except(parts.Keys).FirstOrDefault() is { } unknown)
                 throw new BenchException($"'{unknown}' is not a part. The parts are {string.Join(", ", parts.Keys)}.");
@@ -63,7 +60,7 @@ internal sealed class AgentBench(string model, string folder)
             bytes = (await probe.MemoryBytesAsync())[0];
         await using var mesh = await StartAsync(
             [new { name = "chat", path = model }, new { name = "mail", path = copy }], ["env", $"Mesh__Worker__MemoryBudget={bytes * 3 / 2}"]);
-        await using var laptop = await JoinAsync(mesh, []);
+        await using var laptop = await JoinAsync(mesh);
         await CureAsync(mesh, CauseKind.Eviction, () => InTurnAsync(mesh, "chat", "mail"));
     }
 
@@ -79,18 +76,9 @@ internal sealed class AgentBench(string model, string folder)
         await CureAsync(mesh, CauseKind.UselessMix, () => InTurnAsync(mesh, "mesh"));
     }
 
-    private async Task QueueAsync()
-    {
-        await using var mesh = await StartAsync([new { name = "chat", path = model }], SplitMesh.OnCore(0));
-        await using var laptop = await JoinAsync(mesh, SplitMesh.OnCore(1));
-        await CureAsync(mesh, CauseKind.Queue,
-            async () => (await Task.WhenAll(Enumerable.Range(0, Requests).Select(_ => AskAsync(mesh, "chat")))).Average());
-    }
-
     /// <param name="traffic">Returns the mean seconds of its requests.</param>
     private async Task CureAsync(Server mesh, CauseKind kind, Func<Task<double>> traffic)
     {
-        await Task.Delay(Server.Settling);
         var before = _results.Add("a request before, s", await traffic(), "0.00");
         var cause = (await mesh.Client.GetFromJsonAsync("/mesh/why", RecordJson.Default.WaitReport))!.Causes.ElementAtOrDefault(0);
         _results.Check(
@@ -131,14 +119,15 @@ internal sealed class AgentBench(string model, string folder)
         string[] settings = ["--Mesh:Gateway:Address=127.0.0.1", $"--Mesh:Gateway:Port={Ports.Free(1)[0]}", "--Mesh:SelfPrompt:Interval=00:00:00"];
         var mesh = new Server(_ => [.. launcher, Program, "serve", .. settings], catalogue);
         await mesh.FirstAnswerAsync();
+        await Task.Delay(Server.Settling);
         return mesh;
     }
 
     /// <summary>It brings a model of its own, so it fetches none by itself.</summary>
-    private static async Task<Server> JoinAsync(Server mesh, string[] launcher)
+    private static async Task<Server> JoinAsync(Server mesh)
     {
         var token = JsonElement.Parse(await RunAsync(mesh, "invite", "--name", "laptop", "--own", "--json")).GetProperty("token").GetString()!;
-        var laptop = new Server(_ => [.. launcher, Program, "join", token, "--models", Models.Arithmetic], models: "");
+        var laptop = new Server(_ => [Program, "join", token, "--models", Models.Arithmetic], models: "");
         await Eventually.HoldsAsync(
             async () => (await mesh.Client.GetStringAsync("/v1/models")).Contains("laptop", StringComparison.Ordinal), "it joins");
         return laptop;
