@@ -27,7 +27,7 @@ public sealed class ReplicaGroups
     {
         var joined = all.Where(row => row is { IsJoined: true, IsOnServer: false }).OrderBy(row => row.IsUntrusted).ToList();
         var brought = joined.Select(row => row.Card).Where(card => card?.Digest is not null).Select(card => ModelTraits.Of(card!)).ToHashSet();
-        var (byDigest, unread) = (new Dictionary<(string, ModelTraits), List<Group>>(), new Dictionary<ModelTraits, Group>());
+        var (byDigest, unread) = (new Dictionary<(string, ModelTraits), List<Group>>(), new Dictionary<ModelTraits, List<Group>>());
         foreach (var own in all.Where(row => row is { IsJoined: false, IsOnServer: false }))
         {
             if (own.Spec.ReplicaOf is { } first && _groups.TryGetValue(first, out var group))
@@ -40,7 +40,7 @@ public sealed class ReplicaGroups
                 continue;
             Compared.Add(own.Id);
             if (own.Digest is not { } digest)
-                unread.TryAdd(traits, group);
+                unread[traits] = [.. unread.GetValueOrDefault(traits, []), group];
             else if (digest.Length > 0)
                 Alike(digest, traits).Add(group);
         }
@@ -52,8 +52,11 @@ public sealed class ReplicaGroups
                 continue;
             }
             var (traits, alike) = (ModelTraits.Of(card), Alike(digest, ModelTraits.Of(card)));
-            var same = alike.Find(group => !group.Machines.Contains(row.Source));
-            var group = Add(same ?? unread.GetValueOrDefault(traits) ?? new(row), row);
+            // Of two entries with the same files, a machine's copy serves the one that it is named after.
+            var unreadNamesake = unread.GetValueOrDefault(traits)?.Find(group => IsNamedAfter(row, group));
+            var same = alike.Where(group => unreadNamesake is null && !group.Machines.Contains(row.Source))
+                .MaxBy(group => IsNamedAfter(row, group));
+            var group = Add(same ?? unreadNamesake ?? unread.GetValueOrDefault(traits)?[0] ?? new(row), row);
             group.Machines.Add(row.Source);
             if (group.Expert == row.Id.Name)
                 alike.Add(group);
@@ -99,6 +102,8 @@ public sealed class ReplicaGroups
 
     /// <summary>The row's peer, with its expert's name. Null: the row is not connected.</summary>
     internal ExpertPeer? PeerOf(Replica row) => row.Peer is { } peer ? _peers[peer] : null;
+
+    private static bool IsNamedAfter(Replica row, Group group) => row.Id.Name.Value == $"{row.Source.Machine}.{group.Expert}";
 
     /// <summary>Servers tell no hash that they share. So models of one name are one expert, unless their sizes show that they differ.</summary>
     private void AddServerModels(IGrouping<string, Replica> namesakes, bool sharesOwn)

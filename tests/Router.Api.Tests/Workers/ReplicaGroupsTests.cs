@@ -61,6 +61,20 @@ public sealed class ReplicaGroupsTests
         Assert.Equal(["a@sam.a", "b@sam.b"], await mesh.VotersAsync("mesh"));
     }
 
+    [Theory, InlineData("a"), InlineData("b"), Trait("Tier", "Full")]
+    public async Task A_copy_of_one_such_entry_serves_that_one_whichever_is_hashed_first(string name)
+    {
+        await using var mesh = await ScriptedMesh.StartAsync();
+        var (hashing, copy) = (new TaskCompletionSource(), ExpertId.Parse($"sam.{name}"));
+        mesh.OnWorker("a", 1).OnWorker("b", 1).OnMachine(copy.Value, 1, isOwn: true, Fastest)[name].Hashing = hashing.Task;
+        await mesh.ApplyAsync();
+        Assert.Equal(name, mesh.Directory.ExpertOf(copy).Value);
+
+        hashing.SetResult();
+        await Eventually.HoldsAsync(() => !mesh.Directory.Now.Groups.IsUndecided(copy));
+        Assert.Equal([$"{name}@{copy}"], await mesh.VotersAsync(name));
+    }
+
     [Theory, InlineData(false, "code"), InlineData(true, "code@sam")]
     public async Task An_untrusted_machine_serves_an_own_expert_only_where_the_operator_allows_it(bool isAllowed, string voter)
     {
