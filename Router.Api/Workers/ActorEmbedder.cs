@@ -3,6 +3,7 @@ using Mesh.Contracts.Requests;
 using Mesh.Ensemble;
 using Mesh.Ensemble.Experts;
 using Mesh.Pools.Experts;
+using Mesh.Pools.Replicas;
 using Mesh.Pools.Retries;
 using Microsoft.Extensions.Options;
 
@@ -21,14 +22,14 @@ internal sealed class ActorEmbedder(IExpertActors actors, IOptions<EnsembleOptio
         var vectors = new List<float[]>();
         foreach (var batch in Batches(texts))
             vectors.AddRange(await InTimeAsync(expert, BatchTimeout, async stop => EmbeddingCodec.ReadVectors(
-                await AskAsync(expert.Replica, EmbeddingCodec.Write(batch, isRaw: isRaw), options.Value.NoExpertGrace, stop), batch.Count), cancellationToken));
+                await AskAsync(expert, EmbeddingCodec.Write(batch, isRaw: isRaw), options.Value.NoExpertGrace, stop), batch.Count), cancellationToken));
         return vectors;
     }
 
     /// <summary>An answer can go on without the states, so it does not wait for an actor that fails.</summary>
     public Task<float[][][]> StatesAsync(ExpertPeer expert, IReadOnlyList<int[]> texts, CancellationToken cancellationToken) =>
         InTimeAsync(expert, StatesTimeout,
-            async stop => StateCodec.ReadStates(await AskAsync(expert.Replica, StateCodec.Write(texts), TimeSpan.Zero, stop), texts), cancellationToken);
+            async stop => StateCodec.ReadStates(await AskAsync(expert, StateCodec.Write(texts), TimeSpan.Zero, stop), texts), cancellationToken);
 
     private async Task<T> InTimeAsync<T>(ExpertPeer expert, TimeSpan timeout, Func<CancellationToken, Task<T>> work, CancellationToken cancellationToken)
     {
@@ -48,8 +49,19 @@ internal sealed class ActorEmbedder(IExpertActors actors, IOptions<EnsembleOptio
         }
     }
 
-    private async Task<byte[]> AskAsync(ReplicaId replica, byte[] texts, TimeSpan grace, CancellationToken cancellationToken) => await PatientCall.AskAsync(
-        async () => await actors.EmbedAsync(replica, texts, cancellationToken) is { Length: > 0 } done ? done : null, grace, time, cancellationToken);
+    private Task<byte[]> AskAsync(ExpertPeer expert, byte[] texts, TimeSpan grace, CancellationToken cancellationToken) =>
+        PatientCall.AskAsync(async () =>
+        {
+            try
+            {
+                return await actors.EmbedAsync(expert.Replica, texts, cancellationToken) is { Length: > 0 } done ? done : null;
+            }
+            catch (ExpertUnreachableException fault) when (expert.Channel is IExpertConnection { Closed.IsCompleted: true })
+            {
+                // The lease finds another replica, or waits for this one.
+                throw ApiErrors.NoExperts(fault.Message);
+            }
+        }, grace, time, cancellationToken);
 
     private static IEnumerable<IReadOnlyList<ReadOnlyMemory<int>>> Batches(IReadOnlyList<int[]> texts)
     {

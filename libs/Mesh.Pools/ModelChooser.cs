@@ -242,7 +242,7 @@ internal sealed class ModelChooser(
         var pool = members.Count == 0 ? pools.All[0] : PoolOf(members[0].Id);
         if (members.Find(e => PoolOf(e.Id) != pool) is { } other)
             throw ApiErrors.Invalid(parameter, $"{subject} cannot answer together: '{members[0].Id}' and '{other.Id}' are of different families.", "model_not_supported");
-        return Residency.Shortage(members, 0) is var (needed, budget)
+        return Packing.Shortage(members, 0) is var (needed, budget)
             ? throw ApiErrors.NoExperts(string.Create(CultureInfo.InvariantCulture,
                 $"{subject} need {needed / 1e6:0} MB together, but the memory budget of their machine is {budget / 1e6:0} MB (Mesh__Worker__MemoryBudget)."))
             : new(pool, members);

@@ -15,9 +15,6 @@ internal sealed class ModelClaim(
     ModelChoice choice, ModelChooser chooser, TimeSpan? keepAlive, ExpertDirectory experts, IPoolRules rules, Residency residency, LoadingWait wait,
     Random random) : IDisposable
 {
-    /// <summary>Further replicas of an expert that one request keeps loaded. Where there are more, requests take turns with them.</summary>
-    private const int MaxSpares = 8;
-
     /// <summary>How often a request claims anew because another replica than the held one became ready first.</summary>
     private const int MaxClaims = 3;
 
@@ -26,7 +23,7 @@ internal sealed class ModelClaim(
 
     private readonly long _began = wait.Now;
     private readonly ReplicaLookup _replicas = chooser.Replicas;
-    private readonly List<Hold> _ofSpares = [];
+    private readonly SpareHolds _spares = new(experts, chooser.Replicas, residency, random);
     private readonly Lock _following = new();
     private Hold? _hold, _ofJoined;
     private Lineup? _newest = choice.Lineup;
@@ -46,7 +43,7 @@ internal sealed class ModelClaim(
     public MakerAdvice? Advice => FileNames.AdviceFor(Members, experts);
 
     /// <summary>The members that fit into memory together.</summary>
-    public IReadOnlyList<ExpertStatus> Members { get; private set => (field, _wanted) = (value, null); } = Residency.Fitting(choice.Members, 0);
+    public IReadOnlyList<ExpertStatus> Members { get; private set => (field, _wanted) = (value, null); } = Packing.Fitting(choice.Members, 0);
 
     /// <summary>Admits <see cref="Members"/>, and to the default ensemble also a voter that joins it later. The same object until it changes.</summary>
     public ExpertFilter Wanted => _wanted ??= new(Choice.IsOpen ? null : Members.Select(e => e.Id), Choice.IsOpen ? Excluded() : null, _relieved)
@@ -64,6 +61,9 @@ internal sealed class ModelClaim(
     /// <summary>Whether the request would have to wait for a load that is under way.</summary>
     public bool IsLoading => IsAnyAwaited(Current());
 
+    /// <inheritdoc cref="ModelLease.AwaitsReplica"/>
+    public bool AwaitsReplica => _hold is { } hold && (hold.IsWaiting || (hold.IsGranted && hold.Experts.Any(IsComing)));
+
     private ExpertId? Only => Choice.IsAlone ? Members[0].Id : null;
 
     /// <inheritdoc cref="ModelChooser.Draw"/>
@@ -71,7 +71,7 @@ internal sealed class ModelClaim(
     {
         var unloaded = new List<ExpertId>();
         Choice = chooser.Draw(Choice, prompt, named, readers, key, random, unloaded.Add);
-        Members = Residency.Fitting(Choice.Members, 0);
+        Members = Packing.Fitting(Choice.Members, 0);
         // They get their turn later, if there is room for them.
         foreach (var expert in unloaded.Take(keepAlive == TimeSpan.Zero || SpareOnly ? 0 : readers))
             residency.Preload(expert, evicts: false);
@@ -85,7 +85,7 @@ internal sealed class ModelClaim(
     public bool Reaches(ExpertId expert, bool anyFamily) =>
         (chooser.PoolOf(expert) == Choice.Pool ? Choice.IsPartial && Choice.Lineup?.IsMember(expert) != false
             : (Choice.IsOpen || Choice.IsPartial) && anyFamily && !experts.IsUntrusted(expert) && !experts.IsUnlisted(expert))
-        && _replicas.CanAnswer(expert) && _replicas.Member(expert) is { Model.EmbeddingsOnly: false } member && Residency.Shortage([.. Members, member], 0) is null;
+        && _replicas.CanAnswer(expert) && _replicas.Member(expert) is { Model.EmbeddingsOnly: false } member && Packing.Shortage([.. Members, member], 0) is null;
 
     /// <summary>Starts the load, and waits until llama.cpp has accepted the vocabulary. The router can then read it while the worker reads the weights.</summary>
     public async Task BeginAsync(CancellationToken cancellationToken)
@@ -99,7 +99,7 @@ internal sealed class ModelClaim(
     /// <exception cref="ApiException">Unavailable: it failed to load, the wait was too long, or the mesh is halted.</exception>
     public async ValueTask LoadAsync(int longest, long tokens, CancellationToken cancellationToken)
     {
-        Members = Residency.Fitting([.. Members.OrderBy(e => e.Model!.ContextLength <= longest)], DemandOf(tokens));
+        Members = Packing.Fitting([.. Members.OrderBy(e => e.Model!.ContextLength <= longest)], DemandOf(tokens));
         _tokens = tokens;
         var (isLoaded, claims) = (false, 0);
         List<ExpertStatus> current;
@@ -143,17 +143,22 @@ internal sealed class ModelClaim(
 
         List<IExpertConnection> Streams() => [.. Current().Select(e => experts.Now.Find(new(e.Id))?.Connection).OfType<IExpertConnection>()];
 
-        bool IsComingBack() => Streams().TrueForAll(stream => stream.Closed.IsCompleted)
-            && Members.Any(e => _replicas.IsWorthWaitingFor(e.Id) && _replicas.Best(e.Id) is not { State: ExpertState.Unloaded });
+        bool IsComingBack()
+        {
+            if (Choice.IsAlone)
+                Follow(null);
+            return Streams().TrueForAll(stream => stream.Closed.IsCompleted) && Members.Any(e =>
+                _replicas.IsWorthWaitingFor(e.Id) && (AwaitsReplica || _replicas.Best(e.Id) is not { State: ExpertState.Unloaded }));
+        }
     }
 
     /// <inheritdoc cref="ModelLease.Follow"/>
-    public ExpertFilter Follow(ExpertFilter admitted)
+    public ExpertFilter Follow(ExpertFilter? admitted)
     {
         lock (_following)
         {
             // The token loop waits for a load that is under way.
-            if (!_isDisposed && _hold is not null && ChangeLeader(admitted))
+            if (!_isDisposed && _hold is not null && (ChangeLeader(admitted) || NeedsSubstitute()))
                 _hold = residency.Hold(Current().Where(_replicas.IsAvailable).Select(e => e.Id), DemandOf(_tokens), keepAlive, _hold);
             if (_relieved is { Count: > 0 } && Relieved().ToHashSet() is var still && _relieved.RemoveAll(id => !still.Contains(id)) > 0)
                 _wanted = null;
@@ -167,8 +172,12 @@ internal sealed class ModelClaim(
             _isDisposed = true;
         _hold?.Dispose();
         _ofJoined?.Dispose();
-        ReleaseSpares();
+        _spares.Release();
     }
+
+    /// <summary>The table shows a load only a moment after its memory was granted.</summary>
+    private bool IsComing(Resident held) => experts.IsLoading(held.Id)
+        || (held is { IsIn: true, Account: not null } && experts.Find(held.Id) is { State: ExpertState.Unloaded });
 
     private IEnumerable<ExpertId> Relieved() => Members.SelectMany(e => _replicas.Relieved(e.Id));
 
@@ -199,7 +208,7 @@ internal sealed class ModelClaim(
         if (!isBack && Members.Any(e => !IsSpecialist(e.Id) && now.CanAnswer(e.Id)))
             return false;
         Choice = Choice with { Lineup = now, Members = chooser.MembersBy(now) };
-        Members = Residency.Fitting([.. Choice.Members.Take(MemberDraw.MaxWhole)], DemandOf(_tokens));
+        Members = Packing.Fitting([.. Choice.Members.Take(MemberDraw.MaxWhole)], DemandOf(_tokens));
         return true;
     }
 
@@ -217,13 +226,15 @@ internal sealed class ModelClaim(
 
     private bool NeedsNewClaim(ExpertStatus replica) => replica.State is ExpertState.Ready or ExpertState.Unloaded && !Holds(replica.Id);
 
-    private void ReleaseSpares()
+    /// <summary>No voter is ready any more, but one has a replica that this request could have loaded.</summary>
+    private bool NeedsSubstitute()
     {
-        _ofSpares.ForEach(hold => hold.Dispose());
-        _ofSpares.Clear();
+        var best = Members.Where(e => !IsSpecialist(e.Id) && _replicas.CanAnswer(e.Id)).Select(e => _replicas.Best(e.Id)).ToList();
+        return !best.Exists(e => e is { State: ExpertState.Ready }) && best.Exists(e => e is not null && !Holds(e.Id));
     }
 
-    private bool Holds(ExpertId replica) => _ofSpares.Prepend(_ofJoined).Prepend(_hold).Any(hold => hold?.Experts.Any(held => held.Id == replica) == true);
+    private bool Holds(ExpertId replica) =>
+        _spares.All.Prepend(_ofJoined).Prepend(_hold).Any(hold => hold?.Experts.Any(held => held.Id == replica) == true);
 
     private async ValueTask HoldAsync(long tokens, CancellationToken cancellationToken)
     {
@@ -241,33 +252,11 @@ internal sealed class ModelClaim(
             throw ApiErrors.NoRoom();
         // A spare may have the very memory that this request waits for.
         if (!hold.IsGranted)
-            ReleaseSpares();
+            _spares.Release();
         if (!await wait.ForAsync(hold, Only, Choice.Pool.Queue, _began, cancellationToken))
             throw new NotReadyException("Other models are still using the memory that this one needs. Please try again later. `mesh ps` shows what is loaded.", Only);
-        HoldSpares(best);
+        _spares.Take(Members, best, DemandOf(0), keepAlive);
         await experts.Settled;
-    }
-
-    /// <summary>They are loaded only into memory that is free, and nobody waits for them.</summary>
-    private void HoldSpares(List<ExpertStatus> best)
-    {
-        var spares = Members.Select(e => (e.Id, experts.Now.Groups.ServingReplicasOf(e.Id).Count)).Where(expert => expert.Count > 1 && _ofSpares.Count == 0)
-            .SelectMany(expert => _replicas.Of(expert.Id, random.Next(expert.Count)).Where(e => !best.Exists(held => held.Id == e.Id)).Take(MaxSpares)).ToList();
-        foreach (var spare in spares)
-            if (spare.State == ExpertState.Ready)
-                HoldAtOnce(spare.Id);
-            else if (spare.State == ExpertState.Unloaded && keepAlive != TimeSpan.Zero && !SpareOnly)
-                residency.Preload(spare.Id, evicts: false);
-    }
-
-    /// <summary>A hold that waits would later push another model out, for a replica that the request does not need.</summary>
-    private void HoldAtOnce(ExpertId spare)
-    {
-        var hold = residency.Hold([spare], DemandOf(0), keepAlive);
-        if (hold.IsGranted)
-            _ofSpares.Add(hold);
-        else
-            hold.Dispose();
     }
 
     /// <summary>The best replica of each member, under its own name.</summary>

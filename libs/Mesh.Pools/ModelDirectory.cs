@@ -110,7 +110,7 @@ public sealed class ModelDirectory(
             };
         var entry = target.Ensemble ?? experts.Ensembles.FirstOrDefault(e => e.Name == Mixture);
         var members = _chooser.MembersOf(target.Ensemble);
-        return new(entry?.Name ?? Mixture, entry?.Consensus is null ? Residency.Fitting(members, 0) : members)
+        return new(entry?.Name ?? Mixture, entry?.Consensus is null ? Packing.Fitting(members, 0) : members)
         {
             Consensus = entry?.Consensus,
             Aliases = entry?.Aliases ?? [],

@@ -74,6 +74,9 @@ public sealed class ModelLease : IDisposable
     /// <summary>Whether all its experts were ready when the lease was made.</summary>
     public bool WasLoaded => _claim.Members.All(e => e.State == ExpertState.Ready);
 
+    /// <summary>One of its replicas is being loaded, or waits for memory.</summary>
+    public bool AwaitsReplica => _claim.AwaitsReplica;
+
     /// <summary>What the request is answered with, unless it gets a session of its own.</summary>
     public IRoutingSource Routing => _routing ??= _rules.RoutingOf(Pool, Wanted);
 
@@ -120,8 +123,8 @@ public sealed class ModelLease : IDisposable
     }
 
     /// <summary>
-    /// <see cref="Wanted"/> for an answer that runs: it keeps out weak experts that have joined since, and has a fallback loaded if all
-    /// voters are gone. Safe for concurrent use after <see cref="LoadAsync"/>.
+    /// <see cref="Wanted"/> for an answer that runs: it keeps out weak experts that have joined since. If all voters are gone,
+    /// it has another replica or a fallback loaded. Safe for concurrent use after <see cref="LoadAsync"/>.
     /// </summary>
     /// <param name="admitted">The replicas that people allow for this answer.</param>
     /// <returns>The same object until it changes.</returns>

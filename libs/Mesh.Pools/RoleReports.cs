@@ -17,7 +17,7 @@ public sealed class RoleReports
     internal RoleReports(ExpertDirectory experts, ModelChooser chooser)
     {
         (_experts, _chooser, _lineup) = (experts, chooser, chooser.Lineups.Current());
-        _fitting = [.. Residency.Fitting(chooser.MembersBy(_lineup), 0).Select(member => member.Id)];
+        _fitting = [.. Packing.Fitting(chooser.MembersBy(_lineup), 0).Select(member => member.Id)];
     }
 
     /// <summary>By role, and then in the order of the catalogue.</summary>

@@ -7,6 +7,9 @@ public interface IRoutingSource
 {
     /// <summary>The same object as long as nothing has changed. Looked at whenever a round begins, so it must cost next to nothing.</summary>
     RoutingSnapshot Current { get; }
+
+    /// <summary>A replica is on its way for this session, so it waits longer than <see cref="EnsembleOptions.NoExpertGrace"/>.</summary>
+    bool AwaitsReplica => false;
 }
 
 /// <summary>What a session is answered with, as one value that does not change: settings, trained gate, and the experts that may take part.</summary>

@@ -306,7 +306,7 @@ internal sealed class Generation : IDisposable
     }
 
     /// <summary>A large model takes longer to load on another worker than the grace lasts.</summary>
-    private bool WaitsForLoading(long since) => Now - since < _routing.Options.TokenTimeout.Ticks && _loop.Pool.IsLoading(_request.Only);
+    private bool WaitsForLoading(long since) => Now - since < _routing.Options.TokenTimeout.Ticks && _routing.AwaitsLoad;
 
     /// <summary>A timer takes 49 days at most, and waking early does no harm.</summary>
     private void Wake(long at) => _timer.Change(

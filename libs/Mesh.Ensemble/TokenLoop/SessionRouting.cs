@@ -36,6 +36,9 @@ internal sealed class SessionRouting
     /// <summary>The same object as long as it admits the same experts.</summary>
     public ExpertFilter Filter { get; private set; }
 
+    /// <summary>Whether an expert that could answer will soon be ready.</summary>
+    public bool AwaitsLoad => _source.AwaitsReplica || _loop.Pool.IsLoading(_request.Only);
+
     public bool Admits(ExpertPeer peer) => Filter.Admits(peer) && !_disowned.Contains(peer.Replica.Name);
 
     /// <summary>Whether a replica that gave this lane's votes was disowned.</summary>

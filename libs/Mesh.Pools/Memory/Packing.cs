@@ -3,7 +3,7 @@ using Mesh.Contracts.Experts;
 namespace Mesh.Pools.Memory;
 
 /// <summary>Adds up what experts need of each budget, one expert at a time. Experts whose memory is not known need nothing.</summary>
-internal sealed class Packing
+public sealed class Packing
 {
     private readonly Dictionary<string, List<Total>> _machines = [];
     private readonly HashSet<(Total, string? Worker, string Weights)> _counted = [];
@@ -11,7 +11,7 @@ internal sealed class Packing
     private readonly Demand _demand;
 
     /// <param name="experts">All that may be added.</param>
-    public Packing(IReadOnlyList<ExpertStatus> experts, Demand demand)
+    private Packing(IReadOnlyList<ExpertStatus> experts, Demand demand)
     {
         _demand = demand;
         foreach (var expert in experts)
@@ -26,12 +26,37 @@ internal sealed class Packing
     }
 
     /// <summary>The first budget of an added expert that is exceeded.</summary>
-    public (long Needed, long Budget)? Shortage => _used.Find(total => total.Bytes > total.Budget.BudgetBytes) is { } over ? (over.Bytes, over.Budget.BudgetBytes) : null;
+    private (long Needed, long Budget)? Exceeded =>
+        _used.Find(total => total.Bytes > total.Budget.BudgetBytes) is { } over ? (over.Bytes, over.Budget.BudgetBytes) : null;
 
-    public bool Fits(ExpertStatus expert) =>
+    /// <summary>Those of the experts, from the first on, that their machines can hold at the same time.</summary>
+    public static IReadOnlyList<ExpertStatus> Fitting(IReadOnlyList<ExpertStatus> experts, Demand demand)
+    {
+        var (packing, fitting) = (new Packing(experts, demand), new List<ExpertStatus>(experts.Count));
+        foreach (var expert in experts)
+            if (packing.Fits(expert))
+            {
+                packing.Add(expert);
+                fitting.Add(expert);
+            }
+            else if (fitting.Count == 0)
+                return [expert];
+        return fitting.Count == experts.Count ? experts : fitting;
+    }
+
+    /// <summary>Bytes that the experts need of a machine that cannot hold them at the same time, and its budget. Null: all fit.</summary>
+    public static (long Needed, long Budget)? Shortage(IReadOnlyList<ExpertStatus> experts, Demand demand)
+    {
+        var packing = new Packing(experts, demand);
+        foreach (var expert in experts)
+            packing.Add(expert);
+        return packing.Exceeded;
+    }
+
+    private bool Fits(ExpertStatus expert) =>
         TotalsOver(expert).All(total => (!total.IsUsed && total.Budget != expert.Memory) || total.Bytes + BytesOf(expert, total) <= total.Budget.BudgetBytes);
 
-    public void Add(ExpertStatus expert)
+    private void Add(ExpertStatus expert)
     {
         foreach (var total in TotalsOver(expert))
         {

@@ -55,7 +55,7 @@ public sealed class Residency : IDisposable
     }
 
     /// <summary>Claims memory for a request. Experts whose memory is not known are passed over, and so are replicas that have no worker.</summary>
-    /// <param name="experts">They fit together, see <see cref="Fitting"/>.</param>
+    /// <param name="experts">They fit together, see <see cref="Packing.Fitting"/>.</param>
     /// <param name="keepAlive">How long they stay loaded afterwards. Negative: until memory is short. Null: as their entries or machines say.</param>
     /// <param name="earlier">Of the same request. It ends, and the new one takes its place in the order.</param>
     public Hold Hold(IEnumerable<ExpertId> experts, Demand demand, TimeSpan? keepAlive, Hold? earlier = null)
@@ -137,30 +137,6 @@ public sealed class Residency : IDisposable
         lock (Gate)
             return !_residents.TryGetValue(replica, out var one) ? default
                 : one is { IsReady: true, IsLeaving: false } ? one.LastLoad : (one.LastLoad.Number, one.NextCause);
-    }
-
-    /// <summary>Those of the experts, from the first on, that their machines can hold at the same time.</summary>
-    public static IReadOnlyList<ExpertStatus> Fitting(IReadOnlyList<ExpertStatus> experts, Demand demand)
-    {
-        var (packing, fitting) = (new Packing(experts, demand), new List<ExpertStatus>(experts.Count));
-        foreach (var expert in experts)
-            if (packing.Fits(expert))
-            {
-                packing.Add(expert);
-                fitting.Add(expert);
-            }
-            else if (fitting.Count == 0)
-                return [expert];
-        return fitting.Count == experts.Count ? experts : fitting;
-    }
-
-    /// <summary>Bytes that the experts need of a machine that cannot hold them at the same time, and its budget. Null: all fit.</summary>
-    public static (long Needed, long Budget)? Shortage(IReadOnlyList<ExpertStatus> experts, Demand demand)
-    {
-        var packing = new Packing(experts, demand);
-        foreach (var expert in experts)
-            packing.Add(expert);
-        return packing.Shortage;
     }
 
     public void Dispose()

@@ -194,7 +194,7 @@ public sealed class ReplicaTable
             row => row with { Hashing = new(OrderKind.Digest) { File = row.Card!.Weights?.Id } });
         Change(_rows.Listed.Where(row => row.Spec.Tuning != _tuner.TuningOf(row, groups)), row => _tuner.Tune(row, _tuner.TuningOf(row, groups)));
         var relieved = _tuner.FindRelieved(groups);
-        Change(_rows.Listed.Where(row => row.IsRelieved != relieved.Contains(row.Id.Name)), row => _tuner.Relieve(row, !row.IsRelieved, groups));
+        Change(_rows.Listed.Where(row => row.IsRelieved != relieved.Contains(row.Id.Name)), row => _tuner.Relieve(row, !row.IsRelieved));
         Change(_rows.Own.Where(row => row.WholeCopy != WholeCopyOf(row, groups)), row => GiveWay(row, WholeCopyOf(row, groups)));
         Change(families.Unlisted.Except(Now.Families.Unlisted).Select(name => _rows.Find(new(name))).OfType<Replica>(), row =>
         {

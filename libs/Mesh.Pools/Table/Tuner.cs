@@ -30,12 +30,9 @@ internal sealed class Tuner(Rows rows, Residency residency, OrderRunner orders)
            select row.Id.Name,
     ];
 
-    public Replica Relieve(Replica row, bool isRelieved, ReplicaGroups groups)
+    public Replica Relieve(Replica row, bool isRelieved)
     {
         residency.Supersede(row.Id, isRelieved || row.WholeCopy == WholeCopy.Available);
-        // Answers that lose the voted machine wait for a load that is under way.
-        if (!isRelieved && groups.ReplicasOf(groups.ExpertOf(row.Id.Name)).Any(name => residency.Of(new(name)).IsHeld))
-            residency.Preload(row.Id.Name, evicts: true);
         orders.Post(new News(row.Id));
         return row with { IsRelieved = isRelieved, Preload = isRelieved ? Preload.IfNeeded : row.Preload };
     }

@@ -89,6 +89,8 @@ public sealed class AnswerRun
             }
         }
 
+        public bool AwaitsReplica => below.AwaitsReplica;
+
         private sealed record Held(RoutingSnapshot Seen, RoutingSnapshot Made);
     }
 }

@@ -32,7 +32,7 @@ public sealed class AllocationTests
         if (hasMoreSamplers)
             request = request with { Sampling = request.Sampling with { Dry = new(1, 2, 1, 64, [[10]]), Xtc = new(0.5f, 0.1f), DynamicTemperature = new(0.5f, 1) } };
         var routing = isRead ? QuestionMapTests.Routing(new() { MinimumDeadline = TimeSpan.FromMinutes(1) }, ("e0", 0.5), ("e1", 0.5)) : null;
-        await foreach (var _ in loop.RunAsync(request with { TakesBack = takesBack, Routing = routing }))
+        await foreach (var _ in loop.RunAsync(request with { TakesBack = takesBack, Routing = routing, Observer = new SilentObserver() }))
         {
             if (++count % Window != 0)
                 continue;
@@ -43,6 +43,9 @@ public sealed class AllocationTests
         }
         Assert.InRange(least / (double)Window, 0, MostBytes);
     }
+
+    /// <summary>A router always observes, so the loop also counts agreement.</summary>
+    private sealed class SilentObserver : IGenerationObserver;
 
     /// <summary>Answers the same distribution every time, without allocating; asynchronously from the thread pool if wanted.</summary>
     private sealed class ConstantExpert : IExpertChannel, IValueTaskSource, IThreadPoolWorkItem

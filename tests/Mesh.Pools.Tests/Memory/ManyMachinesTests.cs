@@ -14,8 +14,8 @@ public sealed class ManyMachinesTests
         using var mesh = new ToyMachine(0, ("a", 100));
         ExpertStatus[] experts = [.. Enumerable.Range(0, 6000).Select(i => mesh["a"] with { Id = ExpertId.Parse($"e{i}"), Memory = new($"m{i / 3}", 250) })];
 
-        Assert.Equal(experts.Where((_, i) => i % 3 < 2).Select(e => e.Id), Residency.Fitting(experts, 0).Select(e => e.Id));
-        Assert.Equal((300, 250), Residency.Shortage(experts, 0));
+        Assert.Equal(experts.Where((_, i) => i % 3 < 2).Select(e => e.Id), Packing.Fitting(experts, 0).Select(e => e.Id));
+        Assert.Equal((300, 250), Packing.Shortage(experts, 0));
     }
 
     [Fact]

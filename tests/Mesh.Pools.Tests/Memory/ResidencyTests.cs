@@ -133,12 +133,12 @@ public sealed class ResidencyTests : IDisposable
         _machine.Use("x y z");
 
         Assert.Equal("x y z", _machine.Loaded);
-        Assert.Equal((400, 250), Residency.Shortage([_machine["x"], _machine["y"] with { Worker = "other" }], 0));
+        Assert.Equal((400, 250), Packing.Shortage([_machine["x"], _machine["y"] with { Worker = "other" }], 0));
     }
 
     [Fact]
     public void An_ensemble_has_the_first_members_that_fit_together() =>
-        Assert.Equal(["a", "b", "small"], Residency.Fitting([.. "a big b c small".Split(' ').Select(name => _machine[name])], 0).Select(e => e.Id.Value));
+        Assert.Equal(["a", "b", "small"], Packing.Fitting([.. "a big b c small".Split(' ').Select(name => _machine[name])], 0).Select(e => e.Id.Value));
 
     [Fact]
     public void Each_machine_has_its_own_budget()

@@ -2,7 +2,6 @@ using System.Net.Http.Json;
 using System.Runtime.InteropServices;
 using System.Text.Json;
 using Mesh.Contracts.Experts;
-using Mesh.Contracts.Steps;
 using Mesh.Ensemble.Gating;
 using Mesh.Governance.Configurations;
 using Mesh.Testing;
@@ -142,7 +141,7 @@ public sealed class EarnedVoteTests : IAsyncLifetime
         var toys = new ScriptedWorkers();
         foreach (var (name, parameters) in new[] { ("small", 135), ("large", 1700), ("middle", 360) })
         {
-            toys.PutToy(name, parameters, name == "large" ? toy => new Watched(toy, () => _beforeLargeSteps()) : null);
+            toys.PutToy(name, parameters, name == "large" ? toy => new WatchedChannel(toy, () => _beforeLargeSteps()) : null);
             toys.Change(name, card => card with { Parameters = parameters });
         }
         _router = await RouterHost.StartToysAsync(toys, null, [$"--Mesh:Data={_data.Path}", "--Mesh:Router:QuestionTimeout=00:01:00", .. settings]);
@@ -155,17 +154,4 @@ public sealed class EarnedVoteTests : IAsyncLifetime
     private async Task<string> WritersAsync(string question = "Who are you?", object? mesh = null) => string.Join(' ',
         (await AskAsync("mesh", question, mesh ?? new { trace = true })).GetProperty("choices")[0].GetProperty("mesh").GetProperty("tokens").EnumerateArray()
             .SelectMany(token => token.GetProperty("votes").EnumerateArray()).Select(vote => vote.GetProperty("expert").GetString()).Distinct().Order());
-
-    private sealed class Watched(IExpertChannel inner, Func<Task> beforeStep) : IExpertChannel
-    {
-        public ExpertId Expert => inner.Expert;
-
-        public async ValueTask StepAsync(StepRequest request, StepReply reply, CancellationToken cancellationToken)
-        {
-            await beforeStep();
-            await inner.StepAsync(request, reply, cancellationToken);
-        }
-
-        public void Release(SessionId session) => inner.Release(session);
-    }
 }

@@ -31,6 +31,8 @@ internal sealed class MeshSession(Arm arm, CanarySession? meter, MeshSessions po
 
     RoutingSnapshot IRoutingSource.Current => Current;
 
+    public bool AwaitsReplica => lease is { AwaitsReplica: true };
+
     /// <summary>It counts for the candidate of a canary.</summary>
     public bool TriesCandidate => arm == Arm.Candidate && meter is not null;
 
@@ -56,7 +58,7 @@ internal sealed class MeshSession(Arm arm, CanarySession? meter, MeshSessions po
         var phase = side.Phase is null ? new(null, null, 0, 0) : pool.PhaseOf(mesh, side);
         var members = lease?.Follow(side.Experts) ?? wanted;
         var experts = side.Experts.And(members);
-        var lacksVoter = lease?.Leader is not null && experts.WritersOf(pool.Experts).All(peer => lease.Specialists.Contains(peer.Id));
+        var lacksVoter = lease is not null && experts.WritersOf(pool.Experts).All(peer => lease.Specialists.Contains(peer.Id));
         if (phase.Effective == 0 && Alone(experts.WritersOf(pool.Experts)) is { } best)
             experts = experts.And(new([best]));
         var options = phase.Effective switch

@@ -95,7 +95,7 @@ internal sealed class PoolGovernance(IMeshNode node, IPoolSource pools, ExpertDi
     {
         var able = Writers(pool).Where(e => Admits(pool, e.Id) && !experts.IsOnlyByName(e.Id)).OrderBy(e => e.State != ExpertState.Ready)
             .DistinctBy(e => experts.ExpertOf(e.Id)).ToList();
-        return [.. Residency.Fitting([.. able.Take(Math.Clamp(able.Count(e => e.State == ExpertState.Ready), 2, MostInSample))], 0).Select(e => experts.ExpertOf(e.Id).Value)];
+        return [.. Packing.Fitting([.. able.Take(Math.Clamp(able.Count(e => e.State == ExpertState.Ready), 2, MostInSample))], 0).Select(e => experts.ExpertOf(e.Id).Value)];
     }
 
     public void OnRating(string completion, bool up)
