@@ -23,6 +23,11 @@ internal sealed class RequestRecords(MeshClient mesh)
         return [.. list.Requests.Where(request => models.Count == 0 || models.Contains(request.Model)).OrderBy(request => request.At)];
     }
 
+    /// <summary>The number of the newest record. The router reads no file if that is still <paramref name="known"/>.</summary>
+    public async Task<long> NewestAsync(DateTimeOffset since, long known, CancellationToken cancellationToken) =>
+        (await mesh.GetAsync($"mesh/requests?limit=1&since={since.UtcDateTime:O}&after={known}", cancellationToken))
+            .Deserialize(RecordJson.Default.RequestList)!.Requests.Select(request => request.Number).Append(known).Max();
+
     private static string Filter(string name, IEnumerable<string> values) =>
         string.Join('&', values.Select(value => $"{name}={Uri.EscapeDataString(value)}")) is { Length: <= MaxFilter } query ? query : "";
 }

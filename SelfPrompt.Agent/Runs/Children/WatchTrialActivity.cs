@@ -25,6 +25,7 @@ internal sealed class WatchTrialActivity(
         steps.TryAsync(input.Run, Measure, gate =>
         {
             DateTimeOffset? promoted = null;
+            var judged = 0L;
             return watch.UntilAsync<TrialEnd>(async stop =>
             {
                 progress.Touch(input.Run);
@@ -38,7 +39,14 @@ internal sealed class WatchTrialActivity(
                 if (!outcome.IsInForce)
                     return new(outcome.IsUndone ? RunOutcome.TrialUndone : RunOutcome.NotTaken, $"{outcome.Status}: {outcome.Reason}");
                 promoted ??= await start.PromotedAsync(proposal, stop);
-                if (await MeasureAsync(run, input.Trial, promoted.Value, stop) is not { } measured)
+                var (trial, isLast) = (input.Trial, time.GetUtcNow() - promoted >= Trial.MaxDuration);
+                if (await CountsSinceAsync(run, trial, promoted.Value, isLast, stop) is not { } since)
+                    return null;
+                var newest = await records.NewestAsync(since, judged, stop);
+                if (newest == judged && !isLast)
+                    return null;
+                judged = newest;
+                if (trial.Judge(await records.SinceAsync(since, trial.Remedy.Models, stop), isLast) is not { } measured)
                     return null;
                 var written = await log.OnceAsync(
                     input.Run, Measure, gate, () => Task.FromResult((measured, measured.Reason, (string?)null)), stop);
@@ -49,10 +57,11 @@ internal sealed class WatchTrialActivity(
     private static TrialEnd EndOf(Measurement measured) =>
         new(measured.IsKept ? RunOutcome.Kept : RunOutcome.Broken, measured.Reason, measured.Effect);
 
-    private async Task<Measurement?> MeasureAsync(LoggedRun run, Trial trial, DateTimeOffset promoted, CancellationToken cancellationToken)
+    /// <summary>From when on requests count. Null: not yet.</summary>
+    private async Task<DateTimeOffset?> CountsSinceAsync(
+        LoggedRun run, Trial trial, DateTimeOffset promoted, bool isLast, CancellationToken cancellationToken)
     {
         await NoteAsync(Applied, $"The change is in force. The next {trial.Needed} requests show whether it helps.");
-        var isLast = time.GetUtcNow() - promoted >= Trial.MaxDuration;
         if (!isLast && run.Find(Fetched) is null && await start.IsFetchingAsync(trial.Remedy.Machines, cancellationToken))
         {
             await NoteAsync(Fetching, "A machine is downloading a model. Requests do not count until it has finished.");
@@ -60,8 +69,7 @@ internal sealed class WatchTrialActivity(
         }
         // A resumed trial counts from its own first entry.
         var from = run.Find(Fetching) is null ? run.Steps[0].Created : await NoteAsync(Fetched, "Requests count from now on.") + 1;
-        var since = DateTimeOffset.FromUnixTimeMilliseconds(Math.Max(1000 * from, promoted.ToUnixTimeMilliseconds()));
-        return trial.Judge(await records.SinceAsync(since, trial.Remedy.Models, cancellationToken), isLast);
+        return DateTimeOffset.FromUnixTimeMilliseconds(Math.Max(1000 * from, promoted.ToUnixTimeMilliseconds()));
 
         async Task<long> NoteAsync(string step, string summary) =>
             (run.Find(step) ?? (await log.WriteAsync(run.Id, step, summary, null, null, cancellationToken)).Act).Created;

@@ -13,6 +13,9 @@ public sealed record ModelRates(string Model, double Wait, double? Read, double?
 /// <param name="Failures">Of <paramref name="Requests"/>, those that were refused or failed.</param>
 public sealed record Baseline(IReadOnlyList<ModelRates> Rates, int Requests, int Failures)
 {
+    /// <summary>The machines that answered, by expert.</summary>
+    public IReadOnlyDictionary<string, string[]> Machines { get; init; } = new Dictionary<string, string[]>();
+
     internal static Baseline Of(IReadOnlyList<RequestRecord> earlier)
     {
         // The trial leaves first loads out. If they counted here, any change would seem to gain.
@@ -20,7 +23,11 @@ public sealed record Baseline(IReadOnlyList<ModelRates> Rates, int Requests, int
             .Select(model => new ModelRates(
                 model.Key, model.Average(r => r.LoadSeconds + r.QueueSeconds), Rate(model.Sum(r => r.ReadSeconds), model.Sum(Uncached)),
                 Rate(model.Sum(r => r.WriteSeconds), model.Sum(r => (double)r.CompletionTokens))));
-        return new([.. rates], earlier.Count(r => IsAnswered(r) || IsFailure(r)), earlier.Count(IsFailure));
+        return new([.. rates], earlier.Count(r => IsAnswered(r) || IsFailure(r)), earlier.Count(IsFailure))
+        {
+            Machines = earlier.SelectMany(r => r.Replicas).GroupBy(work => work.Expert, work => work.Machine)
+                .ToDictionary(expert => expert.Key, expert => expert.Distinct().ToArray()),
+        };
 
         static double? Rate(double seconds, double tokens) => tokens > 0 ? seconds / tokens : null;
     }

@@ -1,3 +1,4 @@
+using Mesh.Contracts.Experts;
 using Mesh.Contracts.Records;
 using Mesh.Governance.Operations;
 using Mesh.Statistics;
@@ -51,24 +52,40 @@ public sealed record Trial(Remedy Remedy, Baseline Baseline)
         return new(effect, isKept, $"{numbers} {(isKept ? "The change stays." : "There is no clear gain.")}");
     }
 
-    /// <summary>Without what a change costs only once: each replica's first load, and the time until a model has moved.</summary>
+    /// <summary>Without what a change costs only once: each replica's first load, and the time until a new machine answers.</summary>
     private IEnumerable<RequestRecord> Settled(IReadOnlyList<RequestRecord> later)
     {
-        var moving = ((Remedy.Finding.Operation as TuneModels)?.Models ?? []).Where(model => model.Machines is { Count: > 0 }).ToList();
+        var moving = Arrivals().ToList();
         var loaded = new Dictionary<(string Replica, string Machine), DateTimeOffset>();
         foreach (var request in later)
         {
+            // Until then its neighbours wait as before, too.
+            moving.RemoveAll(model => request.Replicas.Any(work => model.Expert == work.Expert && model.IsThere(work.Machine)));
+            if (moving.Count > 0)
+                continue;
             var counts = true;
             foreach (var work in request.Replicas)
             {
-                moving.RemoveAll(model => model.Expert.Value == work.Expert && model.Machines!.Contains(work.Machine));
                 var replica = (work.Replica, work.Machine);
                 if (work.Load == LoadReason.First || !loaded.ContainsKey(replica))
                     loaded[replica] = work.Load is null ? DateTimeOffset.MinValue : request.At.AddSeconds(request.LoadSeconds);
-                counts &= request.At > loaded[replica] && !moving.Exists(model => model.Expert.Value == work.Expert);
+                counts &= request.At > loaded[replica];
             }
             if (counts)
                 yield return request;
         }
+    }
+
+    /// <summary>The experts that get other machines, and which machines show that this has happened.</summary>
+    private IEnumerable<(string Expert, Func<string, bool> IsThere)> Arrivals()
+    {
+        // A replica that has moved between workers may have been on all of them already.
+        if (Remedy.Finding.Operation is SetReplicas set && Earlier(set.Expert) is var known && known.Length < set.Replicas)
+            yield return (set.Expert.Value, machine => !known.Contains(machine));
+        foreach (var model in (Remedy.Finding.Operation as TuneModels)?.Models ?? [])
+            if (model.Machines is { Count: > 0 } named)
+                yield return (model.Expert.Value, (named.Except(Earlier(model.Expert)).ToList() is [_, ..] added ? added : named).Contains);
+
+        string[] Earlier(ExpertId expert) => Baseline.Machines.GetValueOrDefault(expert.Value, []);
     }
 }

@@ -41,6 +41,25 @@ public sealed class TrialTests
         Assert.Equal((10, 10), (effect.Samples, Math.Round(effect.Gain, 6)));
     }
 
+    [Theory, InlineData("""{"kind":"tune_models","models":[{"expert":"chat","machines":["old","new"]}]}""")]
+    [InlineData("""{"kind":"set_replicas","expert":"chat","replicas":2}""")]
+    public void A_further_replica_is_judged_only_once_it_answers(string operation)
+    {
+        RequestRecord[] crowded = [.. Many(10, 10).Select(r => r with { Replicas = [new("chat", "chat", "old")] })];
+        var trial = Of(operation: operation) with { Baseline = Baseline.Of(crowded) };
+
+        Assert.Null(trial.Judge(crowded, isLast: false));
+        Assert.Equal(5, trial.Judge([.. crowded, .. Many(10, 5)], isLast: false)!.Effect!.Gain, 6);
+    }
+
+    [Fact]
+    public void The_model_that_stays_counts_only_once_the_other_has_moved()
+    {
+        RequestRecord[] mail = [.. Many(10, 10).Select(r => r with { Model = "mail", Replicas = [new("mail", "mail", "old")] })];
+
+        Assert.Null((Of() with { Baseline = Baseline.Of(mail) }).Judge(mail, isLast: false));
+    }
+
     [Fact]
     public void A_first_load_before_the_change_is_no_gain()
     {
@@ -62,9 +81,9 @@ public sealed class TrialTests
         Assert.Contains("2 s instead of 12 s", reason);
     }
 
-    private static Trial Of(int replayed = 10, string text = "It waits.")
+    private static Trial Of(int replayed = 10, string text = "It waits.", string? operation = null)
     {
-        var move = JsonElement.Parse("""{"kind":"tune_models","models":[{"expert":"chat","machines":["new"]}]}""");
+        var move = JsonElement.Parse(operation ?? """{"kind":"tune_models","models":[{"expert":"chat","machines":["new"]}]}""");
         var cure = new Cure(text) { Change = new(move, "", ["old", "new"], ["chat"], new(replayed, 12, 2, 9, 11)) };
         return new(Remedy.Of(new("queue", CauseKind.Queue, text, 100, 10, 10, cure))!, Baseline.Of(Many(10, 10)));
     }
