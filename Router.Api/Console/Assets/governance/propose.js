@@ -114,7 +114,19 @@ async function propose() {
   return `Proposed${hash ? ` as ${hash.slice(0, 12)}` : ""}.`;
 }
 
+/** Governance does not know the catalogue, so it would accept a misspelt name and change nothing. */
+async function checkNames({ expert, machines = [] }) {
+  const { experts } = await get(`/mesh/experts?only=${encodeURIComponent(expert)}`);
+  if (!experts.some(one => one.id === expert && !one.replica_of)) throw new Error(`No model has the id '${expert}'.`);
+  for (const name of machines) {
+    const found = await get(`/mesh/machines?limit=200&search=${encodeURIComponent(name)}`);
+    if (!found.machines.some(one => one.name === name && (one.kind === "worker" || one.trust === "own")))
+      throw new Error(`'${name}' is not a worker or own machine.`);
+  }
+}
+
 const submit = () => attempt($("sign-proposal"), $("propose-failure"), async () => {
+  if ($("kind").value === "tune_models") await checkNames(operation().models[0]);
   const outcome = await (isOwner() ? apply(operation(), $("propose-reason").value) : propose());
   $("propose").reset();
   showFields();

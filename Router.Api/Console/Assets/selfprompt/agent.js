@@ -15,7 +15,7 @@ export const showAgent = status => fill($("agent"), status, () => [facts({
   Agent: status.enabled ? `on, as ${status.member}` : "off",
   Mesh: standings[status.mesh] ?? status.mesh,
   Model: `${status.model} (on ${status.endpoint})`,
-  "Next run": status.next_seconds === undefined ? "manual only" : `in ${length(status.next_seconds)}`,
+  "Next check": status.next_seconds === undefined ? "manual only" : `in ${length(status.next_seconds)}`,
   "Budget per run": `${count(status.budget.calls, "call")}, ${count(status.budget.tokens, "token")}, ${length(status.budget.seconds)}`,
   "In progress": count(status.open.length, "run"),
 }), status.mesh === "running" ? null : element("p", { className: "bad", textContent: "In this state the agent is paused." })]);

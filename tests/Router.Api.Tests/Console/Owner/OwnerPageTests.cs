@@ -58,8 +58,15 @@ public sealed class OwnerPageTests(Browser browser, ServedMesh mesh) : ConsoleTe
         await Button(page, "Apply").ClickAsync();
         await Expect(page.Locator("#history")).ToContainTextAsync("proposed by ada · ben: approve · cleo: approve");
         await page.Locator("#kind").SelectOptionAsync("tune_models");
-        await page.Locator("#fields [name=expert]").FillAsync("generalist");
+        foreach (var (field, right) in ((string, string)[])[("expert", "generalist"), ("machines", "worker-1")])
+        {
+            await page.Locator($"#fields [name={field}]").FillAsync($"{right}x");
+            await Button(page, "Apply").ClickAsync();
+            await Expect(page.Locator("#propose-failure")).ToContainTextAsync($"'{right}x'");
+            await page.Locator($"#fields [name={field}]").FillAsync(right);
+        }
         await page.Locator("#fields [name=keep_alive_seconds]").FillAsync("-1");
+        await CheckAsync(page, "the form of a model");
         await Button(page, "Apply").ClickAsync();
         await Expect(page.Locator("#history")).ToContainTextAsync("models.generalist.keep_alive_seconds");
         foreach (var (button, outcome) in ((string, string)[])[("Approve", "promoted"), ("Reject", "rejected")])

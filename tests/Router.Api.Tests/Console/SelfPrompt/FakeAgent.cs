@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Mesh.Contracts.Records;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 
@@ -16,6 +17,8 @@ internal sealed class FakeAgent
 
     public string Mesh { get; set; } = "running";
     public bool IsAway { get; set; }
+
+    public TaskCompletionSource<QuestionView> Answer { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>The kind of every run that was asked for; null: all of them.</summary>
     public ConcurrentQueue<string?> Asked { get; } = [];
@@ -92,6 +95,8 @@ internal sealed class FakeAgent
             lock (_lock)
                 return Json(new() { ["runs"] = new JsonArray([.. _report.Select(r => r.DeepClone())]) });
         });
+        all.MapPost("/questions", () => Results.Json(new QuestionView("q", false, ["Reading."], []), QuestionJson.Default));
+        all.MapGet("/questions/q", async (CancellationToken stop) => Results.Json(await Answer.Task.WaitAsync(stop), QuestionJson.Default));
         all.MapPost("/runs", async (HttpRequest request) =>
         {
             var kind = (await JsonDocument.ParseAsync(request.Body)).RootElement.TryGetProperty("kind", out var asked) ? asked.GetString() : null;

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Mesh.Contracts.Records;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Playwright;
 using Router.Api.Tests.Console.Governance;
@@ -196,6 +197,19 @@ public sealed class SelfPromptPageTests(Browser browser) : ConsoleTest(browser)
     {
         var page = await VisitAsync(scheme, width, height);
         await CheckAsync(page, "empty");
+        await page.GetByLabel("Question about this mesh").FillAsync("Why?");
+        await page.Keyboard.PressAsync("Enter");
+        await Expect(page.Locator("#question-step")).ToHaveTextAsync("Reading.");
+        await CheckAsync(page, "asking");
+        var cause = new WaitCause("queue", CauseKind.Queue, "Requests queue up.", 60, 9, 9, new("Join a machine."));
+        _agent.Answer.SetResult(new("q", true, [], [])
+        {
+            Answer = "<b>A queue.</b>",
+            Model = "chat",
+            Findings = new(DateTimeOffset.UnixEpoch, DateTimeOffset.UnixEpoch, 9, 90, [cause]),
+        });
+        await Expect(page.Locator("#question-answer")).ToContainTextAsync(new Regex("<b>A queue.</b>.*Requests queue up.*Join a machine"));
+        await CheckAsync(page, "answered");
         _agent.End(_agent.Begin(), "kept", FakeAgent.Estimate(0.24, 0.2, 0.28), FakeAgent.Estimate(0.26, 0.19, 0.33), true);
         _agent.End(_agent.Begin(), "promise_broken", FakeAgent.Estimate(0.1, 0.05, 0.15), FakeAgent.Estimate(-0.05, -0.1, 0.01), false);
         _agent.Step(_agent.Begin(), "review", "Proposed, people decide.", "0123456789abcdef");
