@@ -48,8 +48,10 @@ internal static class HardwareCauses
         // A layout does not tell how long a cache may grow. A later conversation of that length shows that it fits by now.
         var fits = own.Exists(job => job.Arrival > losses[^1].Job.End && job.Tokens >= losses[^1].Job.Tokens);
         var text = gpu.CacheInRam ? $"The cache of {name} has left the GPU of {Machine(last)}, because conversations outgrew it."
+            : gpu.GpuLayers == 0 ? $"{name} runs without the GPU of {Machine(last)}."
             : $"{name} has only {gpu.GpuLayers} of {gpu.Layers} layers on the GPU of {Machine(last)}.";
         var advice = gpu.CacheInRam ? "Keep conversations shorter, or take a smaller quantization."
+            : gpu.GpuLayers == 0 ? "`mesh ps` says why while the model is loaded. `mesh doctor` checks the driver."
             : model?.Spec.GpuLayers is > 0 and var wish && wish <= gpu.GpuLayers ? "Its entry in the catalogue sets gpuLayers. Remove that."
             : "Take a smaller quantization, or close other programs that use the GPU. `mesh doctor` checks its driver.";
         return new(CauseKind.LeftGpu, $"{last.Expert} {last.Machine}", losses, _ => $"{text} The time lost is an estimate.", advice)

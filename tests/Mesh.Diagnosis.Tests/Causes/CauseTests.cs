@@ -98,6 +98,13 @@ public sealed class CauseTests
             .AskOften("chat", record => record with { PromptTokens = 40_000 }, work => work with { Gpu = new(33, 33, true) }),
         CauseKind.LeftGpu, "model chat --cache-type=q8_0");
 
+    /// <summary>The driver may have crashed, so a smaller model is no cure.</summary>
+    [Fact]
+    public void A_model_without_any_layer_there_points_to_the_reason() => Assert.StartsWith("`mesh ps` says why", Only(
+        Desk(gpu: 8).Model("chat", "desk", offload: new("cpu", 0, 33, 0))
+            .AskOften("chat", work: work => work with { Gpu = new(0, 33, false) }),
+        CauseKind.LeftGpu, null).Cure.Text);
+
     [Fact]
     public void An_unused_context_gives_its_room_to_layers() => Only(
         Desk(gpu: 6).Model("chat", "desk", offload: new("GPU", 16, 33, 0) { CacheTokens = 65_536 })

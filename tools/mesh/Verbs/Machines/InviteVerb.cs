@@ -32,7 +32,8 @@ internal static class InviteVerb
             var known = client.Read(await client.GetAsync($"governance/machines?name={Uri.EscapeDataString(machine)}", cancellationToken), AnswerJson.Default.MachinesAnswer);
             if (known.Gateways.Count == 0)
                 throw new ToolException(ExitCode.Refused,
-                    "This mesh has no gateway for machines to join. Start it with --lan, or with Mesh__Gateway__Address set to an address that the other machine can reach.");
+                    "This mesh has no gateway for machines to join. Start it with --lan, or with Mesh__Gateway__Address set to an address that the other machine can reach."
+                    + " If you have just done so, try again in a few seconds.");
             // A machine replaces nobody's expert, so it would join and never be asked.
             var experts = (await client.GetAsync($"mesh/experts?only={Uri.EscapeDataString(machine)}", AnswerJson.Default.ExpertsAnswer, cancellationToken)).Experts;
             if (known.Machines.All(m => m.Name != machine) && experts.Any(e => e.IsCalled(machine)))
