@@ -4,6 +4,7 @@ using System.Text.Json;
 using System.Text.RegularExpressions;
 using Mesh.Bench.Peer;
 using Mesh.Bench.Running;
+using Mesh.Bench.Split;
 using Mesh.Contracts.Records;
 using Mesh.Testing;
 
@@ -14,10 +15,11 @@ internal sealed class AgentBench(string model, string folder)
 {
     public const string Help = """
         Each part starts `mesh serve`, sends traffic, approves the agent's proposal, and repeats the traffic. Times are the client's.
-        model: a GGUF file or a shape of `peer`, default llama-1b. It needs Linux. parts, default all:
+        model: a GGUF file or a shape of `peer`, default llama-1b. It needs Linux and two cores. parts, default all:
           eviction   two models in turns, with memory for one, beside an idle own machine.
           keepalive  a model that is unloaded after each answer.
           mix        three copies of one model as `mesh`.
+          queue      eight users at once beside an idle own machine. Each side has one core.
         """;
 
     private const int Requests = 8, Tokens = 16;
@@ -38,6 +40,7 @@ internal sealed class AgentBench(string model, string folder)
                 ["eviction"] = bench.EvictionAsync,
                 ["keepalive"] = bench.KeepAliveAsync,
                 ["mix"] = bench.MixAsync,
+                ["queue"] = bench.QueueAsync,
             };
             if (arguments.Skip(1).Except(parts.Keys).FirstOrDefault() is { } unknown)
                 throw new BenchException($"'{unknown}' is not a part. The parts are {string.Join(", ", parts.Keys)}.");
@@ -60,7 +63,7 @@ internal sealed class AgentBench(string model, string folder)
             bytes = (await probe.MemoryBytesAsync())[0];
         await using var mesh = await StartAsync(
             [new { name = "chat", path = model }, new { name = "mail", path = copy }], ["env", $"Mesh__Worker__MemoryBudget={bytes * 3 / 2}"]);
-        await using var laptop = await JoinAsync(mesh);
+        await using var laptop = await JoinAsync(mesh, []);
         await CureAsync(mesh, CauseKind.Eviction, () => InTurnAsync(mesh, "chat", "mail"));
     }
 
@@ -74,6 +77,14 @@ internal sealed class AgentBench(string model, string folder)
     {
         await using var mesh = await StartAsync([.. Enumerable.Range(1, 3).Select(i => new { name = $"copy-{i}", path = model })], []);
         await CureAsync(mesh, CauseKind.UselessMix, () => InTurnAsync(mesh, "mesh"));
+    }
+
+    private async Task QueueAsync()
+    {
+        await using var mesh = await StartAsync([new { name = "chat", path = model }], SplitMesh.OnCore(0));
+        await using var laptop = await JoinAsync(mesh, SplitMesh.OnCore(1));
+        await CureAsync(mesh, CauseKind.Queue,
+            async () => (await Task.WhenAll(Enumerable.Range(0, Requests).Select(_ => AskAsync(mesh, "chat")))).Average());
     }
 
     /// <param name="traffic">Returns the mean seconds of its requests.</param>
@@ -124,10 +135,10 @@ internal sealed class AgentBench(string model, string folder)
     }
 
     /// <summary>It brings a model of its own, so it fetches none by itself.</summary>
-    private static async Task<Server> JoinAsync(Server mesh)
+    private static async Task<Server> JoinAsync(Server mesh, string[] launcher)
     {
         var token = JsonElement.Parse(await RunAsync(mesh, "invite", "--name", "laptop", "--own", "--json")).GetProperty("token").GetString()!;
-        var laptop = new Server(_ => [Program, "join", token, "--models", Models.Arithmetic], models: "");
+        var laptop = new Server(_ => [.. launcher, Program, "join", token, "--models", Models.Arithmetic], models: "");
         await Eventually.HoldsAsync(
             async () => (await mesh.Client.GetStringAsync("/v1/models")).Contains("laptop", StringComparison.Ordinal), "it joins");
         return laptop;

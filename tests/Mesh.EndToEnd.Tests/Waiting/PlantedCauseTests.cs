@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using Mesh.Contracts.Records;
 using Mesh.EndToEnd.Tests.Hosts;
+using Mesh.EndToEnd.Tests.Pairing;
 using Mesh.Testing;
 using static Mesh.EndToEnd.Tests.Waiting.PlantedMesh;
 
@@ -14,6 +15,9 @@ public sealed class PlantedCauseTests : IAsyncLifetime
 
     private static object[] Chat => [new { name = "chat", path = Smol }];
 
+    /// <summary>It holds <see cref="PlantedMesh.LongModel"/> with a cache of about 9,000 tokens.</summary>
+    private static string[] SmallGpu => ["--Mesh:Inference:GpuBudget=42000000", "--Mesh:Inference:CacheType=f16"];
+
     public Task InitializeAsync() => Task.CompletedTask;
 
     public Task DisposeAsync() => _mesh.DisposeAsync().AsTask();
@@ -21,19 +25,51 @@ public sealed class PlantedCauseTests : IAsyncLifetime
     [SkippableFact]
     public async Task Models_that_evict_each_other_are_named_and_one_moves()
     {
-        await _mesh.StartAsync([.. Chat, new { name = "mail", path = _mesh.Copy(Smol) }], [.. Gateway(), "--Mesh:Worker:MemoryBudget=300000000"]);
-        await TrafficAsync();
+        await StartRivalsAsync();
+        await AskRivalsAsync();
         Assert.Contains("raise Mesh__Worker__MemoryBudget", (await _mesh.ExpectAsync(CauseKind.Eviction))!.Cure.Text);
         await _mesh.JoinAsync();
         Assert.Matches("1. .* lost: 'chat' and 'mail' evict each other .* Cure: Move 'chat' to 'laptop'", await _mesh.Home.RunAsync("why"));
         Assert.Contains("after an eviction", await _mesh.Home.RunAsync("why", "6"));
         Assert.StartsWith("No request with this id", await _mesh.Home.RunAsync(1, "why", "999"));
         await _mesh.CureAsync();
-        Assert.StartsWith("kept", await _mesh.OutcomeAsync(TrafficAsync));
-
-        Task TrafficAsync() => RepeatAsync(12, i => _mesh.ChatAsync(i % 2 == 0 ? "chat" : "mail", "Hello", tokens: 1));
+        Assert.StartsWith("kept", await _mesh.OutcomeAsync(AskRivalsAsync));
     }
 
+    [SkippableFact]
+    public async Task The_printed_command_moves_a_model_and_undoing_it_fails_no_request()
+    {
+        await StartRivalsAsync();
+        await _mesh.JoinAsync();
+        await AskRivalsAsync();
+        var command = (await _mesh.ExpectAsync(CauseKind.Eviction))!.Cure.Change!.Command;
+        await _mesh.Home.DecideAsync(Regex.Match(command, "^mesh propose (.*) --reason").Groups[1].Value.Split(' '));
+        await AskUntilAsync("/mesh/requests?machine=laptop", hasCopy: true);
+
+        await Task.WhenAll(AskUntilAsync("/mesh/experts", hasCopy: false), _mesh.Home.DecideAsync("model", "chat", "--auto"));
+
+        Task AskUntilAsync(string path, bool hasCopy) => Eventually.HoldsAsync(async () =>
+        {
+            await RepeatAsync(5, i => _mesh.ChatAsync(i == 0 ? "mail" : "chat", "Hello", tokens: 1));
+            return (await _mesh.Home.AskAsync(path)).Contains("laptop.chat", StringComparison.Ordinal) == hasCopy;
+        }, "the model has moved", Running.Limit);
+    }
+
+    [SkippableFact]
+    public async Task Models_that_nearly_fit_together_get_smaller_caches()
+    {
+        var rivals = Rivals();
+        await _mesh.StartAsync(rivals);
+        await _mesh.ChatAsync("chat", "Hello");
+        var bytes = (await _mesh.FirstExpertAsync()).GetProperty("model").GetProperty("memory_bytes").GetInt64();
+        await _mesh.StartAsync(rivals, $"--Mesh:Worker:MemoryBudget={2 * bytes - 10_000_000}");
+        await AskRivalsAsync();
+        Assert.Contains("a q8_0 cache", (await _mesh.ExpectAsync(CauseKind.Eviction))!.Cure.Text);
+
+        await _mesh.CureAsync();
+
+        Assert.StartsWith("kept", await _mesh.OutcomeAsync(AskRivalsAsync));
+    }
     [SkippableFact]
     public async Task A_mix_that_adds_nothing_is_named_and_left_to_one_model()
     {
@@ -65,18 +101,22 @@ public sealed class PlantedCauseTests : IAsyncLifetime
     }
 
     [SkippableFact]
-    public async Task A_queue_beside_an_idle_machine_is_named_and_the_printed_command_works()
+    public async Task A_queue_beside_an_idle_machine_is_named_and_a_replica_is_tried()
     {
         await _mesh.StartAsync(Chat, Gateway());
         await _mesh.JoinAsync();
         await _mesh.ChatAsync("chat", "Hello");
-        await Task.WhenAll(Enumerable.Range(0, 24).Select(i => _mesh.ChatAsync("chat", Text(i, 20), tokens: 16)));
-        var cause = (await _mesh.ExpectAsync(CauseKind.Queue))!;
-        Assert.Contains("while 'laptop' is idle", cause.Text);
-        await _mesh.Home.DecideAsync(Regex.Match(cause.Cure.Change!.Command, "^mesh propose (.*) --reason").Groups[1].Value.Split(' '));
-        await Eventually.HoldsAsync(
-            async () => (await _mesh.Home.AskAsync("/mesh/experts")).Contains("\"replica_of\":\"chat\"", StringComparison.Ordinal),
-            "it has a replica");
+        var seed = 0;
+        await TrafficAsync();
+        Assert.Contains("while 'laptop' is idle", (await _mesh.ExpectAsync(CauseKind.Queue))!.Text);
+
+        await _mesh.CureAsync();
+
+        // Both machines have the same cores here, so either verdict can be right.
+        Assert.Contains("later requests saved", await _mesh.OutcomeAsync(TrafficAsync));
+        Assert.Contains("laptop.chat", await _mesh.Home.AskAsync("/mesh/requests?machine=laptop"));
+
+        Task TrafficAsync() => Task.WhenAll(Enumerable.Range(0, 24).Select(_ => _mesh.ChatAsync("chat", Text(seed++, 20), tokens: 16)));
     }
 
     [SkippableFact]
@@ -87,6 +127,7 @@ public sealed class PlantedCauseTests : IAsyncLifetime
         await _mesh.ExpectAsync(CauseKind.ChangingPrompt);
         Assert.Contains("keeps changing", await _mesh.Home.RunAsync("selfprompt", "run"));
         Assert.Contains("keeps changing", await _mesh.Home.RunAsync("selfprompt", "ask", "Why was it slow this morning?"));
+        Assert.Contains("keeps changing", await _mesh.AskAgentByGrpcAsync("Why was it slow?"));
         Assert.Matches("4 .* chat .* R+W* +token limit, start changed", await _mesh.Home.RunAsync("requests"));
     }
 
@@ -100,13 +141,40 @@ public sealed class PlantedCauseTests : IAsyncLifetime
     }
 
     [SkippableFact]
-    public async Task A_model_that_left_the_GPU_is_named()
+    public async Task A_model_that_left_the_GPU_is_named_and_a_shorter_context_is_tried()
     {
         TestGpu.SkipIfMissing();
-        _mesh.Home.Set([.. TestGpu.Variables.Select(variable => $"{variable.Key}={variable.Value}")]);
-        await _mesh.StartAsync(Chat, "--Mesh:Inference:GpuBudget=160000000");
-        await RepeatAsync(4, _ => _mesh.ChatAsync("chat", "Hello", tokens: 2));
-        Assert.Matches(@"has only \d+ of 31 layers on the GPU", (await _mesh.ExpectAsync(CauseKind.LeftGpu))!.Text);
+        _mesh.UseGpu();
+        await _mesh.StartAsync([new { name = "chat", path = _mesh.LongModel(), contextLength = 16_384 }], SmallGpu);
+        await TrafficAsync();
+        var cause = (await _mesh.ExpectAsync(CauseKind.LeftGpu))!;
+        Assert.Matches(@"has only \d of 5 layers on the GPU", cause.Text);
+        Assert.Contains("context of 'chat' to 4,096", cause.Cure.Text);
+
+        await _mesh.CureAsync();
+
+        await Eventually.HoldsAsync(
+            async () => $"{(await _mesh.FirstExpertAsync()).GetProperty("gpu_layers")}" == "5", "all layers fit", Running.Limit);
+        // A software GPU is slower than the CPU, so the verdict depends on the device.
+        Assert.Contains("later requests saved", await _mesh.OutcomeAsync(TrafficAsync));
+
+        Task TrafficAsync() => RepeatAsync(12, _ => _mesh.ChatAsync("chat", "Hello"));
+    }
+
+    [SkippableFact]
+    public async Task A_cache_that_left_the_GPU_is_named()
+    {
+        TestGpu.SkipIfMissing();
+        // A software GPU would read for many minutes, so it gets the conversation from the disk.
+        object[] experts = [new { name = "chat", path = _mesh.LongModel() }];
+        await _mesh.StartAsync(experts, "--Mesh:Gpu=off");
+        await _mesh.ChatAsync("chat", Text(1, 8000));
+        _mesh.UseGpu();
+        await _mesh.StartAsync(experts, SmallGpu);
+
+        await RepeatAsync(6, _ => _mesh.ChatAsync("chat", Text(1, 8000)));
+
+        Assert.StartsWith("The cache of 'chat' has left the GPU", (await _mesh.ExpectAsync(CauseKind.LeftGpu))!.Text);
     }
 
     [SkippableFact]
@@ -123,6 +191,13 @@ public sealed class PlantedCauseTests : IAsyncLifetime
         await RepeatAsync(3, i => mesh.ChatAsync("chat", $"Tell story {i}.", tokens: 32));
         Assert.Contains("a slow link to 'laptop'", (await mesh.ExpectAsync(CauseKind.SlowLink))!.Text);
     }
+
+    /// <summary>The budget has room for one of the two.</summary>
+    private Task StartRivalsAsync() => _mesh.StartAsync(Rivals(), [.. Gateway(), "--Mesh:Worker:MemoryBudget=300000000"]);
+
+    private object[] Rivals() => [.. Chat, new { name = "mail", path = _mesh.Copy(Smol) }];
+
+    private Task AskRivalsAsync() => RepeatAsync(12, i => _mesh.ChatAsync(i % 2 == 0 ? "chat" : "mail", "Hello", tokens: 1));
 
     private static async Task RepeatAsync(int times, Func<int, Task> ask)
     {

@@ -1,12 +1,15 @@
 using System.Net.Http.Json;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using Grpc.Net.Client;
 using Mesh.Contracts.Records;
 using Mesh.EndToEnd.Tests.Hosts;
 using Mesh.EndToEnd.Tests.Household;
 using Mesh.EndToEnd.Tests.Pairing;
+using Mesh.Inference.Tests.Gguf;
 using Mesh.Testing;
 using Mesh.Testing.Sidecars;
+using Router.Api.Protocols.Grpc;
 
 namespace Mesh.EndToEnd.Tests.Waiting;
 
@@ -15,11 +18,13 @@ internal sealed class PlantedMesh : IAsyncDisposable
 {
     private readonly TemporaryFolder _folder = new();
     private HomeComputer? _laptop;
-    private Running? _serving;
+    private Running? _serving, _joined;
 
     public static string Smol => Shared("models", "smollm2-135m-instruct.Q4_1.gguf");
 
     public HomeComputer Home { get; } = new();
+
+    private string Logs => $"\nHome: {_serving?.Said}\nLaptop: {_joined?.Said}";
 
     public static string Shared(params string[] parts)
     {
@@ -34,8 +39,24 @@ internal sealed class PlantedMesh : IAsyncDisposable
     /// <summary>A copy shares no weights with its original.</summary>
     public string Copy(string model) => new FileInfo(model).CopyTo(Path.Combine(_folder.Path, "copy.gguf")).FullName;
 
+    /// <summary>A bundled model with a context of 16,384 tokens.</summary>
+    public string LongModel()
+    {
+        var path = Path.Combine(_folder.Path, "long.gguf");
+        File.WriteAllBytes(path, new GgufBytes(Running.Model).With("llama.context_length", 16_384u));
+        return path;
+    }
+
+    public void UseGpu() => Home.Set([.. TestGpu.Variables.Select(variable => $"{variable.Key}={variable.Value}")]);
+
+    /// <summary>A second call restarts the mesh.</summary>
     public async Task StartAsync(object[] experts, params string[] settings)
     {
+        if (_serving is not null)
+        {
+            await Home.RunAsync("down");
+            await _serving.EndsAsync(0);
+        }
         var catalogue = Path.Combine(_folder.Path, "models.json");
         await File.WriteAllTextAsync(catalogue, JsonSerializer.Serialize(new { experts }));
         _serving = Home.Start(["serve", catalogue, "--Mesh:SelfPrompt:Interval=00:00:00", .. settings]);
@@ -50,8 +71,10 @@ internal sealed class PlantedMesh : IAsyncDisposable
     /// <summary>It brings a model of its own, so it fetches none by itself.</summary>
     public async Task JoinAsync(HomeNetwork? network = null)
     {
+        await Eventually.HoldsAsync(
+            async () => (await Home.AskAsync("/governance/machines")).Contains("\"address\"", StringComparison.Ordinal), "a gateway is up");
         var token = Regex.Match(await Home.RunAsync("invite", "--name", "laptop", "--own", "--json"), "\"token\": ?\"([^\"]+)").Groups[1].Value;
-        (_laptop = new(network?.Launcher)).Start("join", token, "--models", Running.Model);
+        _joined = (_laptop = new(network?.Launcher)).Start("join", token, "--models", Running.Model);
         await Home.ListsAsync("laptop");
     }
 
@@ -64,8 +87,18 @@ internal sealed class PlantedMesh : IAsyncDisposable
     public async Task<JsonElement> PostAsync(object request)
     {
         using var response = await Home.Http.PostAsJsonAsync("/v1/chat/completions", request);
-        Assert.True(response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync());
+        Assert.True(response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync() + Logs);
         return JsonElement.Parse(await response.Content.ReadAsStringAsync());
+    }
+
+    public async Task<JsonElement> FirstExpertAsync() =>
+        (await Home.Http.GetFromJsonAsync<JsonElement>("/mesh/experts")).GetProperty("experts")[0];
+
+    public async Task<string> AskAgentByGrpcAsync(string question)
+    {
+        using var channel = GrpcChannel.ForAddress($"http://{await _serving!.SaysAsync(@"gRPC: +(\S+)")}");
+        return (await new MeshLlmService.MeshLlmServiceClient(channel)
+            .SubmitSelfTaskAsync(new() { Question = question }, deadline: DateTime.UtcNow + Running.Limit)).Answer;
     }
 
     /// <param name="kind">Null: <c>mesh why</c> must name no cause.</param>
@@ -98,7 +131,7 @@ internal sealed class PlantedMesh : IAsyncDisposable
             run = (await Home.Http.GetFromJsonAsync<JsonElement>("/selfprompt/report")).GetProperty("runs").EnumerateArray()
                 .Where(one => one.TryGetProperty("proposal", out _)).MaxBy(one => one.TryGetProperty("promised", out _));
             return run.TryGetProperty("promised", out _) && run.TryGetProperty("outcome", out _);
-        }, "the change is measured", Running.Limit, () => $"{run}");
+        }, "the change is measured", Running.Limit, () => $"{run}{Logs}");
         return $"{run.GetProperty("outcome")}: {run.GetProperty("summary")}";
     }
 
