@@ -103,9 +103,11 @@ internal sealed class MachineAccount(string name, TimeProvider time, TimerCallba
     /// <summary>Unloads idle experts where a budget is exceeded.</summary>
     public void Trim()
     {
+        // A replica may move here after its request was granted. Waiting requests then keep nobody in, or both would wait for each other.
+        var isNeeded = _residents.Exists(r => r is { IsIn: true, IsHeld: true, IsAtWorker: false });
         foreach (var budget in _residents.Where(r => r.IsIn).Select(r => r.Machine!).Distinct().ToArray())
             if (BytesOn(budget, [], 0) > budget.BudgetBytes)
-                Eviction.Choose(Staying(budget), [], 0, budget.BudgetBytes).FindAll(r => r.IsIdle)
+                Eviction.Choose(Staying(budget), [], 0, budget.BudgetBytes).FindAll(r => isNeeded ? !r.IsHeld : r.IsIdle)
                     .ForEach(r => r.LeaveFor(Staying(budget).OrderByDescending(other => other.LastTicket)));
     }
 

@@ -22,6 +22,9 @@ public sealed class TableSimulationTests
     public void A_request_holds_the_replica_that_answers_and_waits_for_none_of_its_own(int seed, bool kills) => Assert.Empty(Run(seed, kills).Violations);
 
     [Fact]
+    public void A_replica_that_moves_after_its_grant_gets_room_before_waiting_requests() => Assert.Empty(Run(73, kills: false).Violations);
+
+    [Fact]
     public void A_seed_gives_the_same_run_every_time() => Assert.Equal(Run(7, kills: true).Transcript, Run(7, kills: true).Transcript);
 
     private static string[] Events => ["answered", "UnloadAsync", "RetireAsync", "vote on m", "vote on e", "kill"];
