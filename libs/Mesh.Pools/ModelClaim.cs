@@ -145,10 +145,12 @@ internal sealed class ModelClaim(
 
         bool IsComingBack()
         {
-            if (Choice.IsAlone)
+            // If the table learns of the loss only after this call, the next one has the other replica loaded.
+            var substitutes = Choice.IsAlone && !SpareOnly;
+            if (substitutes)
                 Follow(null);
             return Streams().TrueForAll(stream => stream.Closed.IsCompleted) && Members.Any(e =>
-                _replicas.IsWorthWaitingFor(e.Id) && (AwaitsReplica || _replicas.Best(e.Id) is not { State: ExpertState.Unloaded }));
+                _replicas.IsWorthWaitingFor(e.Id) && (substitutes || _replicas.Best(e.Id) is not { State: ExpertState.Unloaded }));
         }
     }
 
