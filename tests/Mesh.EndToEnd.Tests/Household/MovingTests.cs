@@ -10,7 +10,7 @@ using Xunit.Abstractions;
 
 namespace Mesh.EndToEnd.Tests.Household;
 
-/// <summary>Two own machines have the same model. Sam runs llama.cpp 0.4.0, as Windows and Apple Silicon do.</summary>
+/// <summary>Two own machines have the same model. Sam runs llama.cpp 0.4.0, as earlier releases do on Windows and Apple Silicon.</summary>
 [Trait("Tier", "Full")]
 public sealed class MovingTests(ITestOutputHelper output) : IAsyncLifetime
 {

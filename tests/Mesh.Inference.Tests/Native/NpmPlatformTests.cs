@@ -9,13 +9,6 @@ namespace Mesh.Inference.Tests.Native;
 [Trait("Tier", "Full")]
 public sealed class NpmPlatformTests(NpmPlatformTests.Downloads downloads) : IClassFixture<NpmPlatformTests.Downloads>
 {
-    /// <summary>The architectures that the builds of ggml 0.23.0 lack.</summary>
-    private static readonly string[] Newer =
-    [
-        "beam", "clef", "clover_moe", "deepseek41", "flint", "gemma-embedding2", "glm5-next", "hrm_text", "hy_v4", "k2-horizon", "kolibri1", "lfm3", "limite",
-        "maion-coder", "maple", "metis16", "mistral-large4", "muse-spark", "sensenova_u1", "spark2_5", "vllm-decision2",
-    ];
-
     public static TheoryData<string> Packages => ["mac-arm64-metal", "mac-x64", "win-x64", "win-arm64"];
 
     [Theory, MemberData(nameof(Packages))]
@@ -52,15 +45,14 @@ public sealed class NpmPlatformTests(NpmPlatformTests.Downloads downloads) : ICl
     }
 
     [Theory, MemberData(nameof(Packages))]
-    public async Task A_build_has_the_version_of_its_pin_and_the_architectures_of_the_newest_but_for_those_listed(string package)
+    public async Task A_build_is_the_newest_known_one_with_all_its_architectures(string package)
     {
         var folder = await downloads.FolderOfAsync(package);
         var layout = LlamaLayout.Known.Single(known => known.Origin == $"{NpmPackage.Scope} {NpmPackage.All.Single(pin => pin.Name == package).Version}");
         var llama = File.ReadAllBytes(NativeFolder.LibraryIn(folder)!);
         Assert.True(Holds(llama, layout.LlamaVersion!) && Holds(File.ReadAllBytes(NativeFolder.FileIn(folder, LlamaLibrary.GgmlBase)!), layout.GgmlVersion));
-        // An older build on this machine has fewer names to look for.
-        var lacking = Architectures.Known.Where(name => !Holds(llama, name)).Order(StringComparer.Ordinal);
-        Assert.Equal(layout == LlamaLayout.Known[0] ? [] : Newer.Where(Architectures.Known.Contains), lacking);
+        Assert.Same(LlamaLayout.Known[0], layout);
+        Assert.DoesNotContain(Architectures.Known, name => !Holds(llama, name));
     }
 
     private static bool Holds(byte[] file, string text) => file.AsSpan().IndexOf(Encoding.ASCII.GetBytes(text + '\0')) >= 0;
