@@ -13,6 +13,7 @@ namespace Mesh.Inference.Tokenizer;
 public sealed unsafe class ModelTokenizer : ITokenizer, IDisposable
 {
     private const int MaxRepeated = 16;   // characters of a text between markup that is tokenized once in a conversation
+    private const string Spaces = " \t\n\v\f\r";   // those of isspace in C
     private readonly ModelHandle _model;
     private readonly nint _vocabulary;
     private readonly string _name;
@@ -126,15 +127,29 @@ public sealed unsafe class ModelTokenizer : ITokenizer, IDisposable
         var tokens = new List<int>();
         // Each call of llama.cpp looks for all special tokens, which are thousands in some models. Markup and the roles between it come again and again.
         var known = new Dictionary<(string, bool), int[]>();
-        foreach (var piece in chat)
-            if (!piece.IsMarkup && piece.Text.Length > MaxRepeated)
-                Encode(piece.Text, addSpecial: false, parseSpecial: false, tokens);
+        for (var i = 0; i < chat.Count; i++)
+        {
+            var (text, isMarkup) = chat[i];
+            // llama.cpp drops the white space beside some control tokens, as in Phi-3, but here it sees each piece alone.
+            if (!isMarkup && Has(i - 1, ^1, TokenAttributes.StripsRight))
+                text = text[^text.AsSpan().TrimStart(Spaces).Length..];
+            if (!isMarkup && Has(i + 1, 0, TokenAttributes.StripsLeft))
+                text = text[..text.AsSpan().TrimEnd(Spaces).Length];
+            if (!isMarkup && text.Length > MaxRepeated)
+                Encode(text, addSpecial: false, parseSpecial: false, tokens);
             else
-                tokens.AddRange(known.TryGetValue(piece, out var same) ? same : known[piece] = Encode(piece.Text, parseSpecial: piece.IsMarkup));
+                tokens.AddRange(Repeated((text, isMarkup)));
+        }
         // Some templates write the begin token themselves.
         if (Vocabulary.llama_vocab_get_add_bos(_vocabulary) != 0 && Begin >= 0 && (tokens.Count == 0 || tokens[0] != Begin))
             tokens.Insert(0, Begin);
         return [.. tokens];
+
+        int[] Repeated((string Text, bool IsMarkup) piece) =>
+            known.TryGetValue(piece, out var same) ? same : known[piece] = Encode(piece.Text, parseSpecial: piece.IsMarkup);
+
+        bool Has(int piece, Index token, TokenAttributes attribute) => (uint)piece < chat.Count && chat[piece].IsMarkup
+            && Repeated(chat[piece]) is [_, ..] markup && Vocabulary.llama_vocab_get_attr(_vocabulary, markup[token]).HasFlag(attribute);
     }
 
     public ReadOnlySpan<byte> Piece(int token)

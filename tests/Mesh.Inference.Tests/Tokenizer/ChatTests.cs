@@ -1,6 +1,7 @@
 using Mesh.Inference.Tokenizer;
 using Mesh.Templates;
 using Mesh.Templates.Refusals;
+using Mesh.Testing.Models;
 
 namespace Mesh.Inference.Tests.Tokenizer;
 
@@ -16,6 +17,17 @@ public sealed class ChatTests
         Assert.Equal(
             [.. Markup("<|im_start|>system\nBe brief.<|im_end|>\n<|im_start|>user\nWhat is 17 + 25?<|im_end|>\n<|im_start|>assistant\n")],
             WithoutBegin(tokens));
+    }
+
+    [SkippableFact]
+    public void White_space_behind_a_control_token_goes_where_llama_cpp_drops_it()
+    {
+        const string Template = "{% for m in messages %}<|{{ m.role }}|>\n{{ m.content }}<|end|>\n{% endfor %}<|assistant|>\n";
+        using var phi = ModelTokenizer.Load(TodayModels.Path("phi3"), Template);
+        var tokens = phi.EncodeChat([new("user", " a question of more than sixteen letters ")]).SkipWhile(token => token == phi.Begin).ToArray();
+
+        Assert.Equal(phi.Encode("<|user|>\n a question of more than sixteen letters <|end|>\n<|assistant|>\n", parseSpecial: true), tokens);
+        Assert.DoesNotContain('\n', phi.Decode(tokens));
     }
 
     [Fact]
