@@ -9,6 +9,15 @@ internal sealed record ProjectorFile(GgufFile File, string Type)
 {
     private const int Samples = 256, SampleBytes = 4096;
 
+    /// <summary>The types for images that the encoder's libmtmd has.</summary>
+    internal static readonly string[] KnownTypes =
+    [
+        "mlp", "ldp", "ldpv2", "resampler", "adapter", "qwen2vl_merger", "qwen2.5vl_merger", "qwen3vl_merger", "qwen2.5o", "step3vl", "gemma3",
+        "gemma3nv", "gemma4v", "gemma4uv", "phi4", "idefics3", "pixtral", "internvl", "llama4", "lfm2", "kimivl", "paddleocr", "lightonocr",
+        "cogvlm", "janus_pro", "dots_ocr", "deepseekocr", "deepseekocr2", "glm4v", "youtuvl", "yasa2", "kimik25", "nemotron_v2_vl",
+        "exaone4_5", "hunyuanvl", "minicpmv4_6", "mimovl", "minimax_m3", "granite4_vision",
+    ];
+
     private static readonly Memo<string> Ids = new();
 
     /// <summary>A hash of pieces from all over the file. Reading all of it would delay models that never get an image.</summary>
@@ -31,7 +40,10 @@ internal sealed record ProjectorFile(GgufFile File, string Type)
             throw new ModelLoadException("It is a GGUF file, but not a projector.");
         if (file.Values.GetValueOrDefault("clip.has_vision_encoder") is not true)
             throw new ModelLoadException("It has no encoder for images.");
-        return new(file, file.Text("clip.projector_type") ?? file.Text("clip.vision.projector_type") ?? throw new ModelLoadException("Its header does not name its type."));
+        var type = file.Text("clip.projector_type") ?? file.Text("clip.vision.projector_type")
+            ?? throw new ModelLoadException("Its header does not name its type.");
+        return KnownTypes.Contains(type) ? new(file, type) : throw new ModelLoadException(
+            $"Its type '{Native.Architectures.Shown(type)}' is unknown to the image encoder. It needs a newer version of the mesh.");
     }
 
     /// <param name="key">Below <c>clip.vision</c>.</param>

@@ -27,12 +27,15 @@ internal static unsafe class Architectures
     /// <param name="isNamed">MESH_LLAMA_DIR names the build.</param>
     internal static string Refusal(string architecture, LlamaLayout build, bool isNamed)
     {
-        var name = string.Concat(architecture.Take(MaxShown).Select(letter => char.IsControl(letter) ? '?' : letter));
+        var name = Shown(architecture);
         var remedy = isNamed && build != LlamaLayout.Known[0] ? "It needs a newer llama.cpp in MESH_LLAMA_DIR, or a newer version of the mesh."
             : build == LlamaLayout.Ggml018 ? "It needs a build of the mesh with npm's llama.cpp (MeshNatives=npm), or a newer version of the mesh."
             : "It needs a newer version of the mesh.";
         return $"The model's architecture '{name}' is unknown to llama.cpp {build.LlamaVersion?.Split('-')[0] ?? $"with ggml {build.GgmlVersion}"}, which this mesh uses. {remedy}";
     }
+
+    /// <summary>A name from a header, fit for a message.</summary>
+    public static string Shown(string name) => string.Concat(name.Take(MaxShown).Select(letter => char.IsControl(letter) ? '?' : letter));
 
     private static HashSet<string> Read()
     {

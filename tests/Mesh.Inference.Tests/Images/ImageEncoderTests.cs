@@ -1,8 +1,11 @@
 using System.Diagnostics;
+using System.Text;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Images;
 using Mesh.Contracts.Steps;
 using Mesh.Inference.Experts;
+using Mesh.Inference.Gguf;
+using Mesh.Inference.Native;
 using Mesh.Inference.Tests.Decoding;
 using Mesh.Inference.Tests.Gguf;
 using Mesh.Testing;
@@ -87,15 +90,23 @@ public sealed class ImageEncoderTests
         await child.WaitForExitAsync().WaitAsync(Limit);
     }
 
+    [Fact]
+    public void Every_type_of_projector_that_is_accepted_is_named_in_the_encoder()
+    {
+        var library = File.ReadAllBytes(NativeFolder.FileIn(EncoderFolder.Find()!, LlamaLibrary.Mtmd)!);
+        Assert.DoesNotContain(ProjectorFile.KnownTypes, type => library.AsSpan().IndexOf(Encoding.ASCII.GetBytes(type + '\0')) < 0);
+    }
+
     [SkippableTheory]
     [InlineData("width", "width 96, but this model's width is 64"), InlineData("family", "for a qwen3 model"), InlineData("model", "not a projector")]
-    [InlineData("cut", "cut short"), InlineData("memory", "Raise Mesh__Worker__MemoryBudget")]
+    [InlineData("cut", "cut short"), InlineData("memory", "Raise Mesh__Worker__MemoryBudget"), InlineData("type", "'gemma9' is unknown")]
     public async Task A_projector_that_does_not_fit_is_refused_and_the_model_serves_text(string fault, string words)
     {
         var (model, right) = (TodayModels.Path("gemma3"), TodayModels.Projector("gemma3"));
         using var projector = new TemporaryFile().Write(fault switch
         {
             "width" => new GgufBytes(right).With("clip.vision.projection_dim", 96u),
+            "type" => new GgufBytes(right).With(new GgufBytes(right).Values["clip.projector_type"].End - 1, '9', size: 1),
             "cut" => File.ReadAllBytes(right)[..^100],
             _ => File.ReadAllBytes(fault == "family" ? TodayModels.Projector("qwen35") : fault == "model" ? model : right),
         });
