@@ -25,6 +25,6 @@ internal sealed class EarlyLoad(ModelRunner runner, HubModels hub, IConfiguratio
     public Task OnCallAsync(ExpertId replica, string method) =>
         (replica == _unclaimed?.Id || method == ExpertActorContract.Configure) && Interlocked.Exchange(ref _unclaimed, null) is { } spec
             && (spec.Id != replica || method == ExpertActorContract.Retire)
-            ? runner.WantAsync(Wanted.Gone, spec)
+            ? runner.RemoveAsync(spec.Id)
             : Task.CompletedTask;
 }

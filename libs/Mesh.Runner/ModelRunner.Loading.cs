@@ -1,5 +1,6 @@
 using Mesh.Contracts.Experts;
 using Mesh.Hub.Progress;
+using Mesh.Inference.PromptCache;
 using Mesh.Platform.Catalog;
 using Mesh.Runner.Experts;
 
@@ -149,6 +150,21 @@ public sealed partial class ModelRunner
         lock (_gate)
             if (Find(expert.Spec.Id) == expert && !_draining)
                 Replace(expert, expert.Spec, isWanted: !expert.IsLeaving).InheritExpiry(expert);
+    }
+
+    /// <summary>Its saved conversations go after the unload, which writes the last of them.</summary>
+    private async Task ForgetAsync(ExpertId id)
+    {
+        await RemoveAsync(id);
+        try
+        {
+            if (loader is LlamaExpertLoader { Options.PromptCacheFolder: { Length: > 0 } folder })
+                new PromptCacheFolder(folder, time).Clear(id);
+        }
+        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
+        {
+            LogCacheStays(id, fault.Message);
+        }
     }
 
     private async Task FreeAsync(HostedExpert expert)

@@ -24,6 +24,9 @@ public sealed partial class ModelRunner
     [LoggerMessage(LogLevel.Error, "Unloading expert {Expert} failed")]
     private partial void LogUnloadFailed(ExpertId expert, Exception fault);
 
+    [LoggerMessage(LogLevel.Warning, "The saved conversations of expert {Expert} could not be deleted: {Reason} Try `mesh cache clear`.")]
+    private partial void LogCacheStays(ExpertId expert, string reason);
+
     [LoggerMessage(LogLevel.Information, "Expert {Expert} has not been used on this worker for {Unused}")]
     private partial void LogOrphan(ExpertId expert, TimeSpan unused);
 

@@ -68,7 +68,8 @@ public sealed partial class ModelRunner(
         await (wanted switch
         {
             Wanted.Elsewhere => LeaveAsync(spec.Id),
-            Wanted.Gone or Wanted.Rejected => RemoveAsync(spec.Id),
+            Wanted.Gone => ForgetAsync(spec.Id),
+            Wanted.Rejected => RemoveAsync(spec.Id),
             // A router needs only the card to go on with a load that it adopts.
             _ when Want(wanted, spec) is var expert && (wanted != Wanted.Inspected || !expert.HoldsMemory) =>
                 Task.WhenAny(expert.Loading.WaitAsync(options.Value.StepTurn, time)),

@@ -16,10 +16,10 @@ public enum Wanted
     /// <summary>Another runner takes it over. It goes when its last stream has ended.</summary>
     Elsewhere,
 
-    /// <summary>It is unloaded and forgotten.</summary>
+    /// <summary>It is unloaded and forgotten, and its saved conversations are deleted.</summary>
     Gone,
 
-    /// <summary>As <see cref="Gone"/>, because the router cannot use it. The owner of a joined machine is told why.</summary>
+    /// <summary>It is unloaded and forgotten, because the router cannot use it. The owner of a joined machine is told why.</summary>
     Rejected,
 }
 

@@ -10,7 +10,8 @@ namespace Mesh.Inference.Decoding;
 /// it goes to the latest checkpoint before it, or to the start. It never stays inside an image. For the decode thread.
 /// </summary>
 /// <param name="places">Null: it keeps no checkpoints.</param>
-internal sealed class Rewinder(DecodeContext context, CheckpointPlaces? places, BlockStore? store)
+/// <param name="mayWait">Whether the thread may wait for the disk now.</param>
+internal sealed class Rewinder(DecodeContext context, CheckpointPlaces? places, BlockStore? store, Func<bool> mayWait)
 {
     /// <summary>The most that a step takes back: the last step's drafts and continuation, and the accepted drafts before them, which it may score again.</summary>
     private const int DraftReach = 3 * StepLimits.Drafts + 2;
@@ -128,7 +129,7 @@ internal sealed class Rewinder(DecodeContext context, CheckpointPlaces? places, 
             return;
         if (sequence.Scope.IsBackground && !store.HasSpareRoom(block.RamBytes + bytes))
             return;
-        store.Trim(coming: block.RamBytes + bytes);
+        store.Trim(mayWait(), coming: block.RamBytes + bytes);
         try
         {
             store.Add(block, context.Save(sequence.Id, StatePart.Checkpoint), store.NewUse());

@@ -33,10 +33,10 @@ internal sealed partial class SequenceTable : IDisposable
     {
         (_context, _options) = (context, options);
         _sequences = [.. Enumerable.Range(0, count).Select(id => new Sequence(id, context.NumberOf(id), capacity, vocabulary))];
-        Rewinder = new(context, store is not null && context.Memory.HasState ? places : null, store);
+        Rewinder = new(context, store is not null && context.Memory.HasState ? places : null, store, MayWaitForDisk);
         if (store is null)
             return;
-        (_store, _saver) = (store, new(context, store, _sequences, options.Time));
+        (_store, _saver) = (store, new(context, store, _sequences, MayWaitForDisk, options.Time));
         (Loader, Saving) = (new(context, store, Rewinder, options.Time), new(_saver, store, _sequences, options.Time));
         LimitSaved(context.Cells, context.Sequences);
     }
@@ -189,7 +189,10 @@ internal sealed partial class SequenceTable : IDisposable
         return hasGrown;
     }
 
-    private void LimitSaved(int cells, int sequences) => _store?.SetRoom(this, _context.Budget.ForStore(cells, sequences));
+    private void LimitSaved(int cells, int sequences) => _store?.SetRoom(this, _context.Budget.ForStore(cells, sequences), MayWaitForDisk());
+
+    /// <summary>A slow disk must not stop an answer that has begun.</summary>
+    private bool MayWaitForDisk() => !Array.Exists(_sequences, static one => one.Session.Value != 0 && one.Length >= one.PromptLength);
 
     /// <summary>While nobody uses a sequence: a new context for a prompt of so many tokens.</summary>
     private void Reset(int tokens)

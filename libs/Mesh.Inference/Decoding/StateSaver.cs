@@ -5,7 +5,8 @@ using Mesh.Inference.PromptCache;
 namespace Mesh.Inference.Decoding;
 
 /// <summary>Copies to the store what it lacks of a sequence. For the decode thread, between two batches.</summary>
-internal sealed class StateSaver(DecodeContext context, BlockStore store, Sequence[] sequences, TimeProvider time)
+/// <param name="mayWait">Whether the thread may wait for the disk now.</param>
+internal sealed class StateSaver(DecodeContext context, BlockStore store, Sequence[] sequences, Func<bool> mayWait, TimeProvider time)
 {
     /// <summary>The disk gets a conversation's first checkpoints, for its system prompt, and its last ones, for the next turn or an edit.</summary>
     private const int FirstCheckpoints = 2, LastCheckpoints = 3;
@@ -46,7 +47,7 @@ internal sealed class StateSaver(DecodeContext context, BlockStore store, Sequen
         {
             // The text is read again when it is wanted.
         }
-        store.Trim();
+        store.Trim(mayWait());
     }
 
     /// <summary>A block in which the private part begins is saved twice, so that all that is public can go to the disk.</summary>
@@ -86,7 +87,7 @@ internal sealed class StateSaver(DecodeContext context, BlockStore store, Sequen
                 store.Add(missing[i], slicer.Slice(missing[i].Start - from, missing[i].Tokens.Length), use);
                 if ((added += missing[i].Bytes) < Slack)
                     continue;
-                store.Trim();
+                store.Trim(mayWait());
                 added = 0;
             }
     }

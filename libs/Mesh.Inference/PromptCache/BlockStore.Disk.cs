@@ -17,7 +17,7 @@ internal sealed partial class BlockStore
     /// <summary>To be written, or whose files get a new date.</summary>
     private readonly HashSet<Block> _due = [];
 
-    /// <summary>Files that stay until a longer block is written, in case the process dies before.</summary>
+    /// <summary>Files that stay until a longer block is written, in case the process dies or the disk fails before.</summary>
     private readonly List<Block> _replaced = [];
 
     private BlockFiles? _files;
@@ -128,12 +128,9 @@ internal sealed partial class BlockStore
 
     private void Write()
     {
-        Block[] due, replaced;
+        Block[] due;
         lock (_gate)
-        {
-            (due, replaced, _isPlanned) = ([.. _due.OrderByDescending(BlockFiles.DateOf)], [.. _replaced], false);
-            _replaced.Clear();
-        }
+            (due, _isPlanned) = ([.. _due.OrderByDescending(BlockFiles.DateOf)], false);
         if (due.Length == 0)
             return;
         var fresh = Array.FindAll(due, block => !BlockFiles.TryTouch(block));
@@ -152,9 +149,27 @@ internal sealed partial class BlockStore
             foreach (var block in due.Where(block => room >= Roomy && block is { Path: not null, IsOfPrompt: false }))
                 Free(block);
         }
-        foreach (var block in replaced)
-            if (block.Path is { } path && Find(block.Name)?.Path != path)
-                PromptCacheFolder.TryDelete(path);
+        foreach (var path in TakeNeedless())
+            PromptCacheFolder.TryDelete(path);
+    }
+
+    /// <summary>The files of replaced blocks whose successors are on disk. A block whose successor is lost takes its place again.</summary>
+    private List<string> TakeNeedless()
+    {
+        var needless = new List<string>();
+        lock (_gate)
+            _replaced.RemoveAll(block =>
+            {
+                var successors = _index.Covering(block);
+                if (successors.Count == 0 && !_isDisposed && _index.Find(block.Name) is null)
+                    _index.Add(block);
+                else if (!successors.Exists(other => other.Path is not null))
+                    return false;
+                else if (!successors.Exists(other => other.Path == block.Path))
+                    needless.Add(block.Path!);
+                return true;
+            });
+        return needless;
     }
 
     /// <returns>False: the disk takes no more.</returns>

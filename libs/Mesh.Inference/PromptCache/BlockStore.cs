@@ -151,7 +151,7 @@ internal sealed partial class BlockStore(UInt128 model, MemoryKind memory, TimeP
             chain.ForEach(other => Use(other, use));
             _longestCopy = Math.Max(_longestCopy, chain.Sum(other => other.RamBytes));
         }
-        Trim();
+        Trim(mayWait: true);
     }
 
     /// <returns>Null: it is not in RAM.</returns>
@@ -161,20 +161,25 @@ internal sealed partial class BlockStore(UInt128 model, MemoryKind memory, TimeP
             return block.State?.Share();
     }
 
-    public void SetRoom(object lane, StoreRoom room)
+    /// <inheritdoc cref="Trim" path="/param"/>
+    public void SetRoom(object lane, StoreRoom room, bool mayWait)
     {
         lock (_gate)
             _rooms[lane] = room;
-        Trim();
+        Trim(mayWait);
     }
 
-    /// <summary>Frees RAM down to its room. Blocks that are meant for the disk are written first.</summary>
+    /// <summary>Frees RAM down to its room.</summary>
+    /// <param name="mayWait">Blocks that are meant for the disk are written first. Otherwise they are lost, and read again later.</param>
     /// <param name="coming">Bytes of a checkpoint that needs room.</param>
-    public void Trim(long coming = 0)
+    public void Trim(bool mayWait, long coming = 0)
     {
         if (TryTrim(coming, keepsUnwritten: true))
             return;
-        WriteNow();
+        if (mayWait)
+            WriteNow();
+        else
+            WriteSoon();
         TryTrim(coming, keepsUnwritten: false);
     }
 

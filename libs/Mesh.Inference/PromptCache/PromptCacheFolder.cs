@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Mesh.Contracts.Experts;
 
 namespace Mesh.Inference.PromptCache;
 
@@ -26,7 +27,7 @@ public sealed partial class PromptCacheFolder(string path, TimeProvider time)
     public IReadOnlyList<CachedModel> Sweep() =>
     [
         .. from file in Expire()
-           group file by OwnFile().Match(file.Name).Groups["model"].Value into model
+           group file by ModelOf(file) into model
            select new CachedModel(model.Key, model.Count(), model.Sum(file => file.Length), model.Max(file => file.LastWriteTimeUtc)),
     ];
 
@@ -41,6 +42,13 @@ public sealed partial class PromptCacheFolder(string path, TimeProvider time)
         Platform.Files.OwnerOnly.CreateFile(Marker).Dispose();
         File.SetLastWriteTimeUtc(Marker, time.GetUtcNow().UtcDateTime);
         return bytes + DeleteAll();
+    }
+
+    /// <summary>Deletes what one model has saved. It must be unloaded, or it may write again.</summary>
+    public void Clear(ExpertId model)
+    {
+        foreach (var file in Files().Where(file => ModelOf(file) == model.Value))
+            File.Delete(file.FullName);
     }
 
     /// <returns>The files that are left.</returns>
@@ -58,6 +66,8 @@ public sealed partial class PromptCacheFolder(string path, TimeProvider time)
             return false;
         }
     }
+
+    private static string ModelOf(FileInfo file) => OwnFile().Match(file.Name).Groups["model"].Value;
 
     private long DeleteAll()
     {

@@ -1,4 +1,6 @@
+using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
+using Mesh.Inference.PromptCache;
 using Mesh.Runner.Experts;
 using Mesh.Testing;
 using Microsoft.Extensions.Configuration;
@@ -33,6 +35,26 @@ public sealed class PromptCacheDefaultsTests : IDisposable
         var (expert, reply) = (await worker.LoadAsync(Checkout.Spec("unix")), new StepReply());
         await expert.StepAsync(new() { State = new(StateAction.List) { Text = new int[9] } }, reply, default);
         Assert.Equal((isOwn, isOwn ? StepStatus.StateDone : StepStatus.Refused), (expert.Card!.SharesStates, reply.Status));
+    }
+
+    [Theory, InlineData(Wanted.Gone, false), InlineData(Wanted.Elsewhere, true)]
+    public async Task The_saved_conversations_of_a_model_go_when_it_is_removed(Wanted wanted, bool stay)
+    {
+        // A small model has a prompt cache only where its sessions share their cells.
+        using var loader = Loader(isOwn: true, "CacheBytes=16000000");
+        await using var worker = await WorkerApp.StartAsync(loader);
+        foreach (var model in (string[])["unix", "code"])
+        {
+            var request = new StepRequest { Session = SessionId.New() };
+            request.Append([.. Enumerable.Range(50, 200)]);
+            await (await worker.LoadAsync(Checkout.Spec(model))).StepAsync(request, new(), default);
+        }
+
+        await worker.Experts.RemoveAsync(ExpertId.Parse("code"));
+        await worker.Experts.WantAsync(wanted, Checkout.Spec("unix"));
+
+        var saved = new PromptCacheFolder(loader.Options.PromptCacheFolder!, TimeProvider.System).Sweep();
+        Assert.Equal(stay ? ["code", "unix"] : ["code"], saved.Select(model => model.Model).Order());
     }
 
     private LlamaExpertLoader Loader(bool? isOwn, string setting) => new(

@@ -1,5 +1,7 @@
+using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
 using Mesh.Inference.Experts;
+using Mesh.Inference.Loading;
 using Mesh.Inference.Native;
 using Mesh.Inference.PromptCache;
 using Mesh.Testing;
@@ -122,6 +124,51 @@ public sealed class PromptCacheTests(SharedCacheFixture fixture) : IClassFixture
         _time.Advance(TimeSpan.FromMinutes(1));
 
         Assert.Equal(1, await AskAsync(expert, System));
+    }
+
+    [Fact]
+    public async Task A_file_stays_if_its_longer_successor_cannot_be_written()
+    {
+        await MakeAsync(System[..250]);
+        var successor = Assert.Single(Files());
+        File.Delete(successor);
+        await MakeAsync(System[..200]);
+        Directory.CreateDirectory(successor);
+
+        await MakeAsync(System[..250]);
+
+        await using var expert = await LoadAsync();
+        Assert.Equal(50, await AskAsync(expert, System[..250]));
+    }
+
+    /// <summary>The clock stands still, so only the decode thread can have a file written, and it waits for that.</summary>
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task Where_memory_is_short_the_disk_is_awaited_only_while_no_answer_runs(bool isAnswering)
+    {
+        var options = ArithmeticFixture.SharedCache with { Threads = 1, CacheBytes = 1, MaxSequences = 4, Neighbours = int.MaxValue };
+        var least = LlamaModel.Inspect(new() { Id = ExpertId.Parse("test"), ModelPath = TestModels.Arithmetic }, options).MemoryBytes;
+        await using var expert = await LoadAsync(o => options with { PromptCacheFolder = o.PromptCacheFolder, Time = _time, MemoryBudget = least + (64 << 10) });
+        var stream = new Session(expert);
+        if (isAnswering)
+            await stream.StepAsync(0, Tokens(3, 10));
+
+        await AskAsync(expert, Tokens(1, 400));
+        await AskAsync(expert, Tokens(2, 20));
+
+        Assert.Equal(isAnswering, Files().Length == 0);
+        if (isAnswering)
+            Assert.Equal(StepStatus.Ok, (await stream.StepAsync(10, [9])).Status);
+    }
+
+    [Fact]
+    public async Task The_files_of_one_model_can_be_deleted()
+    {
+        await MakeAsync(System);
+        var folder = new PromptCacheFolder(_folder.Path, _time);
+        folder.Clear(ExpertId.Parse("tes"));
+        Assert.Equal(2, Files().Length);
+        folder.Clear(ExpertId.Parse("test"));
+        Assert.Empty(Files());
     }
 
     [Fact, Trait("Tier", "Full")]
