@@ -208,7 +208,10 @@ public sealed class ModelDirectory(
                     await claim.BeginAsync(cancellationToken);
                 await tokenizers.PrepareAsync(first is null ? null : chooser.Replicas.Best(first.Id) is { Model: not null } now ? now : first, cancellationToken);
             }
-            return new(claim, first is null ? tokenizers.Current : tokenizers.Of(first.Id, first.Model!), rules, time, watch);
+            return new(claim, first is null ? tokenizers.Current : tokenizers.Of(first.Id, first.Model!), rules, time, watch)
+            {
+                Use = needs.Use,
+            };
         }
         catch
         {

@@ -1,3 +1,4 @@
+using System.Numerics.Tensors;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Requests;
 using Mesh.Contracts.Servers;
@@ -29,6 +30,8 @@ public sealed class ModelLease : IDisposable
 
     internal ModelLease(ModelClaim claim, ITokenizer? tokenizer, IPoolRules rules, TimeProvider time, LoadWatch? watch) =>
         (_claim, Tokenizer, _rules, _time, _watch, Wanted) = (claim, tokenizer, rules, time, watch, claim.Wanted);
+
+    internal ModelUse Use { get; init; }
 
     public ModelPool Pool => _claim.Choice.Pool;
 
@@ -177,13 +180,22 @@ public sealed class ModelLease : IDisposable
                     Meter?.OnAsked(replicas[i]);
                     using (Meter.Measure(RequestPhase.Read))
                     using (replicas[i].Load.Begin(_time))
-                        return await Pool.Embedder.EmbedAsync(replicas[i], texts, isRaw, stop.Token);
+                        return Use != ModelUse.Rank && !isRaw && replicas[i].Card.AlsoEmbeds
+                            ? Normalised(await Pool.Embedder.EmbedAsync(replicas[i], texts, isRaw: true, stop.Token))
+                            : await Pool.Embedder.EmbedAsync(replicas[i], texts, isRaw, stop.Token);
                 }
                 catch (ApiException fault) when (fault.Kind == ErrorKind.Unavailable && i + 1 < replicas.Length)
                 {
                     // The next replica does it.
                 }
         }, cancellationToken);
+    }
+
+    private static IReadOnlyList<float[]> Normalised(IReadOnlyList<float[]> vectors)
+    {
+        foreach (var vector in vectors)
+            TensorPrimitives.Divide(vector, Math.Max(TensorPrimitives.Norm<float>(vector), float.Epsilon), vector);
+        return vectors;
     }
 
     /// <summary>For work outside the token loop, after <see cref="LoadAsync"/>. If its worker dies, it is done again when the model is back.</summary>

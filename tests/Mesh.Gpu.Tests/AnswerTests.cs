@@ -1,3 +1,5 @@
+using Mesh.Inference.Experts;
+using Mesh.Inference.Loading;
 using Mesh.Inference.Tests;
 using Mesh.Inference.Tests.Chains;
 using Mesh.Inference.Tests.Gguf;
@@ -6,6 +8,7 @@ using Mesh.Inference.Windows;
 using Mesh.Platform.Catalog;
 using Mesh.Testing;
 using Mesh.Testing.Models;
+using Microsoft.Extensions.Logging.Abstractions;
 using static Mesh.Gpu.Tests.Experts;
 
 namespace Mesh.Gpu.Tests;
@@ -24,6 +27,24 @@ public sealed class AnswerTests
         var question = tokenizer.Encode("<|im_start|>user\nWhat is 17 + 25?<|im_end|>\n<|im_start|>assistant\n", parseSpecial: true);
         Assert.Equal(expected, await chat.GreedyAsync(question, expected.Length));
         await Band.AssertWithinAsync(chat.Steps, cpu);
+    }
+
+    [SkippableFact, Trait("Tier", "Full")]
+    public async Task The_warm_up_reads_a_full_batch_so_that_the_first_prompt_compiles_no_kernels()
+    {
+        var spec = Spec(Checkout.Model("arithmetic"));
+        await using var loaded = await OnGpuAsync(spec);
+        using var model = await LlamaModel.LoadAsync(spec, new(), NullLogger.Instance);
+        var batches = new List<int>();
+        model.Weights.BeforeDecode = (_, batch) =>
+        {
+            batches.Add(batch.TokenCount);
+            return null;
+        };
+
+        await using var expert = await LlamaExpert.OpenAsync(model, NullLogger.Instance);
+
+        Assert.Equal([1, Math.Min(model.Plan.BatchTokens, model.Plan.ContextLength), 1], batches);
     }
 
     /// <summary>The middle stage has one of its two layers there.</summary>

@@ -36,7 +36,7 @@ public sealed class EmbeddingTests
         // because it still binds the old buffer, which no shader uses.
         var plan = gpu.Model.Plan;
         using var embedder = new Embedder(
-            gpu.Model.Weights, plan.Embeddings, plan.ContextLength, 1, new(1, true, CoreTable.Open(null, NullLogger.Instance).Join()),
+            gpu.Model.Weights, "bert", plan.Embeddings, plan.ContextLength, 1, new(1, true, CoreTable.Open(null, NullLogger.Instance).Join()),
             new(() => { }, TimeProvider.System, NullLogger.Instance));
         AssertSame(embedder.Embed(text), await cpu.EmbedAsync(text), await cpu.EmbedAsync(other));
     }

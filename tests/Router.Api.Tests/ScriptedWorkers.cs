@@ -114,13 +114,14 @@ internal sealed class ScriptedWorkers : IReplicaHost, IExpertActors, ITokenizerF
     }
 
     /// <summary>An encoder with a tokenizer of its own.</summary>
-    public void PutEncoder(string name, string modelPath, bool ranks = false, WeightsFile? weights = null)
+    public void PutEncoder(string name, string modelPath, bool ranks = false, WeightsFile? weights = null, bool alsoEmbeds = false)
     {
         using var own = ModelTokenizer.Load(modelPath);
         Add(new(ExpertId.Parse(name), Card(name) with
         {
             EmbeddingsOnly = true,
             Ranks = ranks,
+            AlsoEmbeds = alsoEmbeds,
             ModelPath = modelPath,
             TokenizerFingerprint = own.Fingerprint,
             TokenizerFile = ValueHash.Of(modelPath),

@@ -127,6 +127,10 @@ public sealed record ModelCard
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Ranks { get; init; }
 
+    /// <summary>It <see cref="Ranks"/>, but its raw embeddings are pooled hidden states, as those of any other model.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool AlsoEmbeds { get; init; }
+
     /// <summary>It has recurrent layers. Unless it <see cref="RollsBack"/>, a rejected draft makes it read the answer again.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsRecurrent { get; init; }

@@ -311,7 +311,7 @@ internal sealed partial class DecodeContext : IDisposable
         parameters.SwaFull = plan.IsExact ? (byte)1 : (byte)0;
         parameters.TypeK = parameters.TypeV = plan.KvType;
         // llama.cpp quantizes V only with flash attention.
-        if (plan.KvType != CacheShape.F16)
+        if (plan.KvType != CacheShape.F16 || ArchitectureLimits.NeedsFlashAttention(plan.Facts.Architecture))
             parameters.FlashAttention = 1;
         parameters.BatchTokens = parameters.MicroBatchTokens = (uint)Math.Min(options.PlannedBatch(), plan.CellsPerLane);
         parameters.MaxOutputs = (uint)plan.MostOutputs;

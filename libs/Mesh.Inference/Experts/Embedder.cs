@@ -13,9 +13,11 @@ namespace Mesh.Inference.Experts;
 /// Normalised embeddings, pooled as the model's file says, in a context of their own, made when first asked for and as long as the texts need. One call at a time.
 /// A decoder reads a text in pieces, which are pooled here; an encoder must see it whole, and llama.cpp pools.
 /// </summary>
+/// <param name="architecture">As the header names it.</param>
 /// <param name="maxThreads">Threads that a decode may get.</param>
 internal sealed class Embedder(
-    ModelHandle model, EmbeddingFacts facts, int contextLength, int maxThreads, ThreadChoice threads, DecodeFaults faults) : IDisposable
+    ModelHandle model, string architecture, EmbeddingFacts facts, int contextLength, int maxThreads, ThreadChoice threads, DecodeFaults faults)
+    : IDisposable
 {
     /// <summary>llama.cpp computes the logits of every token too: for the largest vocabularies a piece of this length takes 130 MB, twice.</summary>
     private const int Piece = 128;
@@ -26,7 +28,7 @@ internal sealed class Embedder(
     private const int SideBySide = 16;
 
     private readonly SemaphoreSlim _turn = new(1, 1);
-    private readonly bool _isWhole = facts.IsEncoder || facts.Pooling == Pooling.Rank;
+    private Pooling _pooling = facts.Pooling;
     private ContextHandle? _context;
     private BatchBuffer? _batch;
     private int _room;
@@ -34,10 +36,12 @@ internal sealed class Embedder(
     /// <summary>Tokens that llama.cpp has made room to compute at once; 0 before the first text.</summary>
     public int BatchTokens => _context?.BatchTokens ?? 0;
 
-    private bool IsPooledByLibrary => _isWhole && facts.Pooling != Pooling.None;
+    private bool IsWhole => facts.IsEncoder || _pooling == Pooling.Rank;
+
+    private bool IsPooledByLibrary => IsWhole && _pooling != Pooling.None;
 
     /// <summary>A recurrent model would need memory for a state of each.</summary>
-    private int Sequences => _isWhole || model.IsRecurrent ? 1 : SideBySide;
+    private int Sequences => IsWhole || model.IsRecurrent || ArchitectureLimits.HasOneSequence(architecture) ? 1 : SideBySide;
 
     /// <param name="isLastState">The last token's state alone, whatever the file says. For decoders only.</param>
     public Task<float[]> EmbedAsync(ReadOnlyMemory<int> tokens, bool isLastState, CancellationToken cancellationToken) =>
@@ -59,7 +63,8 @@ internal sealed class Embedder(
     /// <summary>For <see cref="EmbedAsync"/>, and for who has the embedder for itself.</summary>
     public float[] Embed(ReadOnlySpan<int> tokens, bool isLastState = false, bool isRaw = false)
     {
-        if (isLastState && _isWhole)
+        Use(facts.RanksAndEmbeds && !isRaw && !isLastState ? Pooling.Rank : facts.Pooling);
+        if (isLastState && IsWhole)
             throw new ArgumentException("A model that only embeds or ranks has no last state.", nameof(isLastState));
         if (_context is null || tokens.Length > _room)
             Create(tokens.Length);
@@ -97,7 +102,8 @@ internal sealed class Embedder(
 
     private float[][][] States(IReadOnlyList<int[]> texts)
     {
-        if (_isWhole)
+        Use(facts.Pooling);
+        if (IsWhole)
             throw new ArgumentException("A model that only embeds or ranks has no hidden states.", nameof(texts));
         if (texts.Max(text => text.Length) is var longest && (_context is null || longest > _room))
             Create(longest);
@@ -127,7 +133,7 @@ internal sealed class Embedder(
         if (!float.IsFinite(norm))
             throw new InvalidOperationException("The model computed an embedding that is not finite.");
         // Scores mean what they are, not where they point.
-        if (facts.Pooling != Pooling.Rank)
+        if (_pooling != Pooling.Rank)
             TensorPrimitives.Divide(vector, Math.Max(norm, float.Epsilon), vector);
         return vector;
     }
@@ -135,7 +141,7 @@ internal sealed class Embedder(
     private float[] Whole(ReadOnlySpan<int> tokens)
     {
         Decode(tokens, 0);
-        return _context!.SequenceEmbedding(0, facts.Pooling == Pooling.Rank ? model.Classes : model.EmbeddingLength).ToArray();
+        return _context!.SequenceEmbedding(0, _pooling == Pooling.Rank ? model.Classes : model.EmbeddingLength).ToArray();
     }
 
     private float[] InPieces(ReadOnlySpan<int> tokens, Pooling pooling)
@@ -179,18 +185,28 @@ internal sealed class Embedder(
             throw new InvalidOperationException($"llama_decode returned {result}.");
     }
 
+    /// <summary>A context has one pooling.</summary>
+    private void Use(Pooling pooling)
+    {
+        if (pooling != _pooling)
+            Free();
+        _pooling = pooling;
+    }
+
     private void Create(int tokens)
     {
         Free();
         var room = Math.Min(contextLength, Math.Max(ShortContext, (int)BitOperations.RoundUpToPowerOf2((uint)tokens)));
         var parameters = ContextHandle.DefaultParams();
         parameters.Cells = (uint)room;
-        parameters.BatchTokens = parameters.MicroBatchTokens = (uint)(_isWhole ? room : Math.Min(room, Piece));
+        parameters.BatchTokens = parameters.MicroBatchTokens = (uint)(IsWhole ? room : Math.Min(room, Piece));
         parameters.Threads = parameters.BatchThreads = maxThreads;
         parameters.Embeddings = 1;
         if (Sequences > 1)
             (parameters.MaxSequences, parameters.UnifiedKv) = ((uint)Sequences, 1);
-        parameters.Pooling = (int)(IsPooledByLibrary ? facts.Pooling : Pooling.None);
+        parameters.Pooling = (int)(IsPooledByLibrary ? _pooling : Pooling.None);
+        if (ArchitectureLimits.NeedsFlashAttention(architecture))
+            parameters.FlashAttention = 1;
         try
         {
             _context = ContextHandle.Create(model, parameters);

@@ -51,9 +51,9 @@ public sealed class LlamaExpert : IExpertChannel, IAsyncDisposable
             for (var i = 0; i < _lanes.Length; i++)
                 _lanes[i] = new(model.Weights, spec, plan, options, plan.Lanes == 1 ? spec.Id.Value : $"{spec.Id}/{i}", faults, logger, model.Draft);
             _embedder = new(
-                model.Weights, plan.Embeddings, plan.ContextLength, plan.Threads,
+                model.Weights, plan.Facts.Architecture, plan.Embeddings, plan.ContextLength, plan.Threads,
                 new(plan.Threads, !plan.SharesCores, CoreTable.Open(options.CoresFile, logger).Join()), faults);
-            var speed = model.Speed ??= plan.Embeddings.IsEncoder ? WarmUp.Run(_embedder) : WarmUp.Run(_lanes[0].Context, model.Weights.IsOnGpu);
+            var speed = model.Speed ??= plan.Embeddings.IsEncoder ? WarmUp.Run(_embedder) : WarmUp.Run(_lanes[0].Context, model);
             Card = model.Card with
             {
                 // A few architectures compute this length, and their header does not have it.

@@ -16,17 +16,33 @@ internal static class WarmUp
 
     /// <summary>Leaves the cache empty.</summary>
     /// <exception cref="ModelLoadException">The model does not run.</exception>
-    public static Speed Run(DecodeContext context, bool isOnGpu)
+    public static Speed Run(DecodeContext context, LlamaModel model)
     {
-        using var batch = new BatchBuffer(1);
-        batch.Add(token: 0, position: 0, sequence: 0, output: true);
+        // On one thread, a prompt would take long in layers that are left to the CPU.
+        var tokens = model.Card.Offload!.IsWhole ? Math.Min(context.BatchTokens, model.Plan.ContextLength) : 1;
+        using var batch = new BatchBuffer(tokens);
+        Fill(1);
         var start = Stopwatch.GetTimestamp();
         Decode();
         var speed = Since(start);
+        // A GPU has other kernels for a prompt, and its driver may compile them at their first use.
+        if (tokens > 1)
+        {
+            Fill(tokens);
+            Decode();
+            Fill(1);
+        }
         // Metal reports a failure only with the next decode.
-        if (isOnGpu)
+        if (model.Weights.IsOnGpu)
             Decode();
         return speed;
+
+        void Fill(int count)
+        {
+            batch.Clear();
+            for (var i = 0; i < count; i++)
+                batch.Add(token: 0, i, sequence: 0, output: i == count - 1 || model.Plan.Header.Stage is { IsLast: false });
+        }
 
         void Decode()
         {

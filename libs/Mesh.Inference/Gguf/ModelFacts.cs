@@ -11,6 +11,9 @@ internal sealed record ModelFacts(string Architecture, string Name, int Layers, 
 
     private static readonly Memo<int> Checked = new();
 
+    /// <summary>A context of more tokens takes the long factors of <see cref="LongRope"/>. Null: it has none.</summary>
+    public int? LongRopeFrom { get; private init; }
+
     /// <exception cref="ModelLoadException">A number is missing or impossible.</exception>
     public static ModelFacts Read(GgufFile file)
     {
@@ -43,7 +46,12 @@ internal sealed record ModelFacts(string Architecture, string Name, int Layers, 
             throw new ModelLoadException("The embedding length is not a multiple of the number of heads.");
         if (heads > 0 && heads % kvHeads != 0)
             throw new ModelLoadException("The number of heads is not a multiple of the number of KV heads.");
-        return new(architecture, file.Text("general.name") ?? Path.GetFileNameWithoutExtension(file.Path), layers, embedding, heads, kvHeads, context, vocabulary);
+        return new(architecture, file.Text("general.name") ?? Path.GetFileNameWithoutExtension(file.Path), layers, embedding, heads, kvHeads, context, vocabulary)
+        {
+            LongRopeFrom = file.Tensors.Any(tensor => tensor.Name == "rope_factors_long.weight")
+                ? (int)Math.Clamp(file.Number($"{architecture}.rope.scaling.original_context_length") ?? context, 0, int.MaxValue)
+                : null,
+        };
     }
 
     /// <summary>Numbers in one attention head's key.</summary>

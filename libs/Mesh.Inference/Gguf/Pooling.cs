@@ -1,3 +1,5 @@
+using Mesh.Platform.Catalog;
+
 namespace Mesh.Inference.Gguf;
 
 /// <summary>How the hidden states of a text's tokens become one vector. The numbers are those of GGUF and llama.cpp.</summary>
@@ -18,6 +20,14 @@ internal enum Pooling
 /// <param name="IsEncoder">Every token sees those after it: there is no next one to ask for, only embeddings.</param>
 internal sealed record EmbeddingFacts(Pooling Pooling, bool IsEncoder)
 {
+    /// <summary>
+    /// It has a classifier, but its header does not name <see cref="Pooling.Rank"/>, as in many published rerankers.
+    /// It ranks with the classifier, and embeds as its header says.
+    /// </summary>
+    public bool RanksAndEmbeds { get; private init; }
+
+    public bool Ranks => Pooling == Pooling.Rank || RanksAndEmbeds;
+
     /// <summary>A decoder with a pooling still computes a next token, but was not trained for it.</summary>
     public bool OnlyEmbeds => IsEncoder || Pooling != Pooling.None;
 
@@ -29,7 +39,7 @@ internal sealed record EmbeddingFacts(Pooling Pooling, bool IsEncoder)
             throw new ModelLoadException($"'{architecture}.pooling_type' is {(long)pooling}; it must be 0 to 4.");
         if (pooling == Pooling.Rank && !file.Tensors.Any(t => t.Name is "cls.weight" or "cls.output.weight"))
             throw new ModelLoadException("The GGUF header says that the model ranks texts, but the file has no classifier (cls.weight).");
-        return new(pooling, IsBidirectional(file, architecture));
+        return new(pooling, IsBidirectional(file, architecture)) { RanksAndEmbeds = pooling != Pooling.Rank && file.Tensors.Any(GivesScores) };
     }
 
     /// <summary>Numbers in an embedding: a model may project its last hidden state to another length.</summary>
@@ -45,8 +55,10 @@ internal sealed record EmbeddingFacts(Pooling Pooling, bool IsEncoder)
             _ => false,
         };
 
+    /// <summary>A <c>cls.weight</c> with more outputs is a hidden layer, which models without a classifier have too.</summary>
+    private static bool GivesScores(GgufTensor tensor) => tensor is { Name: "cls.output.weight" } or { Name: "cls.weight", Shape: [_] or [_, 1] };
+
     /// <summary>Some converters leave the attention out where the architecture has one kind only.</summary>
     private static bool IsBidirectional(GgufFile file, string architecture) =>
-        file.Values.GetValueOrDefault($"{architecture}.attention.causal") is false
-        || architecture.Contains("bert", StringComparison.Ordinal) || architecture.Contains("embed", StringComparison.Ordinal);
+        file.Values.GetValueOrDefault($"{architecture}.attention.causal") is false || ModelFiles.IsEncoder(architecture);
 }

@@ -25,7 +25,7 @@ public sealed class LlamaModel : IDisposable
         {
             LlamaLibrary.EnsureLoaded();
             LlamaLog.Logger = logger;
-            _weights = SharedWeights.Take(Spec.ModelPath, gpu, plan.LoadsHeadLayer, progress);
+            _weights = SharedWeights.Take(Spec.ModelPath, gpu, plan.LoadsHeadLayer, Plan.Rope, progress);
             if (!Weights.HasDecoder)
                 throw new ModelLoadException($"A model of architecture '{Plan.Facts.Architecture}' does not generate text.");
             if (FileStamp.Of(Spec.ModelPath).Id != Plan.Header.Weights.Id)

@@ -1,5 +1,6 @@
 using Mesh.Contracts.Experts;
 using Mesh.Inference.Gguf;
+using Mesh.Inference.Native;
 using Mesh.Inference.Offloading;
 
 namespace Mesh.Inference.Loading;
@@ -117,6 +118,9 @@ internal sealed record ModelPlan(ModelHeader Header, ContextPlan Context, CacheS
     /// <summary>Tokens one session may hold.</summary>
     public int ContextLength => Context.Length;
 
+    /// <summary>The factors that llama-server takes with a context of this length. Null where the model has only one set.</summary>
+    public LongRope? Rope => Facts.LongRopeFrom is { } original ? new(Facts.Architecture, original, IsLong: ContextLength > original) : null;
+
     public int CellsPerLane => Lanes == 0 ? 0 : Cells / Lanes;
 
     /// <summary>How many sequences a lane's cache may grow to.</summary>
@@ -187,6 +191,8 @@ internal sealed record ModelPlan(ModelHeader Header, ContextPlan Context, CacheS
         var spare = free - ContextPlan.SessionBytes(Cache, Math.Min(length, ContextPlan.Least), BatchTokens);
         var few = IsRecurrent ? FewStates : FewWindows;
         var sequences = state == 0 ? options.MaxSequences : (int)Math.Clamp(Math.Min(Math.Max(options.CacheBytes / state, few), 1 + spare / state), 1, options.MaxSequences);
+        if (ArchitectureLimits.HasOneSequence(Facts.Architecture))
+            sequences = 1;
         // A small model gains next to nothing by batches, and streams for all of its sessions are cheap.
         var stream = Math.Max(Cache.WithoutWindows().Bytes(length, 1, BatchTokens), length * LeastPerToken);
         var isExact = options.Deterministic || (isSmall && !options.UsesGpu && stream <= Math.Min(options.CacheBytes, free) / options.MaxSequences);

@@ -16,6 +16,9 @@ internal sealed unsafe partial class ContextHandle() : SafeHandle(0, ownsHandle:
     /// <exception cref="ModelLoadException">The context cannot be made, mostly for want of memory.</exception>
     public static ContextHandle Create(ModelHandle model, ContextParams parameters)
     {
+        // The header's value was replaced, and YaRN still needs it.
+        if (model.Rope is { } rope)
+            parameters.YarnOriginalContext = (uint)rope.OriginalContext;
         var held = false;
         model.DangerousAddRef(ref held);
         using var use = CpuKernels.Enter(model.Kernels);

@@ -43,6 +43,14 @@ internal static unsafe partial class LlamaLog
         line.EndsWith("compute_async failed with error 1", StringComparison.Ordinal) || line.EndsWith("compute status: 1", StringComparison.Ordinal)
         || line.EndsWith("failed to decode, ret = 2", StringComparison.Ordinal);
 
+    /// <summary>Most of its warnings are hints for its own command line. Those that announce worse answers are for people.</summary>
+    internal static LogLevel SeverityOf(int level, ReadOnlySpan<byte> text) => level switch
+    {
+        Error => LogLevel.Warning,
+        Warning => text.IndexOf("degraded"u8) >= 0 || text.IndexOf("DEGRADED"u8) >= 0 ? LogLevel.Warning : LogLevel.Debug,
+        _ => LogLevel.Trace,
+    };
+
     [UnmanagedCallersOnly(CallConvs = [typeof(CallConvCdecl)])]
     private static void Receive(int level, nint text, nint user)
     {
@@ -52,7 +60,7 @@ internal static unsafe partial class LlamaLog
             {
                 if (level != Continuation)
                     s_level = level;
-                var severity = s_level switch { Error => LogLevel.Warning, Warning => LogLevel.Debug, _ => LogLevel.Trace };
+                var severity = SeverityOf(s_level, MemoryMarshal.CreateReadOnlySpanFromNullTerminated((byte*)text));
                 // It has much to say while it decodes: what nobody reads must cost nothing.
                 if (s_level != Error && s_logger?.IsEnabled(severity) is not true)
                 {

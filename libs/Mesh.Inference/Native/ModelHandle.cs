@@ -22,6 +22,9 @@ internal sealed unsafe partial class ModelHandle() : SafeHandle(0, ownsHandle: t
     /// <summary>Whether it has layers on a GPU.</summary>
     public bool IsOnGpu { get; private set; }
 
+    /// <summary>Null where the model has one set of factors, or where llama.cpp chooses.</summary>
+    public LongRope? Rope { get; private set; }
+
     /// <summary>Set where it has layers on a GPU, and crashes are remembered.</summary>
     public GpuCrashes.Watch? Crashes { get; set; }
 
@@ -32,19 +35,25 @@ internal sealed unsafe partial class ModelHandle() : SafeHandle(0, ownsHandle: t
     /// <param name="split">Null: all stays with the CPU.</param>
     /// <exception cref="ModelLoadException">llama.cpp refused the file, or loading was cancelled.</exception>
     public static ModelHandle Load(
-        string path, CpuVariant? kernels, Func<float, bool>? progress = null, WeightsSplit? split = null, bool withHead = false) =>
-        Load(path, vocabularyOnly: false, kernels, progress, split, preTokenizer: null, withHead: withHead);
+        string path, CpuVariant? kernels, Func<float, bool>? progress = null, WeightsSplit? split = null, bool withHead = false,
+        LongRope? rope = null)
+    {
+        var model = Load(path, vocabularyOnly: false, kernels, progress, split, rope?.Override, withHead: withHead);
+        model.Rope = rope;
+        return model;
+    }
 
     /// <param name="preTokenizer">In place of the one that the file names.</param>
     /// <exception cref="ModelLoadException">llama.cpp refused the file.</exception>
-    public static ModelHandle LoadVocabulary(string path, string? preTokenizer) => Load(path, vocabularyOnly: true, kernels: null, progress: null, split: null, preTokenizer);
+    public static ModelHandle LoadVocabulary(string path, string? preTokenizer) => Load(
+        path, vocabularyOnly: true, kernels: null, progress: null, split: null, preTokenizer is null ? null : new("tokenizer.ggml.pre", preTokenizer));
 
     /// <summary>The vocabulary and the shapes, without memory for the weights.</summary>
     /// <exception cref="ModelLoadException">llama.cpp refused the file.</exception>
-    public static ModelHandle LoadShapes(string path) => Load(path, vocabularyOnly: false, kernels: null, progress: null, split: null, preTokenizer: null, shapesOnly: true);
+    public static ModelHandle LoadShapes(string path) => Load(path, vocabularyOnly: false, kernels: null, progress: null, split: null, replaced: null, shapesOnly: true);
 
     private static ModelHandle Load(
-        string path, bool vocabularyOnly, CpuVariant? kernels, Func<float, bool>? progress, WeightsSplit? split, string? preTokenizer,
+        string path, bool vocabularyOnly, CpuVariant? kernels, Func<float, bool>? progress, WeightsSplit? split, HeaderOverride? replaced,
         bool shapesOnly = false, bool withHead = false)
     {
         LlamaLibrary.EnsureLoaded();
@@ -69,8 +78,8 @@ internal sealed unsafe partial class ModelHandle() : SafeHandle(0, ownsHandle: t
         if (shapesOnly)
             (parameters.NoAlloc, parameters.LoadMode) = (1, Unmapped);
         // An empty one ends the list.
-        var overrides = stackalloc TextOverride[] { preTokenizer is null ? default : new("tokenizer.ggml.pre", preTokenizer), default };
-        if (preTokenizer is not null)
+        var overrides = stackalloc HeaderOverride[] { replaced ?? default, default };
+        if (replaced is not null)
             parameters.KvOverrides = (nint)overrides;
         var user = progress is null ? default : GCHandle.Alloc(progress);
         try

@@ -30,6 +30,11 @@ internal static class PromptCacheIdentity
             && PortableArchitectures.Contains(plan.Facts.Architecture);
         var hash = new XxHash128();
         hash.Append(Encoding.UTF8.GetBytes($"{plan.KvType} {(isPortable ? "portable" : LlamaLibrary.Layout.GgmlVersion)}"));
+        // Earlier releases saved wrong states of these, under the hash without such a word.
+        if (plan.Rope is { } rope)
+            hash.Append(rope.IsLong ? "long factors"u8 : "short factors"u8);
+        if (ArchitectureLimits.HasOneSequence(plan.Facts.Architecture))
+            hash.Append("one sequence"u8);
         try
         {
             Add(hash, plan.File);

@@ -39,9 +39,11 @@ public static partial class ModelFiles
             || ArchitectureOf(header) is "clip" or "eagle3" or "dflash" or HeadFiles.Architecture;
     }
 
-    /// <summary>Whether its architecture is one that only embeds, such as <c>nomic-bert</c>.</summary>
-    internal static bool SaysItIsEncoder(FileInfo file) => ArchitectureOf(HeaderOf(file, stackalloc byte[HeaderBytes])) is { } name
-        && (name.Contains("bert", StringComparison.Ordinal) || name.Contains("embed", StringComparison.Ordinal));
+    /// <summary>Whether an architecture only embeds, such as <c>nomic-bert</c>. <c>pangu-embedded</c> is a chat model.</summary>
+    public static bool IsEncoder(string architecture) => architecture.Contains("bert", StringComparison.Ordinal)
+        || architecture.Contains("-embedding", StringComparison.Ordinal) || architecture.EndsWith("-embed", StringComparison.Ordinal);
+
+    internal static bool SaysItIsEncoder(FileInfo file) => ArchitectureOf(HeaderOf(file, stackalloc byte[HeaderBytes])) is { } name && IsEncoder(name);
 
     internal static bool SaysItIsProjector(FileInfo file) => ArchitectureOf(HeaderOf(file, stackalloc byte[SizesBytes])) is "clip";
 

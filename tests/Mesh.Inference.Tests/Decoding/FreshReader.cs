@@ -9,16 +9,16 @@ namespace Mesh.Inference.Tests.Decoding;
 /// <summary>The reference for long texts: an empty context that keeps every position, and reads the whole text each time.</summary>
 internal sealed class FreshReader : IDisposable
 {
-    private const int Cells = 8192, BatchTokens = 512;
+    private const int BatchTokens = 512;
     private readonly ModelHandle _model;
     private readonly ContextHandle _context;
     private readonly BatchBuffer _batch = new(BatchTokens);
     private readonly int _vocabulary;
 
-    public FreshReader(string path)
+    public FreshReader(string path, uint cells = 8192)
     {
         _model = ModelHandle.Load(path, KernelChoice.For(path));
-        _context = ContextHandle.Create(_model, ContextHandle.DefaultParams() with { Cells = Cells, Threads = 1, BatchThreads = 1, SwaFull = 1 });
+        _context = ContextHandle.Create(_model, ContextHandle.DefaultParams() with { Cells = cells, Threads = 1, BatchThreads = 1, SwaFull = 1 });
         _vocabulary = Vocabulary.llama_vocab_n_tokens(_model.Vocabulary);
         EndOfMessage = Vocabulary.llama_vocab_eos(_model.Vocabulary);
         Letters = [.. Enumerable.Range('a', 26).Select(letter => TokenOf((byte)letter))];

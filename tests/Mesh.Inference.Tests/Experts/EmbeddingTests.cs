@@ -131,6 +131,27 @@ public sealed class EmbeddingTests
         Assert.Equal(Reference(ranker.Path, Text, Pooling.Rank)[0], one, 1e-3);
     }
 
+    [SkippableTheory]
+    [InlineData(0u), InlineData(2u)]
+    public async Task A_classifier_ranks_whatever_pooling_the_header_names_and_the_model_still_embeds(uint pooling)
+    {
+        var weights = Enumerable.Range(0, 64).Select(i => i % 2 == 0 ? 0.3f : -0.1f).ToArray();
+        var bert = new GgufBytes(TestModels.Family("bert"));
+        using var file = new TemporaryFile().Write(bert.With("bert.pooling_type", pooling, "cls.output.weight", [64, 1], weights));
+        await using var expert = await Session.LoadAsync(file.Path);
+
+        Assert.Equal((true, true), (expert.Card.Ranks, expert.Card.AlsoEmbeds));
+        var vector = await expert.EmbedRawAsync(Text);
+        Assert.Equal(Reference(file.Path, Text, Pooling.Rank)[0], Assert.Single(await expert.EmbedAsync(Text)), 1e-3);
+        Assert.InRange(TensorPrimitives.Distance<float>(Reference(file.Path, Text, pooling == 0 ? Pooling.Mean : Pooling.Cls), vector), 0, 1e-2);
+        Assert.Equal(vector, await expert.EmbedRawAsync(Text));
+    }
+
+    [Theory]
+    [InlineData("pangu-embedded", false), InlineData("llama-embed", true), InlineData("gemma-embedding2", true), InlineData("eurobert", true)]
+    public void An_architecture_is_an_encoder_by_its_kind_and_not_by_a_part_of_its_name(string architecture, bool isEncoder) =>
+        Assert.Equal(isEncoder, EmbeddingFacts.Read(GgufFile.Read(TestModels.Arithmetic), architecture).IsEncoder);
+
     [Fact]
     public void An_unknown_pooling_is_refused_by_name()
     {

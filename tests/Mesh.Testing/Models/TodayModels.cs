@@ -13,11 +13,11 @@ public static class TodayModels
     private static readonly ConcurrentDictionary<(string, int), Lazy<string?>> Made = [];
     private static readonly Lazy<string> Files = new(CreateFolder);
 
-    /// <summary>Holds the scripts tiny, check and replay.py.</summary>
+    /// <summary>Holds the scripts tiny, check, every and replay.py.</summary>
     public static string Scripts { get; } = System.IO.Path.GetFullPath(System.IO.Path.Combine(Checkout.Root, "..", "shared", "families", "today"));
 
     /// <summary>The file FAMILY.gguf, made once for each process. Do not change it.</summary>
-    /// <param name="family">One of <see cref="Families"/>, gemma4-sampling, qwen3vl, or a real shape without weights: gemma4-12b, gemma4-31b, qwen35-9b.</param>
+    /// <param name="family">One of <see cref="Families"/>, gemma4-sampling, phi3, qwen3vl, or a real shape without weights: gemma4-12b, gemma4-31b, qwen35-9b.</param>
     public static string Path(string family, int seed = 1)
     {
         Skip.IfNot(Directory.Exists(Scripts) && File.Exists("/usr/bin/python3"), "The shared folder with today's families is not beside this repository, or Python is missing.");

@@ -40,6 +40,21 @@ public sealed class EncoderTests
         Assert.Equal([0.881, 0.119], results.EnumerateArray().Select(r => Math.Round(r.GetProperty("relevance_score").GetDouble(), 3)));
     }
 
+    [SkippableFact]
+    public async Task A_reranker_whose_header_does_not_say_so_gives_scores_to_a_ranking_and_vectors_to_an_embedding()
+    {
+        ScriptedWorkers experts = null!;
+        experts = new("alpha") { OnText = _ => experts.WasAskedRaw ? [3f, 4f] : [2f] };
+        experts.PutEncoder("bert", Bert(), ranks: true, alsoEmbeds: true);
+        await using var router = await RouterHost.StartAsync(experts);
+
+        var ranking = await router.AskAsync("/v1/rerank", new { model = "bert", query = "hello", documents = new[] { "world" } });
+        var embedding = await router.AskAsync("/v1/embeddings", new { model = "bert", input = "hello" });
+
+        Assert.Equal(0.881, ranking.GetProperty("results")[0].GetProperty("relevance_score").GetDouble(), 3);
+        Assert.Equal([0.6f, 0.8f], embedding.GetProperty("data")[0].GetProperty("embedding").EnumerateArray().Select(x => x.GetSingle()));
+    }
+
     [Fact]
     public async Task It_has_no_part_in_the_mixture()
     {

@@ -1,0 +1,40 @@
+using Mesh.EndToEnd.Tests.Halting;
+using Mesh.Testing;
+using Mesh.Testing.Models;
+using Mesh.Testing.Servers;
+using Mesh.Testing.Sidecars;
+using Xunit.Abstractions;
+
+namespace Mesh.EndToEnd.Tests;
+
+/// <summary>
+/// A small model of nearly every architecture in <c>mesh serve</c>, judged by llama-server: two turns, an edit, a growing cache,
+/// five requests at once, and a turn after an unload.
+/// </summary>
+[Trait("Tier", "Full")]
+public sealed class EveryArchitectureTests(ITestOutputHelper output)
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(55);
+
+    /// <summary>llama-server disagrees with itself on these, their context matters too little, or it cannot run them.</summary>
+    private static readonly string[] NotJudged = ["cogvlm", "llama4-chunks", "spark2-5", "dream", "llada", "llada-moe", "rnd1"];
+
+    [SkippableFact]
+    public async Task Every_architecture_answers_as_llama_server()
+    {
+        LlamaServer.SkipIfMissing();
+        // This skips where the scripts or numpy are missing.
+        TodayModels.Path("qwen3");
+        await using var every = new ChildProcess(
+            Path.Combine(TodayModels.Scripts, "every"), [], Checkout.Root, [new("MESH", $"dotnet {Path.GetRelativePath(Checkout.Root, MeshTool.Program)}")],
+            comesBack: false);
+        await Eventually.HoldsAsync(() => every.ExitCode is not null, "all architectures are judged", Timeout);
+
+        var table = string.Join('\n', every.Lines);
+        output.WriteLine(table);
+        Assert.True(every.ExitCode == 0, table);
+        // The script also passes where the mesh differs from llama-server but agrees with itself.
+        var verdicts = every.Lines.SkipLast(1).Where(line => line is [not ' ', ..]).Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries));
+        Assert.Empty(verdicts.Where(words => words is not [_, "ok", ..]).Select(words => words[0]).Except(NotJudged));
+    }
+}
