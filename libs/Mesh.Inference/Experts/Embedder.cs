@@ -195,6 +195,8 @@ internal sealed class Embedder(
 
     private void Create(int tokens)
     {
+        if (ArchitectureLimits.CannotEmbed(architecture))
+            throw new ArgumentException($"llama.cpp cannot embed texts with a model of architecture '{architecture}'. Name another model.");
         Free();
         var room = Math.Min(contextLength, Math.Max(ShortContext, (int)BitOperations.RoundUpToPowerOf2((uint)tokens)));
         var parameters = ContextHandle.DefaultParams();

@@ -1,6 +1,6 @@
 namespace Mesh.Inference.Gguf;
 
-/// <summary>Where llama.cpp computes a wrong result without an error. <c>tests/full every</c> finds such architectures.</summary>
+/// <summary>Where llama.cpp computes a wrong result without an error, or ends the process. See <c>tests/full every</c>.</summary>
 internal static class ArchitectureLimits
 {
     /// <summary>
@@ -11,4 +11,7 @@ internal static class ArchitectureLimits
 
     /// <summary>Without flash attention it drops its sparse attention. llama.cpp would turn that off on a GPU that lacks a kernel.</summary>
     public static bool NeedsFlashAttention(string architecture) => architecture is "minimax-m3";
+
+    /// <summary>llama.cpp reads the hidden states of these with the width of all their residual streams, past the tensor's end.</summary>
+    public static bool CannotEmbed(string architecture) => architecture is "deepseek4" or "qwen4exp";
 }

@@ -1,11 +1,14 @@
 using System.Numerics.Tensors;
 using Mesh.Contracts.Steps;
+using Mesh.Inference.Experts;
 using Mesh.Inference.Gguf;
 using Mesh.Inference.Loading;
 using Mesh.Inference.Native;
 using Mesh.Inference.Tests.Decoding;
 using Mesh.Inference.Tests.Gguf;
+using Mesh.Inference.Threads;
 using Mesh.Testing.Models;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Mesh.Inference.Tests.Experts;
 
@@ -151,6 +154,16 @@ public sealed class EmbeddingTests
     [InlineData("pangu-embedded", false), InlineData("llama-embed", true), InlineData("gemma-embedding2", true), InlineData("eurobert", true)]
     public void An_architecture_is_an_encoder_by_its_kind_and_not_by_a_part_of_its_name(string architecture, bool isEncoder) =>
         Assert.Equal(isEncoder, EmbeddingFacts.Read(GgufFile.Read(TestModels.Arithmetic), architecture).IsEncoder);
+
+    [Theory, InlineData("deepseek4"), InlineData("qwen4exp")]
+    public async Task An_architecture_whose_embeddings_would_end_the_process_is_refused(string architecture)
+    {
+        await using var expert = await Session.LoadAsync(TestModels.Arithmetic);
+        using var embedder = new Embedder(
+            expert.Model.Weights, architecture, expert.Model.Plan.Embeddings, 512, 1, new(1, true, CoreTable.Open(null, NullLogger.Instance).Join()),
+            new(() => { }, TimeProvider.System, NullLogger.Instance));
+        Assert.Contains(architecture, Assert.Throws<ArgumentException>(() => embedder.Embed([1, 2])).Message);
+    }
 
     [Fact]
     public void An_unknown_pooling_is_refused_by_name()
