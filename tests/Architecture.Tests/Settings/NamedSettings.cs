@@ -50,7 +50,7 @@ internal static class NamedSettings
         ("JOURNAL_STREAM", "Set by systemd. `mesh serve` keeps its link out of that journal."),
         ("BROWSER", "The browser that `mesh open` starts."),
         ("DISPLAY WAYLAND_DISPLAY WSL_DISTRO_NAME SSH_CONNECTION", "They tell `mesh open` whether there is a desktop."),
-        ("MESH_LAUNCH_KEY ANTHROPIC_* CLAUDE_CODE_* OPENCODE_*", "`mesh launch` sets or clears some of these for its tool."),
+        ("MESH_LAUNCH_KEY ANTHROPIC_* CLAUDE_CODE_* CLAUDE_STREAM_IDLE_TIMEOUT_MS API_TIMEOUT_MS OPENCODE_*", "`mesh launch` sets or clears some of these for its tool."),
         ("MESH_RUNNER_*", "Set by `mesh serve` for its child."),
         ("DAPRD", "Where `daprd` is, before `PATH` and `~/.dapr/bin`."),
         ("DAPR_HTTP_ENDPOINT DAPR_HTTP_PORT DAPR_GRPC_ENDPOINT DAPR_GRPC_PORT DAPR_API_TOKEN APP_API_TOKEN NAMESPACE", "As in Dapr."),

@@ -13,6 +13,8 @@ public sealed class CodingToolTests
     [Theory]
     [InlineData("claude -p hi", "-- claude  -p hi")]
     [InlineData("--url u codex --data=d big --api-key k exec --url x -h", "--url u --data=d --api-key k -- codex big exec --url x -h")]
+    [InlineData("claude --model big --url u -- -p", "--model big --url u -- claude  -- -p")]
+    [InlineData("-m=big claude hi", "-m=big -- claude  hi")]
     [InlineData("codex exec --help", "-- codex exec --help")]
     [InlineData("claude -- --url -- x", "-- claude  -- --url -- x")]
     public void Own_options_end_where_the_arguments_of_the_tool_begin(string given, string expected) =>
@@ -21,6 +23,7 @@ public sealed class CodingToolTests
     [Theory]
     [InlineData("launch", ExitCode.Usage, "claude, codex, opencode")]
     [InlineData("launch vim", ExitCode.Usage, "Unknown tool 'vim'")]
+    [InlineData("launch opencode", ExitCode.Refused, "npm install -g @opencode/cli")]
     [InlineData("launch codex", ExitCode.Refused, "npm install -g @openai/codex")]
     public async Task Without_the_tool_nothing_starts(string line, int code, string message)
     {
@@ -67,6 +70,24 @@ public sealed class CodingToolTests
     [InlineData(null, false, 2)]
     public void A_model_gets_a_warning_for_each_thing_that_it_lacks(int? context, bool hasTools, int count) =>
         Assert.Equal(count, (Target with { Context = context, HasTools = hasTools }).WarningsFor(new Codex()).Count());
+
+    [Fact]
+    public void An_unused_GPU_is_named() =>
+        Assert.Equal(["It runs on the CPU."], (Target with { UnusedGpu = "It runs on the CPU." }).WarningsFor(new Codex()));
+
+    [Theory]
+    [InlineData("claude", "-p hi --model=big", "big", "-p hi")]
+    [InlineData("claude", "-c --model sonnet[1m]", null, "-c")]
+    [InlineData("claude", "-p -- --model big", null, "-p -- --model big")]
+    [InlineData("claude", "mcp add tool python -m server", null, "mcp add tool python -m server")]
+    [InlineData("codex", "exec -m small --model big hi", "big", "exec hi")]
+    [InlineData("opencode", "run -m mesh-launch/ada/big hi", "ada/big", "run hi")]
+    public void The_option_of_a_tool_names_a_model_of_the_mesh(string name, string given, string? model, string others)
+    {
+        var tool = CodingTool.Named(name);
+        var taken = tool.TakeModel(given.Split(' '));
+        Assert.Equal((model, others), (taken.Value is null ? null : tool.ModelOf(taken.Value), string.Join(' ', taken.Others)));
+    }
 
     private ToolStart Start(string tool, params string[] further) => CodingTool.Named(tool)
         .StartFor(Target, further, Terminal.System with { Variable = _variables.GetValueOrDefault, VariableNames = () => _variables.Keys });

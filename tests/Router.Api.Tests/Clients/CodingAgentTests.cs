@@ -22,6 +22,7 @@ public sealed class CodingAgentTests
     [InlineData("codex", "qwen3", """{"name": "exec_command", "arguments": {"cmd": "cat word.txt"}}""")]
     [InlineData("codex", "gemma3", """{"name": "exec_command", "arguments": {"cmd": "cat word.txt"}}""")]
     [InlineData("opencode", "qwq", """{"name": "bash", "arguments": {"command": "cat word.txt"}}""")]
+    [InlineData("opencode2", "qwq", """{"name": "shell", "arguments": {"command": "cat word.txt"}}""")]
     [InlineData("claude", "qwen3.5", "<function=Bash>\n<parameter=command>\ncat word.txt\n</parameter>\n</function>")]
     public async Task An_agent_calls_a_tool_and_takes_a_second_turn_from_the_same_start(string agent, string template, string call)
     {

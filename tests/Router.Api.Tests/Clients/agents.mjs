@@ -49,6 +49,16 @@ const agents = {
   },
 };
 
+// Its background server runs already, with the other provider. A list of providers in its files would stop the launch.
+agents.opencode2 = {
+  ...agents.opencode,
+  name: "opencode",
+  program: `${modules}/@opencode/cli-linux-${process.arch}/bin/opencode`,
+  service: true,
+  files: Object.fromEntries(Object.entries(agents.opencode.files)
+    .map(([name, text]) => [name, JSON.stringify({ ...JSON.parse(text), enabled_providers: undefined })])),
+};
+
 function start([program, ...rest], options) {
   return new Promise(done => execFile(program, rest, options, (error, stdout, stderr) => done({ error, stdout, stderr })).stdin.end());
 }
@@ -72,18 +82,19 @@ async function outside() {
 
 async function inside(home) {
   const { MESH_AGENT, MESH_KEY, MESH_DOTNET, MESH_DLL, PATH } = process.env;
-  const { program, first, again, files, env } = agents[MESH_AGENT];
+  const { name: tool = MESH_AGENT, program, first, again, files, env, service } = agents[MESH_AGENT];
   for (const [name, text] of Object.entries({ ...files, "project/word.txt": "The word is heron.\n" })) {
     mkdirSync(dirname(`${home}/${name}`), { recursive: true });
     writeFileSync(`${home}/${name}`, text);
   }
-  symlinkSync(program, `${home}/${MESH_AGENT}`);
+  symlinkSync(program, `${home}/${tool}`);
   const cwd = `${home}/project`, strayed = [];
   const options = { cwd, env: { PATH: `${home}:${dirname(process.execPath)}:${PATH}`, HOME: home, PWD: cwd, HTTP_PROXY: far, ...env } };
-  const command = [MESH_DOTNET, MESH_DLL, "launch", MESH_AGENT, "--url", "http://127.0.0.1:8080", "--api-key", MESH_KEY];
+  const command = [MESH_DOTNET, MESH_DLL, "launch", tool, "--url", "http://127.0.0.1:8080", "--api-key", MESH_KEY];
   const other = createServer(socket => socket.once("data", data => { strayed.push(`${data}`.split("\r")[0]); socket.destroy(); }));
   await once(other.listen(new URL(far).port, "127.0.0.1"), "listening");
   await start(["git", "init"], options);
+  if (service) assert.ifError((await start([program, "service", "start"], options)).error);
   await forward({ host: "127.0.0.1", port: 8080 }, { path: `${home}/router` });
   const turn = async (words, expected) => {
     const { error, stdout, stderr } = await start([...command, ...words], options);
@@ -95,6 +106,7 @@ async function inside(home) {
     "nothing goes to the other provider or the proxy": () => assert.deepEqual(strayed, []),
     "the settings are unchanged": () => Object.keys(files).forEach(name => assert.equal(readFileSync(`${home}/${name}`, "utf8"), files[name])),
   });
+  if (service) await start([program, "service", "stop"], options);
 }
 
 await (process.argv[2] ? inside(process.argv[2]) : outside());

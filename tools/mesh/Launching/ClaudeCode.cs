@@ -1,11 +1,14 @@
-using System.Text.Json;
-
 namespace Mesh.Tool.Launching;
 
 /// <summary>Anthropic's Claude Code, which takes its provider from variables.</summary>
 internal sealed class ClaudeCode() : CodingTool("claude", "@anthropic-ai/claude-code",
-    "agents attach auth auto-mode doctor import install kill logs mcp plugin plugins purge respawn rm stop update upgrade")
+    "agents attach auth auto-mode doctor import install kill logs mcp plugin plugins purge respawn rm stop update upgrade", "agents")
 {
+    /// <summary>An hour. By itself it gives up after ten minutes, and a laptop's CPU can need more for the first prompt.</summary>
+    private const string TimeoutMs = "3600000";
+
+    private static readonly string[] Roles = ["best", "default", "fable", "haiku", "opus", "opusplan", "sonnet"];
+
     private static readonly string[] Models =
     [
         "ANTHROPIC_MODEL", "ANTHROPIC_DEFAULT_FABLE_MODEL", "ANTHROPIC_DEFAULT_OPUS_MODEL", "ANTHROPIC_DEFAULT_SONNET_MODEL",
@@ -22,6 +25,8 @@ internal sealed class ClaudeCode() : CodingTool("claude", "@anthropic-ai/claude-
     /// <summary>Its prompt has 16,000 tokens, and it keeps 13,000 free besides the answer.</summary>
     public override int MinContext => 40_000;
 
+    public override string? ModelOf(string value) => Roles.Contains(value.Replace("[1m]", ""), StringComparer.OrdinalIgnoreCase) ? null : value;
+
     protected override ToolStart Configure(LaunchTarget target, string[] further, Terminal terminal)
     {
         var variables = terminal.VariableNames().Where(name => Foreign.Any(prefix => name.StartsWith(prefix, StringComparison.OrdinalIgnoreCase)))
@@ -34,20 +39,23 @@ internal sealed class ClaudeCode() : CodingTool("claude", "@anthropic-ai/claude-
         variables["CLAUDE_CODE_DISABLE_NONESSENTIAL_TRAFFIC"] = "1";
         foreach (var name in Models)
             variables[name] = target.Model;
-        if (target.Context is not { } context)
-            return new(further, variables);
-        var limits = new Dictionary<string, string>
+        foreach (var name in (string[])["API_TIMEOUT_MS", "CLAUDE_STREAM_IDLE_TIMEOUT_MS"])
+            variables[name] = terminal.Variable(name) is { Length: > 0 } own ? own : TimeoutMs;
+        // Its note after each tool result counts as a new request, at which a chat template drops the reasoning so far.
+        var settings = new Dictionary<string, string> { ["CLAUDE_CODE_TOTAL_TOKENS_REMINDER"] = "off" };
+        if (target.Context is { } context)
         {
-            ["CLAUDE_CODE_MAX_CONTEXT_TOKENS"] = $"{context}",
-            ["CLAUDE_CODE_MAX_OUTPUT_TOKENS"] = $"{target.MaxOutput}",
-        };
-        // It warns about a smaller value, and compacts by the context in any case.
-        if (context >= 100_000)
-            limits["CLAUDE_CODE_AUTO_COMPACT_WINDOW"] = $"{context}";
-        foreach (var (name, value) in limits)
+            settings["CLAUDE_CODE_MAX_CONTEXT_TOKENS"] = $"{context}";
+            settings["CLAUDE_CODE_MAX_OUTPUT_TOKENS"] = $"{target.MaxOutput}";
+            // It warns about a smaller value, and compacts by the context in any case.
+            if (context >= 100_000)
+                settings["CLAUDE_CODE_AUTO_COMPACT_WINDOW"] = $"{context}";
+        }
+        foreach (var (name, value) in settings)
             variables[name] = value;
         // Settings files still override these variables, and only --settings overrides the files. A subcommand must stay first.
-        return new(further is [var first, ..] && HasCommand(first) ? further
-            : ["--settings", JsonSerializer.Serialize(new { env = limits }), .. further], variables);
+        return new(further is ["agents", ..] ? ClaudeSettings.AddTo(further, 1, settings)
+            : further is [var first, ..] && HasCommand(first) ? further
+            : ClaudeSettings.AddTo(further, 0, settings), variables);
     }
 }

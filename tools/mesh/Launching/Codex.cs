@@ -3,7 +3,7 @@ namespace Mesh.Tool.Launching;
 /// <summary>OpenAI's Codex, whose option <c>-c</c> overrides its files and profiles.</summary>
 internal sealed class Codex() : CodingTool("codex", "@openai/codex",
     "agents app-server archive completion debug delete doctor e exec features fork help login logout mcp plugin queue resume review "
-    + "sandbox unarchive update")
+    + "sandbox unarchive update", "e exec fork resume review")
 {
     private const string KeyVariable = "MESH_LAUNCH_KEY";
 

@@ -11,6 +11,9 @@ internal sealed record LaunchTarget(Uri Url, string Key, string Model, int? Cont
 {
     private static readonly TimeSpan LoadTimeout = TimeSpan.FromMinutes(15);
 
+    /// <summary>Why the model runs on the CPU of a machine that has a GPU.</summary>
+    public string? UnusedGpu { get; init; }
+
     /// <summary>Without a password or a final slash.</summary>
     public string Address => Url.GetComponents(UriComponents.SchemeAndServer | UriComponents.Path, UriFormat.UriEscaped).TrimEnd('/');
 
@@ -29,11 +32,16 @@ internal sealed record LaunchTarget(Uri Url, string Key, string Model, int? Cont
         await router.PostAsync("api/generate", request, cancellationToken, LoadTimeout);
         var can = router.Read(await router.PostAsync("api/show", request, cancellationToken), AnswerJson.Default.ShowAnswer).Capabilities;
         return new(router.Url, string.IsNullOrEmpty(key) ? "none" : key, model.Name, await model.ContextLengthAsync(cancellationToken),
-            can.Contains("tools"), can.Contains("vision"));
+            can.Contains("tools"), can.Contains("vision"))
+        {
+            UnusedGpu = await UnusedGpuAsync(model, cancellationToken),
+        };
     }
 
     public IEnumerable<string> WarningsFor(CodingTool tool)
     {
+        if (UnusedGpu is not null)
+            yield return UnusedGpu;
         if (!HasTools)
             yield return $"The model '{Model}' does not list support for tools, so {tool.Name} may fail to read or edit files. "
                 + $"Choose one that does, as in: mesh launch {tool.Name} qwen3.5:9b";
@@ -43,5 +51,17 @@ internal sealed record LaunchTarget(Uri Url, string Key, string Model, int? Cont
             yield return $"The model '{Model}' has a context of {Context} tokens, and {tool.Name} needs at least {tool.MinContext}. "
                 + "Choose a model with a longer one. If Mesh__Inference__MaxContext or Mesh__Worker__MemoryBudget limits it, "
                 + "raise that and restart the mesh.";
+    }
+
+    private static async Task<string?> UnusedGpuAsync(ChatModel model, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await model.UnusedGpuAsync(cancellationToken);
+        }
+        catch (ToolException)
+        {
+            return null; // the tool matters more than the note
+        }
     }
 }

@@ -4,13 +4,20 @@ using System.Text.Json.Nodes;
 namespace Mesh.Tool.Launching;
 
 /// <summary>opencode, which merges the JSON of one variable over its files.</summary>
-internal sealed class OpenCode() : CodingTool("opencode", "opencode-ai",
-    "acp agent auth completion db debug export github import mcp models plugin pr providers run serve session stats upgrade web")
+internal sealed class OpenCode() : CodingTool("opencode", "@opencode/cli",
+    "acp agent api auth completion db debug export github import mcp mini models pair plugin pr providers reload run serve service "
+    + "session stats uninstall update upgrade web", "mini run")
 {
-    private const string Variable = "OPENCODE_CONFIG_CONTENT";
+    public const string Variable = "OPENCODE_CONFIG_CONTENT";
 
     /// <summary>The built-in ones. The user's files may give each its own model.</summary>
     private static readonly string[] Agents = ["build", "plan", "general", "explore", "compaction", "summary", "title"];
+
+    public override string? ModelOf(string value) =>
+        value.StartsWith($"{Provider}/", StringComparison.Ordinal) ? value[(Provider.Length + 1)..] : value;
+
+    public override Task<ToolStart> AdaptAsync(ToolStart start, string[] program, TimeProvider time, CancellationToken cancellationToken) =>
+        OpenCodeServer.Of(program, start, time, cancellationToken).IsolateAsync(start);
 
     protected override ToolStart Configure(LaunchTarget target, string[] further, Terminal terminal)
     {
@@ -18,11 +25,11 @@ internal sealed class OpenCode() : CodingTool("opencode", "opencode-ai",
         settings["model"] = model;
         settings["small_model"] = model;
         foreach (var agent in Agents)
-            Section(Section(settings, "agent"), agent)["model"] = model;
+            JsonSections.Of(JsonSections.Of(settings, "agent"), agent)["model"] = model;
         settings["enabled_providers"] = new JsonArray(Provider);
         // Sharing uploads the conversation, and can be automatic.
         settings["share"] = "disabled";
-        Section(settings, "provider")[Provider] = new JsonObject
+        JsonSections.Of(settings, "provider")[Provider] = new JsonObject
         {
             ["npm"] = "@ai-sdk/openai-compatible",
             ["name"] = "mesh",
@@ -45,15 +52,12 @@ internal sealed class OpenCode() : CodingTool("opencode", "opencode-ai",
         return model;
     }
 
-    private static JsonObject Section(JsonObject parent, string name) => parent[name] as JsonObject ?? (JsonObject)(parent[name] = new JsonObject());
-
     /// <summary>What the user has put there stays, such as permissions.</summary>
     private static JsonObject Read(string? json)
     {
         try
         {
-            var lenient = new JsonDocumentOptions { AllowTrailingCommas = true, CommentHandling = JsonCommentHandling.Skip };
-            return string.IsNullOrWhiteSpace(json) ? [] : JsonNode.Parse(json, null, lenient) as JsonObject ?? throw new JsonException();
+            return JsonSections.Parse(json);
         }
         catch (JsonException)
         {

@@ -110,6 +110,22 @@ public sealed class ProgramTests : IAsyncLifetime, IDisposable
         Assert.Contains("no model 'sumz'", (await RunAsync(ExitCode.Usage, "launch", "opencode", "sumz")).Error);
     }
 
+    [SkippableFact]
+    public async Task A_launched_tool_gets_the_model_of_its_option_in_every_role()
+    {
+        Skip.If(OperatingSystem.IsWindows(), "The tool is a shell script.");
+        var tool = _folder.Write("claude", "#!/bin/sh\nshift 2; echo $ANTHROPIC_MODEL $ANTHROPIC_DEFAULT_HAIKU_MODEL \"$@\"\n");
+        if (!OperatingSystem.IsWindows())
+            File.SetUnixFileMode(tool, UnixFileMode.UserRead | UnixFileMode.UserExecute);
+        _settings.Add(("PATH", $"{_folder.Path}:{Environment.GetEnvironmentVariable("PATH")}"));
+
+        foreach (var words in (string[])["--model sums.gguf -- -p hi", "-p --model=sums hi", "sums -m opus -p hi", "mesh -m sums -p hi"])
+        {
+            var ran = await RunAsync(ExitCode.Ok, ["launch", "claude", .. words.Split(' ')]);
+            Assert.Equal(("sums sums -p hi", words[0] == 'm'), (ran.Line, ran.Error.Contains("Two models")));
+        }
+    }
+
     private Task<Ran> AskAsync() => RunAsync(ExitCode.Ok, "run", "sums.gguf", Sum, "--temperature", "0");
 
     private async Task<IEnumerable<string>> NamesAsync() => (await RunAsync(ExitCode.Ok, "list")).Output.TrimEnd().Split('\n')[1..].Select(line => line.Split(' ')[0]);
