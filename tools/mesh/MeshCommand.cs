@@ -52,8 +52,27 @@ internal static class MeshCommand
 
     public static async Task<int> RunAsync(IReadOnlyList<string> arguments, Terminal terminal, InvocationConfiguration configuration, CancellationToken cancellationToken = default)
     {
+        if (arguments.Count == 0)
+        {
+            Overview.WriteEveryday(Create(terminal), configuration.Output);
+            return ExitCode.Ok;
+        }
+        if (new ArgumentFiles(words => Parse(words, terminal, TextWriter.Null), configuration.Error).Expand(arguments) is not { } expanded)
+            return ExitCode.Usage;
+        var parsed = Parse(expanded, terminal, configuration.Error);
+        if (parsed.Errors.Count > 0 && parsed.Action is ParseErrorAction && WrongArguments.Report(parsed, configuration.Error))
+            return ExitCode.Usage;
+        if (parsed.CommandResult.Command is Verb { HandlesInterrupt: true })
+            configuration.ProcessTerminationTimeout = null;
+        var code = await parsed.InvokeAsync(configuration, cancellationToken);
+        return parsed.Errors.Count > 0 && parsed.Action is ParseErrorAction ? ExitCode.Usage : code;
+    }
+
+    internal static ParseResult Parse(IReadOnlyList<string> arguments, Terminal terminal, TextWriter notes)
+    {
         // Building all commands loads most assemblies, which takes longer than these commands do.
-        var root = (arguments.Count > 0 ? arguments[0] : null) switch
+        var first = arguments.Count > 0 ? arguments[0] : null;
+        var root = first switch
         {
             "run" => RootOf([Everyday.RunVerb.Create(terminal)]),
             Everyday.ListVerb.Name or Everyday.ListVerb.Alias => RootOf([Everyday.ListVerb.Create(terminal)]),
@@ -61,22 +80,11 @@ internal static class MeshCommand
             "ps" => RootOf([PsVerb.Create(terminal)]),
             _ => Create(terminal),
         };
-        if (arguments.Count == 0)
-        {
-            Overview.WriteEveryday(root, configuration.Output);
-            return ExitCode.Ok;
-        }
-        var isChat = arguments[0] is "run" or "chat";
-        var words = isChat ? PromptWords.Separate(arguments, root, configuration.Error)
-            : arguments[0] == Everyday.LaunchVerb.Name ? LaunchWords.Separate(arguments, root)
+        var isChat = first is "run" or "chat";
+        var words = isChat ? PromptWords.Separate(arguments, root, notes)
+            : first == Everyday.LaunchVerb.Name ? LaunchWords.Separate(arguments, root)
             : RememberVerb.WithDefaultCommand(arguments, root);
-        // A text such as "@sam is on call." names no file of arguments.
-        var parsed = root.Parse(words, new() { ResponseFileTokenReplacer = null, EnablePosixBundling = !isChat });
-        if (parsed.Errors.Count > 0 && parsed.Action is ParseErrorAction && WrongArguments.Report(parsed, configuration.Error))
-            return ExitCode.Usage;
-        if (parsed.CommandResult.Command is Verb { HandlesInterrupt: true })
-            configuration.ProcessTerminationTimeout = null;
-        var code = await parsed.InvokeAsync(configuration, cancellationToken);
-        return parsed.Errors.Count > 0 && parsed.Action is ParseErrorAction ? ExitCode.Usage : code;
+        // The parser would take every word with @ for a file, also "@sam is on call.".
+        return root.Parse(words, new() { ResponseFileTokenReplacer = null, EnablePosixBundling = !isChat });
     }
 }
