@@ -16,5 +16,6 @@ internal sealed class Correction(JsonElement line)
 
     public static Correction[] Load(string path) => [.. File.ReadLines(path).Select(line => new Correction(JsonElement.Parse(line)))];
 
-    public bool IsIn(string answer) => this["accept"].Any(value => Regex.IsMatch(answer, $"(?<![a-z0-9]){Regex.Escape(value)}(?![a-z0-9])", RegexOptions.IgnoreCase));
+    public bool IsIn(string answer) => this["accept"].Any(value => Regex.IsMatch(answer,
+        $"(?<![a-z0-9]|(?:[0-9][.,:/]|(?<![a-z0-9])-)(?=[0-9])){Regex.Escape(value)}(?![a-z0-9]|(?<=[0-9])[.,:/][0-9])", RegexOptions.IgnoreCase));
 }

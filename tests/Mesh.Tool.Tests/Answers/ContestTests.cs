@@ -128,12 +128,14 @@ public sealed class ContestTests
     }
 
     [Theory]
-    [InlineData("It is 4", false)]
-    [InlineData("It is 4,", false)]
-    [InlineData("It is 4,000 ", false)]
-    [InlineData("It is 4. So", true)]
-    [InlineData("4\n", true)]
-    public void A_reply_is_stopped_only_when_nothing_that_follows_can_make_it_wrong(string beginning, bool stays) => Assert.Equal(stays, Questions[1].StaysRight(beginning));
+    [InlineData(1, "It is 4", false)]
+    [InlineData(1, "It is 4. So", false)]
+    [InlineData(2, "It is cold", false)]
+    [InlineData(2, "Cold is ", false)]
+    [InlineData(2, "It is cold. So", true)]
+    [InlineData(2, "cold\n", true)]
+    public void A_reply_is_stopped_only_when_nothing_that_follows_can_make_it_wrong(int question, string beginning, bool stays) =>
+        Assert.Equal(stays, Questions[question].StaysRight(beginning));
 
     private static TestQuestion Single(string domain, string question, string answer) => new(domain, question, [new(domain, question, [answer])]);
 

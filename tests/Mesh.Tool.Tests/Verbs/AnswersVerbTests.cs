@@ -71,18 +71,18 @@ public sealed class AnswersVerbTests : IDisposable
             """);
         router.MapPost("/v1/chat/completions", (JsonElement request) => request.GetProperty("model").GetString() switch
         {
-            "mesh" => """{"choices": [{"message": {"content": "2"}, "mesh": {"tokens": [{"votes": [{"expert": "qwen", "weight": 1}, {"expert": "idle", "weight": 0}]}]}}]}""",
-            "base" => Events("It is 2", "2. ") + "data: [DONE]\n\n",
+            "mesh" => """{"choices": [{"message": {"content": "Lima"}, "mesh": {"tokens": [{"votes": [{"expert": "qwen", "weight": 1}, {"expert": "idle", "weight": 0}]}]}}]}""",
+            "base" => Events("It is Lima", "ssol. ") + "data: [DONE]\n\n",
             // A reader that went on would miss the end.
-            _ => Events("It is 2", ". So", " there."),
+            _ => Events("It is Lima", ". So", " there."),
         });
         await router.StartAsync();
 
-        var path = _folder.Write("questions.jsonl", """{"q": "1 + 1?", "accept": ["2"]}""");
+        var path = _folder.Write("questions.jsonl", """{"q": "The capital of Peru?", "accept": ["Lima"]}""");
         var ran = await new CommandLine(router.Urls.Single(), _folder.Path).RunAsync("eval", "answers", "--questions", path, "--json");
         Assert.True(ran.Code == ExitCode.Ok, ran.Error);
         Assert.Equal(
-            [("mesh", "2", true, false), ("base", "It is 22. ", false, false), ("qwen", "It is 2. So", true, true)],
+            [("mesh", "Lima", true, false), ("base", "It is Limassol. ", false, false), ("qwen", "It is Lima. So", true, true)],
             JsonElement.Parse(ran.Output).GetProperty("questions")[0].GetProperty("replies").EnumerateArray().Select(one =>
                 (one.GetProperty("name").ToString(), one.GetProperty("text").ToString(), one.GetProperty("is_right").GetBoolean(), one.GetProperty("is_cut").GetBoolean())));
 

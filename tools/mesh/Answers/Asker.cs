@@ -17,6 +17,9 @@ internal sealed record Reply(string Text, int Tokens, int Asked, int Mixed, doub
 
     /// <summary>It was stopped because it was right already. Only its text is known then.</summary>
     public bool IsCut { get; init; }
+
+    /// <summary>It ended at the token limit, so its last sentence is not its conclusion.</summary>
+    public bool IsAtLimit { get; init; }
 }
 
 /// <param name="model">A model's name, or the ids of a mix joined by <see cref="MeshMembers.Plus"/>.</param>
@@ -50,6 +53,7 @@ internal sealed class Asker(GovernanceClient router, int mostTokens)
             tokens.Average(token => token.Logprob) ?? double.MinValue, weights.OrderByDescending(weight => weight.Value).FirstOrDefault().Key)
         {
             Writers = [.. weights.Where(weight => weight.Value > 0).Select(weight => weight.Key)],
+            IsAtLimit = choice.FinishReason == "length",
         };
     }
 
@@ -85,6 +89,8 @@ internal sealed class Asker(GovernanceClient router, int mostTokens)
             var chunk = router.Read(router.Json(data), ChatJson.Default.Chunk);
             if (chunk.Error is not null)
                 throw Problem.Of(HttpStatusCode.OK, data, router.Url, router.Service);
+            if (chunk.Choices is [{ FinishReason: "length" }, ..])
+                reply = reply with { IsAtLimit = true };
             if (chunk.Choices is not [{ Delta.Content: { Length: > 0 } more }, ..])
                 continue;
             reply = reply with { Text = reply.Text + more };
@@ -96,7 +102,7 @@ internal sealed class Asker(GovernanceClient router, int mostTokens)
 
     internal sealed record Chunk(Piece[]? Choices = null, JsonElement? Error = null);
 
-    internal sealed record Piece(Said? Delta = null);
+    internal sealed record Piece(Said? Delta = null, string? FinishReason = null);
 
     internal sealed record Chat(Choice[] Choices, Usage? Usage = null);
 

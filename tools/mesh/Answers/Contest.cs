@@ -114,7 +114,7 @@ internal sealed class Contest(TestQuestion[] questions, ContestRules rules, Ask 
     private async Task<bool> AskPartsAsync(TestQuestion question, CancellationToken cancellationToken)
     {
         foreach (var part in question.Parts)
-            if (!part.IsRight((await ask("mesh", part.Question, 0, null, cancellationToken)).Text))
+            if (await ask("mesh", part.Question, 0, null, cancellationToken) is var reply && !part.IsRight(reply.Text, reply.IsAtLimit))
                 return false;
         return true;
     }
@@ -126,7 +126,7 @@ internal sealed class Contest(TestQuestion[] questions, ContestRules rules, Ask 
         return ForEachAsync(numbers, async (i, stop) =>
         {
             var reply = await ask(one.Name, questions[i].Question, attempt, stopsEarly ? questions[i].StaysRight : null, stop);
-            (one.Replies[i], one.Right[i]) = (reply, questions[i].IsRight(reply.Text));
+            (one.Replies[i], one.Right[i]) = (reply, questions[i].IsRight(reply.Text, reply.IsAtLimit));
             bar.Increment(1);
         }, cancellationToken);
     }

@@ -11,10 +11,15 @@ internal sealed record TestQuestion(string? Domain, string Question, CheckedQues
     private const int MaxBytes = 16 << 20;
     private const string Example = """{"question": "What is 17 + 25?", "accept": ["42"]}""";
 
-    public bool IsRight(string reply) => Parts.All(part => part.IsRight(reply));
+    /// <summary>A reply to several parts has no one result, so it is searched for each.</summary>
+    /// <inheritdoc cref="CheckedQuestion.IsRight"/>
+    public bool IsRight(string reply, bool isCut = false) => Parts is [var only] ? only.IsRight(reply, isCut)
+        : new Mentions(reply) is var mentions && Parts.All(part => part.Accept.Any(mentions.Affirms));
 
-    /// <summary>Whether a reply that begins so is right however it goes on. Its last word does not count yet: 4 may become 42.</summary>
-    public bool StaysRight(string beginning) => IsRight(beginning[..(beginning.AsSpan().LastIndexOfAny(' ', '\n') + 1)]);
+    /// <summary>Whether a reply that begins so is right however it goes on. Its last sentence does not count yet: it may end in a denial.</summary>
+    public bool StaysRight(string beginning) => beginning.AsSpan().LastIndexOfAny(' ', '\n') is > 0 and var end
+        && (beginning[end] == '\n' || beginning[end - 1] is '.' or '!')
+        && Parts is not [{ NeedsWholeReply: true }] && IsRight(beginning[..end]);
 
     /// <inheritdoc cref="CheckedQuestion.Load"/>
     public static TestQuestion[] Load(string path) => [.. JsonLines.Read(path, MaxBytes, "question", Example, line => new TestQuestion(

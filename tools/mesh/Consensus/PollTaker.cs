@@ -36,16 +36,8 @@ internal sealed class PollTaker(ConsensusSpec consensus, bool areSamples, Asker 
         return polls;
     }
 
-    /// <summary>A choice, an amount, a formula and JSON are checked by the result. A search in the text would find the "A" or the "42" of a wrong answer's working.</summary>
-    public static GradedAnswer Grade(TestQuestion question, string text, bool isCut, int tokens)
-    {
-        var reader = new ResultReader(question.Question);
-        var result = reader.Read(text, isCut);
-        AnswerResult[] accepted = question.Parts is [var only] ? [.. only.Accept.Select(word => reader.Read(word)).OfType<AnswerResult>()] : [];
-        var isExact = accepted.Any(one => one.Kind == result?.Kind ? one.Kind != ResultKind.Text : one.Kind == ResultKind.Choice && (reader.HasOptions || one.Value is "A" or "I"));
-        isExact |= result?.Kind == ResultKind.Formula && accepted.Length > 0 && accepted.All(one => one.Kind == ResultKind.Number);
-        return new(new(result, isCut), isExact ? accepted.Any(one => one.AgreesWith(result)) : question.IsRight(text), tokens);
-    }
+    public static GradedAnswer Grade(TestQuestion question, string text, bool isCut, int tokens) =>
+        new(new(new ResultReader(question.Question).Read(text, isCut), isCut), question.IsRight(text, isCut), tokens);
 
     private async Task<GradedAnswer[]> AskAsync(string model, int attempt, TestQuestion[] round, CancellationToken cancellationToken)
     {
