@@ -7,6 +7,7 @@ namespace Mesh.Platform.Catalog;
 /// The experts that <c>Mesh:Models</c> names: GGUF files, folders of them, names and addresses of the hub, catalogue files, other servers, and the models of other programs
 /// (<see cref="ModelStores"/>), several separated by <c>;</c>.
 /// Names are unique; a second file of the same name gets <c>-2</c>, and so on. Order is that of the list, in a folder alphabetical.
+/// A file that is named twice is one expert (<see cref="RepeatedFiles"/>).
 /// A model in several files (<see cref="SplitFile"/>) is one expert, listed by its first part.
 /// A missing <c>.gguf</c> file among others is listed all the same: its worker refuses it with the reason and the mesh runs on without it.
 /// </summary>
@@ -36,6 +37,7 @@ public static class ModelCatalog
         var missing = new List<string>();
         var leftOut = new List<string>();
         var folders = new List<Range>();
+        var catalogues = new HashSet<string>();
         foreach (var entry in models.Split(';', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries))
         {
             if (ModelName.IsOfWorkers(entry))
@@ -76,10 +78,11 @@ public static class ModelCatalog
                 // An editor may remove a catalogue file while it saves it.
                 else if (!File.Exists(path))
                     throw new CatalogException($"'{path}' does not exist.") { IsEmpty = !IsJson(path) };
-                else if (IsJson(path))
-                    new CatalogueFile(path, endpoint).AddTo(specs, ensembles);
-                else
+                else if (!IsJson(path))
                     specs.Add(new(FromFile(SplitFile.First(path))));
+                // Its paths start at its folder, so a link to it from another folder is another catalogue.
+                else if (catalogues.Add(Path.Join(ModelFolder.RealPath(Path.GetDirectoryName(path)!), Path.GetFileName(path))))
+                    new CatalogueFile(path, endpoint).AddTo(specs, ensembles);
             }
             catch (CatalogException fault)
             {
@@ -95,8 +98,12 @@ public static class ModelCatalog
         if (faults.Count > 0)
             throw new CatalogException(string.Join(Environment.NewLine, faults));
         PresetExamples.AddTo(specs);
-        var catalogue = CatalogueNames.Resolve(specs, ensembles);
-        return catalogue with { Folders = [.. folders.Select(range => catalogue.Experts.Take(range).Select(spec => spec.Id).ToArray())] };
+        var merged = RepeatedFiles.Merge(specs, ensembles);
+        var catalogue = CatalogueNames.Resolve([.. merged.OfType<ListedExpert>()], ensembles);
+        var ranges = folders.Select(range => PlaceOf(range.Start)..PlaceOf(range.End));
+        return catalogue with { Folders = [.. ranges.Select(range => catalogue.Experts.Take(range).Select(spec => spec.Id).ToArray())] };
+
+        int PlaceOf(Index listed) => merged.Take(listed.Value).Count(expert => expert is not null);
     }
 
     /// <summary>

@@ -82,7 +82,9 @@ public sealed class ModelCatalogTests : IDisposable
     public void Files_and_folders_can_be_mixed_and_equal_names_are_numbered()
     {
         var file = Touch("a.gguf");
-        Assert.Equal(["a", "a-2", "a-3"], Names($"{file}; {_folder};{file}"));
+        Directory.CreateDirectory(Path.Combine(_folder, "x"));
+        Directory.CreateDirectory(Path.Combine(_folder, "y"));
+        Assert.Equal(["a", "a-2", "a-3"], Names($"{Touch("x/a.gguf")}; {Path.GetDirectoryName(file)};{Touch("y/a.gguf")}"));
     }
 
     [Fact]
