@@ -11,6 +11,8 @@ public sealed class RangeTests : HubTest
     private const string Name = $"hf:{Repository}";
     private readonly byte[] _model = new byte[RangeReader.MinFileBytes + 12_345];
 
+    private int RangeCount => (int)Math.Ceiling((double)_model.Length / RangeReader.RangeBytes(_model.Length));
+
     [Fact]
     public async Task Later_ranges_come_while_the_first_stalls_and_the_file_on_disk_has_no_gap()
     {
@@ -28,6 +30,25 @@ public sealed class RangeTests : HubTest
         await MustBeRightAsync();
         Assert.StartsWith("bytes=1000-", Hub.Store.Requests.First().Range);
         Assert.Equal(3, Hub.Requests.Count);
+    }
+
+    [Fact]
+    public async Task The_hub_is_asked_for_no_range_so_that_its_address_serves_them_all()
+    {
+        AddModel();
+        await MustBeRightAsync();
+        Assert.All(Hub.Requests, request => Assert.Null(request.Range));
+        Assert.Equal(RangeCount, Hub.Store.Requests.Count);
+    }
+
+    [Fact]
+    public async Task A_mirror_that_sends_the_file_itself_gets_each_range_once()
+    {
+        Hub.IsMirror = true;
+        AddModel();
+        await MustBeRightAsync();
+        Assert.Equal(RangeCount, Hub.Requests.Count(request => request.Range is not null));
+        Assert.Single(Hub.Requests, request => request is { Method: "GET", Range: null } && request.Path.EndsWith("tiny.gguf", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net.Http.Headers;
 
 namespace Mesh.Hub.Http;
@@ -14,6 +15,9 @@ internal sealed class HubHttp(HubSettings settings) : IDisposable
         DefaultRequestHeaders = { UserAgent = { new ProductInfoHeaderValue("mesh", null) } },
     };
 
+    /// <summary>Addresses at which the hub sends the bytes itself, as a mirror does.</summary>
+    private readonly ConcurrentDictionary<Uri, bool> _ownFiles = new();
+
     private volatile bool _wasReached;
 
     public void Dispose() => _http.Dispose();
@@ -24,12 +28,26 @@ internal sealed class HubHttp(HubSettings settings) : IDisposable
     public async Task<HttpResponseMessage> SendAsync(HttpMethod method, string path, RangeHeaderValue? range, Patience patience)
     {
         var address = new Uri(settings.Endpoint, path);
+        if (range is null || !IsHub(address) || _ownFiles.ContainsKey(address))
+            return await FollowAsync(method, address, range, range, patience);
+        // The hub may sign a range into the address that it redirects to, and that address then refuses all others.
+        var response = await FollowAsync(method, address, null, range, patience);
+        if (!response.IsSuccessStatusCode || response.RequestMessage is not { Headers.Range: null, RequestUri: { } own })
+            return response;
+        response.Dispose();
+        _ownFiles[own] = true;
+        return await FollowAsync(method, own, range, range, patience);
+    }
+
+    private async Task<HttpResponseMessage> FollowAsync(
+        HttpMethod method, Uri address, RangeHeaderValue? atHub, RangeHeaderValue? elsewhere, Patience patience)
+    {
         for (var redirects = 0; redirects <= MostRedirects; redirects++)
         {
             using var request = new HttpRequestMessage(method, address);
             if (IsHub(address) && settings.Token is { } token)
                 request.Headers.Authorization = new("Bearer", token);
-            request.Headers.Range = range;
+            request.Headers.Range = IsHub(address) ? atHub : elsewhere;
             var response = await ReachAsync(request, patience);
             if (Next(response, address) is not { } next || (method == HttpMethod.Head && !IsHub(next)))
                 return response;

@@ -66,6 +66,12 @@ public sealed class FileStore : IAsyncDisposable
         Requests.Enqueue(StandInHub.See(context.Request));
         await Gate.WaitAsync(context.RequestAborted);
         var (response, bytes) = (context.Response, _files[hash]);
+        // As on Xet's bridge, a range that the hub was asked for is signed into the address.
+        if (context.Request.Query["range"] is [{ } signed] && signed != context.Request.Headers.Range)
+        {
+            response.StatusCode = 403;
+            return;
+        }
         var trouble = Troubles.TryDequeue(out var next) ? next : new();
         var range = trouble.KnowsNoRanges ? null : context.Request.GetTypedHeaders().Range?.Ranges.Single();
         var (from, end) = ((int?)range?.From ?? 0, (int?)range?.To + 1 ?? bytes.Length);

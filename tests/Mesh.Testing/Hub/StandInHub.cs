@@ -37,6 +37,9 @@ public sealed class StandInHub : IAsyncDisposable
 
     public FileStore Store => _store;
 
+    /// <summary>It sends every file itself.</summary>
+    public bool IsMirror { get; set; }
+
     public static async Task<StandInHub> StartAsync()
     {
         var app = Build();
@@ -120,7 +123,10 @@ public sealed class StandInHub : IAsyncDisposable
         var hash = Convert.ToHexStringLower(SHA256.HashData(bytes));
         context.Response.Headers["X-Linked-Size"] = $"{bytes.Length}";
         context.Response.Headers["X-Linked-Etag"] = $"\"{hash}\"";
-        return Results.Redirect($"{_store.Url}/store/{hash}?signature=abc");
+        if (IsMirror)
+            return Results.Bytes(bytes, enableRangeProcessing: true);
+        var range = context.Request.Headers.Range is [{ } asked] ? $"&range={Uri.EscapeDataString(asked)}" : "";
+        return Results.Redirect($"{_store.Url}/store/{hash}?signature=abc{range}");
     }
 
     private IResult SendSmall(string owner, string name, string file)
