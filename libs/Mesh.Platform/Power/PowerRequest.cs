@@ -15,8 +15,15 @@ internal static partial class PowerRequest
     public static IDisposable? TryMake() =>
         OperatingSystem.IsWindows() ? OfWindows()
         : OperatingSystem.IsMacOS() ? OfProgram("/usr/bin/caffeinate", "-i")
-        : Directory.Exists("/run/systemd/seats") ? OfProgram("systemd-inhibit", "--what=idle", "--who=mesh", $"--why={Reason}")
-        : null;
+        : OfLinux(Directory.Exists("/run/systemd/seats"), OfProgram);
+
+    /// <summary>GNOME's timer ignores logind's lock. Each program runs by itself, because GNOME's fails outside a session.</summary>
+    internal static IDisposable? OfLinux(bool hasLogind, Func<string, string[], IDisposable?> start)
+    {
+        var logind = hasLogind ? start("systemd-inhibit", ["--what=idle", "--who=mesh", $"--why={Reason}"]) : null;
+        var gnome = start("gnome-session-inhibit", ["--inhibit", "suspend", "--app-id", "mesh", "--reason", Reason]);
+        return logind is null || gnome is null ? logind ?? gnome : new Both(logind, gnome);
+    }
 
     /// <summary>The program holds the request while <c>cat</c> runs, and that ends when its input is closed.</summary>
     internal static IDisposable? OfProgram(string program, params string[] arguments)
@@ -54,6 +61,15 @@ internal static partial class PowerRequest
 
     [LibraryImport("kernel32")]
     private static partial int PowerSetRequest(SafeFileHandle request, int type);
+
+    private sealed class Both(IDisposable first, IDisposable second) : IDisposable
+    {
+        public void Dispose()
+        {
+            first.Dispose();
+            second.Dispose();
+        }
+    }
 
     /// <summary>REASON_CONTEXT, version 0.</summary>
     [StructLayout(LayoutKind.Explicit, Size = 32)]

@@ -31,6 +31,25 @@ public sealed class KeepAwakeTests
         }
     }
 
+    [Theory]
+    [InlineData(true, "systemd-inhibit gnome-session-inhibit")]
+    [InlineData(true, "systemd-inhibit")]
+    [InlineData(false, "gnome-session-inhibit")]
+    public void Linux_holds_a_request_with_each_program_that_is_installed(bool hasLogind, string installed)
+    {
+        var (lines, requests) = (new List<string>(), new Dictionary<string, MemoryStream>());
+        var request = PowerRequest.OfLinux(hasLogind, (program, arguments) =>
+        {
+            lines.Add(string.Join(' ', [program, .. arguments]));
+            return installed.Contains(program) ? requests[program] = new() : null;
+        });
+        Assert.Equal(installed.Split(' '), requests.Keys);
+        // With --inhibit-only, it would run no command and outlive this process.
+        Assert.Contains("gnome-session-inhibit --inhibit suspend --app-id mesh --reason The mesh is working", lines);
+        request!.Dispose();
+        Assert.All(requests.Values, held => Assert.False(held.CanRead));
+    }
+
     [Fact]
     public async Task A_program_holds_the_request_until_it_is_disposed()
     {
