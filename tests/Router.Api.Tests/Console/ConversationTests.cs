@@ -24,6 +24,22 @@ public sealed class ConversationTests(Browser browser) : ConsoleTest(browser)
     }
 
     [SkippableFact]
+    public async Task The_key_that_confirms_a_word_in_Safari_sends_and_closes_nothing()
+    {
+        const string IsLeftAlone = """
+            field => ["Enter", "Escape"].every(key => field.dispatchEvent(new KeyboardEvent("keydown", { key, keyCode: 229, bubbles: true, cancelable: true })))
+                && field.isConnected
+            """;
+        var page = await OpenAsync();
+        await AskAsync(page, "A question");
+        Assert.True(await Question(page).EvaluateAsync<bool>(IsLeftAlone));
+        await page.GetByLabel("Rename A question").ClickAsync();
+        Assert.True(await page.GetByLabel("New name").EvaluateAsync<bool>(IsLeftAlone));
+        await Button(page, "Edit the question").ClickAsync();
+        Assert.True(await page.GetByLabel("Edited question").EvaluateAsync<bool>(IsLeftAlone));
+    }
+
+    [SkippableFact]
     public async Task A_conversation_is_renamed_deleted_and_had_back()
     {
         var page = await OpenAsync();

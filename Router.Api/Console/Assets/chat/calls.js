@@ -1,6 +1,6 @@
 // The functions that an answer calls: name and arguments, and under each the place for what it returned.
 
-import { $, element } from "../page/dom.js";
+import { $, element, isComposing } from "../page/dom.js";
 import { layOut } from "./arguments.js";
 import { goOn } from "./session.js";
 
@@ -43,7 +43,7 @@ const folded = (title, content) => element("details", {}, element("summary", { t
 function field(call, form) {
   const area = element("textarea", { rows: 1, maxLength: 100_000, required: true, spellcheck: false });
   area.addEventListener("keydown", event => {
-    if (event.key === "Enter" && !event.shiftKey && !event.isComposing) { event.preventDefault(); form.requestSubmit(); }
+    if (event.key === "Enter" && !event.shiftKey && !isComposing(event)) { event.preventDefault(); form.requestSubmit(); }
   });
   return element("label", { className: "result" }, `Result of ${call.name}`, area);
 }

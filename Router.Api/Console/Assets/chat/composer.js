@@ -1,7 +1,7 @@
 // The question box: Enter asks, Escape stops.
 
 import { allExperts, expertOf } from "../experts/experts.js";
-import { $, announce } from "../page/dom.js";
+import { $, announce, isComposing } from "../page/dom.js";
 import { read, write } from "../page/store.js";
 import { attachedDocuments, attaching, hasAttachments, takeAttachments } from "./attachments.js";
 import { clear, fail } from "./failure.js";
@@ -13,7 +13,7 @@ const branches = ["arithmetic", "unix", "lexicon", "geography", "chemistry"];   
 export function startComposer() {
   $("ask").addEventListener("submit", event => { event.preventDefault(); submit(); });
   $("question").addEventListener("keydown", event => {
-    if (event.key === "Enter" && !event.shiftKey && !event.isComposing) { event.preventDefault(); submit(); }
+    if (event.key === "Enter" && !event.shiftKey && !isComposing(event)) { event.preventDefault(); submit(); }
   });
   $("stop").addEventListener("click", () => { stop(); $("question").focus(); });
   for (const button of document.querySelectorAll(".new-chat"))
@@ -22,7 +22,7 @@ export function startComposer() {
     example.addEventListener("click", () => { $("question").value = example.textContent; submit(); $("question").focus(); });
   document.addEventListener("experts", showExamples);
   document.addEventListener("keydown", event => {
-    if (event.key !== "Escape" || event.defaultPrevented || document.querySelector("dialog[open], :popover-open")) return;
+    if (event.key !== "Escape" || isComposing(event) || event.defaultPrevented || document.querySelector("dialog[open], :popover-open")) return;
     if (isRunning()) stop();
     $("question").focus();
   });

@@ -1,7 +1,7 @@
 // A question or an answer, changed in its place. The conversation goes on from there, and the earlier version stays.
 
 import { thumbnails } from "../images/thumbnails.js";
-import { $, element } from "../page/dom.js";
+import { $, element, isComposing } from "../page/dom.js";
 import { chips } from "./documents.js";
 import { ask, editAnswer } from "./session.js";
 
@@ -25,8 +25,8 @@ export function edit(turn, body, tools, message) {
     $("question").focus();
   });
   area.addEventListener("keydown", event => {
-    if (isQuestion && event.key === "Enter" && !event.shiftKey && !event.isComposing) { event.preventDefault(); form.requestSubmit(); }
-    if (event.key === "Escape") { event.stopPropagation(); close(); }
+    if (isQuestion && event.key === "Enter" && !event.shiftKey && !isComposing(event)) { event.preventDefault(); form.requestSubmit(); }
+    if (event.key === "Escape" && !isComposing(event)) { event.stopPropagation(); close(); }
   });
   body.hidden = tools.hidden = true;
   turn.append(form);

@@ -5,7 +5,7 @@ import { search } from "../conversations/search.js";
 import { list, listUnsaved, load, onChange, remove, rename, save } from "../conversations/store.js";
 import { exportChats, importChats } from "../conversations/transfer.js";
 import { fill, keep } from "../governance/render.js";
-import { $, element, iconButton, set } from "../page/dom.js";
+import { $, element, iconButton, isComposing, set } from "../page/dom.js";
 import { onSearch } from "../page/pager.js";
 import { conversation, on, open, startNew } from "./session.js";
 
@@ -83,7 +83,7 @@ function askTitle(line, id, title) {
   field.select();
 
   function press(event) {
-    if (event.isComposing || (event.key !== "Enter" && event.key !== "Escape")) return;
+    if (isComposing(event) || (event.key !== "Enter" && event.key !== "Escape")) return;
     event.preventDefault();
     end(event.key === "Enter");
     line.firstChild.focus();

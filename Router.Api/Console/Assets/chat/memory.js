@@ -1,7 +1,7 @@
 // A correction that the mesh remembers, and the memories that an answer used.
 
 import { call, post } from "../page/client.js";
-import { announce, element } from "../page/dom.js";
+import { announce, element, isComposing } from "../page/dom.js";
 
 export const memoriesOf = ({ memories }) => Array.isArray(memories)
   ? memories.map(memory => lineOf(`Used ${memory.shared ? "a shared" : "your"} memory: ${memory.correction}`, memory.shared ? null : memory.id)) : [];
@@ -41,8 +41,8 @@ export function correctButton(message, question, notes) {
     }
 
     function press(event) {
-      if (event.target === right && event.key === "Enter" && !event.shiftKey && !event.isComposing) { event.preventDefault(); form.requestSubmit(); }
-      if (event.key === "Escape") { event.stopPropagation(); close(); }
+      if (event.target === right && event.key === "Enter" && !event.shiftKey && !isComposing(event)) { event.preventDefault(); form.requestSubmit(); }
+      if (event.key === "Escape" && !isComposing(event)) { event.stopPropagation(); close(); }
     }
 
     function close() {

@@ -3,7 +3,7 @@
 import { attempt } from "../governance/act.js";
 import { failureLine, hint } from "../learning/parts.js";
 import { call, post } from "../page/client.js";
-import { element } from "../page/dom.js";
+import { element, isComposing } from "../page/dom.js";
 
 /** One that is already gone counts as deleted. */
 export const remove = id => call(`/mesh/memories/${encodeURIComponent(id)}`, { method: "DELETE" })
@@ -18,7 +18,7 @@ export function memoryForm(saved, old = null, cancel = null) {
     element("label", {}, "When someone asks", question), element("label", {}, "What the mesh should know", correction),
     old?.shared ? hint("A changed memory is no longer shared.") : null, failure,
     element("div", { className: "row" }, button, old && element("button", { type: "button", textContent: "Cancel", onclick: cancel })));
-  form.addEventListener("keydown", event => { if (event.key === "Escape") cancel?.(); });
+  form.addEventListener("keydown", event => { if (event.key === "Escape" && !isComposing(event)) cancel?.(); });
   form.addEventListener("submit", event => {
     event.preventDefault();
     if (question.value === old?.question && correction.value === old.correction) cancel();

@@ -2,6 +2,9 @@
 
 export const $ = id => document.getElementById(id);
 
+/** The key belongs to an input method. Safari ends the composition before the Enter that confirms a word, and then only the key code tells. */
+export const isComposing = event => event.isComposing || event.keyCode === 229;
+
 export function element(tag, properties = {}, ...children) {
   const made = document.createElement(tag);
   for (const [name, value] of Object.entries(properties)) {
