@@ -56,6 +56,37 @@ public sealed class ComparisonTests
     public void An_exact_difference_vetoes_in_any_script(string veto, string one, string other) =>
         Assert.Equal((veto, veto), (VetoOf(new(one), new(other)), VetoOf(new(other), new(one))));
 
+    [Theory]
+    [InlineData("Who reports to Ann?", "Who does Ann report to?"), InlineData("Who reports to Ann?", "To whom does Ann report?")]
+    [InlineData("Who manages the sales team?", "Whom does the sales team manage?"), InlineData("Who reports to me?", "Who do I report to?")]
+    [InlineData("Who is reporting to Ann Lee?", "Who is Ann Lee reporting to?"), InlineData("Who taught Ann?", "Who did Ann teach?")]
+    [InlineData("Who manages Ann?", "Who is managed by Ann?"), InlineData("Who is managed by Ann?", "Who is Ann managed by?")]
+    [InlineData("Who does Ann manage?", "By whom is Ann managed?"), InlineData("Did Ann hire Bob?", "Was Ann hired by Bob?")]
+    [InlineData("Which services depend on billing?", "Which services does billing depend on?"), InlineData("What causes rust?", "What does rust cause?")]
+    [InlineData("Who is Ann's manager?", "Who does Ann manage?"), InlineData("Who is my manager?", "Who do I manage?")]
+    [InlineData("Who is the boss of Ann?", "Who is Ann the boss of?"), InlineData("Who is Ann's boss?", "Whose boss is Ann?")]
+    [InlineData("Who is responsible for Ann?", "Who is Ann responsible for?"), InlineData("Who owes Ann money?", "Who does Ann owe money to?")]
+    [InlineData("Who can stand in for Ann?", "Who can Ann stand in for?"), InlineData("Who reports to Ann's deputy?", "Who does Ann's deputy report to?")]
+    [InlineData("Wer vertritt Anna?", "Wen vertritt Anna?"), InlineData("Wer berichtet an Anna?", "An wen berichtet Anna?")]
+    [InlineData("¿Quién llama a Ana?", "¿A quién llama Ana?"), InlineData("Кто помогает Анне?", "Кому помогает Анна?")]
+    public async Task The_reverse_question_is_vetoed_before_any_model_is_asked(string one, string other)
+    {
+        Assert.Equal((true, true), (Roles.Differ(new(one), new(other)), Roles.Differ(new(other), new(one))));
+        Assert.False(await FindsAsync($"{one}|Bo and Cy.", other));
+    }
+
+    [Theory]
+    [InlineData("Who manages Ann?", "Who is Ann managed by?"), InlineData("Who manages Ann?", "By whom is Ann managed?")]
+    [InlineData("Who does Ann manage?", "Who is managed by Ann?"), InlineData("Did Ann hire Bob?", "Was Bob hired by Ann?")]
+    [InlineData("Who does Ann report to?", "To whom does Ann report?"), InlineData("Who manages Ann?", "Who is the manager of Ann?")]
+    [InlineData("Who manages Ann?", "Who is Ann's manager?"), InlineData("Who is Ann's boss?", "Who is the boss of Ann?")]
+    [InlineData("Who works with Ann?", "Who does Ann work with?"), InlineData("Who is married to Ann?", "Who is Ann married to?")]
+    [InlineData("Which team owns billing?", "Which team is billing owned by?"), InlineData("Which port does billing use?", "Which port is used by billing?")]
+    [InlineData("What does the lamp cost?", "What is the cost of the lamp?"), InlineData("Who manages Ann in Ulm?", "Who is Ann managed by in Ulm?")]
+    [InlineData("Wer arbeitet mit Anna?", "Mit wem arbeitet Anna?"), InlineData("Who wrote Dune?", "Who was Dune written by?")]
+    public void Another_order_with_the_same_roles_is_not_vetoed(string one, string other) =>
+        Assert.Equal(("None", "None"), (VetoOf(new(one), new(other)), VetoOf(new(other), new(one))));
+
     private static string VetoOf(Wording known, Wording asked) => $"{Vetoes.Of(known, asked, new(known, new(""), asked))}";
 
     private static async Task<bool> FindsAsync(string memory, string asked)
