@@ -33,8 +33,9 @@ public sealed record Trial(Remedy Remedy, Baseline Baseline)
     /// <param name="isLast">The time is up, so it judges what there is.</param>
     internal Measurement? Judge(IReadOnlyList<RequestRecord> later, bool isLast)
     {
-        var pairs = Settled(later).Where(r => Baseline.IsAnswered(r) && Baseline.SecondsOf(r) is not null)
-            .Select(r => (Before: Baseline.SecondsOf(r)!.Value, After: r.Seconds)).ToArray();
+        var settled = Settled(later).Where(Baseline.IsAnswered).ToHashSet();
+        var pairs = later.Zip(Baseline.SecondsOf(later)).Where(one => one.Second is not null && settled.Contains(one.First))
+            .Select(one => (Before: one.Second!.Value, After: one.First.Seconds)).ToArray();
         var failures = later.Count(Baseline.IsFailure);
         var all = failures + later.Count(Baseline.IsAnswered);
         var failsMore = failures > Math.Ceiling((double)all * Baseline.Failures / Math.Max(1, Baseline.Requests));

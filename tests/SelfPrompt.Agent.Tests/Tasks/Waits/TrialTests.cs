@@ -68,6 +68,51 @@ public sealed class TrialTests
         Assert.False((Of() with { Baseline = Baseline.Of(earlier) }).Judge(Many(10, 10), isLast: false)!.IsKept);
     }
 
+    [Theory, InlineData(1, 0), InlineData(4, 0.5), InlineData(20, 0.1), InlineData(20, 1)]
+    public void Quieter_traffic_at_the_same_speed_is_no_gain(int slots, double crowding)
+    {
+        var trial = Of(30) with { Baseline = Baseline.Of(Burst(20, slots, crowding)) };
+        RequestRecord[] backToBack = [.. Many(30, 0).Select((r, i) => r with { At = Sightings.From.AddSeconds(2.01 * i) })];
+        Assert.All([Many(30, 0), backToBack], later => Assert.InRange(trial.Judge(later, isLast: false)!.Effect!.Gain, -2, 1e-6));
+        Assert.False(trial.Judge(Many(30, 0), isLast: false)!.IsKept);
+    }
+
+    [Theory, InlineData(8, 1, 0), InlineData(40, 1, 0), InlineData(8, 40, 0.5), InlineData(40, 40, 0.5)]
+    public void Another_burst_on_the_same_layout_is_no_gain(int count, int slots, double crowding) => Assert.False(
+        (Of(5) with { Baseline = Baseline.Of(Burst(20, slots, crowding)) }).Judge(Burst(count, slots, crowding), isLast: false)!.IsKept);
+
+    [Theory, InlineData(20, 10), InlineData(60, 30)]
+    public void A_second_slot_is_credited_with_what_it_saves_the_later_burst(int count, double gain)
+    {
+        var measured = (Of() with { Baseline = Baseline.Of(Burst(20, 1, 0)) }).Judge(Burst(count, 2, 0), isLast: false)!;
+        Assert.Equal((true, gain), (measured.IsKept, Math.Round(measured.Effect!.Gain, 6)));
+    }
+
+    [Theory, InlineData(10, false), InlineData(60, true)]
+    public void A_longer_keep_alive_gains_only_after_pauses_that_outlasted_the_old_one(int secondsApart, bool isKept)
+    {
+        var trial = Of() with { Baseline = Baseline.Of([.. Many(10, 0).Select(r => Reloaded(r, LoadReason.Expired))]) };
+        RequestRecord[] later = [.. Many(10, 0).Select((r, i) => r with { At = Sightings.From.AddSeconds(secondsApart * i) })];
+        Assert.Equal(isKept, trial.Judge(later, isLast: false)!.IsKept);
+    }
+
+    [Theory, InlineData(false), InlineData(true)]
+    public void Parting_two_models_gains_only_while_both_are_asked(bool areBothAsked)
+    {
+        var trial = Of() with { Baseline = Baseline.Of([.. InTurn().Select(r => Reloaded(r, LoadReason.Evicted))]) };
+        Assert.Equal(areBothAsked, trial.Judge(areBothAsked ? InTurn() : Many(10, 0), isLast: false)!.IsKept);
+
+        static RequestRecord[] InTurn() =>
+            [.. Many(10, 0).Select((r, i) => i % 2 == 0 ? r : r with { Model = "mail", Replicas = [new("mail", "mail", "old")] })];
+    }
+
+    [Fact]
+    public void A_trial_that_format_20_stored_is_judged_by_its_rates()
+    {
+        var stored = """{"Rates":[{"Model":"chat","Wait":10,"Read":0.01,"Write":0.01}],"Requests":10,"Failures":0,"Machines":{}}""";
+        Assert.Equal(10, (Of() with { Baseline = JsonSerializer.Deserialize<Baseline>(stored)! }).Judge(Many(10, 0), isLast: false)!.Effect!.Gain, 6);
+    }
+
     [Theory, InlineData("context_length_exceeded", 10, false), InlineData("context_length_exceeded", 0, false), InlineData("mesh_halted", 10, true)]
     public void More_refusals_break_the_promise(string error, int answered, bool isKept) => Assert.Equal(isKept, Of().Judge(
         [.. Many(answered, 0), .. Many(10, 0).Select(r => r with { Outcome = RequestOutcome.Refused, Error = error })], isLast: false)!.IsKept);
@@ -87,6 +132,20 @@ public sealed class TrialTests
         var cure = new Cure(text) { Change = new(move, "", ["old", "new"], ["chat"], new(replayed, 12, 2, 9, 11)) };
         return new(Remedy.Of(new("queue", CauseKind.Queue, text, 100, 10, 10, cure))!, Baseline.Of(Many(10, 10)));
     }
+
+    /// <summary>All arrive at once, and each takes 2 s alone.</summary>
+    /// <param name="crowding">What each further request in a batch adds to that, as a share.</param>
+    private static RequestRecord[] Burst(int count, int slots, double crowding)
+    {
+        var pace = 1 + crowding * (Math.Min(count, slots) - 1);
+        return [.. Many(count, 0).Select((r, i) => r with { At = Sightings.From, QueueSeconds = i / slots * 2 * pace, ReadSeconds = pace, WriteSeconds = pace })];
+    }
+
+    private static RequestRecord Reloaded(RequestRecord request, LoadReason reason) => request with
+    {
+        LoadSeconds = 10,
+        Replicas = [request.Replicas[0] with { Load = reason, EvictedBy = request.Model == "chat" ? "mail" : "chat" }],
+    };
 
     private static RequestRecord[] Many(int count, double queue, int tokens = 100) =>
     [
