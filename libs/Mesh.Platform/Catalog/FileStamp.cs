@@ -1,11 +1,12 @@
 using System.Security.Cryptography;
 using System.Text;
 using Mesh.Contracts.Experts;
+using Mesh.Platform.Files;
 
 namespace Mesh.Platform.Catalog;
 
 /// <summary>Tells a model's file from one that has taken its place.</summary>
-/// <param name="Id">Hex digits that change with the path, size or date of any part.</param>
+/// <param name="Id">Hex digits that change with the <see cref="FileVersion"/> of any part.</param>
 public readonly record struct FileStamp(string Id, DateTimeOffset Modified)
 {
     /// <summary>A missing file has a stamp too.</summary>
@@ -21,25 +22,8 @@ public readonly record struct FileStamp(string Id, DateTimeOffset Modified)
 
     private static FileStamp Of(string path, IEnumerable<string> files)
     {
-        FileInfo[] parts = [.. files.Select(Target)];
-        var facts = string.Join('\n', parts.Select(part => $"{part.FullName} {(part.Exists ? part.Length : -1)} {DateOf(part).Ticks}").Prepend(path));
-        return new(Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(facts)).AsSpan(0, 16)), parts.Max(DateOf));
-    }
-
-    /// <summary>Asking for the date of a file that may not be read throws.</summary>
-    private static DateTime DateOf(FileInfo file) => file.Exists ? file.LastWriteTimeUtc : DateTime.FromFileTimeUtc(0);
-
-    /// <summary>The hub's cache is made of links.</summary>
-    private static FileInfo Target(string path)
-    {
-        var file = new FileInfo(path);
-        try
-        {
-            return file.LinkTarget is null ? file : file.ResolveLinkTarget(returnFinalTarget: true) as FileInfo ?? file;
-        }
-        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
-        {
-            return file;
-        }
+        FileVersion[] parts = [.. files.Select(FileVersion.Of)];
+        var facts = string.Join('\n', parts.Select(part => $"{part.RealPath} {part.Facts}").Prepend(path));
+        return new(Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(facts)).AsSpan(0, 16)), parts.Max(part => part.Modified));
     }
 }

@@ -1,4 +1,5 @@
 using System.Text;
+using Mesh.Platform.Files;
 
 namespace Mesh.Platform.Catalog;
 
@@ -15,7 +16,7 @@ internal static class GgufKeys
         try
         {
             // A pipe has no length, and opening it would wait.
-            if (new FileInfo(ModelFolder.RealPath(path)) is not { Exists: true, Length: > 0 and var size })
+            if (new FileInfo(Links.RealPath(path)) is not { Exists: true, Length: > 0 and var size })
                 return false;
             using var reader = new BinaryReader(new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete, BufferBytes));
             return Lacks(reader, Encoding.UTF8.GetBytes(key), (ulong)size);

@@ -1,3 +1,5 @@
+using Mesh.Platform.Files;
+
 namespace Mesh.Platform.Catalog;
 
 /// <summary>Finds the file of Gemma 4's draft head. A wrong head changes no answer, so the choice is less strict than that of a projector.</summary>
@@ -27,7 +29,7 @@ public static class HeadFiles
     {
         var files = new[] { folder, Path.Combine(folder, Folder) }.Where(Directory.Exists)
             .SelectMany(place => Directory.EnumerateFiles(place, $"{Word}*", AnyCase).Take(MaxFiles));
-        string[] heads = [.. Ranked(model, files).Where(path => !ModelFolder.IsBeingDownloaded(path, new(ModelFolder.RealPath(path))))];
+        string[] heads = [.. Ranked(model, files).Where(path => !ModelFolder.IsBeingDownloaded(path, new(Links.RealPath(path))))];
         if (heads.Length == 0 || HeaderOf(model) is not { Kind: ModelArchitecture, Width: var width })
             return null;
         // A namesake that does not fit is taken last, so that the log says what is wrong with it.
@@ -50,5 +52,5 @@ public static class HeadFiles
 
     private static string ModelOf(string head) => ProjectorChoice.NameOf(Path.GetFileName(head)[Word.Length..]);
 
-    private static PairingFacts HeaderOf(string path) => ModelFiles.PairingOf(new(ModelFolder.RealPath(path)));
+    private static PairingFacts HeaderOf(string path) => ModelFiles.PairingOf(new(Links.RealPath(path)));
 }

@@ -57,7 +57,7 @@ public sealed class LiveCatalogue(string models, string baseDirectory, TimeProvi
     private WatchedFolder[] FoldersOf(Catalogue catalogue)
     {
         string[] files = [.. catalogue.Experts.SelectMany(FileStamp.FilesOf).Concat(Paths.Where(path => !Directory.Exists(path)))];
-        _files = [.. files, .. files.Select(ModelFolder.RealPath)];
+        _files = [.. files, .. files.Select(Links.RealPath)];
         var parents = _files.Select(Path.GetDirectoryName).OfType<string>().ToHashSet();
         // Only a folder without models of its own is searched further.
         string[] deep = [.. _entries.Where(ModelName.IsOfStore).SelectMany(entry => ModelStores.FoldersOf(entry, baseDirectory, _variable))

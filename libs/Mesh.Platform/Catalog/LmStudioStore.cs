@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Mesh.Platform.Files;
 
 namespace Mesh.Platform.Catalog;
 
@@ -35,7 +36,7 @@ internal sealed partial class LmStudioStore(Func<string, string?> variable) : Mo
         var keys = KeysOf(_homes.GetValueOrDefault(folder) ?? Path.Combine(folder, ".."));
         Download[] files = [.. ModelFolder.FilesBelow(folder).Select(path => new Download(path, Path.GetRelativePath(folder, path).Replace(Path.DirectorySeparatorChar, '/')))];
         var (repositories, namesakes) = (files.ToLookup(file => file.Repository), files.ToLookup(file => file.Key));
-        return files.Select(file => new StoredModel(NamesOf(file), file.Path, [], ModelFolder.RealPath(file.Path))).Concat(OtherFormats(folder, repositories))
+        return files.Select(file => new StoredModel(NamesOf(file), file.Path, [], Links.RealPath(file.Path))).Concat(OtherFormats(folder, repositories))
             .OrderBy(model => model.Names[0], StringComparer.OrdinalIgnoreCase).ThenBy(model => model.Path, StringComparer.Ordinal);
 
         string[] NamesOf(Download file)
@@ -100,7 +101,7 @@ internal sealed partial class LmStudioStore(Func<string, string?> variable) : Mo
         public string Key { get; }
         public string Quantization { get; }
 
-        public bool Embeds => Key.Contains("embed", StringComparison.Ordinal) || ModelFiles.SaysItIsEncoder(new(ModelFolder.RealPath(Path)));
+        public bool Embeds => Key.Contains("embed", StringComparison.Ordinal) || ModelFiles.SaysItIsEncoder(new(Links.RealPath(Path)));
     }
 
     private sealed record Settings(string? DownloadsFolder);

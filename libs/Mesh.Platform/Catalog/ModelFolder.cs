@@ -1,4 +1,5 @@
 using Mesh.Contracts.Experts;
+using Mesh.Platform.Files;
 
 namespace Mesh.Platform.Catalog;
 
@@ -8,7 +9,6 @@ internal sealed class ModelFolder
     private const int MaxDepth = 8;
     private const int MaxEntries = 100_000;
     private const int MaxModelsBelow = 1024;
-    private const int MaxLinks = 40;
     private const string Snapshots = "snapshots", CachePrefix = "models--";
     private static readonly EnumerationOptions Everything = new() { AttributesToSkip = FileAttributes.None, IgnoreInaccessible = true };
 
@@ -64,7 +64,7 @@ internal sealed class ModelFolder
         for (var depth = 0; depth <= MaxDepth; depth++)
         {
             var next = new List<string>();
-            foreach (var folder in level.Where(f => _seen.Add(RealPath(f))))
+            foreach (var folder in level.Where(f => _seen.Add(Links.RealPath(f))))
             {
                 var entries = EntriesOf(folder);
                 next.AddRange(MainFirst(folder, entries.OfType<DirectoryInfo>()));
@@ -95,12 +95,12 @@ internal sealed class ModelFolder
     }
 
     private IEnumerable<string> ModelsOf(IEnumerable<string> files) => files.Where(f => ModelFiles.HasModelName(Relative(f))).Select(SplitFile.First).Distinct()
-        .Where(f => new FileInfo(RealPath(f)) is var real && !IsBeingDownloaded(f, real) && !ModelFiles.SaysItIsNoModel(real)).Order(StringComparer.Ordinal);
+        .Where(f => new FileInfo(Links.RealPath(f)) is var real && !IsBeingDownloaded(f, real) && !ModelFiles.SaysItIsNoModel(real)).Order(StringComparer.Ordinal);
 
     /// <summary>aria2 writes into the file itself and keeps a note beside it. Firefox holds the name with an empty file.</summary>
     public static bool IsBeingDownloaded(string path, FileInfo real) => File.Exists(path + ".aria2") || (real is { Exists: true, Length: 0 } && File.Exists(path + ".part"));
 
-    private static bool IsComplete(string model) => SplitFile.All(model).All(part => File.Exists(RealPath(part)));
+    private static bool IsComplete(string model) => SplitFile.All(model).All(part => File.Exists(Links.RealPath(part)));
 
     /// <summary>Neither another link to a model that was found, nor another version of one in the hub's cache.</summary>
     private bool IsNew(string model)
@@ -108,7 +108,7 @@ internal sealed class ModelFolder
         var steps = model.Split(Path.DirectorySeparatorChar);
         var at = Array.LastIndexOf(steps, Snapshots);
         var isCached = at > 0 && at < steps.Length - 2 && steps[at - 1].StartsWith(CachePrefix, StringComparison.Ordinal);
-        return (!isCached || _seen.Add(string.Join('\0', steps.Where((_, i) => i != at + 1)))) && _seen.Add(RealPath(model));
+        return (!isCached || _seen.Add(string.Join('\0', steps.Where((_, i) => i != at + 1)))) && _seen.Add(Links.RealPath(model));
     }
 
     /// <summary>Files of one name are told apart by the first folder in which their paths differ, such as the publisher's. A number would depend on their order.</summary>
@@ -127,20 +127,4 @@ internal sealed class ModelFolder
     }
 
     private string Relative(string path) => Path.GetRelativePath(_root, path).Replace(Path.DirectorySeparatorChar, '/');
-
-    /// <summary>With every link followed. A loop of links gives a path where nothing is.</summary>
-    public static string RealPath(string path)
-    {
-        var links = 0;
-        return Follow(path);
-
-        string Follow(string full)
-        {
-            if (Path.GetDirectoryName(Path.TrimEndingDirectorySeparator(full)) is not { } parent)
-                return full;
-            var folder = Follow(parent);
-            var here = Path.Combine(folder, Path.GetFileName(Path.TrimEndingDirectorySeparator(full)));
-            return new FileInfo(here).LinkTarget is not { } target ? here : ++links > MaxLinks ? Path.Combine(here, "loop") : Follow(Path.GetFullPath(target, folder));
-        }
-    }
 }

@@ -52,7 +52,7 @@ internal abstract class ModelStore(Func<string, string?> variable)
         try
         {
             // A pipe has no length, and opening it would wait.
-            return new FileInfo(ModelFolder.RealPath(path)) is { Exists: true, Length: > 0 } ? TextFile.Read(path, most) : null;
+            return new FileInfo(Links.RealPath(path)) is { Exists: true, Length: > 0 } ? TextFile.Read(path, most) : null;
         }
         catch (Exception fault) when (fault is IOException or UnauthorizedAccessException or InvalidDataException)
         {

@@ -72,7 +72,7 @@ internal sealed partial class OllamaManifest
         layer?.Digest is { } digest && OllamaStore.Digest().IsMatch(digest) ? Path.Combine(_folder, "blobs", digest.Replace(':', '-')) : null;
 
     private string FileOf(Layer layer) => PathOf(layer) is not { } file ? throw new InvalidDataException("its manifest has an invalid digest. Pull it again.")
-        : File.Exists(ModelFolder.RealPath(file)) ? file : throw new InvalidDataException($"its file '{file}' is missing. Pull it again.");
+        : File.Exists(Links.RealPath(file)) ? file : throw new InvalidDataException($"its file '{file}' is missing. Pull it again.");
 
     /// <summary>For a layer that changes no answer.</summary>
     private byte[] Optional(Layer? layer) => (PathOf(layer) is { } file ? BytesOf(file) : null) ?? [];
@@ -90,7 +90,7 @@ internal sealed partial class OllamaManifest
         try
         {
             // A pipe has no length, and opening it would wait.
-            return new FileInfo(ModelFolder.RealPath(path)).Length > 0 ? TextFile.ReadBytes(path, TextFile.MostBytes) : [];
+            return new FileInfo(Links.RealPath(path)).Length > 0 ? TextFile.ReadBytes(path, TextFile.MostBytes) : [];
         }
         catch (Exception fault) when (fault is IOException or UnauthorizedAccessException or InvalidDataException)
         {

@@ -1,4 +1,5 @@
 using Mesh.Contracts.Experts;
+using Mesh.Platform.Files;
 
 namespace Mesh.Platform.Catalog;
 
@@ -12,7 +13,7 @@ public static class ProjectorFiles
     public static string? Of(string model) => Search(model, path => OllamaStore.ProjectorOf(path) ?? Beside(path));
 
     /// <summary>Whether its header says so.</summary>
-    public static bool IsProjector(string path) => ModelFiles.SaysItIsProjector(new(ModelFolder.RealPath(path)));
+    public static bool IsProjector(string path) => ModelFiles.SaysItIsProjector(new(Links.RealPath(path)));
 
     /// <summary>The one that it names, or else the one beside its model. A catalogue names Ollama's, so no manifest is read.</summary>
     public static string? Of(ExpertSpec spec) => spec.ProjectorPath ?? Search(spec.ModelPath, Beside);
@@ -30,7 +31,7 @@ public static class ProjectorFiles
                     return found;
                 if (new FileInfo(model).LinkTarget is not { } target)
                     break;
-                model = Path.GetFullPath(target, ModelFolder.RealPath(Path.GetDirectoryName(model)!));
+                model = Path.GetFullPath(target, Links.RealPath(Path.GetDirectoryName(model)!));
             }
         }
         catch (Exception fault) when (fault is IOException or UnauthorizedAccessException or CatalogException)
@@ -51,17 +52,17 @@ public static class ProjectorFiles
     }
 
     private static string? In(string folder, string model) => ProjectorsIn(folder) is { Length: > 0 } projectors
-        ? ProjectorChoice.Choose(model, projectors, ModelsIn(folder), path => ModelFiles.PairingOf(new(ModelFolder.RealPath(path))))
+        ? ProjectorChoice.Choose(model, projectors, ModelsIn(folder), path => ModelFiles.PairingOf(new(Links.RealPath(path))))
         : null;
 
     private static string[] ProjectorsIn(string folder) => [.. Directory.EnumerateFiles(folder, "*mmproj*", AnyCase).Take(MaxFiles)
-        .Where(path => ProjectorChoice.HasProjectorName(Path.GetFileName(path)) && !ModelFolder.IsBeingDownloaded(path, new(ModelFolder.RealPath(path))))];
+        .Where(path => ProjectorChoice.HasProjectorName(Path.GetFileName(path)) && !ModelFolder.IsBeingDownloaded(path, new(Links.RealPath(path))))];
 
     /// <summary>An iterator, because a listing opens its folder at once, even if nobody reads it.</summary>
     private static IEnumerable<string> ModelsIn(string folder)
     {
         foreach (var path in Directory.EnumerateFiles(folder, "*.gguf", AnyCase).Take(MaxFiles))
-            if (ModelFiles.HasModelName(Path.GetFileName(path)) && SplitFile.First(path) == path && !ModelFiles.SaysItIsNoModel(new(ModelFolder.RealPath(path))))
+            if (ModelFiles.HasModelName(Path.GetFileName(path)) && SplitFile.First(path) == path && !ModelFiles.SaysItIsNoModel(new(Links.RealPath(path))))
                 yield return path;
     }
 }

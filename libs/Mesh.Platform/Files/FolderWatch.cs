@@ -5,9 +5,9 @@ internal readonly record struct WatchedFolder(string Path, bool IsDeep);
 
 /// <summary>
 /// Tells when files in some folders have changed and are no longer being written. The operating system reports that. A network share reports nothing, and
-/// a folder that is missing cannot be watched, so the dates of a bounded number of folders are compared as well. For one caller at a time.
+/// a folder that is missing cannot be watched, so the versions of a bounded number of folders are compared as well. For one caller at a time.
 /// </summary>
-/// <param name="matters">Whether a file is of interest. A folder that comes or goes always is.</param>
+/// <param name="matters">Whether a file is of interest. A folder that comes or goes always is, and so is a new link.</param>
 internal sealed class FolderWatch(Func<string, bool> matters, TimeProvider time) : IDisposable
 {
     /// <summary>A file counts as written when it has not changed for this long.</summary>
@@ -27,11 +27,11 @@ internal sealed class FolderWatch(Func<string, bool> matters, TimeProvider time)
     /// <summary>Paths with the timestamp of their last event.</summary>
     private readonly Dictionary<string, long> _busy = [];
 
-    private volatile Dictionary<string, DateTime> _dates = [];
+    private volatile Dictionary<string, FileVersion> _versions = [];
     private TaskCompletionSource _event = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Watches these from now on. Call it before reading them, so that no change is missed.</summary>
-    /// <param name="files">Their dates are compared too, because writing a file leaves its folder's date alone.</param>
+    /// <param name="files">They are compared too, because writing a file leaves its folder's version alone.</param>
     public void Watch(IReadOnlyCollection<WatchedFolder> folders, IEnumerable<string> files)
     {
         foreach (var folder in _watchers.Keys.Except(folders).ToArray())
@@ -39,7 +39,7 @@ internal sealed class FolderWatch(Func<string, bool> matters, TimeProvider time)
                 watcher?.Dispose();
         foreach (var folder in folders.Where(folder => !_watchers.ContainsKey(folder)))
             _watchers[folder] = _watchers.Values.Count(watcher => watcher is not null) < MaxWatchers ? Start(folder) : null;
-        _dates = files.Concat(LevelByLevel(folders)).Distinct().Take(MaxPolled).ToDictionary(path => path, DateOf);
+        _versions = files.Concat(LevelByLevel(folders)).Distinct().Take(MaxPolled).ToDictionary(path => path, FileVersion.Of);
     }
 
     public bool IsBeingWritten(string path)
@@ -66,7 +66,7 @@ internal sealed class FolderWatch(Func<string, bool> matters, TimeProvider time)
             await (next?.WaitAsync(PollInterval, time, cancellationToken) ?? Task.Delay(QuietTime / 2, time, cancellationToken))
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             cancellationToken.ThrowIfCancellationRequested();
-            if (next is { IsCompleted: false } && _dates.Any(known => DateOf(known.Key) != known.Value))
+            if (next is { IsCompleted: false } && _versions.Any(known => FileVersion.Of(known.Key) != known.Value))
             {
                 // A watcher stays with the folder that it was started on, also when another has taken its place.
                 Dispose();
@@ -103,7 +103,9 @@ internal sealed class FolderWatch(Func<string, bool> matters, TimeProvider time)
             return null;
         }
 
-        void NoteName(string path) => Note(path, matters(path) || (folder.IsDeep && (_dates.ContainsKey(path) || Directory.Exists(path))));
+        // Kubernetes updates all files of a volume by replacing one link that they lead through.
+        void NoteName(string path) => Note(path, matters(path) || (folder.IsDeep && (_versions.ContainsKey(path) || Directory.Exists(path)))
+            || BestEffort.Try(() => new FileInfo(path).LinkTarget) is not null);
     }
 
     private void Note(string path, bool counts)
@@ -140,19 +142,6 @@ internal sealed class FolderWatch(Func<string, bool> matters, TimeProvider time)
         catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
         {
             return [];
-        }
-    }
-
-    /// <summary>Of what a link leads to. What is missing has a date too.</summary>
-    private static DateTime DateOf(string path)
-    {
-        try
-        {
-            return (new FileInfo(path) is { LinkTarget: not null } link ? link.ResolveLinkTarget(returnFinalTarget: true)! : new FileInfo(path)).LastWriteTimeUtc;
-        }
-        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
-        {
-            return default;
         }
     }
 }

@@ -24,6 +24,9 @@ public sealed class ApiKeyFile(string path)
 
     public string FilePath { get; } = Path.GetFullPath(path);
 
+    /// <summary>A change goes here. If it replaced a link, a router that reads the file by another path would keep a revoked key.</summary>
+    private string RealPath => Links.RealPath(FilePath);
+
     public static string HashOf(string key) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(key)));
 
     /// <summary>Whether a key that is made here can have this name: 1 to 64 of letters, digits, '.', '_', '-' and '@'.</summary>
@@ -114,19 +117,20 @@ public sealed class ApiKeyFile(string path)
 
     private FileStream Lock()
     {
-        Directory.CreateDirectory(Path.GetDirectoryName(FilePath)!);
-        return new(FilePath + ".lock", FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None, 1, FileOptions.DeleteOnClose);
+        Directory.CreateDirectory(Path.GetDirectoryName(RealPath)!);
+        return new(RealPath + ".lock", FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None, 1, FileOptions.DeleteOnClose);
     }
 
     private void Replace(string[] lines)
     {
-        var next = FilePath + ".new";
+        var real = RealPath;
+        var next = real + ".new";
         File.Delete(next);
         using (var stream = OwnerOnly.CreateFile(next))
         {
             stream.Write(Encoding.UTF8.GetBytes(string.Concat(lines.Select(l => l + "\n"))));
             stream.Flush(flushToDisk: true);
         }
-        File.Move(next, FilePath, overwrite: true);
+        File.Move(next, real, overwrite: true);
     }
 }

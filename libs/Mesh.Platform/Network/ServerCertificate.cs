@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Mesh.Contracts.Settings;
+using Mesh.Platform.Files;
 
 namespace Mesh.Platform.Network;
 
@@ -16,7 +17,7 @@ public sealed class ServerCertificate
     private readonly string _file;
     private readonly string? _keyFile, _password;
     private readonly TimeProvider _time;
-    private (DateTime, DateTime) _written;
+    private (FileVersion, FileVersion) _versions;
 
     /// <param name="keyFile">Null: the key is in the same file, or beside it with the extension <c>.key</c>.</param>
     /// <param name="password">Of a PFX file or an encrypted key.</param>
@@ -24,7 +25,7 @@ public sealed class ServerCertificate
     public ServerCertificate(string file, string? keyFile, string? password, TimeProvider time)
     {
         (_file, _keyFile, _password, _time) = (file, keyFile, password, time);
-        _written = (WrittenAt(_file), WrittenAt(KeyFile));
+        _versions = (FileVersion.Of(_file), FileVersion.Of(KeyFile));
         Context = Load();
     }
 
@@ -38,10 +39,10 @@ public sealed class ServerCertificate
     {
         lock (_gate)
         {
-            var written = (WrittenAt(_file), WrittenAt(KeyFile));
-            if (written == _written)
+            var versions = (FileVersion.Of(_file), FileVersion.Of(KeyFile));
+            if (versions == _versions)
                 return;
-            _written = written;
+            _versions = versions;
             Context = Load();
         }
     }
@@ -117,19 +118,6 @@ public sealed class ServerCertificate
         catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
         {
             throw new SettingException($"Cannot read {file}: {fault.Message}", fault);
-        }
-    }
-
-    /// <summary>Of a link's target: certbot and Kubernetes keep certificates behind links.</summary>
-    private static DateTime WrittenAt(string file)
-    {
-        try
-        {
-            return File.Exists(file) ? (File.ResolveLinkTarget(file, returnFinalTarget: true) ?? new FileInfo(file)).LastWriteTimeUtc : default;
-        }
-        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
-        {
-            return default;
         }
     }
 }

@@ -5,7 +5,7 @@ using Mesh.Platform.Files;
 
 namespace Mesh.Runner.Experts;
 
-/// <summary>SHA-256 of model files. Each is read once, in the background, as long as its path, size and date stay the same.</summary>
+/// <summary>SHA-256 of model files. Each is read once, in the background, as long as its <see cref="FileVersion"/> stays the same.</summary>
 /// <param name="folder">Keeps the hashes for the next start; null: they are not kept.</param>
 public sealed class FileHashes(string? folder)
 {
@@ -42,13 +42,8 @@ public sealed class FileHashes(string? folder)
         Keep(key, hash);
     }
 
-    /// <summary>The hub's cache is made of links, whose own size and date say nothing.</summary>
-    private static (string Path, string Stamp) KeyOf(string path)
-    {
-        var file = new FileInfo(path);
-        file = file.LinkTarget is null ? file : (FileInfo)file.ResolveLinkTarget(returnFinalTarget: true)!;
-        return (file.FullName, $"{file.Length} {file.LastWriteTimeUtc.Ticks}");
-    }
+    private static (string Path, string Stamp) KeyOf(string path) =>
+        FileVersion.Of(path) is { Length: >= 0 } file ? (file.RealPath, file.Facts) : throw new FileNotFoundException($"Cannot find '{path}'.", path);
 
     private async Task<string> ReadAsync((string Path, string Stamp) key)
     {

@@ -1,5 +1,6 @@
 using Mesh.Contracts.Experts;
 using Mesh.Runner.Experts;
+using Mesh.Testing;
 
 namespace Expert.Worker.Tests.Experts;
 
@@ -33,11 +34,23 @@ public sealed class ModelIdentitiesTests : IDisposable
     {
         var (path, kept) = (Write("a.gguf", "weights"), Path.Combine(_folder, "hashes"));
         var (hash, date) = (await new FileHashes(kept).OfAsync(path), File.GetLastWriteTimeUtc(path));
-        File.SetLastWriteTimeUtc(Write("a.gguf", "WEIGHTS"), date);
-        Assert.Equal(hash, await new FileHashes(kept).OfAsync(path));
+        var (note, noted) = (Directory.GetFiles(kept).Single(), new string('a', 64));
+        File.WriteAllText(note, File.ReadAllText(note).Replace(hash, noted));
+        Assert.Equal(noted, await new FileHashes(kept).OfAsync(path));
 
         File.SetLastWriteTimeUtc(path, date.AddMinutes(1));
-        Assert.NotEqual(hash, await new FileHashes(kept).OfAsync(path));
+        Assert.Equal(hash, await new FileHashes(kept).OfAsync(path));
+    }
+
+    [Fact]
+    public async Task A_file_of_the_same_size_and_date_behind_a_swapped_folder_gets_its_own_hash()
+    {
+        using var volume = new SecretVolume();
+        var (hashes, path) = (new FileHashes(null), Path.Combine(volume.Data, "a.gguf"));
+        volume.Update(("a.gguf", "weights"));
+        var hash = await hashes.OfAsync(path);
+        volume.Update(("a.gguf", "WEIGHTS"));
+        Assert.NotEqual(hash, await hashes.OfAsync(path));
     }
 
     private Task<string> DigestAsync(ExpertSpec spec)

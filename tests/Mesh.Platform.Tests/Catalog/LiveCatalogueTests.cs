@@ -130,6 +130,26 @@ public sealed class LiveCatalogueTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task A_catalogue_is_read_again_when_a_link_on_its_way_leads_to_one_of_the_same_size_and_date()
+    {
+        Write("m.gguf");
+        foreach (var name in (string[])["a", "b"])
+        {
+            Write($"{name}/mesh/experts.json", JsonSerializer.Serialize(new { experts = new[] { new { name, path = At("m.gguf") } } }));
+            File.SetLastWriteTimeUtc(At($"{name}/mesh/experts.json"), DateTime.UnixEpoch);
+            Directory.SetLastWriteTimeUtc(At($"{name}/mesh"), DateTime.UnixEpoch);
+        }
+        Directory.CreateDirectory(At("links"));
+        Directory.CreateSymbolicLink(At("links/current"), At("a"));
+        _time.Polls = true;
+        await FollowAsync("links/current/mesh/experts.json");
+
+        Directory.Delete(At("links/current"));
+        Directory.CreateSymbolicLink(At("links/current"), At("b"));
+        await HasAsync(FolderWatch.PollInterval, "b");
+    }
+
+    [Fact]
     public async Task Nothing_is_read_again_while_nothing_changes()
     {
         Write("models/a.gguf");
