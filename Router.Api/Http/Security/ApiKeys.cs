@@ -1,6 +1,7 @@
 using Mesh.Contracts.Settings;
 using Mesh.Governance.Http;
 using Mesh.Governance.Http.Hosting;
+using Mesh.Platform.Files;
 using Mesh.Platform.Keys;
 using Mesh.Platform.Network;
 
@@ -19,6 +20,7 @@ internal sealed partial class ApiKeys
     private readonly IMeshNode _node;
     private readonly TimeProvider _time;
     private readonly ILogger<ApiKeys> _log;
+    private readonly HashSet<string> _first = [];
     private volatile Snapshot _snapshot = new([], default, 0);
 
     /// <exception cref="SettingException">The file cannot be read, is malformed or holds no key.</exception>
@@ -37,6 +39,8 @@ internal sealed partial class ApiKeys
         {
             throw new SettingException($"Mesh__ApiKeysFile: {fault.Message}", fault);
         }
+        var note = Path.Combine(GovernanceOptions.DataFolder(configuration), "nodes", node.Name, "first-keys");
+        _first = FirstKeys.ReadOrNote(note, _snapshot.Keys.Values);
     }
 
     /// <summary>True when all callers must show a key, also those on localhost.</summary>
@@ -59,6 +63,8 @@ internal sealed partial class ApiKeys
         return Current().Keys.TryGetValue(ApiKeyFile.HashOf(key), out var known) && _node.Configuration?.Security?.IsRevoked(known.Name) != true ? known : null;
     }
 
+    public Caller CallerOf(ApiKey key) => Caller.IdOf(key) is var id && _first.Contains(id) ? new(id) : new(id) { IsLaterKey = true };
+
     private Snapshot Current()
     {
         var snapshot = _snapshot;
@@ -66,7 +72,7 @@ internal sealed partial class ApiKeys
             return snapshot;
         try
         {
-            snapshot = File.GetLastWriteTimeUtc(_file!) == snapshot.Written ? snapshot with { ReadAt = _time.GetTimestamp() } : Load(_file!);
+            snapshot = FileVersion.Of(_file!) == snapshot.Version ? snapshot with { ReadAt = _time.GetTimestamp() } : Load(_file!);
         }
         catch (Exception e) when (e is IOException or InvalidDataException or UnauthorizedAccessException)
         {
@@ -78,15 +84,15 @@ internal sealed partial class ApiKeys
 
     private Snapshot Load(string file)
     {
-        var written = File.GetLastWriteTimeUtc(file);
+        var version = FileVersion.Of(file);
         var keys = new Dictionary<string, ApiKey>();
         foreach (var key in new ApiKeyFile(file).List())
             keys[key.Hash] = key;
-        return keys.Count > 0 || !Required ? new(keys, written, _time.GetTimestamp())
+        return keys.Count > 0 || !Required ? new(keys, version, _time.GetTimestamp())
             : throw new InvalidDataException($"{file} contains no keys. Create one with: keys add NAME --file {file}");
     }
 
-    private sealed record Snapshot(Dictionary<string, ApiKey> Keys, DateTime Written, long ReadAt);
+    private sealed record Snapshot(Dictionary<string, ApiKey> Keys, FileVersion Version, long ReadAt);
 
     [LoggerMessage(LogLevel.Error, "Cannot read the API key file {File}; all keys are refused until it is readable")]
     private partial void LogUnreadable(Exception e, string file);

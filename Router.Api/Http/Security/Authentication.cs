@@ -61,6 +61,7 @@ internal sealed class Authentication(
             wrong.OnWrong(address);
             throw HttpErrors.Unauthorized("Incorrect API key provided.", WrongKey);
         }
+        context.Items.TryAdd(typeof(Caller), keys.CallerOf(known));
         return ServeAsync(context, isOwner ? known with { Role = ApiKeyRole.Admin } : known);
     }
 

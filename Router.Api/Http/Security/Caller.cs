@@ -11,17 +11,29 @@ internal sealed record Caller(string Id, bool IsUntrustedMachine = false)
 {
     private static readonly Caller Anybody = new("anybody:");
 
+    /// <summary>Its key is not among the <see cref="FirstKeys"/>.</summary>
+    public bool IsLaterKey { get; init; }
+
+    /// <summary>What is stored beside the key's name, for <see cref="Owns"/>. Null without a key.</summary>
+    public string? Fingerprint => Id[(Id.LastIndexOf(':') + 1)..] is { Length: > 0 } fingerprint ? fingerprint : null;
+
+    /// <summary>Whether data that is stored under its name is its own.</summary>
+    /// <param name="fingerprint">Null: only the name was stored.</param>
+    public bool Owns(string? fingerprint) => fingerprint is null ? !IsLaterKey : fingerprint == Fingerprint;
+
     public static Caller Of(HttpContext context)
     {
-        if (context.Items[typeof(Caller)] is Caller door)
-            return door;
-        return context.Items[typeof(Authentication)] is ApiKey key ? new(IdOf(key.Name, key.Hash)) : Anybody;
+        if (context.Items[typeof(Caller)] is Caller known)
+            return known;
+        return context.Items[typeof(Authentication)] is ApiKey key ? new(IdOf(key)) : Anybody;
     }
 
     public static void SetMachine(HttpContext context, IMeshNode node, string name, string key) =>
         context.Items[typeof(Caller)] = new Caller(IdOf(DoorRequests.CallerNameOf(name), key), node.Configuration?.FindMachine(name) is not { Own: true });
 
     public static string NameOf(string id) => id[..id.LastIndexOf(':')];
+
+    public static string IdOf(ApiKey key) => IdOf(key.Name, key.Hash);
 
     private static string IdOf(string name, string key) => $"{name}:{ValueHash.Of(key)[..32]}";
 }

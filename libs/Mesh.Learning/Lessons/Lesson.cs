@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Mesh.Learning.Choices;
 
 namespace Mesh.Learning.Lessons;
@@ -14,6 +15,10 @@ public sealed record Lesson(string Answer, string Person, DateTimeOffset At, flo
 
     /// <summary>How much it says, above 0 to 1: less where it is only inferred from what somebody did.</summary>
     public float Weight { get; init; } = 1;
+
+    /// <summary>Tells the key of <see cref="Person"/> from another of the same name. Null without a key, and before data format 21.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? KeyFingerprint { get; init; }
 
     public bool Replaces(Lesson other) => Answer == other.Answer && Person == other.Person;
 }

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Mesh.Contracts.Requests;
 using Mesh.Learning.Lessons;
+using Router.Api.Features.Learning.Storage;
 using Router.Api.Http.Security;
 
 namespace Router.Api.Features.Learning.Reports;
@@ -11,6 +12,12 @@ internal sealed record FeedbackChoice(string? Person, string? Answer, DateTimeOf
 {
     private static readonly string[] Known = ["person", "all", "completion_id", "since", "until"];
     private static readonly string[] Times = ["yyyy-MM-dd", "yyyy-MM-dd'T'HH:mmK", "yyyy-MM-dd'T'HH:mm:ss.FFFFFFFK"];
+
+    /// <summary>Leaves out what other keys of the same name gave. Null where an admin has named whose it is.</summary>
+    private Caller? Only { get; init; }
+
+    /// <summary>All that the request's own key gave.</summary>
+    public static FeedbackChoice Own(HttpContext context) => new(CallerOf(context), null, null, null) { Only = Caller.Of(context) };
 
     /// <summary>Whose feedback a request gives: without API keys all are one person.</summary>
     public static string CallerOf(HttpContext context) => Authentication.KeyName(context) ?? Lesson.Anybody;
@@ -32,12 +39,16 @@ internal sealed record FeedbackChoice(string? Person, string? Answer, DateTimeOf
         var person = all ? null : (string?)query["person"] ?? otherwise;
         if (person != CallerOf(context))
             Authentication.RequireAdmin(context);
-        return new(person, query["completion_id"], TimeOf(query, "since"), TimeOf(query, "until"));
+        return new(person, query["completion_id"], TimeOf(query, "since"), TimeOf(query, "until"))
+        {
+            Only = person is null || (query.ContainsKey("person") && Authentication.IsAdmin(context)) ? null : Caller.Of(context),
+        };
     }
 
-    public bool Holds(Lesson lesson) => Holds(lesson.Person, lesson.Answer, lesson.At);
+    public bool Holds(Lesson lesson) => Holds(new Rating(lesson.Person, lesson.KeyFingerprint, lesson.Answer, lesson.At));
 
-    public bool Holds(string person, string answer, DateTimeOffset at) => (Person ?? person) == person && (Answer ?? answer) == answer && !(at < Since) && !(at > Until);
+    public bool Holds(Rating rating) => (Person ?? rating.Person) == rating.Person && Only?.Owns(rating.KeyFingerprint) != false
+        && (Answer ?? rating.Answer) == rating.Answer && !(rating.At < Since) && !(rating.At > Until);
 
     private static DateTimeOffset? TimeOf(IQueryCollection query, string name) => (string?)query[name] is not { } text ? null
         : DateTimeOffset.TryParseExact(text, Times, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time)

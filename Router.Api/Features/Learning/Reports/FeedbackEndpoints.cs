@@ -28,6 +28,7 @@ internal static class FeedbackEndpoints
         HttpContext context, FeedbackStore store, IRatingListener canary, Teacher teacher, HomeAnswers atHome, ICorrections corrections, TimeProvider time)
     {
         var line = new ArrayBufferWriter<byte>();
+        var caller = Caller.Of(context);
         string completion;
         bool up;
         bool? implied;
@@ -46,10 +47,12 @@ internal static class FeedbackEndpoints
             json.WriteString("completion_id", completion = body.RequiredText("completion_id", 64));
             json.WriteString("model", body.Text("model", 256));
             // Admins read the file, and deleting a memory does not change it.
-            var isPrivate = corrects || corrections.MayRepeatMemory(Caller.Of(context), completion);
+            var isPrivate = corrects || corrections.MayRepeatMemory(caller, completion);
             foreach (var (name, maxLength) in new[] { ("prompt", MaxText), ("answer", MaxText), ("comment", MaxComment) })
                 json.WriteString(name, body.Text(name, maxLength) is { } text && !isPrivate ? text : null);
             json.WriteString("key", Authentication.KeyName(context));
+            if (caller.Fingerprint is { } fingerprint)
+                json.WriteString(FeedbackStore.KeyFingerprint, fingerprint);
             if (OwnMachines.AreDemanded(body, context.Request) || atHome.Contains(completion))
                 json.WriteBoolean(OwnMachines.Field, true);
             WriteWeights(json, body);
@@ -60,7 +63,8 @@ internal static class FeedbackEndpoints
         await store.AppendAsync(line.WrittenMemory, context.RequestAborted);
         canary.OnRating(completion, up);
         // What was begun is ended, also when the caller leaves: the file has it already.
-        var learned = await teacher.TakeAsync(completion, FeedbackChoice.CallerOf(context), up, implied is null ? 1 : ImpliedWeight, CancellationToken.None);
+        var learned = await teacher.TakeAsync(
+            completion, FeedbackChoice.CallerOf(context), caller.Fingerprint, up, implied is null ? 1 : ImpliedWeight, CancellationToken.None);
         context.Response.Headers[Teacher.Header] = learned;
         context.Response.StatusCode = StatusCodes.Status204NoContent;
     }

@@ -28,7 +28,7 @@ internal static class LearningEndpoints
     }
 
     private static JsonHttpResult<LearningStatus> Status(HttpContext context, LearningReports reports) =>
-        TypedResults.Json(reports.Status(FeedbackChoice.CallerOf(context)), LearningJson.Default.LearningStatus);
+        TypedResults.Json(reports.Status(FeedbackChoice.Own(context)), LearningJson.Default.LearningStatus);
 
     private static async Task<JsonHttpResult<TrafficEvaluation>> EvaluateAsync(HttpContext context, LearningReports reports, LessonBook book)
     {

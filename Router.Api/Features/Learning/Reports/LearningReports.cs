@@ -22,7 +22,7 @@ internal sealed class LearningReports(
     private int _isEvaluating;
 
     /// <summary>The method is the default pool's; the numbers are of all pools.</summary>
-    public LearningStatus Status(string caller)
+    public LearningStatus Status(FeedbackChoice own)
     {
         var routing = RoutingOf(models.Default);
         var (method, all) = (learners.MethodOf(routing), book.Lessons);
@@ -37,7 +37,7 @@ internal sealed class LearningReports(
         var moves = leads.Where(l => l.From != l.To).CountBy(l => l).OrderByDescending(m => m.Value).Take(MostMoves).Select(m => new Move(m.Key.From, m.Key.To, m.Value));
         var (answers, changed) = guide.Counts;
         return new(
-            method, idle, options.Value.Member, all.Count, all.Count - counted.Count, book.Due.Count, all.DistinctBy(l => l.Person).Count(), all.Count(l => l.Person == caller),
+            method, idle, options.Value.Member, all.Count, all.Count - counted.Count, book.Due.Count, all.DistinctBy(l => l.Person).Count(), all.Count(own.Holds),
             answers, changed, replayed.Count, [.. experts], [.. moves]);
     }
 

@@ -6,9 +6,13 @@ using Router.Api.Http;
 
 namespace Router.Api.Features.Learning.Storage;
 
+/// <summary>Who rated which answer, and when. The members mean the same as in <see cref="Lesson"/>.</summary>
+internal readonly record struct Rating(string Person, string? KeyFingerprint, string Answer, DateTimeOffset At);
+
 /// <summary>What people thought of answers: one JSON object a line in <c>feedback.jsonl</c> under <c>Mesh:Data</c>. Lines go only when people take them back.</summary>
 internal sealed class FeedbackStore(IConfiguration configuration) : IRatingFile, IDisposable
 {
+    public const string KeyFingerprint = "key_fingerprint";
     private const long MaxFileBytes = 1L << 30;
 
     private readonly SemaphoreSlim _turn = new(1, 1);
@@ -39,8 +43,7 @@ internal sealed class FeedbackStore(IConfiguration configuration) : IRatingFile,
     }
 
     /// <summary>Oldest first. A slow reader holds up nobody who writes.</summary>
-    /// <param name="isMeant">Gets a line's person, completion and time.</param>
-    public async IAsyncEnumerable<string> ReadAsync(Func<string, string, DateTimeOffset, bool> isMeant, [EnumeratorCancellation] CancellationToken cancellationToken)
+    public async IAsyncEnumerable<string> ReadAsync(Func<Rating, bool> isMeant, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         if (!File.Exists(FilePath))
             yield break;
@@ -51,8 +54,7 @@ internal sealed class FeedbackStore(IConfiguration configuration) : IRatingFile,
     }
 
     /// <summary>Writes the file anew without some lines, and returns how many they were. A crash leaves the old file or the new one.</summary>
-    /// <param name="isMeant">Gets a line's person, completion and time.</param>
-    public async Task<int> RemoveAsync(Func<string, string, DateTimeOffset, bool> isMeant, CancellationToken cancellationToken)
+    public async Task<int> RemoveAsync(Func<Rating, bool> isMeant, CancellationToken cancellationToken)
     {
         await _turn.WaitAsync(cancellationToken);
         var (made, removed) = (FilePath + ".new", 0);
@@ -96,13 +98,15 @@ internal sealed class FeedbackStore(IConfiguration configuration) : IRatingFile,
     }
 
     /// <summary>Null for what is no line of feedback.</summary>
-    private static bool? Holds(string line, Func<string, string, DateTimeOffset, bool> isMeant)
+    private static bool? Holds(string line, Func<Rating, bool> isMeant)
     {
         try
         {
             using var document = JsonDocument.Parse(line);
             var root = document.RootElement;
-            return isMeant(root.GetProperty("key").GetString() ?? Lesson.Anybody, root.GetProperty("completion_id").GetString()!, root.GetProperty("at").GetDateTimeOffset());
+            return isMeant(new(
+                root.GetProperty("key").GetString() ?? Lesson.Anybody, root.TryGetProperty(KeyFingerprint, out var key) ? key.GetString() : null,
+                root.GetProperty("completion_id").GetString()!, root.GetProperty("at").GetDateTimeOffset()));
         }
         catch (Exception fault) when (fault is JsonException or KeyNotFoundException or InvalidOperationException or FormatException)
         {

@@ -13,7 +13,8 @@ internal sealed partial class Teacher(DecisionLog decisions, LessonBook book, Le
     private static readonly TimeSpan LongestLesson = TimeSpan.FromSeconds(60);
 
     /// <summary>With <see cref="Learned"/> the lesson is stored, and this router's regression has it.</summary>
-    public async Task<string> TakeAsync(string answer, string person, bool isLiked, float weight, CancellationToken cancellationToken)
+    public async Task<string> TakeAsync(
+        string answer, string person, string? keyFingerprint, bool isLiked, float weight, CancellationToken cancellationToken)
     {
         if (node.IsHalted)
             return Halted;
@@ -21,7 +22,11 @@ internal sealed partial class Teacher(DecisionLog decisions, LessonBook book, Le
         {
             if (await decisions.FindAsync(answer, cancellationToken) is not { } decision)
                 return UnknownAnswer;
-            var lesson = new Lesson(answer, person, time.GetUtcNow(), isLiked ? 1 : -1, decision, decision.Chance()) { Weight = weight };
+            var lesson = new Lesson(answer, person, time.GetUtcNow(), isLiked ? 1 : -1, decision, decision.Chance())
+            {
+                Weight = weight,
+                KeyFingerprint = keyFingerprint,
+            };
             await book.AddAsync(lesson, isDue: learners.Remote(decision.Method) is not null, cancellationToken);
             return Learned;
         }

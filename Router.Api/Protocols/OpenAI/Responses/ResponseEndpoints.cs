@@ -2,7 +2,6 @@ using Mesh.Contracts.Requests;
 using Mesh.Serving.Requests;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
-using Router.Api.Http.Security;
 using Router.Api.Protocols.Reading;
 using Router.Api.Protocols.Writing;
 
@@ -21,7 +20,7 @@ internal static class ResponseEndpoints
         HttpContext context, SettingsReader reader, Responder responder, ResponseHistory history, IResponseStore store, TimeProvider time, ILogger<ResponsesFormat> log)
     {
         var request = await RequestBody.ReadAsync(context, body => ResponseRequest.Read(body, reader));
-        var owner = Authentication.KeyName(context);
+        var owner = ResponseOwner.Of(context);
         var past = await history.LoadAsync(request.PreviousId, owner, context.RequestAborted);
         var input = await history.ResolveAsync(request.Input, owner, context.RequestAborted);
         ConversationItem[] items = [.. past.Items, .. input];

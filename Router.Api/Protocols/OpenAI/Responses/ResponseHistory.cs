@@ -11,13 +11,13 @@ internal sealed class ResponseHistory(IResponseStore store)
 
     /// <summary>The owner's response, or null. Notes stand in place of images that were evicted.</summary>
     /// <exception cref="ApiException">503: the store does not answer.</exception>
-    public async Task<StoredResponse?> FindAsync(string id, string? owner, CancellationToken cancellationToken)
+    public async Task<StoredResponse?> FindAsync(string id, ResponseOwner owner, CancellationToken cancellationToken)
     {
         if (!ItemIds.IsResponse(id))
             return null;
         try
         {
-            if (await store.LoadAsync(id, cancellationToken) is not { } stored || stored.Owner != owner)
+            if (await store.LoadAsync(id, cancellationToken) is not { } stored || !owner.Owns(stored))
                 return null;
             return stored.Images is { Count: > 0 } images && !await store.HasImagesAsync(id, images, cancellationToken)
                 ? stored with { Input = [.. stored.Input.Select((item, i) => ItemImages.WithNotes(item, stored.ImagesOf(i)))], Images = null }
@@ -31,7 +31,7 @@ internal sealed class ResponseHistory(IResponseStore store)
 
     /// <summary>The responses up to and with <paramref name="previous"/>, oldest first.</summary>
     /// <exception cref="ApiException">400: one of them is gone, or they are too many. 503: the store does not answer.</exception>
-    public async Task<Past> LoadAsync(string? previous, string? owner, CancellationToken cancellationToken)
+    public async Task<Past> LoadAsync(string? previous, ResponseOwner owner, CancellationToken cancellationToken)
     {
         if (previous is null)
             return new([], []);
@@ -54,7 +54,7 @@ internal sealed class ResponseHistory(IResponseStore store)
 
     /// <summary><paramref name="input"/> with the items that it only names.</summary>
     /// <exception cref="ApiException">404: there is no such item. 503: the store does not answer.</exception>
-    public async Task<IReadOnlyList<ConversationItem>> ResolveAsync(IReadOnlyList<ConversationItem> input, string? owner, CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<ConversationItem>> ResolveAsync(IReadOnlyList<ConversationItem> input, ResponseOwner owner, CancellationToken cancellationToken)
     {
         if (input.All(i => i.Kind != ItemKind.Reference))
             return input;

@@ -17,7 +17,7 @@ namespace Router.Api.Protocols.OpenAI.Responses;
 /// <param name="input">The items that were sent for it.</param>
 /// <param name="before">The responses it goes on from.</param>
 internal sealed partial class ResponsesFormat(
-    ResponseRequest request, IReadOnlyList<ConversationItem> input, IReadOnlyList<string> before, string? owner, IResponseStore store, ImageAllowance allowance,
+    ResponseRequest request, IReadOnlyList<ConversationItem> input, IReadOnlyList<string> before, ResponseOwner owner, IResponseStore store, ImageAllowance allowance,
     TimeProvider time, ILogger<ResponsesFormat> log) : AnswerFormat
 {
     private ItemIds _ids = null!;
@@ -67,8 +67,9 @@ internal sealed partial class ResponsesFormat(
         {
             var images = await ResponseImages.CollectAsync(input, allowance, cancellationToken);
             // A stored copy of a memory would outlive its deletion.
-            var response = new StoredResponse(owner, before, _input, WithoutNote(MemoryHeaders.Note, () => ToElement(json => Write(json, completion, isOver: true))))
+            var response = new StoredResponse(owner.Name, before, _input, WithoutNote(MemoryHeaders.Note, () => ToElement(json => Write(json, completion, isOver: true))))
             {
+                KeyFingerprint = owner.Caller.Fingerprint,
                 Images = images.Count > 0 ? images.ConvertAll(image => image.Place) : null,
             };
             await store.SaveAsync(completion.Id, response, images.ConvertAll(image => image.Json), cancellationToken);

@@ -17,6 +17,10 @@ internal sealed record StoredResponse(string? Owner, IReadOnlyList<string> Befor
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<StoredImage>? Images { get; init; }
 
+    /// <summary>Tells the key that made it from another of the same name. Null without a key, and before data format 21.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? KeyFingerprint { get; init; }
+
     public IEnumerable<StoredImage> ImagesOf(int item) => Images?.Where(image => image.Item == item) ?? [];
 }
 

@@ -3,7 +3,6 @@ using System.Text.Json;
 using Mesh.Contracts.Requests;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
-using Router.Api.Http.Security;
 using Router.Api.Protocols.Reading.Images;
 
 namespace Router.Api.Protocols.OpenAI.Responses;
@@ -97,6 +96,6 @@ internal static class StoredResponseEndpoints
     private static string? IdOf(JsonElement item) => item.GetProperty("id").GetString();
 
     private static async Task<StoredResponse> FindAsync(HttpContext context, string id, ResponseHistory history) =>
-        await history.FindAsync(id, Authentication.KeyName(context), context.RequestAborted)
+        await history.FindAsync(id, ResponseOwner.Of(context), context.RequestAborted)
             ?? throw ApiErrors.NotFound($"Response with id '{(id.Length <= 64 ? id : id[..64])}' not found.", "response_id");
 }
