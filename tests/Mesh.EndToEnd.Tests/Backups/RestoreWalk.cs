@@ -83,11 +83,11 @@ public sealed class RestoreWalk : IAsyncLifetime
     }
 
     [SkippableFact]
-    public async Task A_machine_of_the_last_release_joins_a_restored_home()
+    public async Task A_machine_of_format_10_joins_a_restored_home()
     {
-        var missing = await ReleaseBuild.Last.EnsureAsync();
+        var missing = await ReleaseBuild.OfFormat10.EnsureAsync();
         Skip.If(missing is not null, missing);
-        string[] released = ["dotnet", ReleaseBuild.Last.Tool];
+        var released = ReleaseBuild.OfFormat10.Command;
         var old = await ServeAsync("old", _gateway, "--lan", Copy("unix", "disk/named.gguf"));
         var machine = await PairAsync(released, old);
         await RunAsync("old", "backup", Backup);
@@ -103,7 +103,7 @@ public sealed class RestoreWalk : IAsyncLifetime
 
         // It keeps the lost configuration until its owner says otherwise.
         await StopAsync(machine);
-        await ReleaseBuild.Last.RunAsync(PathOf("laptop/joined"), "ledger", "recover", "--yes");
+        await ReleaseBuild.OfFormat10.RunAsync(PathOf("laptop/joined"), "ledger", "recover", "--yes");
         await AnswersAsync(home, "sam", Join(released));
         await VoteReachesMachineAsync(home, "4000");
     }

@@ -34,18 +34,21 @@ internal sealed partial class HomeComputer : IAsyncDisposable
 
     public string Data => _folder.Path;
 
+    /// <summary>The <c>mesh</c> that starts from now on.</summary>
+    public string[] Program { get; set; } = Running.Tool;
+
     /// <param name="variables">As NAME=VALUE, for the programs that start from now on.</param>
     public void Set(params string[] variables) => _launcher.AddRange(variables);
 
     public Running Start(params string[] words)
     {
-        _started.Add(new([.. _launcher, .. Running.Tool, .. words], Data));
+        _started.Add(new([.. _launcher, .. Program, .. words], Data));
         return _started[^1];
     }
 
     public Task<string> RunAsync(params string[] words) => RunAsync(0, words);
 
-    public Task<string> RunAsync(int code, params string[] words) => Running.ToEndAsync([.. _launcher, .. Running.Tool, .. words], Data, code);
+    public Task<string> RunAsync(int code, params string[] words) => Running.ToEndAsync([.. _launcher, .. Program, .. words], Data, code);
 
     public async Task DecideAsync(params string[] operation)
     {

@@ -72,9 +72,14 @@ public abstract class CommandContract(MeshForARelease mesh)
 public sealed class CommandOfTheLastRelease(MeshForTheLastRelease mesh) : CommandContract(mesh), IClassFixture<MeshForTheLastRelease>;
 
 [Trait("Tier", "Full")]
+public sealed class CommandOfFormat10(MeshForFormat10 mesh) : CommandContract(mesh), IClassFixture<MeshForFormat10>;
+
+[Trait("Tier", "Full")]
 public sealed class CommandOfFormat6(MeshForFormat6 mesh) : CommandContract(mesh), IClassFixture<MeshForFormat6>;
 
 public sealed class MeshForTheLastRelease() : MeshForARelease(ReleaseBuild.Last);
+
+public sealed class MeshForFormat10() : MeshForARelease(ReleaseBuild.OfFormat10);
 
 public sealed class MeshForFormat6() : MeshForARelease(ReleaseBuild.OfFormat6);
 

@@ -105,4 +105,7 @@ public abstract class DataFolderContract(ReleaseBuild release) : IDisposable
 public sealed class DataFolderOfTheLastRelease() : DataFolderContract(ReleaseBuild.Last);
 
 [Trait("Tier", "Full")]
+public sealed class DataFolderOfFormat10() : DataFolderContract(ReleaseBuild.OfFormat10);
+
+[Trait("Tier", "Full")]
 public sealed class DataFolderOfFormat6() : DataFolderContract(ReleaseBuild.OfFormat6);

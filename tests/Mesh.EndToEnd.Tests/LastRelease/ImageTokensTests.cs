@@ -12,7 +12,7 @@ public sealed class ImageTokensTests(SeeingOverStreams mesh) : IClassFixture<See
     [SkippableFact]
     public async Task A_machine_of_the_release_reads_in_full_a_photo_that_todays_worker_has_scaled_down()
     {
-        var missing = mesh.Missing ?? await ReleaseBuild.Last.EnsureAsync();
+        var missing = mesh.Missing ?? await ReleaseBuild.OfFormat10.EnsureAsync();
         Skip.If(missing is not null, missing);
         var scaled = await TokensAsync();
 
@@ -21,7 +21,7 @@ public sealed class ImageTokensTests(SeeingOverStreams mesh) : IClassFixture<See
         File.Copy(TodayModels.Path("qwen35"), model);
         File.Copy(TodayModels.Projector("qwen35"), Path.Combine(folder.Path, "mmproj-F32.gguf"));
         await using var machine = new JoinedProcess(
-            Path.Combine(folder.Path, "data"), await mesh.InviteAsync("sam", "--own"), models: model, program: ReleaseBuild.Last.Tool);
+            Path.Combine(folder.Path, "data"), await mesh.InviteAsync("sam", "--own"), models: model, program: ReleaseBuild.OfFormat10.Tool);
         (await mesh.Router.PostAsync("/mesh/experts/qwen35/offline", null)).EnsureSuccessStatusCode();
         await Eventually.HoldsAsync(async () => await mesh.TryAskAsync("qwen35") is not null, "sam answers", MeshRun.Limit, () => machine.Said);
 

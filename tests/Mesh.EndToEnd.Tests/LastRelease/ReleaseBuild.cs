@@ -18,12 +18,21 @@ public sealed partial class ReleaseBuild
         NamedCommit().Match(File.ReadAllText(Path.Combine(Checkout.Root, "tests", "released", "README.md"))) is { Success: true } named
             ? named.Groups[1].Value : throw new InvalidDataException("tests/released/README.md names no commit."));
 
+    /// <summary>The release of format 20.</summary>
+    public static ReleaseBuild OfFormat20 { get; } = Last.Commit == "1a78f4b4" ? Last : new("1a78f4b4");
+
+    /// <summary>The release of format 10. It knows no voters, backups or homes' numbers.</summary>
+    public static ReleaseBuild OfFormat10 { get; } = new("f28b5a86");
+
     /// <summary>The release of format 6. It has no <c>mesh serve</c>, splits or memories, so today's mesh must keep more from it.</summary>
     public static ReleaseBuild OfFormat6 { get; } = new("452d7ce5");
 
     public string AppHost => Path.Combine(Folder, "AppHost", "bin", "Debug", "net10.0", "AppHost.dll");
 
     public string Tool => Path.Combine(Folder, "tools", "mesh", "bin", "Debug", "net10.0", "mesh.dll");
+
+    /// <summary>What starts its <c>mesh</c>.</summary>
+    public string[] Command => ["dotnet", Tool];
 
     private string Commit { get; }
 

@@ -7,13 +7,13 @@ using Mesh.Testing.Hub;
 
 namespace Mesh.EndToEnd.Tests.LastRelease;
 
-/// <summary>Today's <c>mesh serve</c> and <c>mesh join</c> on the data folders that those of the last release have just written.</summary>
+/// <summary>Today's <c>mesh serve</c> and <c>mesh join</c> on the data folders that those of the release of format 10 have just written.</summary>
 [Trait("Tier", "Full")]
 public sealed class ServedFolderTests : IAsyncLifetime
 {
     private const string Split = "halves", Shared = "Which port does billing use?", Private = "Who has the cellar key?";
     private static readonly string[] Bundled = ["lexicon", "unix"], Pulled = [.. Bundled.Select(name => $"hf:ada/{name}-GGUF:Q8_0")];
-    private static readonly string[] Released = ["dotnet", ReleaseBuild.Last.Tool];
+    private static readonly string[] Released = ReleaseBuild.OfFormat10.Command;
 
     private readonly TemporaryFolder _folder = new();
     private readonly int _gateway = JoinableMesh.TwoPorts();
@@ -37,7 +37,7 @@ public sealed class ServedFolderTests : IAsyncLifetime
     [SkippableFact]
     public async Task Pulled_models_memories_a_paired_machine_and_a_split_are_there_and_it_goes_on()
     {
-        var missing = await ReleaseBuild.Last.EnsureAsync();
+        var missing = await ReleaseBuild.OfFormat10.EnsureAsync();
         Skip.If(missing is not null, missing);
         var before = await WriteAsync();
         var downloads = _hub.Store.Requests.Count;
@@ -62,7 +62,7 @@ public sealed class ServedFolderTests : IAsyncLifetime
         Assert.Null(await MemoryForAsync(Private));
         await RunAsync(Running.Tool, "rm", Pulled[1]);
         Assert.Equal([Pulled[0]], Pulled.Where((await RunAsync(Running.Tool, "list")).Contains));
-        await ReleaseBuild.Last.VoteInAsync(Data, "rate-limit", "3000");
+        await ReleaseBuild.OfFormat10.VoteInAsync(Data, "rate-limit", "3000");
         foreach (var program in new[] { Released, Running.Tool })
         {
             Assert.Contains("It is in the ledger", await RunAsync(program, "verify", before.Receipt));
@@ -75,7 +75,7 @@ public sealed class ServedFolderTests : IAsyncLifetime
         var proposal = Regex.Match(voters, "[0-9a-f]{64}").Value;
         await people.ApproveAsync(proposal, "ben", "cleo");
         await people.PromotedAsync(proposal, Running.Limit);
-        var later = await ReleaseBuild.Last.VoteInAsync(Data, "rate-limit", "4000");
+        var later = await ReleaseBuild.OfFormat10.VoteInAsync(Data, "rate-limit", "4000");
         await using var old = Start(Released, Laptop, "join");
         await SplitAnswersAsync(old);
         await Eventually.HoldsAsync(() =>
@@ -101,7 +101,7 @@ public sealed class ServedFolderTests : IAsyncLifetime
         var receipt = await Receipts.RecordedAsync(_router, _folder.Path, Split);
 
         var (shared, own) = (await RememberAsync(Shared, "Billing uses port 8186."), await RememberAsync(Private, "Sam has it."));
-        await ReleaseBuild.Last.ApproveAsync(Data, (await ReleaseBuild.Last.RunAsync(Data, "remember", "share", shared, "--as", "ada"))[..64]);
+        await ReleaseBuild.OfFormat10.ApproveAsync(Data, (await ReleaseBuild.OfFormat10.RunAsync(Data, "remember", "share", shared, "--as", "ada"))[..64]);
         var written = new Written([], await AskPulledAsync(), shared, own, receipt);
         var entries = int.Parse((await _router.GetStringAsync("/ledger/checkpoint")).Split('\n')[1], null);
         string[] paths = ["/governance/configuration", "/governance/history", "/mesh/memories"];
