@@ -52,7 +52,8 @@ internal sealed record Clause(Word Verb, Clause.Form Shape, Word[] Doers, Word[]
 
     /// <summary>Any word may be the verb. A wrong guess finds no counterpart in the other question.</summary>
     private static IEnumerable<Clause> Of(Word[] words) =>
-        words.Index().Where(one => one.Item.Kind == WordKind.Content).Select(one => Read(words[..one.Index], one.Item, words[(one.Index + 1)..])).OfType<Clause>();
+        words.Index().Where(one => one.Item.Kind == WordKind.Content)
+            .Select(one => Read(words[..one.Index], one.Item, words[(one.Index + 1)..])).OfType<Clause>();
 
     private static Clause? Read(Word[] before, Word verb, Word[] after)
     {
@@ -85,7 +86,8 @@ internal sealed record Clause(Word Verb, Clause.Form Shape, Word[] Doers, Word[]
                 && (isVerb || (isRelation && next is not null)) ? new(verb, Form.AsksDoer, [], following) : null;
         if (before[^1] is { Text: "'s" } or { Kind: WordKind.Owner } or { Text: "our" or "their" })
             return isRelation && after is [] ? new(verb, Form.AsksDoer, [], PhraseAt(subject)) : null;
-        if (!subject.All(word => IsParty(word) || word.Text == "of") || !(isVerb || (isRelation && (asks > 0 || (next is not null && following is [])))))
+        if (!subject.All(word => IsParty(word) || word.Text == "of")
+            || !(isVerb || (isRelation && (asks > 0 || (next is not null && following is [])))))
             return null;
         return new(verb, asks >= 0 ? Form.AsksTarget : Form.NamesBoth, subject, asks >= 0 ? [] : following);
     }

@@ -37,7 +37,7 @@ internal static class Roles
 
     public static bool IsWho(Word word) => word is { Kind: WordKind.Asks, Meaning: Word.Who };
 
-    /// <summary>The same words, but "who" has another case, or has taken the preposition of a name: "¿Quién llama a Ana?", "¿A quién llama Ana?".</summary>
+    /// <summary>The same words, but "who" has another case, or has taken the preposition of a name, as in "¿A quién llama Ana?".</summary>
     private static bool AsksForOtherEnd(Wording plain, Wording other) =>
         plain.Words is [var who, ..] && IsWho(who) && Array.FindIndex(other.Words, IsWho) is (0 or 1) and var at
         && plain.Words.All(word => !word.IsContent || other.Has(word)) && other.Words.All(word => !word.IsContent || plain.Has(word))

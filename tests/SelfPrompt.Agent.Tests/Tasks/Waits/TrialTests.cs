@@ -138,7 +138,8 @@ public sealed class TrialTests
     private static RequestRecord[] Burst(int count, int slots, double crowding)
     {
         var pace = 1 + crowding * (Math.Min(count, slots) - 1);
-        return [.. Many(count, 0).Select((r, i) => r with { At = Sightings.From, QueueSeconds = i / slots * 2 * pace, ReadSeconds = pace, WriteSeconds = pace })];
+        return [.. Many(count, 0).Select((r, i) =>
+            r with { At = Sightings.From, QueueSeconds = i / slots * 2 * pace, ReadSeconds = pace, WriteSeconds = pace })];
     }
 
     private static RequestRecord Reloaded(RequestRecord request, LoadReason reason) => request with
