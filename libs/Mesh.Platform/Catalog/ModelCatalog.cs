@@ -1,5 +1,6 @@
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Settings;
+using Mesh.Platform.Files;
 
 namespace Mesh.Platform.Catalog;
 
@@ -81,7 +82,7 @@ public static class ModelCatalog
                 else if (!IsJson(path))
                     specs.Add(new(FromFile(SplitFile.First(path))));
                 // Its paths start at its folder, so a link to it from another folder is another catalogue.
-                else if (catalogues.Add(Path.Join(ModelFolder.RealPath(Path.GetDirectoryName(path)!), Path.GetFileName(path))))
+                else if (catalogues.Add(Path.Join(Links.RealPath(Path.GetDirectoryName(path)!), Path.GetFileName(path))))
                     new CatalogueFile(path, endpoint).AddTo(specs, ensembles);
             }
             catch (CatalogException fault)

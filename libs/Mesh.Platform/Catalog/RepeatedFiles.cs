@@ -1,4 +1,5 @@
 using Mesh.Contracts.Experts;
+using Mesh.Platform.Files;
 
 namespace Mesh.Platform.Catalog;
 
@@ -40,7 +41,7 @@ internal static class RepeatedFiles
     /// <summary>Under another name, a catalogue's entry or a tag of Ollama is a variant of the file, with its own settings.</summary>
     private static bool StandsFor(ListedExpert entry, ExpertSpec file) => entry.Spec.Id == file.Id || entry is { Place: null, Spec.Tags: [] };
 
-    private static string KeyOf(string model) => ModelName.IsOfHub(model) ? model : string.Join('\0', SplitFile.All(model).Select(ModelFolder.RealPath));
+    private static string KeyOf(string model) => ModelName.IsOfHub(model) ? model : string.Join('\0', SplitFile.All(model).Select(Links.RealPath));
 
     private static string? FolderOf(ListedExpert expert) => Path.GetDirectoryName(expert.Spec.ModelPath);
 

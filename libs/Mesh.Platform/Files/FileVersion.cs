@@ -13,8 +13,11 @@ public readonly partial record struct FileVersion(string RealPath, long Length, 
 {
     private const int WorkingFolder = -100, BothDates = 0xC0;
 
-    /// <summary>Equal while the file at <see cref="RealPath"/> stays the same. It is stored with what was computed from the file.</summary>
-    public string Facts => Changed == 0 ? $"{Length} {Modified.Ticks}" : $"{Length} {Modified.Ticks} {Changed}";
+    /// <summary>
+    /// Stored beside <see cref="RealPath"/> with what was computed from a model's file. It leaves <see cref="Changed"/> out,
+    /// because a new owner or hard link would make gigabytes load, hash or download again.
+    /// </summary>
+    public string Facts => $"{Length} {Modified.Ticks}";
 
     /// <summary>What is missing or out of reach has a version too.</summary>
     public static FileVersion Of(string path)

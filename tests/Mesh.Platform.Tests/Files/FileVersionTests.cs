@@ -42,6 +42,17 @@ public sealed class FileVersionTests : IDisposable
     }
 
     [Fact]
+    public async Task A_model_keeps_its_stamp_when_only_its_permissions_change()
+    {
+        var path = _folder.Write("a.gguf", "one");
+        var stamp = FileStamp.Of(path);
+        await Eventually.HoldsAsync(() => File.GetLastWriteTimeUtc(_folder.Write("clock", "x")) > stamp.Modified);
+        File.SetAttributes(path, FileAttributes.ReadOnly);
+        File.SetAttributes(path, FileAttributes.Normal);
+        Assert.Equal(stamp, FileStamp.Of(path));
+    }
+
+    [Fact]
     public void A_missing_file_a_loop_of_links_and_a_path_below_a_file_have_a_version()
     {
         var loop = Path.Combine(_folder.Path, "loop");
