@@ -42,7 +42,8 @@ public static class Arrangements
 
     /// <summary>
     /// The system messages at the start become one. Later ones become words of the user where they stand, so that the prompt still begins as the one before
-    /// did, and the prompt cache has it. Turns of one speaker in a row become one.
+    /// did, and the prompt cache has it. Behind a tool's result they join that result, because templates drop all reasoning before the
+    /// user's last words. Turns of one speaker in a row become one.
     /// </summary>
     private static IReadOnlyList<ChatTurn> WithOneSystem(IReadOnlyList<ChatTurn> turns)
     {
@@ -51,16 +52,27 @@ public static class Arrangements
         foreach (var turn in turns.Skip(placed.Count))
         {
             if (turn.Role is not (System or Tool))
-            {
-                placed.AddRange(waiting);
-                waiting.Clear();
-            }
+                PlaceWaiting();
             if (turn.Role != System)
                 placed.Add(turn);
             else if (turn.Content.Length > 0)
                 waiting.Add(turn with { Role = User });
         }
-        return Joined([.. placed, .. waiting]);
+        PlaceWaiting();
+        return Joined(placed);
+
+        void PlaceWaiting()
+        {
+            if (waiting.Count > 0 && placed[^1].Role == Tool)
+            {
+                var result = new GrowingTurn(placed[^1]);
+                waiting.ForEach(note => result.Add(note, "\n\n"));
+                placed[^1] = result.Turn;
+            }
+            else
+                placed.AddRange(waiting);
+            waiting.Clear();
+        }
     }
 
     private static IReadOnlyList<ChatTurn> WithoutSystem(IReadOnlyList<ChatTurn> turns) => Joined(turns.Select(t => t.Role == System ? t with { Role = User } : t));

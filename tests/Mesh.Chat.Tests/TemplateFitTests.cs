@@ -67,6 +67,16 @@ public sealed class TemplateFitTests
     }
 
     [SkippableFact]
+    public void A_system_message_behind_a_result_joins_it_so_that_reasoning_and_the_start_of_the_prompt_stay()
+    {
+        using var tokenizer = Load(SharedTemplates.Read("qwen3.5"));
+        ChatTurn[] turns = [.. Turns("suctscts").Select((turn, i) => turn.Calls.Count > 0 ? turn with { Thoughts = $"r{i}." } : turn)];
+        var after = Write(tokenizer, turns, ToolsWith(Look));
+        Assert.StartsWith(Write(tokenizer, turns[..5], ToolsWith(Look)) + "r5.", after);
+        Assert.Matches(@"(?s)r2\..*t3\.\n\ns4\.\n</tool_response>", after);
+    }
+
+    [SkippableFact]
     public void A_template_that_takes_a_later_system_message_gets_it_as_one()
     {
         using var tokenizer = Load(SharedTemplates.Read("qwen2.5"));
