@@ -42,6 +42,9 @@ internal sealed class ModelClaim(
     /// <inheritdoc cref="ModelLease.Advice"/>
     public MakerAdvice? Advice => FileNames.AdviceFor(Members, experts);
 
+    /// <inheritdoc cref="ModelLease.ThinksUnasked"/>
+    public bool ThinksUnasked => FileNames.ThinksUnasked(Members, experts);
+
     /// <summary>The members that fit into memory together.</summary>
     public IReadOnlyList<ExpertStatus> Members { get; private set => (field, _wanted) = (value, null); } = Packing.Fitting(choice.Members, 0);
 

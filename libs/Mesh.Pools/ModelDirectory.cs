@@ -121,7 +121,7 @@ public sealed class ModelDirectory(
 
     /// <summary>Whether it reasons where a request does not say. Null: it cannot reason, or no header is read yet.</summary>
     public bool? ThinksByDefault(ServedModel model) => model.Members.Any(member => member.Model?.Details?.Reasons == true)
-        ? FileNames.AdviceFor(model.Members, experts)?.ThinksUnasked ?? true
+        ? FileNames.ThinksUnasked(model.Members, experts)
         : null;
 
     /// <summary>For a further replica, the name of its expert. Else its own.</summary>

@@ -68,6 +68,9 @@ public sealed class ModelLease : IDisposable
     /// <summary>For its leader or first expert. Null for an unknown model, and for one on another server, which has its own defaults.</summary>
     public MakerAdvice? Advice => Tokenizer is null ? null : _claim.Advice;
 
+    /// <summary>False: it reasons only where a request asks for that. Another server has its own default.</summary>
+    public bool ThinksUnasked => Tokenizer is null || _claim.ThinksUnasked;
+
     /// <summary>Of the experts that would answer, loaded or not.</summary>
     public IEnumerable<ModelCard> Cards => _claim.Members.Select(e => e.Model!);
 

@@ -18,6 +18,16 @@ internal sealed partial class RouterHost
         return JsonDocument.Parse(text).RootElement;
     }
 
+    /// <summary>The body of a request that must succeed, and the fields that its warning names.</summary>
+    /// <param name="fields">JSON with single quotes, and without its braces.</param>
+    public async Task<(string Body, string Ignored)> SendAsync(string path, string fields)
+    {
+        using var response = await PostAsync(path, $"{{{fields.Replace('\'', '"')}}}");
+        var text = await response.Content.ReadAsStringAsync();
+        Assert.True(response.IsSuccessStatusCode, text);
+        return (text, response.Headers.TryGetValues("x-mesh-warning", out var warning) ? warning.Single()["ignored: ".Length..] : "");
+    }
+
     /// <summary>Every event of a stream as it came, the blank line between them checked; the last is "[DONE]" when it ended well.</summary>
     public async Task<List<string>> StreamAsync(string path, object body)
     {

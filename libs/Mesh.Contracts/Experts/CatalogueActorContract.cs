@@ -46,7 +46,7 @@ public sealed record SentCatalogue(string Settings, IReadOnlyList<SentExpert> Ex
     public byte[] ToJson() => JsonSerializer.SerializeToUtf8Bytes(this, JsonSerializerOptions.Web);
 
     public Catalogue ToCatalogue() =>
-        new([.. Experts.Select(e => e.Spec with { GivenName = e.GivenName, Aliases = e.Aliases, KeepAlive = e.KeepAlive, Tags = e.Tags ?? [] })], Ensembles)
+        new([.. Experts.Select(e => e.ToSpec())], Ensembles)
         {
             Stamps = Stamps,
             Folders = Folders,
@@ -59,5 +59,12 @@ public sealed record SentExpert(ExpertSpec Spec, string? GivenName, IReadOnlyLis
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<ModelTag>? Tags { get; init; }
 
-    public static SentExpert Of(ExpertSpec spec) => new(spec, spec.GivenName, spec.Aliases, spec.KeepAlive) { Tags = spec.Tags.Count > 0 ? spec.Tags : null };
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public bool? ThinksUnasked { get; init; }
+
+    public static SentExpert Of(ExpertSpec spec) =>
+        new(spec, spec.GivenName, spec.Aliases, spec.KeepAlive) { Tags = spec.Tags.Count > 0 ? spec.Tags : null, ThinksUnasked = spec.ThinksUnasked };
+
+    public ExpertSpec ToSpec() =>
+        Spec with { GivenName = GivenName, Aliases = Aliases, KeepAlive = KeepAlive, Tags = Tags ?? [], ThinksUnasked = ThinksUnasked };
 }

@@ -31,6 +31,10 @@ public sealed record ExpertSpec
     [JsonIgnore]
     public TimeSpan? KeepAlive { get; init; }
 
+    /// <summary>Whether it reasons where a request does not say; null: as its maker advises. Neither sent, stored nor compared.</summary>
+    [JsonIgnore]
+    public bool? ThinksUnasked { get; init; }
+
     /// <summary>Set where this is a further replica of that expert, on another worker. Neither sent nor stored.</summary>
     [JsonIgnore]
     public ExpertId? ReplicaOf { get; init; }

@@ -58,6 +58,7 @@ internal sealed class CatalogueFile(string file, string? endpoint)
             GivenName = isId ? null : entry.Name,
             Aliases = NamesOf(entry.Aliases, $"{at}.aliases"),
             KeepAlive = KeepAliveOf(entry, at),
+            ThinksUnasked = entry.Reasoning,
             Replicas = ReplicasOf(entry, $"{at}.replicas"),
             Stages = entry.Split is { } split ? SplitSetting.Read(split) ?? throw Wrong($"{at}.split", $"is {Shown(split)}; it must be {SplitSetting.Rule}.") : null,
             ModelPath = model,
@@ -220,6 +221,7 @@ internal sealed class CatalogueFile(string file, string? endpoint)
         public JsonElement? Replicas { get; init; }
         public JsonElement? Split { get; init; }
         public JsonElement? KeepAlive { get; init; }
+        public bool? Reasoning { get; init; }
 
         [JsonPropertyName("keep_alive")]
         public JsonElement? SnakeKeepAlive { get; init; }

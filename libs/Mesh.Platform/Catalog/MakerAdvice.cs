@@ -9,9 +9,10 @@ namespace Mesh.Platform.Catalog;
 /// </summary>
 /// <param name="Thinking">For an answer with reasoning.</param>
 /// <param name="Direct">For one without.</param>
+/// <param name="PresencePenalty">Not for a request with tools: a path or an edit must repeat its text exactly.</param>
 public sealed partial record MakerAdvice(ModelSampling Thinking, ModelSampling Direct, float PresencePenalty = 0)
 {
-    private static readonly MakerAdvice Qwen = new(Values(1, 0.95f, 20), Values(0.7f, 0.8f, 20), 1.5f);
+    private static readonly MakerAdvice Qwen = new(Values(1, 0.95f, 20), Values(0.7f, 0.8f, 20), 1.5f) { Coding = Values(0.6f, 0.95f, 20) };
 
     /// <summary>The two smallest tend to reason without an end, and the next two take minutes for it on a CPU.</summary>
     private static readonly MakerAdvice SmallQwen = Qwen with { ThinksUnasked = false };
@@ -20,6 +21,9 @@ public sealed partial record MakerAdvice(ModelSampling Thinking, ModelSampling D
     private static readonly MakerAdvice GptOss = new(Values(1, 1, 0), Values(1, 1, 0)) { LeastEffort = "low" };
 
     public bool ThinksUnasked { get; private init; } = true;
+
+    /// <summary>For reasoning in a request with tools. Null: <see cref="Thinking"/>.</summary>
+    public ModelSampling? Coding { get; private init; }
 
     /// <summary>For a model that always reasons: the effort that a request gets which turns reasoning off.</summary>
     public string? LeastEffort { get; private init; }

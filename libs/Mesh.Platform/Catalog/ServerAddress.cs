@@ -61,7 +61,8 @@ public sealed record ServerAddress(Uri Url, string? KeyVariable, string? KeyFile
     /// <param name="isAtRunTime"><see cref="KeyRule"/> applies.</param>
     public static string? FaultOf(ExpertSpec spec, bool isAtRunTime)
     {
-        var isPlain = spec is { Replicas: 1, KeepAlive: null } && spec == new ExpertSpec { Id = spec.Id, ModelPath = spec.ModelPath, Description = spec.Description };
+        var isPlain = spec is { Replicas: 1, KeepAlive: null, ThinksUnasked: null }
+            && spec == new ExpertSpec { Id = spec.Id, ModelPath = spec.ModelPath, Description = spec.Description };
         return !Is(spec.ModelPath) ? null
             : FaultOf(spec.ModelPath, isAtRunTime) ?? (isPlain ? null : "A server takes only a name, aliases, a description and examples. Set everything else at the server.");
     }

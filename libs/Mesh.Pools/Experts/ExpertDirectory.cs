@@ -106,6 +106,9 @@ public sealed partial class ExpertDirectory(ReplicaTable table, ISpecStore store
     /// <summary>Further names that the catalogue gives it.</summary>
     public IReadOnlyList<string> AliasesOf(ExpertId id) => _entries.GetValueOrDefault(id)?.Aliases ?? [];
 
+    /// <summary>What its entry in the catalogue says. See <see cref="ExpertSpec.ThinksUnasked"/>.</summary>
+    public bool? ThinksUnasked(ExpertId id) => _entries.GetValueOrDefault(ExpertOf(id))?.ThinksUnasked;
+
     /// <summary>Empty unless it is from Ollama's folder.</summary>
     public IReadOnlyList<ModelTag> TagsOf(ExpertId id) => _entries.GetValueOrDefault(ExpertOf(id))?.Tags ?? [];
 

@@ -51,6 +51,10 @@ internal static class FileNames
             ? StemsOf(row).Append(experts.NameOf(first.Id)).Select(MakerAdvice.For).FirstOrDefault(advice => advice is not null)
             : null;
 
+    /// <summary>As the first member's entry says, or else its maker.</summary>
+    public static bool ThinksUnasked(IReadOnlyList<ExpertStatus> members, ExpertDirectory experts) =>
+        (members is [var first, ..] ? experts.ThinksUnasked(first.Id) : null) ?? AdviceFor(members, experts)?.ThinksUnasked ?? true;
+
     private static bool IsNamedAfterFile(ExpertSpec spec) =>
         spec is { Source.Kind: SourceKind.File or SourceKind.Hub, GivenName: null } && spec.Id == ModelCatalog.FromFile(spec.ModelPath).Id;
 }

@@ -22,7 +22,8 @@ public sealed class AnswerPlan
         (Request, Prompts, MaxTokens) = (request, [.. prompts.Select(tokens => tokens.ToImmutableArray())], maxTokens);
         var (chat, form, tokenizer) = (request.Input as AnswerInput.Chat, request.Settings.Form, model.RequireTokenizer());
         var thinks = chat is not null && form.MayThink(tokenizer, chat.End) && !TemplateVariables.TurnsThinkingOff(form.Template);
-        Settings = request.Settings with { Sampling = SamplingDefaults.Apply(request.Settings.Sampling, model, chat is not null, thinks) };
+        var sampling = SamplingDefaults.Apply(request.Settings.Sampling, model, chat is not null, thinks, form.Tools is not null);
+        Settings = request.Settings with { Sampling = sampling };
         Id = id ?? NewId(request);
         if (request.Begun?.Origin is { } origin)
         {

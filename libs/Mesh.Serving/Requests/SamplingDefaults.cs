@@ -15,16 +15,19 @@ public static class SamplingDefaults
 
     /// <summary>What the maker advises for a chat, or else what the file says.</summary>
     /// <param name="thinks">Null: as the model does by default.</param>
-    public static ModelSampling? OfModel(ModelLease model, bool? thinks = null) =>
-        model.Advice is not { } advice ? OfFile(model) : thinks ?? advice.ThinksUnasked ? advice.Thinking : advice.Direct;
+    /// <param name="hasTools">It gets the advice for coding.</param>
+    public static ModelSampling? OfModel(ModelLease model, bool? thinks = null, bool hasTools = false) =>
+        model.Advice is not { } advice ? OfFile(model)
+        : thinks ?? model.ThinksUnasked ? (hasTools ? advice.Coding : null) ?? advice.Thinking
+        : advice.Direct;
 
     /// <summary>The request's options with the values of the Modelfile, or else of the model, where it gave none, and with its suppressed tokens.</summary>
     /// <param name="isChat">False: the maker's advice does not apply. A presence penalty would spoil completions of code.</param>
     /// <inheritdoc cref="OfModel"/>
-    public static SamplingOptions Apply(SamplingOptions asked, ModelLease model, bool isChat = true, bool? thinks = null)
+    public static SamplingOptions Apply(SamplingOptions asked, ModelLease model, bool isChat = true, bool? thinks = null, bool hasTools = false)
     {
-        var (file, tag) = ((isChat ? OfModel(model, thinks) : OfFile(model)) ?? new(), model.Tag?.Parameters);
-        var (own, presence) = (tag?.Sampling, tag?.PresencePenalty ?? (isChat ? model.Advice?.PresencePenalty : null));
+        var (file, tag) = ((isChat ? OfModel(model, thinks, hasTools) : OfFile(model)) ?? new(), model.Tag?.Parameters);
+        var (own, presence) = (tag?.Sampling, tag?.PresencePenalty ?? (isChat && !hasTools ? model.Advice?.PresencePenalty : null));
         var penalty = Unless(SamplingFields.RepetitionPenalty, own?.RepetitionPenalty ?? file.RepetitionPenalty);
         var window = Unless(SamplingFields.PenaltyWindow, own?.PenaltyWindow ?? file.PenaltyWindow ?? (penalty is null or 1 ? null : UsualPenaltyWindow));
         return asked with

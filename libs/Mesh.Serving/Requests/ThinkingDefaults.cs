@@ -4,16 +4,16 @@ using Mesh.Pools;
 
 namespace Mesh.Serving.Requests;
 
-/// <summary>Whether a model reasons where the request does not say it. See <see cref="ModelLease.Advice"/>.</summary>
+/// <summary>Whether a model reasons where the request does not say it. See <see cref="ModelLease.ThinksUnasked"/>.</summary>
 public static class ThinkingDefaults
 {
     public static AnswerForm Apply(AnswerForm form, ModelLease model)
     {
-        if (model.Advice is not { } advice || TemplateVariables.AsksToThink(form.Template) || form.ThoughtBudget > 0
-            || (advice.ThinksUnasked && !TemplateVariables.TurnsThinkingOff(form.Template)))
+        if (TemplateVariables.AsksToThink(form.Template) || form.ThoughtBudget > 0
+            || (model.ThinksUnasked && !TemplateVariables.TurnsThinkingOff(form.Template)))
             return form;
         var variables = TemplateVariables.WithoutThinking(form.Template);
-        if (advice.LeastEffort is { } least)
+        if (model.Advice?.LeastEffort is { } least)
             variables[TemplateVariables.Effort] = least;
         return form with { Template = variables };
     }

@@ -81,6 +81,15 @@ public sealed class CatalogueFileTests : IDisposable
     }
 
     [Fact]
+    public void The_default_of_reasoning_reaches_a_router_and_changes_nothing_that_is_stored()
+    {
+        var specs = Read("""{ "experts": [ { "path": "a.gguf", "reasoning": false }, { "path": "b.gguf" } ] }""");
+        var received = SentCatalogue.Parse(SentCatalogue.Of("", new(specs, [])).ToJson()).ToCatalogue();
+        Assert.Equal([false, null], received.Experts.Select(spec => spec.ThinksUnasked));
+        Assert.Equal(JsonSerializer.Serialize(specs[0] with { ThinksUnasked = null }), JsonSerializer.Serialize(specs[0]));
+    }
+
+    [Fact]
     public void Examples_reach_a_router_that_has_no_catalogue()
     {
         var specs = Read("""{ "experts": [ { "path": "a.gguf", "examples": ["a", "b", "c", "d", "e"] }, { "path": "b.gguf" } ] }""");

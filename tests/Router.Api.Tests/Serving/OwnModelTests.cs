@@ -128,6 +128,8 @@ public sealed class OwnModelTests
             ("/api/chat", "'model':'qwen_qwen3.5-2b','think':true", (true, 1f, 20, 1.5f)),
             (Chat, "'reasoning_effort':'low','temperature':0,'presence_penalty':0", (true, 0f, 20, 0f)),
             (Chat, "'model':'qwen3.5-2b-poet'", (true, 1f, 0, 0f)),
+            ("/v1/messages", "'tools':[{'name':'f'}]", (false, 0.7f, 20, 0f)),
+            ("/v1/messages", "'tools':[{'name':'f'}],'thinking':{'type':'adaptive'}", (true, 0.6f, 20, 0f)),
         })
         {
             using var response = await router.PostAsync(path, $"{{{fields},'messages':[{{'role':'user','content':'Hi'}}]}}".Replace('\'', '"'));
@@ -137,6 +139,26 @@ public sealed class OwnModelTests
         }
         await router.AskAsync("/v1/completions", new { prompt = "Hi" });
         Assert.Equal(0, router.Loop.Requests[^1].Sampling.PresencePenalty);
+    }
+
+    [Fact]
+    public async Task An_entry_of_the_catalogue_turns_reasoning_off_until_a_request_turns_it_on()
+    {
+        using var model = new TemplateModel("{{ messages[0].content }}{{ '<think>' if enable_thinking else '<think></think>' }}");
+        using var folder = new TemporaryFolder();
+        var path = model.Experts.ModelPath;
+        object[] experts = [new { name = "alpha", path, reasoning = false }, new { name = "beta", path }];
+        var file = folder.Write("experts.json", JsonSerializer.Serialize(new { experts }));
+        await using var router = await RouterHost.StartAsync(model.Experts, null, $"--Mesh:Models={file}");
+        foreach (var (route, fields, thinks) in new[]
+        {
+            (Chat, "'model':'alpha'", false), ("/v1/messages", "'model':'alpha'", false), ("/api/chat", "'model':'alpha'", false),
+            (Chat, "'model':'alpha','reasoning_effort':'low'", true), ("/api/chat", "'model':'alpha','think':true", true), (Chat, "'model':'beta'", true),
+        })
+        {
+            await router.SendAsync(route, $"{fields},'messages':[{{'role':'user','content':'Hi'}}]");
+            Assert.Equal(thinks, !model.Tokenizer.DecodeWhole(router.Loop.Requests[^1].Prompt.Span).Contains("</think>"));
+        }
     }
 
     [Fact]
