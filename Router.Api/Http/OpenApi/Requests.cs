@@ -39,6 +39,10 @@ public record SamplingRequest
     [JsonPropertyName("n_predict"), Description("llama-server's name for max_tokens.")] public int? NPredict { get; init; }
     [JsonPropertyName("min_tokens"), Description("Minimum number of tokens before the model may end the answer.")] public int? MinTokens { get; init; }
     [JsonPropertyName("ignore_eos"), Description("Never let the model end the answer.")] public bool? IgnoreEos { get; init; }
+    [JsonPropertyName("n_indent"), Description("End the answer at the first later line with fewer leading spaces and tabs.")]
+    public int? NIndent { get; init; }
+    [JsonPropertyName("t_max_predict_ms"), Description("So many milliseconds after the first token, end the answer at the next line break.")]
+    public int? MaxPredictMilliseconds { get; init; }
     [JsonPropertyName("n_probs"), Range(0, 20)]
     [Description("Return log probabilities as llama-server does: in the chat format, with this many `top_logprobs` and with token ids.")]
     public int? NProbs { get; init; }
@@ -164,7 +168,8 @@ public sealed record ResponsesRequest
     [JsonPropertyName("include"), Description("`message.output_text.logprobs` returns log probabilities.")] public IReadOnlyList<string>? Include { get; init; }
     [JsonPropertyName("text"), Description("`format`: `text`, `json_object`, or `json_schema` with a name and a schema.")] public JsonElement? Text { get; init; }
     [JsonPropertyName("reasoning"), Description("`effort` is passed to the chat template. `none` turns reasoning off.")] public JsonElement? Reasoning { get; init; }
-    [JsonPropertyName("tools"), MaxLength(512), Description("Tools of type `function`, `custom` or `namespace`. Hosted tools are ignored.")]
+    [JsonPropertyName("tools"), MaxLength(512)]
+    [Description("Tools of type `function`, `custom` or `namespace`. Hosted tools are left out; a search alone fails.")]
     public IReadOnlyList<JsonElement>? Tools { get; init; }
     [JsonPropertyName("tool_choice"), Description("`none`, `auto`, `required`, a function by name, or `allowed_tools`.")] public JsonElement? ToolChoice { get; init; }
     [JsonPropertyName("parallel_tool_calls"), DefaultValue(true)] public bool? ParallelToolCalls { get; init; }
@@ -183,10 +188,12 @@ public record CountTokensRequest
     [JsonPropertyName("messages"), Required, MinLength(1), Description("Messages of `user`, `assistant` and `system`. A final assistant message is continued.")]
     public IReadOnlyList<MessageRequestItem> Messages { get; init; } = [];
     [JsonPropertyName("system"), Description("A string, or an array of blocks of type `text`.")] public JsonElement? System { get; init; }
-    [JsonPropertyName("tools"), MaxLength(512), Description("`name`, `description`, `input_schema`, `strict`. Hosted tools are ignored.")]
+    [JsonPropertyName("tools"), MaxLength(512)]
+    [Description("`name`, `description`, `input_schema`, `strict`. Hosted tools are left out; a search alone fails.")]
     public IReadOnlyList<JsonElement>? Tools { get; init; }
     [JsonPropertyName("tool_choice"), Description("`type` is `auto`, `any`, `none`, or `tool` with a `name`; `disable_parallel_tool_use`.")] public JsonElement? ToolChoice { get; init; }
-    [JsonPropertyName("thinking"), Description("`type`: `disabled` turns reasoning off in the chat template; any other value turns it on. `budget_tokens` is ignored.")]
+    [JsonPropertyName("thinking")]
+    [Description("`type`: `disabled` turns reasoning off in the chat template; any other value turns it on. `budget_tokens` limits it.")]
     public JsonElement? Thinking { get; init; }
     [JsonPropertyName("output_config"), Description("`format`: `json_schema` with a `schema` that constrains the answer. `effort`: how much the model reasons.")]
     public JsonElement? OutputConfig { get; init; }
@@ -244,6 +251,9 @@ public sealed record RerankRequest
     [JsonPropertyName("raw_scores"), DefaultValue(false), Description("With `texts`: the cosine or the reranker's own output, not scaled to 0 to 1.")]
     public bool? RawScores { get; init; }
     [JsonPropertyName("top_n"), Description("Number of top results to return. Defaults to all.")] public int? TopN { get; init; }
+    [JsonPropertyName("truncate"), DefaultValue(false), Description("Cut a document that is too long, instead of refusing the request.")]
+    public bool? Truncate { get; init; }
+    [JsonPropertyName("max_tokens_per_doc"), Description("Cut each document to so many tokens.")] public int? MaxTokensPerDocument { get; init; }
     [JsonPropertyName("return_documents"), DefaultValue(true)] public bool? ReturnDocuments { get; init; }
     [JsonPropertyName("mesh")] public MachinesRequest? Mesh { get; init; }
 }
@@ -254,5 +264,7 @@ public sealed record EmbeddingRequest
     [JsonPropertyName("input"), Required, Description("A string, an array of strings, an array of tokens, or an array of arrays of tokens.")] public JsonElement Input { get; init; }
     [JsonPropertyName("encoding_format"), AllowedValues("float", "base64")] public string? EncodingFormat { get; init; }
     [JsonPropertyName("dimensions"), Description("Truncate the vectors to this many dimensions and normalise them again.")] public int? Dimensions { get; init; }
+    [JsonPropertyName("truncate"), DefaultValue(false), Description("Cut a text that is too long, instead of refusing the request.")]
+    public bool? Truncate { get; init; }
     [JsonPropertyName("mesh")] public MachinesRequest? Mesh { get; init; }
 }

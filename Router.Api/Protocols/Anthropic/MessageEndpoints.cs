@@ -20,12 +20,16 @@ internal static class MessageEndpoints
             .Describe<CountTokensRequest, MessageTokensResponse, MessageErrorResponse>("Anthropic", "Counts the tokens of a conversation, including its chat template and tools.");
     }
 
-    private static async Task CreateAsync(HttpContext context, SettingsReader reader, Responder responder) =>
-        await responder.AnswerAsync(context, await RequestBody.ReadAsync(context, body => MessageRequest.Read(body, reader)), new MessagesFormat(context));
+    private static async Task CreateAsync(HttpContext context, SettingsReader reader, Responder responder)
+    {
+        var (request, error) = await IgnoredFields.ReadAsync(context, body => (MessageRequest.Read(body, reader), ServerToolError.Read(body)));
+        await (error?.SendAsync(context, request.Settings.Model, request.Settings.Stream)
+            ?? responder.AnswerAsync(context, request, new MessagesFormat(context)));
+    }
 
     private static async Task CountAsync(HttpContext context, SettingsReader reader, ModelDirectory models, ModelServer server)
     {
-        var request = await RequestBody.ReadAsync(context, body => MessageRequest.Read(body, reader));
+        var request = await IgnoredFields.ReadAsync(context, body => MessageRequest.Read(body, reader));
         var needs = new ModelNeeds(ModelUse.Inspect, request.Settings.Ensemble?.Experts)
         {
             HasImages = request.Input.Images.Any(),

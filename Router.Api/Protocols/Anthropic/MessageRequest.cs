@@ -21,7 +21,8 @@ internal static class MessageRequest
         var settings = reader.ReadCommon(body);
         if (settings.Trace)
             throw ApiErrors.Unsupported("mesh.trace", "Unsupported value: 'mesh.trace' is for /v1/chat/completions and /v1/completions.");
-        _ = body.Object("metadata");
+        if (body.Object("metadata")?.Has("user_id") == true)
+            body.Ignore("metadata");
         var (turns, parts, end) = MessageTurns.Read(body);
         var grammar = ReadGrammar(body);
         if (grammar is not null && end == ChatEnd.Open)
@@ -33,7 +34,8 @@ internal static class MessageRequest
             NamesStop = true,
             Form = AnswerForm.Of(grammar, MessageTools.Read(body), ReadThinking(body)) with { ThoughtBudget = ThoughtLimit.Read(body) },
         };
-        return new("msg_", new AnswerInput.Chat("messages", turns, end), settings) { Parts = parts };
+        var chat = new AnswerInput.Chat("messages", turns, end, SettingsReader.ReadTruncates(body));
+        return new("msg_", chat, reader.WithEnding(body, settings)) { Parts = parts };
     }
 
     private static JsonObject ReadThinking(in JsonFields body)

@@ -83,6 +83,9 @@ internal static class MessageTurns
         return (turns.Count > 0 ? [.. turns.Select(t => t.Turn)] : [new(role, "")], last == "tool_use");
     }
 
+    private static bool HasFailed(in JsonFields result) =>
+        result.TryGet("content", out var content) && content.ValueKind == JsonValueKind.Object && new JsonFields(content).Has("error_code");
+
     /// <summary>Null for what is no part of the conversation.</summary>
     private static ChatTurn? ReadBlock(in JsonFields block, string type, string role, bool isQuestion)
     {
@@ -92,6 +95,9 @@ internal static class MessageTurns
                 return new(role, role == Assistant ? EarlierCall.Text(block, "text") ?? "" : block.RequiredText("text"));
             case ("thinking", Assistant):
                 return block.Text("thinking") is { Length: > 0 } thought ? new(role, "", thought) : null;
+            // Otherwise the model would take its silence for an answer, or the search for done.
+            case ("web_search_tool_result" or "web_fetch_tool_result" or "code_execution_tool_result", Assistant) when HasFailed(block):
+                return new(role, $"[The tool {type[..^"_tool_result".Length]} failed, and gave no results.]");
             case ("redacted_thinking" or "server_tool_use" or "mcp_tool_use", Assistant):
             case (_, Assistant) when type.EndsWith("_tool_result", StringComparison.Ordinal):   // of a hosted tool, in an answer of another server
                 return null;

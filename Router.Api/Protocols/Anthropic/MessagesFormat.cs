@@ -114,7 +114,7 @@ internal sealed class MessagesFormat(HttpContext context) : AnswerFormat
         End(events);
     }
 
-    private static Utf8JsonWriter Begin(EventStream events, ReadOnlySpan<byte> type)
+    public static Utf8JsonWriter Begin(EventStream events, ReadOnlySpan<byte> type)
     {
         var json = events.Begin(type);
         json.WriteStartObject();
@@ -122,7 +122,7 @@ internal sealed class MessagesFormat(HttpContext context) : AnswerFormat
         return json;
     }
 
-    private static void End(EventStream events)
+    public static void End(EventStream events)
     {
         events.Writer.WriteEndObject();
         events.End();

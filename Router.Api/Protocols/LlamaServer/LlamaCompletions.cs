@@ -2,7 +2,6 @@ using System.Text.Json;
 using Mesh.Chat;
 using Mesh.Contracts.Requests;
 using Mesh.Serving.Requests;
-using Router.Api.Http.Json;
 using Router.Api.Protocols.Reading;
 using Router.Api.Protocols.Writing;
 
@@ -13,8 +12,8 @@ internal static class LlamaCompletions
 {
     private const int MaxFiles = 256;
 
-    /// <summary>What else <c>/infill</c> reads. The last four are hints of editors for when to stop and how to draw: they get an answer without them too.</summary>
-    private static readonly string[] GapFields = ["input_prefix", "input_suffix", "input_extra", "samplers", "n_indent", "t_max_prompt_ms", "t_max_predict_ms"];
+    /// <summary>What else <c>/infill</c> reads. Editors list a sampler that is not done here, and get an answer without it.</summary>
+    private static readonly string[] GapFields = ["input_prefix", "input_suffix", "input_extra", "samplers"];
 
     public static Task CompleteAsync(HttpContext context, SettingsReader reader, Responder responder, TimeProvider time) =>
         AnswerAsync(context, reader, responder, time, isGap: false);
@@ -24,7 +23,7 @@ internal static class LlamaCompletions
 
     private static async Task AnswerAsync(HttpContext context, SettingsReader reader, Responder responder, TimeProvider time, bool isGap)
     {
-        var (request, fields) = await RequestBody.ReadAsync(context, body => (Read(body, reader, isGap), ResponseFields.Read(body)));
+        var (request, fields) = await IgnoredFields.ReadAsync(context, body => (Read(body, reader, isGap), ResponseFields.Read(body)));
         await responder.AnswerAsync(context, request, new LlamaFormat(request.Settings.Probabilities > 0, fields, time));
     }
 
@@ -42,10 +41,12 @@ internal static class LlamaCompletions
                 : settings.Stream || body.Flag("return_tokens") ? 0 : null),
         };
         if (!isGap)
-            return new("cmpl-", new AnswerInput.Text("prompt", LlamaPrompts.Read(body)), settings);
+            return SettingsReader.WithTruncation(body, new("cmpl-", new AnswerInput.Text("prompt", LlamaPrompts.Read(body)), settings));
         var files = ReadFiles(body);
-        var before = (body.Text("input_prefix") ?? throw ApiErrors.Missing("input_prefix")) + body.Text("prompt");
-        var gap = new AnswerInput.Infill("prompt", before, body.Text("input_suffix") ?? throw ApiErrors.Missing("input_suffix"), files);
+        var gap = new AnswerInput.Infill("prompt", body.RequiredText("input_prefix"), body.RequiredText("input_suffix"), files)
+        {
+            Prompt = body.Text("prompt") ?? "",
+        };
         return new("cmpl-", gap, settings) { Parts = [.. files.Select(file => RequestPart.Of(PartSource.Outside, file.Text))] };
     }
 

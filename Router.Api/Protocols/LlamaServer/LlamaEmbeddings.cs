@@ -12,11 +12,12 @@ internal static class LlamaEmbeddings
 {
     public static async Task EmbedAsync(HttpContext context, SettingsReader reader, ModelDirectory models, AnswerBuffers buffers)
     {
-        var (name, inputs, isRaw, needs) = await RequestBody.ReadAsync(context, body => (
+        var (name, inputs, isRaw, needs) = await IgnoredFields.ReadAsync(context, body => (
             reader.ReadModel(body), EmbeddingInputs.Read(body, body.Has("input") ? "input" : "content"), EmbeddingInputs.ReadIsRaw(body),
             SettingsReader.ReadNeeds(ModelUse.Embed, body, context.Request)));
         using var model = await models.LeaseAsync(name, needs, context.RequestAborted);
         model.OnAsked = LiveRequests.Follow(context);
+        EmbeddingInputs.Warn(context, model, inputs.Cut);
         var (vectors, tokens) = await inputs.EmbedAsync(model, isRaw, context.RequestAborted);
         DoorUsage.Count(context, tokens);
         await buffers.SendWholeAsync(context, json =>

@@ -3,6 +3,7 @@ using Mesh.Contracts.Requests;
 using Router.Api.Http;
 using Router.Api.Http.Errors;
 using Router.Api.Http.Json;
+using Router.Api.Protocols.Reading;
 
 namespace Router.Api.Protocols.LlamaServer;
 
@@ -16,7 +17,8 @@ internal sealed class LlamaErrors : IErrorFormat
         json.WriteStartObject();
         json.WriteStartObject(Names.Error);
         json.WriteNumber(Names.Code, error.Status);
-        json.WriteString(Names.Message, error.Overflow?.ForLlamaServer() ?? error.Message);
+        json.WriteString(Names.Message,
+            error.Overflow is null ? error.Message : error.Overflow.ForLlamaServer() + EmbeddingInputs.WhichText(error));
         json.WriteString(Names.Type, error.Overflow is null ? error.Type : "exceed_context_size_error");
         if (error.Overflow is { } overflow)
         {

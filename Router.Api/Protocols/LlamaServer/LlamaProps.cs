@@ -2,7 +2,6 @@ using Mesh.Chat;
 using Mesh.Chat.Thoughts;
 using Mesh.Chat.Tools;
 using Mesh.Contracts.Experts;
-using Mesh.Contracts.Requests;
 using Mesh.Ensemble.Sampling;
 using Mesh.Pools;
 using Mesh.Serving.Requests;
@@ -72,7 +71,7 @@ internal static class LlamaProps
         IReadOnlyList<(string Text, bool)> prompt;
         using (var document = await RequestBody.ReadAsync(context.Request, context.RequestAborted))
         {
-            var body = new JsonFields(document.RootElement);
+            var body = IgnoredFields.Watch(document);
             var turns = ChatMessages.Read(body);
             var images = turns.SelectMany(turn => turn.Images).ToList();
             using var model = await models.LeaseAsync(reader.ReadModel(body), new(ModelUse.Inspect) { HasImages = images.Count > 0 }, context.RequestAborted);
@@ -82,6 +81,7 @@ internal static class LlamaProps
                 turns = [.. turns.Select(turn => turn.WithMarkers(_ => LlamaPrompts.MediaMarker))];
             prompt = ChatPrompt.Write(tokenizer, TagDefaults.Turns(turns, model), ChatMessages.ReadEnd(body, turns),
                 ThinkingDefaults.Apply(new(Template: TemplateVariables.Read(body)), model).Template, ToolSet.Read(body));
+            IgnoredFields.Warn(context, body);
         }
         await context.SendJsonAsync(json =>
         {

@@ -1,6 +1,5 @@
 using System.Text.Json;
 using System.Text.Unicode;
-using Mesh.Contracts.Requests;
 using Mesh.Pools;
 using Mesh.Templates;
 using Router.Api.Http.Json;
@@ -18,12 +17,13 @@ internal static class LlamaTokens
         ITokenizer tokenizer;
         using (var document = await RequestBody.ReadAsync(context.Request, context.RequestAborted))
         {
-            var body = new JsonFields(document.RootElement);
+            var body = IgnoredFields.Watch(document);
             using var model = await models.LeaseAsync(reader.ReadModel(body), new(ModelUse.Inspect), context.RequestAborted);
             tokenizer = model.RequireTokenizer();
             withPieces = body.Flag("with_pieces");
             var text = body.TryGet("content", out var content) ? LlamaPrompts.ReadOne(content, "content") : new("content", [("", 0)]);
             tokens = (text with { ReadsMarkup = body.Flag("parse_special", otherwise: true) }).Encode(tokenizer, body.Flag("add_special"));
+            IgnoredFields.Warn(context, body);
         }
         await context.SendJsonAsync(json =>
         {
@@ -44,10 +44,11 @@ internal static class LlamaTokens
         string text;
         using (var document = await RequestBody.ReadAsync(context.Request, context.RequestAborted))
         {
-            var body = new JsonFields(document.RootElement);
+            var body = IgnoredFields.Watch(document);
             using var model = await models.LeaseAsync(reader.ReadModel(body), new(ModelUse.Inspect), context.RequestAborted);
             var tokenizer = model.RequireTokenizer();
             text = body.Array("tokens", TokenIds.Max) is { } tokens ? tokenizer.DecodeWhole(TokenIds.Read(tokens, "tokens", tokenizer.VocabularySize)) : "";
+            IgnoredFields.Warn(context, body);
         }
         await context.SendJsonAsync(json =>
         {

@@ -14,7 +14,8 @@ using Router.Api.Settings;
 namespace Router.Api.Protocols.Ollama;
 
 /// <summary><c>POST /api/chat</c> and <c>/api/generate</c>. Without messages or a prompt they load the model, or unload it if <c>keep_alive</c> is 0.</summary>
-internal sealed class OllamaAnswers(Responder responder, ModelDirectory models, IPoolRules rules, IOptions<RouterOptions> limits, TimeProvider time)
+internal sealed class OllamaAnswers(
+    Responder responder, SettingsReader reader, ModelDirectory models, IPoolRules rules, IOptions<RouterOptions> limits, TimeProvider time)
 {
     public Task ChatAsync(HttpContext context) => AnswerAsync(context, isChat: true);
 
@@ -23,7 +24,7 @@ internal sealed class OllamaAnswers(Responder responder, ModelDirectory models, 
     private async Task AnswerAsync(HttpContext context, bool isChat)
     {
         var began = time.GetTimestamp();
-        var (settings, request, model, thinks) = await RequestBody.ReadAsync(context, body => Read(body with { IgnoresCase = true }, isChat));
+        var (settings, request, model, thinks) = await IgnoredFields.ReadAsync(context, body => Read(body, isChat), ignoresCase: true);
         var format = new OllamaFormat(settings, isChat, hasContext: !isChat && request?.Input is not AnswerInput.Text, began, time);
         if (request is null && settings.KeepAlive == TimeSpan.Zero)
         {
@@ -71,7 +72,21 @@ internal sealed class OllamaAnswers(Responder responder, ModelDirectory models, 
             throw ApiErrors.Unsupported("mesh.trace", "Unsupported value: 'mesh.trace' is for /v1/chat/completions and /v1/completions.");
         if (body.Flag("_debug_render_only"))
             throw ApiErrors.Unsupported("_debug_render_only", "'_debug_render_only' is not supported. POST /apply-template shows the prompt of a conversation.");
-        return (settings, isChat ? OllamaRequest.ReadChat(body, settings) : OllamaRequest.ReadGenerate(body, settings), model, thinks);
+        var request = isChat ? OllamaRequest.ReadChat(body, settings) : OllamaRequest.ReadGenerate(body, settings);
+        if (body.Object("options") is { } given)
+        {
+            if (options.ContextLength is not null && model.Expert?.Model?.IsOnServer != true)
+                given.Ignore("num_ctx");
+            request = request is null ? null : request with { Settings = WithRareOptions(given, request.Settings) };
+        }
+        return (settings, request is null ? null : SettingsReader.WithTruncation(body, request), model, thinks);
+    }
+
+    /// <summary>Those of llama.cpp and of earlier versions of Ollama.</summary>
+    private CompletionSettings WithRareOptions(in JsonFields options, CompletionSettings settings)
+    {
+        var (sampling, on) = SamplingReader.AddRare(options, settings.Sampling);
+        return reader.WithEnding(options, settings with { Sampling = sampling, NotForServers = on });
     }
 
     private async Task RequireAsync(CompletionSettings settings, string capability, IRequestMeter? meter, CancellationToken cancellationToken)

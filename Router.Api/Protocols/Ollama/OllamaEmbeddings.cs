@@ -17,7 +17,7 @@ internal sealed class OllamaEmbeddings(ModelDirectory models, AnswerBuffers buff
     public async Task EmbedAsync(HttpContext context)
     {
         var began = time.GetTimestamp();
-        var request = await RequestBody.ReadAsync(context, body => Read(body, "input", context.Request));
+        var request = await IgnoredFields.ReadAsync(context, body => Read(body, "input", context.Request), ignoresCase: true);
         var result = await EmbedAsync(request, mayBeRaw: false, context);
         DoorUsage.Count(context, result.Tokens);
         await buffers.SendWholeAsync(context, json =>
@@ -37,11 +37,11 @@ internal sealed class OllamaEmbeddings(ModelDirectory models, AnswerBuffers buff
 
     public async Task EmbedOneAsync(HttpContext context)
     {
-        var request = await RequestBody.ReadAsync(context, body =>
+        var request = await IgnoredFields.ReadAsync(context, body =>
         {
-            _ = body.Text("prompt");
+            _ = (body with { IgnoresCase = false }).Text("prompt");
             return Read(body, "prompt", context.Request);
-        });
+        }, ignoresCase: true);
         var result = await EmbedAsync(request, mayBeRaw: true, context);
         DoorUsage.Count(context, result.Tokens);
         await buffers.SendWholeAsync(context, json =>
@@ -53,13 +53,13 @@ internal sealed class OllamaEmbeddings(ModelDirectory models, AnswerBuffers buff
         }, result.Halted);
     }
 
-    private Request Read(in JsonFields given, string field, HttpRequest request)
+    private Request Read(in JsonFields body, string field, HttpRequest request)
     {
-        var body = given with { IgnoresCase = true };
+        var cut = TextCut.Read(body, isRanking: false, otherwise: true);
         string[] texts = !body.HasSome(field) || !body.TryGet(field, out var input) ? []
             : input.ValueKind != JsonValueKind.Array ? [JsonFields.TextOf(input, field)]
             : [.. body.Array(field, EmbeddingInputs.MaxTexts)!.Value.EnumerateArray().Select((text, i) => JsonFields.TextOf(text, $"{field}[{i}]"))];
-        return new(OllamaFields.ReadModel(body, models).Name, new(field, [.. texts.Select(text => RawText.Of(field, text))], body.Flag("truncate", otherwise: true)),
+        return new(OllamaFields.ReadModel(body, models).Name, new(field, [.. texts.Select(text => RawText.Of(field, text))], cut),
             (int)(body.Integer("dimensions", int.MinValue, int.MaxValue) ?? 0),
             SettingsReader.ReadNeeds(ModelUse.Embed, body, request) with { KeepAlive = OllamaFields.ReadKeepAlive(body) });
     }
@@ -70,6 +70,7 @@ internal sealed class OllamaEmbeddings(ModelDirectory models, AnswerBuffers buff
         var cancellationToken = context.RequestAborted;
         using var model = await models.LeaseAsync(request.Model, request.Needs, cancellationToken);
         model.OnAsked = LiveRequests.Follow(context);
+        EmbeddingInputs.Warn(context, model, request.Inputs.Cut);
         if (model.Tokenizer is null && request.Inputs.Texts.Count > 0)
         {
             var askedAt = time.GetTimestamp();
@@ -92,7 +93,8 @@ internal sealed class OllamaEmbeddings(ModelDirectory models, AnswerBuffers buff
         }
         catch (ApiException error) when (error.Overflow is { } overflow)
         {
-            throw ApiErrors.Invalid(inputs.Field, $"the input length exceeds the context length: {overflow.Tokens} tokens, but the maximum is {overflow.Limit}", error.Code!);
+            throw ApiErrors.Invalid(inputs.Field, $"the input length exceeds the context length: {overflow.Tokens} tokens, "
+                + $"but the maximum is {overflow.Limit}{EmbeddingInputs.WhichText(error)}", error.Code!);
         }
     }
 

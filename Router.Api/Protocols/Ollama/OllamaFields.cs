@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Mesh.Chat;
+using Mesh.Chat.Text;
 using Mesh.Chat.Thoughts;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Requests;
@@ -53,8 +54,8 @@ internal static class OllamaFields
     {
         if (!body.HasSome("think") || !body.TryGet("think", out var think))
             return (false, null);
-        if (think.ValueKind != JsonValueKind.String)
-            return (body.Flag("think"), TemplateVariables.Think(body.Flag("think")));
+        if ((think.ValueKind == JsonValueKind.String ? Switches.Of(think) : Switches.Require(body, "think")) is { } isOn)
+            return (isOn, TemplateVariables.Think(isOn));
         var level = body.Name("think", "low", "medium", "high", "max");
         var variables = TemplateVariables.Think(true);
         variables["reasoning_effort"] = level == "max" ? "high" : level;

@@ -9,7 +9,7 @@ namespace Router.Api.Protocols.Ollama;
 
 /// <summary>
 /// A request's <c>options</c>, with Ollama's defaults. Ollama checks only their types, so a value out of range becomes the nearest that is allowed.
-/// Options for hardware and unknown ones are ignored.
+/// Options for hardware and unknown ones are <see cref="IgnoredFields"/>.
 /// </summary>
 internal readonly struct OllamaOptions(JsonFields? options, RouterOptions limits)
 {

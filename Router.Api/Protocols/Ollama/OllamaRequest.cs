@@ -44,7 +44,7 @@ internal static class OllamaRequest
         // The answer's context needs its tokens, which are listed only with log-probabilities.
         settings = settings with { LogProbabilities = settings.LogProbabilities ?? 0, ListsUnasked = settings.LogProbabilities is null };
         if (body.Text("suffix") is { Length: > 0 } suffix)
-            return new("cmpl-", new AnswerInput.Infill("prompt", prompt, suffix, []), settings);
+            return new("cmpl-", new AnswerInput.Infill("prompt", "", suffix, []) { Prompt = prompt }, settings);
         var question = new ChatTurn("user", prompt) { Images = images.In(prompt) };
         ChatTurn[] turns = body.Text("system") is { Length: > 0 } system ? [new("system", system), question] : [question];
         var chat = new AnswerInput.Chat("prompt", turns, Truncates: body.Flag("truncate", otherwise: true))

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Mesh.Chat;
+using Mesh.Chat.Text;
 using Mesh.Chat.Thoughts;
 using Mesh.Chat.Tools;
 using Mesh.Contracts.Images;
@@ -36,7 +37,7 @@ internal static class TokenEndpoints
         ITokenizer tokenizer;
         using (var document = await RequestBody.ReadAsync(context.Request, context.RequestAborted))
         {
-            var body = new JsonFields(document.RootElement);
+            var body = IgnoredFields.Watch(document);
             var (turns, needs) = (body.Has("messages") ? ChatMessages.Read(body) : [], new ModelNeeds(ModelUse.Inspect));
             if (turns.Any(turn => turn.Images.Count > 0))
                 needs = needs with { HasImages = true, OwnMachines = OwnMachines.AreDemanded(body, context.Request) };
@@ -45,7 +46,8 @@ internal static class TokenEndpoints
             pieces = body.Flag("with_pieces");
             tokens = body.Has("messages")
                 ? EncodeChat(model, await server.TokenizeImagesAsync(turns, model, context.RequestAborted), body)
-                : tokenizer.Encode(body.RequiredText("text"), addSpecial: body.Flag("add_special"));
+                : tokenizer.Encode(body.RequiredText("text"), body.Flag("add_special"), Switches.Read(body, "parse_special") ?? false);
+            IgnoredFields.Warn(context, body);
         }
         await context.SendJsonAsync(json =>
         {
@@ -78,12 +80,13 @@ internal static class TokenEndpoints
     private static async Task DetokenizeAsync(HttpContext context, ModelDirectory models, ExpertDirectory experts)
     {
         using var document = await RequestBody.ReadAsync(context.Request, context.RequestAborted);
-        var body = new JsonFields(document.RootElement);
+        var body = IgnoredFields.Watch(document);
         // Clients rely on this route to take any name, and to use the default tokenizer for one that it does not know.
         var name = body.TryGet("model", out var given) && given.ValueKind == JsonValueKind.String ? JsonFields.TextOf(given, "model") : null;
         using var model = await models.LeaseAsync(name is null || experts.Named(name) is null ? null : name, new(ModelUse.Inspect), context.RequestAborted);
         var tokenizer = model.RequireTokenizer();
         var tokens = TokenIds.Read(body.Array("tokens", TokenIds.Max) ?? throw ApiErrors.Missing("tokens"), "tokens", tokenizer.VocabularySize);
+        IgnoredFields.Warn(context, body);
         await context.SendJsonAsync(json =>
         {
             json.WriteStartObject();

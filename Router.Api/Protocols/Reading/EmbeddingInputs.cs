@@ -2,12 +2,13 @@ using Mesh.Contracts.Requests;
 using Mesh.Contracts.Servers;
 using Mesh.Pools;
 using Mesh.Serving.Requests;
+using Router.Api.Http;
 
 namespace Router.Api.Protocols.Reading;
 
 /// <summary>The texts of a request to embed, in any API.</summary>
-/// <param name="Truncates">A text that is longer than the context is cut. Otherwise it is refused.</param>
-internal sealed record EmbeddingInputs(string Field, IReadOnlyList<RawText> Texts, bool Truncates)
+/// <param name="Cut">Null: a text that is longer than the context is refused.</param>
+internal sealed record EmbeddingInputs(string Field, IReadOnlyList<RawText> Texts, TextCut? Cut)
 {
     /// <summary>Clients of Ollama send all chunks of a document at once.</summary>
     public const int MaxTexts = 16_384;
@@ -15,8 +16,38 @@ internal sealed record EmbeddingInputs(string Field, IReadOnlyList<RawText> Text
     /// <summary>In the vectors of one answer.</summary>
     private const long MaxNumbers = 1 << 24;
 
-    /// <summary>As OpenAI and llama-server have them, and with Ollama's <c>truncate</c>.</summary>
-    public static EmbeddingInputs Read(in JsonFields body, string field) => new(field, TextInputs.Read(body, field, MaxTexts), body.Flag("truncate"));
+    /// <summary>As OpenAI and llama-server have them.</summary>
+    public static EmbeddingInputs Read(in JsonFields body, string field) =>
+        new(field, TextInputs.Read(body, field, MaxTexts), TextCut.Read(body, isRanking: false));
+
+    /// <summary>As <see cref="ModelLease.CheckInputs"/>, but the error names the text that is too long.</summary>
+    public static void Check(ModelLease model, IReadOnlyList<int[]> texts, string field)
+    {
+        try
+        {
+            model.CheckInputs(texts, field);
+        }
+        catch (ApiException error) when (error.Overflow is { } overflow)
+        {
+            throw Naming(error, $"{field}[{texts.Index().First(text => text.Item.Length > overflow.Limit).Index}]", "is too long");
+        }
+    }
+
+    /// <summary>Another server does not tell which text it means.</summary>
+    public static async Task<T> AtServerAsync<T>(Task<T> asked, IReadOnlyList<string> texts, string field)
+    {
+        try
+        {
+            return await asked;
+        }
+        catch (ApiException error) when (error.Code == ApiErrors.TooLong)
+        {
+            throw Naming(error, $"{field}[{texts.Index().MaxBy(text => text.Item.Length).Index}]", "is the longest text");
+        }
+    }
+
+    /// <summary>Where an API has its own words for a text that is too long, this follows them. Empty for any other error.</summary>
+    public static string WhichText(ApiException error) => error is TooLongException named ? $". {named.Advice}" : "";
 
     /// <summary>Whether llama-server's <c>embd_normalize</c> asks for vectors that are not normalised.</summary>
     public static bool ReadIsRaw(in JsonFields body) => body.Integer("embd_normalize", -1, int.MaxValue) switch
@@ -32,7 +63,7 @@ internal sealed record EmbeddingInputs(string Field, IReadOnlyList<RawText> Text
         if (model.Card!.Weights is { Width: > 0 and var width } && Texts.Count > MaxNumbers / width)
             throw ApiErrors.Invalid(Field, $"Invalid '{Field}': this model embeds at most {MaxNumbers / width} texts in one request.", "array_above_max_length");
         int[][] texts = [.. Texts.Select(text => Encode(text, model))];
-        model.CheckInputs(texts, Field);
+        Check(model, texts, Field);
         return texts;
     }
 
@@ -45,23 +76,34 @@ internal sealed record EmbeddingInputs(string Field, IReadOnlyList<RawText> Text
             return (await model.EmbedAsync(texts, isRaw, cancellationToken), texts.Sum(text => text.Length));
         if (isRaw)
             throw ApiErrors.Unsupported("embd_normalize", "Unsupported value for 'embd_normalize': a model on another server gives only normalised vectors.");
-        var (vectors, tokens) = await model.EmbedAsync(ForServer(), cancellationToken);
+        var forServer = ForServer();
+        var (vectors, tokens) = await AtServerAsync(model.EmbedAsync(forServer, cancellationToken), forServer.Texts, Field);
         return (vectors, tokens);
     }
 
     /// <exception cref="ApiException">Invalid: they have token ids.</exception>
-    public ServerTexts ForServer() => new("", [.. Texts.Select(text => text.ToText() is { Length: > 0 } some ? some : " ")]) { Truncates = Truncates };
+    public ServerTexts ForServer() =>
+        new("", [.. Texts.Select(text => text.ToText() is { Length: > 0 } some ? some : " ")]) { Truncates = Cut is not null };
+
+    /// <summary>Names the limits that this model's server will not keep.</summary>
+    public static void Warn(HttpContext context, ModelLease model, TextCut? cut) =>
+        WarningHeader.Add(context.Response, model.Tokenizer is null ? cut?.NotForServers ?? [] : []);
+
+    private static TooLongException Naming(ApiException error, string path, string fault) =>
+        new(error, $"'{path}' {fault}. Set 'truncate' to true to have it cut.") { Overflow = error.Overflow };
 
     private int[] Encode(RawText text, ModelLease model)
     {
-        var (tokens, most) = (text.Encode(model.RequireTokenizer()), model.Card!.ContextLength);
+        var tokens = text.Encode(model.RequireTokenizer());
         // One blank text must not fail a whole batch of documents.
         if (tokens.Length == 0 && text.Parts.Count > 0)
             return model.RequireTokenizer().Encode(" ");
-        if (tokens.Length <= most || !Truncates)
-            return tokens;
-        // Encoders expect their closing token at the end.
-        var isClosed = model.RequireTokenizer().Encode("", addSpecial: true) is [.., var closing] && closing == tokens[^1];
-        return isClosed ? [.. tokens.AsSpan(0, most - 1), tokens[^1]] : tokens[..most];
+        return Cut?.Apply(tokens, model.RequireTokenizer(), model.Card!.ContextLength) ?? tokens;
+    }
+
+    private sealed class TooLongException(ApiException error, string advice)
+        : ApiException(error.Kind, $"{error.Message} {advice}", error.Parameter, error.Code)
+    {
+        public string Advice => advice;
     }
 }

@@ -21,7 +21,7 @@ internal readonly record struct Field(JsonFields Owner, string Name)
         return new(body, names[0]);
     }
 
-    public static JsonFields? Options(in JsonFields body) => body.TryGet("options", out var options) && options.ValueKind == JsonValueKind.Object ? body.Object("options") : null;
+    public static JsonFields? Options(in JsonFields body) => body.Peek("options", out var options) && options.ValueKind == JsonValueKind.Object ? body.Object("options") : null;
 
     public bool Is(long number) => Owner.TryGet(Name, out var value) && value.ValueKind == JsonValueKind.Number && value.TryGetInt64(out var given) && given == number;
 

@@ -1,6 +1,7 @@
 using System.Collections.Frozen;
 using System.Globalization;
 using System.Text.Json;
+using Mesh.Chat.Text;
 using Mesh.Chat.Thoughts;
 using Mesh.Contracts.Requests;
 
@@ -8,7 +9,8 @@ namespace Router.Api.Protocols.Reading;
 
 /// <summary>
 /// What becomes of every field that clients of OpenAI, llama-server, vLLM, Ollama and others send for a completion. One that would change the answer and
-/// is not done here is refused, so that nobody believes in it, and so is what seems to be a typo of one. Other unknown fields are read past.
+/// is not done here is refused, so that nobody believes in it, and so is what seems to be a typo of one.
+/// Other fields that nobody reads are <see cref="IgnoredFields"/>.
 /// </summary>
 internal static class RequestFields
 {
@@ -30,9 +32,10 @@ internal static class RequestFields
         "include_stop_str_in_output", "skip_special_tokens", "format", "guided_json", "guided_choice", "guided_grammar", "ebnf", "structured_outputs",
         "mirostat", "mirostat_tau", "mirostat_eta", "xtc_probability", "xtc_threshold", "dynatemp_range", "dynatemp_exponent", "dry_multiplier", "dry_base",
         "dry_allowed_length", "dry_penalty_last_n", "dry_sequence_breakers", "reasoning_format", "response_fields", .. ThoughtLimit.Fields,
+        "n_indent", "t_max_predict_ms",
     ];
 
-    /// <summary>They describe the request, say how it is worked on, or ask for more beside the answer.</summary>
+    /// <summary>They describe the request, say how it is worked on, or ask for more beside the answer. They are no typos.</summary>
     private static readonly string[] Harmless =
     [
         "metadata", "store", "service_tier", "safety_identifier", "prompt_cache_key", "prompt_cache_retention", "prediction", "verbosity",
@@ -42,7 +45,7 @@ internal static class RequestFields
         "models", "provider", "keep_alive", "num_ctx", "num_thread", "num_gpu", "ttl", "usage", "think", "thinking", "reasoning", "include_reasoning",
         "session_id", "chat_id", "web_search_options",
         // They tune what is never done here: shifting the context, beam search, and a sampler that llama-server reads past as well.
-        "n_keep", "num_keep", "n_discard", "length_penalty", "early_stopping", "tfs_z",
+        "n_keep", "num_keep", "n_discard", "length_penalty", "early_stopping", "tfs_z", "t_max_prompt_ms",
     ];
 
     /// <summary>They change the answer and are not done here, each with the values that switch it off. An empty text, list or object does too.</summary>
@@ -50,7 +53,7 @@ internal static class RequestFields
     [
         // llama-server
         ("top_n_sigma", ["-1", "0"]),   // it needs the logits of the whole vocabulary, and experts send only the greatest
-        ("adaptive_target", ["-1"]), ("samplers", []), ("min_keep", ["0", "1"]), ("n_indent", ["0"]), ("t_max_predict_ms", ["0", "-1"]), ("lora", []),
+        ("adaptive_target", ["-1"]), ("samplers", []), ("min_keep", ["0", "1"]), ("lora", []),
         ("post_sampling_probs", ["false"]), ("chat_template", []), ("grammar_lazy", ["false"]), ("input_prefix", []), ("input_suffix", []),
         ("input_extra", []), ("image_data", []),
         // vLLM
@@ -64,13 +67,6 @@ internal static class RequestFields
         [("best_of", ["1"]), ("echo", ["false"]), ("suffix", []), ("add_special_tokens", ["false"]), ("raw", ["false"])];
     private static readonly (string Name, string[] Off)[] MissingInText =
         [("tools", []), ("add_special_tokens", ["true"]), ("system", []), ("system_prompt", []), .. ThoughtLimit.Fields.Select(name => (name, new[] { "-1" }))];
-
-    /// <summary>llama-server's default order of samplers, each with its letter and the field that sets it.</summary>
-    private static readonly (string Name, char Letter, string Field)[] Samplers =
-    [
-        ("penalties", 'e', "repeat_penalty"), ("dry", 'd', "dry_multiplier"), ("top_n_sigma", 's', ""), ("top_k", 'k', "top_k"), ("typ_p", 'y', "typical_p"),
-        ("top_p", 'p', "top_p"), ("min_p", 'm', "min_p"), ("xtc", 'x', "xtc_probability"), ("temperature", 't', "temperature"),
-    ];
 
     private static readonly FrozenSet<string> Known = Read.Concat(Harmless).ToFrozenSet();
     private static readonly FrozenDictionary<string, string[]> OfChat = Table(MissingInChat), OfText = Table(MissingInText);
@@ -100,7 +96,7 @@ internal static class RequestFields
     public static void CheckSamplers(in JsonFields body)
     {
         foreach (var (name, off) in Missing)
-            if (body.TryGet(name, out var value) && !IsOff(value, off) && !IsIdle(body, name, value))
+            if (body.Peek(name, out var value) && !IsOff(value, off) && !IsIdle(body, name, value))
                 throw Refusal(name, off);
     }
 
@@ -113,33 +109,23 @@ internal static class RequestFields
     /// <summary>It is on, and changes nothing in this request.</summary>
     private static bool IsIdle(in JsonFields body, string name, JsonElement value) => name switch
     {
-        "samplers" => IsDefaultOrder(body, value),
+        "samplers" => SamplerList.IsDefaultOrder(body, value),
         "top_n_sigma" or "adaptive_target" => value.ValueKind == JsonValueKind.Number && value.GetDouble() < 0,
         "grammar_lazy" => !body.HasSome("grammar"),
         "post_sampling_probs" or "return_tokens_as_token_ids" => !body.Has("logprobs") && (!body.Has("n_probs") || new Field(body, "n_probs").Is(0)),
-        "lora" => value.ValueKind == JsonValueKind.Array && value.EnumerateArray().All(one => one.ValueKind == JsonValueKind.Object && new Field(new(one), "scale").Is(0)),
+        "lora" => HasNoScale(value),
         _ => false,
     };
 
-    /// <summary>Whether the samplers, as names or letters, come in the default order, and none is left out that the request sets.</summary>
-    private static bool IsDefaultOrder(JsonFields body, JsonElement value)
-    {
-        int[] places = value.ValueKind switch
-        {
-            JsonValueKind.String => [.. JsonFields.TextOf(value, "samplers").Select(letter => Array.FindIndex(Samplers, s => s.Letter == letter))],
-            JsonValueKind.Array => [.. value.EnumerateArray().Select(name => JsonFields.TextOf(name, "samplers").Replace("typical_p", "typ_p"))
-                .Select(name => Array.FindIndex(Samplers, s => s.Name == name))],
-            _ => [-1],
-        };
-        return places.Zip(places.Prepend(-1)).All(pair => pair.First > pair.Second) && Samplers.Index().All(s => places.Contains(s.Index) || !IsSet(s.Item.Field));
+    /// <summary>Whether a <c>lora</c> only turns adapters off.</summary>
+    public static bool HasNoScale(JsonElement value) => value.ValueKind == JsonValueKind.Array
+        && value.EnumerateArray().All(one => one.ValueKind == JsonValueKind.Object && new Field(new(one), "scale").Is(0));
 
-        bool IsSet(string name) => body.TryGet(name, out var given) && !IsOff(given, name is "dry_multiplier" or "xtc_probability" ? ["0"] : []);
-    }
-
-    private static bool IsOff(JsonElement value, string[] off) => value.ValueKind switch
+    /// <summary>Whether it is empty, or one of these values, also as a string.</summary>
+    public static bool IsOff(JsonElement value, string[] off) => value.ValueKind switch
     {
         JsonValueKind.Null => true,
-        JsonValueKind.String => value.ValueEquals(""),
+        JsonValueKind.String => value.ValueEquals("") || off.Contains(Switches.WordOf(value)),
         JsonValueKind.Array => value.GetArrayLength() == 0,
         JsonValueKind.Object => !value.EnumerateObject().Any(),
         JsonValueKind.Number => off.Any(o => double.TryParse(o, CultureInfo.InvariantCulture, out var number) && number == value.GetDouble()),

@@ -23,7 +23,7 @@ internal static class SamplingReader
         var (topP, topK, window, seed) = (Field.In(body, "top_p"), Field.In(body, "top_k"), Field.In(body, "repeat_last_n"), Field.In(body, "seed"));
         var (temperature, minP, penalty) = (Field.In(body, "temperature"), Field.In(body, "min_p"), Field.In(body, "repetition_penalty", "repeat_penalty"));
         var (byToken, byText) = ReadBias(body);
-        return new()
+        return SamplerList.Apply(body, new()
         {
             Unset = Unset(temperature, SamplingFields.Temperature) | Unset(topK, SamplingFields.TopK) | Unset(topP, SamplingFields.TopP) | Unset(minP, SamplingFields.MinP)
                 | Unset(penalty, SamplingFields.RepetitionPenalty) | Unset(window, SamplingFields.PenaltyWindow) | Unset(seed, SamplingFields.Seed)
@@ -47,7 +47,31 @@ internal static class SamplingReader
             Xtc = ReadXtc(body),
             DynamicTemperature = ReadDynamicTemperature(body),
             Mirostat = ReadMirostat(body),
+        });
+    }
+
+    /// <summary>Adds the samplers that are not in Ollama's own list of options, as <see cref="IgnoredFields.Tolerate"/> reads them.</summary>
+    /// <returns>Also the paths of those that are on.</returns>
+    public static (SamplingOptions Sampling, string[] On) AddRare(JsonFields options, SamplingOptions sampling)
+    {
+        var on = new List<string>();
+        sampling = sampling with
+        {
+            TopA = (float)(Read("top_a", owner => Strength(owner, "top_a", 1)) ?? 0),
+            Dry = Read("dry_multiplier", owner => ReadDry(owner)),
+            Xtc = Read("xtc_probability", owner => ReadXtc(owner)),
+            DynamicTemperature = Read("dynatemp_range", owner => ReadDynamicTemperature(owner)),
+            Mirostat = Read("mirostat", owner => ReadMirostat(owner)),
         };
+        return (sampling, [.. on]);
+
+        T? Read<T>(string name, Func<JsonFields, T> read)
+        {
+            var sampler = IgnoredFields.Tolerate(new(options, name), field => read(field.Owner));
+            if (sampler is not null)
+                on.Add(options.Path(name));
+            return sampler;
+        }
     }
 
     /// <summary>Clients send 0 for one that their user did not set.</summary>

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using Mesh.Chat.Text;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Labels;
 using Mesh.Contracts.Requests;
@@ -31,7 +32,7 @@ internal sealed class SettingsReader(ModelDirectory models, IOptions<RouterOptio
         RequestFields.Check(body, also);
         var choices = (int)(Field.In(body, "n", "n_cmpl").Integer(1, limits.Value.MaxChoices) ?? 1);
         var (stop, most) = (Field.In(body, "stop"), Field.In(body, "max_tokens", "n_predict", "max_new_tokens", "num_predict"));
-        return settings with
+        return WithLineLimits(body, settings) with
         {
             IncludeUsage = body.Object("stream_options")?.Flag("include_usage") ?? false,
             ShowsProgress = ReadProgress(body),
@@ -40,11 +41,61 @@ internal sealed class SettingsReader(ModelDirectory models, IOptions<RouterOptio
             Candidates = choices,
             Stops = ReadStops(stop.Owner, stop.Name),
             KeepsStop = body.Flag("include_stop_str_in_output"),
-            StopTokens = body.Array("stop_token_ids", MaxStopTokens) is { } ids ? TokenIds.Read(ids, "stop_token_ids", int.MaxValue) : [],
+            StopTokens = ReadStopTokens(body),
             ShowsControlTokens = !body.Flag("skip_special_tokens", otherwise: true),
             MaxTokens = ReadMaxTokens(body, "max_completion_tokens") ?? ReadMaxTokens(most.Owner, most.Name, leastTokens),
             LeastTokens = body.Flag("ignore_eos") ? int.MaxValue : (int)(Field.In(body, "min_tokens", "min_new_tokens").Integer(0, limits.Value.MaxTokens) ?? 0),
             Probabilities = ReadListed(body, "n_probs") is > 0 and var listed ? listed : null,
+        };
+    }
+
+    /// <summary>
+    /// Adds the fields of chat that say where an answer ends, for an API that has none of its own for them. None is refused:
+    /// what cannot be obeyed is warned of. The settings must have their <see cref="CompletionSettings.Form"/>.
+    /// </summary>
+    public CompletionSettings WithEnding(JsonFields fields, CompletionSettings settings)
+    {
+        var most = Field.In(fields, "max_tokens", "max_completion_tokens", "n_predict", "max_new_tokens");
+        // A form decides itself where the answer ends, and the models of a consensus share no token ids.
+        var least = settings.Form is not { Grammar: null, Tools: null } ? 0
+            : Switches.Read(fields, "ignore_eos") == true ? int.MaxValue
+            : IgnoredFields.Count(new(fields, "min_tokens"), 0, limits.Value.MaxTokens) ?? 0;
+        var ids = settings.Samples is not null || models.ConsensusOf(settings.Model) is not null ? []
+            : IgnoredFields.Tolerate(new(fields, "stop_token_ids"), field => ReadStopTokens(field.Owner)) ?? [];
+        var showsControl = Switches.Read(fields, "skip_special_tokens") == false;
+        (string Name, bool IsOn)[] local =
+        [
+            (least == int.MaxValue ? "ignore_eos" : "min_tokens", least > 0),
+            ("stop_token_ids", ids.Length > 0), ("skip_special_tokens", showsControl),
+        ];
+        return WithLineLimits(fields, settings) with
+        {
+            MaxTokens = settings.MaxTokens ?? IgnoredFields.Tolerate(most, field => ReadMaxTokens(field.Owner, field.Name)),
+            Stops = settings.Stops.Count > 0 ? settings.Stops
+                : IgnoredFields.Tolerate(new(fields, "stop"), field => ReadStops(field.Owner, field.Name)) ?? [],
+            KeepsStop = Switches.Read(fields, "include_stop_str_in_output") ?? false,
+            LeastTokens = least,
+            StopTokens = ids,
+            ShowsControlTokens = showsControl,
+            NotForServers = [.. settings.NotForServers, .. local.Where(one => one.IsOn).Select(one => fields.Path(one.Name))],
+        };
+    }
+
+    /// <summary>Whether a conversation that does not fit loses its oldest turns, as Ollama's and OpenAI's clients ask for that.</summary>
+    public static bool ReadTruncates(in JsonFields body) => Switches.Read(body, "truncate")
+        ?? IgnoredFields.Tolerate(new(body, "truncation"), field => field.Owner.OneOf(field.Name, ("auto", true), ("disabled", false))) ?? false;
+
+    /// <summary>The request with <see cref="AnswerInput.Text.KeptStart"/>, if it is of raw prompts and sets <c>truncate</c>.</summary>
+    public static AnswerRequest WithTruncation(in JsonFields body, AnswerRequest request)
+    {
+        // An echo must have the whole prompt.
+        if (request is not { Input: AnswerInput.Text text, Settings.Echo: false } || Switches.Read(body, "truncate") != true)
+            return request;
+        var kept = IgnoredFields.Count(Field.In(body, "n_keep", "num_keep"), -1) ?? 0;
+        return request with
+        {
+            Input = text with { KeptStart = kept < 0 ? int.MaxValue : kept },
+            Settings = request.Settings with { NotForServers = [.. request.Settings.NotForServers, "truncate"] },
         };
     }
 
@@ -86,7 +137,7 @@ internal sealed class SettingsReader(ModelDirectory models, IOptions<RouterOptio
     }
 
     /// <summary>Earlier releases took any value in this field, so none is refused.</summary>
-    public static bool ReadProgress(in JsonFields body) => body.TryGet("return_progress", out var value) && value.ValueKind == JsonValueKind.True;
+    public static bool ReadProgress(in JsonFields body) => Switches.Read(body, "return_progress") ?? false;
 
     /// <summary>Of a request that embeds or ranks.</summary>
     public static ModelNeeds ReadNeeds(ModelUse use, in JsonFields body, HttpRequest request) =>
@@ -96,11 +147,21 @@ internal sealed class SettingsReader(ModelDirectory models, IOptions<RouterOptio
     public static IRequestMeter? MeterOf(HttpRequest request) => request.HttpContext.Features.Get<IRequestMeter>();
 
     /// <summary>See <see cref="ModelNeeds.KeepAlive"/>. A value that is not a valid time is ignored, as it is by the APIs that have no such field.</summary>
-    private static TimeSpan? ReadKeepAlive(in JsonFields body) => body.TryGet("keep_alive", out var value) ? KeepAliveTime.Read(value) : null;
+    private static TimeSpan? ReadKeepAlive(in JsonFields body) =>
+        body.Peek("keep_alive", out var value) && KeepAliveTime.Read(value) is { } time && body.TryGet("keep_alive", out _) ? time : null;
+
+    private static CompletionSettings WithLineLimits(in JsonFields body, CompletionSettings settings) => settings with
+    {
+        MinIndent = IgnoredFields.Count(Field.In(body, "n_indent"), 0) ?? 0,
+        MaxTime = IgnoredFields.Count(Field.In(body, "t_max_predict_ms"), 0) is > 0 and var most ? TimeSpan.FromMilliseconds(most) : null,
+    };
+
+    private static int[] ReadStopTokens(in JsonFields body) =>
+        body.Array("stop_token_ids", MaxStopTokens) is { } ids ? TokenIds.Read(ids, "stop_token_ids", int.MaxValue) : [];
 
     /// <summary>Other values are ignored. OpenAI's clients have had both spellings.</summary>
     private static PromptCaching ReadCaching(in JsonFields body) =>
-        body.TryGet("cache_prompt", out var flag) && flag.ValueKind == JsonValueKind.False ? PromptCaching.Off
+        Switches.Read(body, "cache_prompt") == false ? PromptCaching.Off
         : body.TryGet("prompt_cache_retention", out var kept) && kept.ValueKind == JsonValueKind.String
             && (kept.ValueEquals("in_memory") || kept.ValueEquals("in-memory")) ? PromptCaching.InMemory
         : PromptCaching.Saved;
@@ -121,7 +182,7 @@ internal sealed class SettingsReader(ModelDirectory models, IOptions<RouterOptio
     private static void RefuseWhatWouldBeMissed(in JsonFields body)
     {
         // A function_call that is a word, such as "auto", asks for nothing without functions.
-        var old = body.HasSome("functions") ? "functions" : body.TryGet("function_call", out var call) && call.ValueKind != JsonValueKind.String ? "function_call" : null;
+        var old = body.HasSome("functions") ? "functions" : body.Peek("function_call", out var call) && call.ValueKind != JsonValueKind.String ? "function_call" : null;
         if (old is not null)
             throw ApiErrors.Unsupported(old, $"Unsupported parameter: '{old}' is deprecated. Use 'tools' and 'tool_choice' instead.");
         if (body.Has("audio") || body.Array("modalities", 8)?.EnumerateArray().Any(m => JsonFields.TextOf(m, "modalities") != "text") == true)

@@ -7,7 +7,8 @@ namespace Router.Api.Protocols.Reading;
 /// <summary>Reads what OpenAI takes as a prompt or input: a string, an array of strings, an array of tokens, or an array of arrays of tokens.</summary>
 internal static class TextInputs
 {
-    public static IReadOnlyList<RawText> Read(in JsonFields body, string name, int maximum)
+    /// <param name="readsMarkup">See <see cref="RawText.ReadsMarkup"/>.</param>
+    public static IReadOnlyList<RawText> Read(in JsonFields body, string name, int maximum, bool readsMarkup = false)
     {
         if (!body.TryGet(name, out var input))
             throw ApiErrors.Missing(name);
@@ -26,6 +27,6 @@ internal static class TextInputs
             ? TokenIds.ReadText(tokens, path)
             : throw ApiErrors.WrongType(path, "an array of tokens like the first", JsonFields.Kind(tokens));
 
-        static RawText Text(JsonElement text, string path) => RawText.Of(path, JsonFields.TextOf(text, path));
+        RawText Text(JsonElement text, string path) => RawText.Of(path, JsonFields.TextOf(text, path), readsMarkup);
     }
 }

@@ -55,6 +55,8 @@ internal class Reply(HttpContext context, AnswerFormat format, AnswerBuffers buf
                 break;
             case AnswerEvent.Started(var completion):
                 Completion = completion;
+                if (completion.Tokenizer is null && !HasSent)
+                    WarningHeader.Add(context.Response, completion.Settings.NotForServers);
                 NameFallback(completion);
                 break;
             case AnswerEvent.Finished(var completion):

@@ -20,7 +20,10 @@ public sealed class TextAssembler(IReadOnlyList<byte[]> stops, bool keepsStop = 
     /// <summary>Text that may leave and was not taken yet.</summary>
     public ReadOnlySpan<byte> Ready => _text.AsSpan(0, _ready);
 
-    /// <summary>True once a stop string was met; what follows is ignored.</summary>
+    /// <summary>Null: only a stop string ends the text.</summary>
+    public LineLimit? Lines { get; init; }
+
+    /// <summary>True once a stop string or the limit of <see cref="Lines"/> was met; what follows is ignored.</summary>
     public bool Stopped { get; private set; }
 
     /// <summary>The stop string that was met; null when none was.</summary>
@@ -38,6 +41,9 @@ public sealed class TextAssembler(IReadOnlyList<byte[]> stops, bool keepsStop = 
     {
         if (Stopped)
             return;
+        var end = Lines?.EndIn(piece) ?? -1;
+        if (end >= 0)
+            piece = piece[..end];
         while (_partialCount > 0 && piece.Length > 0)
         {
             _partial[_partialCount++] = piece[0];
@@ -71,6 +77,10 @@ public sealed class TextAssembler(IReadOnlyList<byte[]> stops, bool keepsStop = 
             piece = piece[used..];
         }
         Release();
+        if (end < 0)
+            return;
+        Finish();
+        Stopped = true;
     }
 
     /// <summary>No more tokens: what was held back leaves too.</summary>

@@ -4,13 +4,19 @@ using Mesh.Contracts.Requests;
 namespace Mesh.Chat.Tools;
 
 /// <summary>
-/// Tools that OpenAI and Anthropic run themselves or teach their own models. Coding agents declare them by default, so they are left out unless the
-/// request forces one.
+/// Tools that OpenAI and Anthropic run themselves or teach their own models. Coding agents declare them by default, so they are left out
+/// beside other tools.
 /// </summary>
 public static partial class HostedTools
 {
     /// <summary>Whether this <c>type</c> is one of them.</summary>
     public static bool Has(string type) => Types().IsMatch(type);
+
+    /// <summary>Whether the <c>type</c> is a version of the tool with that name.</summary>
+    public static bool Is(string type, string name) => type == name || type.StartsWith($"{name}_", StringComparison.Ordinal);
+
+    /// <summary>Has the response warn that a tool of this type is left out.</summary>
+    public static void LeaveOut(in JsonFields body, string type) => body.Ignore($"tools.{type}");
 
     /// <summary>For a type that is forced or unknown.</summary>
     /// <param name="supported">The types that this API takes, as a part of a sentence.</param>

@@ -45,20 +45,23 @@ public sealed record ToolSet(IReadOnlyList<Tool> Tools, ToolMode Mode, bool Para
     public bool IsForced => Mode != ToolMode.Auto;
 
     /// <summary>Null when there are none, or none may be called.</summary>
-    public static ToolSet? Read(in JsonFields body)
+    public static ToolSet? Read(JsonFields body)
     {
-        var tools = body.Array("tools", MaxTools)?.EnumerateArray().Select(ReadTool).OfType<Tool>().ToArray() ?? [];
+        var tools = body.Array("tools", MaxTools)?.EnumerateArray().Select((tool, i) => ReadTool(body, tool, i)).OfType<Tool>().ToArray() ?? [];
         var (mode, allowed) = ToolChoice.Read(body, tools);
         var parallel = body.Flag("parallel_tool_calls", otherwise: true);
         return allowed.Count == 0 || mode is null ? null : new(allowed, mode.Value, parallel);
     }
 
-    private static Tool? ReadTool(JsonElement element, int index)
+    private static Tool? ReadTool(in JsonFields body, JsonElement element, int index)
     {
         var path = $"tools[{index}]";
         var tool = JsonFields.Of(element, path);
-        if (HostedTools.Has(tool.Text("type", 64) ?? ""))
+        if (tool.Text("type", 64) is { } type && HostedTools.Has(type))
+        {
+            HostedTools.LeaveOut(body, type);
             return null;
+        }
         return tool.Name("type", "function", "custom") == "custom"
             ? CustomTool.Read(tool.Object("custom") ?? tool)
             : ReadFunction(tool.Object("function") ?? throw ApiErrors.Missing(tool.Path("function")), "parameters", JsonCopy.Of(element, path).GetRawText());

@@ -18,12 +18,18 @@ public readonly struct JsonFields(JsonElement element, string path = "")
     /// <summary>Names match in upper and lower case, here and in the objects within, as Go reads JSON.</summary>
     public bool IgnoresCase { get; init; }
 
+    /// <summary>Learns whose values are read, here and in each <see cref="Object"/>. To ask whether a field is there does not read it.</summary>
+    public FieldUse? Use { get; init; }
+
     public string Path(string name) => path + name;
 
-    public bool Has(string name) => TryGet(name, out _);
+    public bool Has(string name) => Peek(name, out _);
+
+    /// <summary>Says that the field has no effect, although it may have been read.</summary>
+    public void Ignore(string name) => Use?.Ignored.Add(Path(name));
 
     /// <summary>Whether it says anything: clients send an empty array or text for what their user did not set.</summary>
-    public bool HasSome(string name) => TryGet(name, out var value) && value.ValueKind switch
+    public bool HasSome(string name) => Peek(name, out var value) && value.ValueKind switch
     {
         JsonValueKind.Array => value.GetArrayLength() > 0,
         JsonValueKind.String => !value.ValueEquals(""),
@@ -31,6 +37,15 @@ public readonly struct JsonFields(JsonElement element, string path = "")
     };
 
     public bool TryGet(string name, out JsonElement value)
+    {
+        if (!Peek(name, out value))
+            return false;
+        Use?.Read.Add(Path(name));
+        return true;
+    }
+
+    /// <summary>As <see cref="TryGet"/>, for a check that does not obey the field.</summary>
+    public bool Peek(string name, out JsonElement value)
     {
         try
         {
@@ -147,7 +162,7 @@ public readonly struct JsonFields(JsonElement element, string path = "")
         }
     }
 
-    public JsonFields? Object(string name) => TryGet(name, out var value) ? Within(value, Path(name)) : null;
+    public JsonFields? Object(string name) => TryGet(name, out var value) ? Within(value, Path(name)) with { Use = Use } : null;
 
     /// <summary>As <see cref="Of"/>, for an object that is read as this one is.</summary>
     public JsonFields Within(JsonElement value, string at) => Of(value, at) with { IgnoresCase = IgnoresCase };

@@ -20,7 +20,8 @@ public sealed class Completion
         if (Request.Begun?.Origin is { } origin)
             (Created, SystemFingerprint) = (origin.Created, origin.Fingerprint);
         Settings = run.Plan.Settings;
-        Choices = [.. Enumerable.Range(0, Prompts.Length * Settings.Candidates).Select(i => new CompletionChoice(i, run.Model.Tokenizer, Settings, run.Plan.Reasoning))];
+        Choices = [.. Enumerable.Range(0, Prompts.Length * Settings.Candidates)
+            .Select(i => new CompletionChoice(i, run.Model.Tokenizer, Settings, run.Plan.Reasoning, time))];
     }
 
     public string Id => _run.Plan.Id;

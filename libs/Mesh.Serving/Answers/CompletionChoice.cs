@@ -9,9 +9,9 @@ using Mesh.Templates;
 namespace Mesh.Serving.Answers;
 
 /// <summary>One answer in the making: its text, how it ended, and what was asked for about its tokens.</summary>
-public sealed class CompletionChoice(int index, ITokenizer? tokenizer, CompletionSettings settings, ThoughtStart? thoughts)
+public sealed class CompletionChoice(int index, ITokenizer? tokenizer, CompletionSettings settings, ThoughtStart? thoughts, TimeProvider time)
 {
-    private TextAssembler _text = new(settings.Stops, settings.KeepsStop);
+    private TextAssembler _text = TextOf(settings);
     private ThoughtReader? _thoughts = ThoughtsOf(settings, thoughts);   // of the part that is being written
     private ThoughtReader? _firstThoughts;   // set once a second part has begun
     private PartLog? _parts;
@@ -22,6 +22,7 @@ public sealed class CompletionChoice(int index, ITokenizer? tokenizer, Completio
     private readonly List<AnswerPiece>? _added = settings.TakesBack ? [] : null;   // the text is made anew from them
     private (string Text, int[] Prompt, float[]? Scores)? _echo;
     private Withdrawal? _withdrawal;
+    private long? _firstAt;   // set only where the time is limited
     private bool _isWritten, _isInlineOpen;
     private int _counted, _offset, _taken;   // _taken: of _added, those that were written
 
@@ -89,6 +90,9 @@ public sealed class CompletionChoice(int index, ITokenizer? tokenizer, Completio
     /// <summary>Only for tokens with ids.</summary>
     private ITokenizer Writer => (_parts?.Tokenizer ?? tokenizer)!;
 
+    /// <summary>Once the text has stopped. A <see cref="LineLimit"/> counts as a limit, as in llama-server.</summary>
+    private FinishReason TextFinish => _text.StoppedBy is null ? FinishReason.Length : FinishReason.Stop;
+
     private bool HasCallNews
     {
         get
@@ -116,6 +120,8 @@ public sealed class CompletionChoice(int index, ITokenizer? tokenizer, Completio
     internal void Add(in AnswerPiece piece)
     {
         _added?.Add(piece);
+        if (settings.MaxTime is { } limit)
+            _text.Lines!.IsLate = time.GetElapsedTime(_firstAt ??= time.GetTimestamp()) > limit;
         TakeIn(piece);
     }
 
@@ -159,7 +165,7 @@ public sealed class CompletionChoice(int index, ITokenizer? tokenizer, Completio
     /// <summary>Reads all tokens again. Gives the characters of its text, thought and calls.</summary>
     private (int Text, int Thought, int[] Calls) Restart()
     {
-        (_text, _thoughts, _calls, _offset) = (new(settings.Stops, settings.KeepsStop), ThoughtsOf(settings, thoughts), CallsOf(settings, tokenizer, thoughts), 0);
+        (_text, _thoughts, _calls, _offset) = (TextOf(settings), ThoughtsOf(settings, thoughts), CallsOf(settings, tokenizer, thoughts), 0);
         (_counted, Drawn, MeanLogProbability, Finish, _isInlineOpen, _pieces) = (0, 0, 0, FinishReason.None, false, null);
         Tokens.Clear();
         if (_echo is var (text, prompt, scores))
@@ -194,7 +200,7 @@ public sealed class CompletionChoice(int index, ITokenizer? tokenizer, Completio
         _parts.Begin(_offset);
         if (!_text.Stopped)
             return;
-        Finish = FinishReason.Stop;
+        Finish = TextFinish;
         _text.Finish();
     }
 
@@ -219,7 +225,7 @@ public sealed class CompletionChoice(int index, ITokenizer? tokenizer, Completio
             Read(BehindThought(_thoughts.Finish()));
         if (token.Finish != FinishReason.None && _calls is not null)
             _text.Append(_calls.Finish());
-        Finish = _text.Stopped ? FinishReason.Stop : token.Finish;
+        Finish = _text.Stopped ? TextFinish : token.Finish;
         if (Finish == FinishReason.Stop && _thoughts is { IsInside: true })
             Finish = FinishReason.Length;   // there is no answer yet
         if (Finish != FinishReason.None)
@@ -236,8 +242,12 @@ public sealed class CompletionChoice(int index, ITokenizer? tokenizer, Completio
         {
             if (scores is not null)
                 Tokens.Add(new(new(prompt[i], scores[i], FinishReason.None), _offset) { Tokenizer = tokenizer });
-            _offset += Characters(tokenizer!.Piece(prompt[i]));
+            _offset += tokenizer!.Piece(prompt[i]) is { IsEmpty: false } piece ? Characters(piece) : WrittenOut(i);
         }
+
+        // A control token has a place in the text only if the client wrote it. The tokenizer may have added the first.
+        int WrittenOut(int i) => tokenizer!.DecodeWhole([prompt[i]]) is var name && (i > 0 ? text.Contains(name, StringComparison.Ordinal)
+            : text.StartsWith(name, StringComparison.Ordinal) && prompt.ElementAtOrDefault(1) != prompt[0]) ? name.Length : 0;
     }
 
     /// <summary>Ends an answer that was to have no tokens, or of which an earlier part was cut off.</summary>
@@ -262,6 +272,11 @@ public sealed class CompletionChoice(int index, ITokenizer? tokenizer, Completio
         _pieces?.Take();
         Tokens.Clear();
     }
+
+    private static TextAssembler TextOf(CompletionSettings settings) => new(settings.Stops, settings.KeepsStop)
+    {
+        Lines = settings is { MinIndent: 0, MaxTime: null } ? null : new(settings.MinIndent),
+    };
 
     private static ThoughtReader? ThoughtsOf(CompletionSettings settings, ThoughtStart? start) => start is null ? null : new(start, keepsMarks: settings.Form.Tools is not null);
 

@@ -78,11 +78,19 @@ public abstract record AnswerInput(string Field)
     }
 
     /// <summary>Texts to go on with; each gets answers of its own.</summary>
-    public sealed record Text(string Field, IReadOnlyList<RawText> Texts) : AnswerInput(Field);
+    public sealed record Text(string Field, IReadOnlyList<RawText> Texts) : AnswerInput(Field)
+    {
+        /// <summary>A text that does not fit keeps so many of its first tokens, and its end. Null: it is refused.</summary>
+        public int? KeptStart { get; init; }
+    }
 
     /// <summary>What is missing between two texts.</summary>
     /// <param name="Files">Other files of the same project.</param>
-    public sealed record Infill(string Field, string Before, string Behind, IReadOnlyList<(string Name, string Text)> Files) : AnswerInput(Field);
+    public sealed record Infill(string Field, string Before, string Behind, IReadOnlyList<(string Name, string Text)> Files) : AnswerInput(Field)
+    {
+        /// <summary>It follows <see cref="Before"/>. As in every raw prompt, its control tokens are read as such.</summary>
+        public string Prompt { get; init; } = "";
+    }
 }
 
 /// <summary>A text that no template writes: pieces of text and token ids that follow each other.</summary>

@@ -1,4 +1,5 @@
 using Mesh.Chat;
+using Mesh.Chat.Text;
 using Mesh.Contracts.Steps;
 using Mesh.Ensemble.Sampling;
 
@@ -70,6 +71,15 @@ public sealed record CompletionSettings
 
     /// <summary>The stop string that ends the answer is a part of its text.</summary>
     public bool KeepsStop { get; init; }
+
+    /// <inheritdoc cref="LineLimit.Indent"/>
+    public int MinIndent { get; init; }
+
+    /// <summary>So long after its first token, the answer ends with the next line break.</summary>
+    public TimeSpan? MaxTime { get; init; }
+
+    /// <summary>The paths of fields that only the mesh's own models obey. Another server answers without them.</summary>
+    public IReadOnlyList<string> NotForServers { get; init; } = [];
 
     /// <summary>The API tells which stop string ended the answer.</summary>
     public bool NamesStop { get; init; }

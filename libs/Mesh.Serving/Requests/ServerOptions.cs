@@ -32,6 +32,8 @@ internal static class ServerOptions
         Add("skip_special_tokens", settings.ShowsControlTokens ? false : null);
         Add("num_ctx", settings.ContextLength);
         AddSamplers(options, sampling);
+        foreach (var field in settings.NotForServers)
+            options.Remove(field[(field.LastIndexOf('.') + 1)..]);
         return options;
 
         void AddGiven(SamplingFields field, string name, JsonNode value) => Add(name, sampling.Unset.HasFlag(field) ? null : value);

@@ -45,7 +45,7 @@ internal static class ServerRequests
                 Continues = chat.End == ChatEnd.Open,
                 Truncates = chat.Truncates,
             }],
-            AnswerInput.Infill gap => [common with { Prompt = gap.Before, Suffix = gap.Behind }],
+            AnswerInput.Infill gap => [common with { Prompt = gap.Before + gap.Prompt, Suffix = gap.Behind }],
             var texts => [.. ((AnswerInput.Text)texts).Texts.Select(text => common with
             {
                 Prompt = text.ToText() is { Length: > 0 } prompt ? prompt : throw ApiErrors.Invalid(texts.Field, $"Invalid '{texts.Field}': it has no tokens.", "empty_prompt"),

@@ -18,8 +18,8 @@ internal sealed partial class PromptWriter(AnswerInput.Chat chat, CompletionSett
     public static IReadOnlyList<int[]> Write(AnswerRequest request, ModelLease model) => request.Input switch
     {
         AnswerInput.Chat chat => [Write(chat, request.Settings, model, model.RequireTokenizer())],
-        AnswerInput.Text text => [.. text.Texts.Select(one => one.Encode(model.RequireTokenizer()))],
-        AnswerInput.Infill gap when model.RequireTokenizer().EncodeInfill(gap.Before, gap.Behind, gap.Files) is { } prompt => [prompt],
+        AnswerInput.Text text => [.. text.Texts.Select(one => Write(one, text.KeptStart, request.Settings, model))],
+        AnswerInput.Infill gap when Write(gap, model.RequireTokenizer()) is { } prompt => [prompt],
         _ => throw new ApiException(ErrorKind.NotSupported, "This model does not support fill-in-the-middle. Use a code model."),
     };
 
@@ -41,6 +41,23 @@ internal sealed partial class PromptWriter(AnswerInput.Chat chat, CompletionSett
             return null;
         }
     }
+
+    private static int[] Write(RawText text, int? keptStart, CompletionSettings settings, ModelLease model)
+    {
+        var (prompt, window) = (text.Encode(model.RequireTokenizer()), ContextWindow.Of(model.Cards));
+        // An image cannot be cut.
+        if (keptStart is not { } kept || window <= 0 || prompt.Length < window || text.Images.Count > 0)
+            return prompt;
+        var room = Truncation.RoomIn(window, Math.Max(settings.MaxTokens ?? window / 4, 1));
+        kept = Math.Min(Math.Max(kept, prompt[0] == model.RequireTokenizer().Begin ? 1 : 0), room / 2);
+        return [.. prompt[..kept], .. Truncation.Newest(room - kept, prompt[kept..])];
+    }
+
+    /// <summary>With nothing behind the gap, the markup ends in the two tokens that enclose that text.</summary>
+    private static int[]? Write(AnswerInput.Infill gap, ITokenizer tokenizer) =>
+        tokenizer.EncodeInfill(gap.Before, "", gap.Files) is [.. var start, var suffix, var middle]
+            ? [.. start, .. tokenizer.Encode(gap.Prompt, parseSpecial: true), suffix, .. tokenizer.Encode(gap.Behind), middle]
+            : null;
 
     private static int[] Write(AnswerInput.Chat chat, CompletionSettings settings, ModelLease model, ITokenizer tokenizer)
     {

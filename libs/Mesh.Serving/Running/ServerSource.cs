@@ -64,7 +64,8 @@ internal sealed partial class ServerSource(TimeProvider time, ILogger log) : IAn
         if (settings.Sampling.Seed is { } seed)
             options[ServerOptions.Seed] = unchecked(seed + request.Choice.Index % settings.Candidates);
         // Servers do not tell whether a stop string has ended an answer. Where that matters, the choice finds it itself.
-        var stopsHere = settings.NamesStop || settings.KeepsStop || !request.IsLast;
+        var stopsHere = settings.NamesStop || settings.KeepsStop || !request.IsLast
+            || settings.MinIndent > 0 || settings.MaxTime is not null;
         return planned with
         {
             Options = options,

@@ -57,7 +57,9 @@ internal sealed class TokenLoopSource(TimeProvider time, ILogger log) : IAnswerS
     public async Task EchoAsync(AnswerRun run, CompletionChoice choice, CancellationToken cancellationToken)
     {
         int[] prompt = [.. PromptOf(run.Plan, choice)];
-        choice.Echo(run.Model.RequireTokenizer().Decode(prompt), prompt,
+        // Decoding would lose the control tokens that the client has written out.
+        var written = (run.Plan.Request.Input as AnswerInput.Text)?.Texts[choice.Index / run.Plan.Settings.Candidates].Parts;
+        choice.Echo(written is [({ } text, _)] ? text : run.Model.RequireTokenizer().Decode(prompt), prompt,
             run.Plan.Settings.LogProbabilities is null ? null
                 : await run.Model.DespiteRestartsAsync(() => ScoreAsync(run, prompt, cancellationToken), cancellationToken));
     }

@@ -14,6 +14,16 @@ public sealed class TextAssemblerTests
         return ready;
     }
 
+    [Theory]
+    [InlineData("a|\n |\tb\n|  c", "a\n \tb\n  c", false), InlineData("a\n| b|\n  c", "a\n ", true), InlineData("a\n  b\n\n  c", "a\n  b\n", true)]
+    public void A_later_line_with_too_little_indentation_ends_the_text(string pieces, string expected, bool isStopped)
+    {
+        var text = new TextAssembler(["\n !"u8.ToArray()]) { Lines = new(2) };
+        foreach (var piece in pieces.Split('|'))
+            text.Append(Encoding.UTF8.GetBytes(piece));
+        Assert.Equal((expected, isStopped, null), (Take(text), text.Stopped, text.StoppedBy));
+    }
+
     [Fact]
     public void Half_a_character_waits_for_the_other_half()
     {

@@ -102,7 +102,7 @@ const checks = {
     assert.equal(items[0].content[0].text, "What is 17 + 25?");
     await client.responses.delete(first.id);
     await assert.rejects(client.responses.retrieve(first.id), OpenAI.NotFoundError);
-    await assert.rejects(client.responses.create({ model: "mesh", input: "x", tools: [{ type: "web_search" }], tool_choice: { type: "web_search" } }), /web_search/);
+    await assert.rejects(client.responses.create({ model: "mesh", input: "x", tools: [{ type: "mcp" }], tool_choice: { type: "mcp" } }), /mcp/);
   },
   async "responses streamed"() {
     const runner = client.responses.stream({ model: "mesh", temperature: 0, max_output_tokens: 80, input: "What is 17 + 25?", tool_choice: "required", tools: [{ type: "function", ...add.function }] });

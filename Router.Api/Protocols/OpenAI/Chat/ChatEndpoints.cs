@@ -1,10 +1,10 @@
 using Mesh.Chat;
+using Mesh.Chat.Text;
 using Mesh.Chat.Thoughts;
 using Mesh.Chat.Tools;
 using Mesh.Contracts.Requests;
 using Mesh.Serving.Requests;
 using Mesh.Templates;
-using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
 using Router.Api.Protocols.Reading;
 using Router.Api.Protocols.Writing;
@@ -18,7 +18,7 @@ internal static class ChatEndpoints
         .Describe<ChatCompletionRequest, ChatCompletionResponse>("OpenAI", "Answers a conversation, in one response or as server-sent events.");
 
     private static async Task CompleteAsync(HttpContext context, SettingsReader reader, Responder responder) =>
-        await responder.AnswerAsync(context, await RequestBody.ReadAsync(context, body => Read(body, reader)), new ChatFormat());
+        await responder.AnswerAsync(context, await IgnoredFields.ReadAsync(context, body => Read(body, reader)), new ChatFormat());
 
     private static AnswerRequest Read(in JsonFields body, SettingsReader reader)
     {
@@ -29,13 +29,16 @@ internal static class ChatEndpoints
         {
             LogProbabilities = ReadLogProbabilities(body),
             // The first word is llama-server's, and the second Groq's.
-            InlinesReasoning = body.TryGet("reasoning_format", out var format) && format.ToString() is "none" or "raw",
+            InlinesReasoning = Switches.OneOf(body, "reasoning_format", "none", "raw") is not null,
             Form = AnswerForm.Of(ResponseFormat.Read(body), ToolSet.Read(body), TemplateVariables.Read(body)) with { ThoughtBudget = ThoughtLimit.Read(body) },
         };
         if (end == ChatEnd.Open && settings.Form.Grammar is not null)
             throw ApiErrors.Invalid("continue_final_message",
                 "Invalid 'continue_final_message': it cannot be combined with 'response_format' or 'grammar'.");
-        return new("chatcmpl-", new AnswerInput.Chat("messages", turns, end), settings) { Parts = parts };
+        // Even an empty one asks for a search.
+        if (body.Has("web_search_options"))
+            body.Ignore("web_search_options");
+        return new("chatcmpl-", new AnswerInput.Chat("messages", turns, end, SettingsReader.ReadTruncates(body)), settings) { Parts = parts };
     }
 
     /// <summary>Whoever asks for alternatives asks for log-probabilities.</summary>

@@ -1,7 +1,6 @@
 using Mesh.Chat;
 using Mesh.Contracts.Requests;
 using Mesh.Serving.Requests;
-using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
 using Router.Api.Protocols.Reading;
 using Router.Api.Protocols.Writing;
@@ -20,7 +19,7 @@ internal static class CompletionEndpoints
 
     private static async Task CompleteAsync(HttpContext context, SettingsReader reader, Responder responder)
     {
-        var request = await RequestBody.ReadAsync(context, body => Read(body, reader));
+        var request = await IgnoredFields.ReadAsync(context, body => Read(body, reader));
         try
         {
             await responder.AnswerAsync(context, request, new TextFormat());
@@ -42,17 +41,17 @@ internal static class CompletionEndpoints
             Form = AnswerForm.Of(ResponseFormat.Read(body)),
         };
         settings = settings with { Candidates = ReadBestOf(body, settings) };
-        return new("cmpl-", ReadInput(body, echo), settings) { DefaultMaxTokens = DefaultMaxTokens };
+        return SettingsReader.WithTruncation(body, new("cmpl-", ReadInput(body, echo), settings) { DefaultMaxTokens = DefaultMaxTokens });
     }
 
     /// <summary>With a <c>suffix</c>, the model writes what is missing between the prompt and it.</summary>
     private static AnswerInput ReadInput(in JsonFields body, bool echo)
     {
-        var prompts = TextInputs.Read(body, "prompt", MaxPrompts);
+        var prompts = TextInputs.Read(body, "prompt", MaxPrompts, readsMarkup: true);
         if (body.Text("suffix") is not { Length: > 0 } suffix)
             return new AnswerInput.Text("prompt", prompts);
         return prompts is [{ Parts: [({ } before, _)] }] && !echo
-            ? new AnswerInput.Infill("prompt", before, suffix, [])
+            ? new AnswerInput.Infill("prompt", "", suffix, []) { Prompt = before }
             : throw ApiErrors.Unsupported("suffix", "Unsupported value: 'suffix' needs one 'prompt' that is a string, and cannot be combined with 'echo'.");
     }
 

@@ -3,6 +3,7 @@ using System.Numerics.Tensors;
 using System.Runtime.InteropServices;
 using System.Text.Json;
 using Mesh.Pools;
+using Router.Api.Http;
 using Router.Api.Http.Json;
 using Router.Api.Http.Live;
 using Router.Api.Http.OpenApi;
@@ -23,13 +24,16 @@ internal static class EmbeddingEndpoint
 
     private static async Task EmbedAsync(HttpContext context, SettingsReader reader, ModelDirectory models, AnswerBuffers buffers)
     {
-        var (base64, dimensions, name, inputs, isRaw, needs) = await RequestBody.ReadAsync(context, body => (
+        var (base64, dimensions, name, inputs, isRaw, needs) = await IgnoredFields.ReadAsync(context, body => (
             body.HasSome("encoding_format") && body.Name("encoding_format", "float", "base64") == "base64", (int)(body.Integer("dimensions", 0, int.MaxValue) ?? 0),
             reader.ReadModel(body), EmbeddingInputs.Read(body, "input"), EmbeddingInputs.ReadIsRaw(body), SettingsReader.ReadNeeds(ModelUse.Embed, body, context.Request)));
         using var model = await models.LeaseAsync(name, needs, context.RequestAborted);
         model.OnAsked = LiveRequests.Follow(context);
+        EmbeddingInputs.Warn(context, model, inputs.Cut);
         var (whole, tokens) = await inputs.EmbedAsync(model, isRaw, context.RequestAborted);
         DoorUsage.Count(context, tokens);
+        if (dimensions > whole[0].Length)
+            WarningHeader.Add(context.Response, ["dimensions"]);
         float[][] vectors = [.. whole.Select(vector => Shorten(vector, dimensions, isRaw))];
 
         using var answer = buffers.Bounded(context, JsonResponse.ContentType, model.Halted);

@@ -1,6 +1,7 @@
 using System.Numerics.Tensors;
 using System.Security.Cryptography;
 using System.Text.Json;
+using Mesh.Chat.Text;
 using Mesh.Contracts.Requests;
 using Mesh.Pools;
 using Router.Api.Http.Json;
@@ -30,24 +31,31 @@ internal static class RerankEndpoint
         string[] documents;
         int most;
         ModelNeeds needs;
+        TextCut? cut;
         bool repeat, isTei, raw;
         using (var document = await RequestBody.ReadAsync(context.Request, context.RequestAborted))
         {
-            var body = new JsonFields(document.RootElement);
+            var body = IgnoredFields.Watch(document);
             (name, needs) = (reader.ReadModel(body), SettingsReader.ReadNeeds(ModelUse.Rank, body, context.Request));
             query = body.RequiredText("query");
             isTei = body.Has("texts") && !body.Has("documents");
             field = isTei ? "texts" : "documents";
             documents = [.. (body.Array(field, MaxDocuments, minimum: 1) ?? throw ApiErrors.Missing(field)).EnumerateArray().Select((text, i) => Read(text, $"{field}[{i}]"))];
-            most = (int)(body.Integer("top_n", 1, int.MaxValue) ?? documents.Length);
+            // The second name is Voyage's.
+            most = (int?)body.Integer("top_n", 1, int.MaxValue)
+                ?? (IgnoredFields.Count(new(body, "top_k"), 0) is > 0 and var top ? top : documents.Length);
             repeat = isTei ? body.Flag("return_text") : body.Flag("return_documents", otherwise: true);
-            raw = isTei && body.Flag("raw_scores");
+            raw = isTei ? body.Flag("raw_scores") : Switches.Read(body, "raw_scores") ?? false;
+            cut = TextCut.Read(body, isRanking: true);
+            IgnoredFields.Warn(context, body);
         }
         using var model = await models.LeaseAsync(name, needs, context.RequestAborted);
         model.OnAsked = LiveRequests.Follow(context);
+        EmbeddingInputs.Warn(context, model, cut);
         var (scores, tokens) = model.Tokenizer is null
-            ? await ScoreAtServerAsync(model, query, documents, raw, context.RequestAborted)
-            : await ScoreAsync(model, query, documents, field, raw, context.RequestAborted);
+            ? await EmbeddingInputs.AtServerAsync(
+                ScoreAtServerAsync(model, query, documents, raw, cut is not null, context.RequestAborted), documents, field)
+            : await ScoreAsync(model, query, documents, field, raw, cut, context.RequestAborted);
         DoorUsage.Count(context, tokens);
         var ranked = scores.Select((score, i) => (Index: i, Score: score)).OrderByDescending(r => r.Score).ThenBy(r => r.Index).Take(most);
         var shown = repeat ? documents : null;
@@ -55,31 +63,32 @@ internal static class RerankEndpoint
     }
 
     private static async Task<(IEnumerable<float> Scores, int Tokens)> ScoreAsync(
-        ModelLease model, string query, string[] documents, string field, bool raw, CancellationToken cancellationToken)
+        ModelLease model, string query, string[] documents, string field, bool raw, TextCut? cut, CancellationToken cancellationToken)
     {
-        var ranks = model.Card!.Ranks;
+        var (ranks, length, tokenizer) = (model.Card!.Ranks, model.Card.ContextLength, model.RequireTokenizer());
         int[][] texts = ranks
-            ? [.. documents.Select(text => model.RequireTokenizer().EncodePair(query, text))]
-            : [.. documents.Prepend(query).Select(text => model.RequireTokenizer().Encode(text, addSpecial: true))];
+            ? [.. documents.Select(text => cut?.ApplyToPair(query, text, tokenizer, length) ?? tokenizer.EncodePair(query, text))]
+            : [.. documents.Prepend(query).Select(text => tokenizer.Encode(text, addSpecial: true))
+                .Select((text, i) => cut?.Apply(text, tokenizer, length, i == 0 ? cut.MaxQueryTokens : cut.MaxDocumentTokens) ?? text)];
         if (!ranks)
             model.CheckInputs(texts[..1], "query");
-        model.CheckInputs(ranks ? texts : texts[1..], field);
+        EmbeddingInputs.Check(model, ranks ? texts : texts[1..], field);
         var vectors = await model.EmbedAsync(texts, isRaw: false, cancellationToken);
         return (documents.Select((_, i) => ranks ? Relevance(vectors[i], raw) : Score(vectors[0], vectors[i + 1], raw)), texts.Sum(text => text.Length));
     }
 
     /// <summary>The scores of a server's reranker are passed on as they are. Any other model ranks by its embeddings.</summary>
     private static async Task<(IEnumerable<float> Scores, int Tokens)> ScoreAtServerAsync(
-        ModelLease model, string query, string[] documents, bool raw, CancellationToken cancellationToken)
+        ModelLease model, string query, string[] documents, bool raw, bool truncates, CancellationToken cancellationToken)
     {
         try
         {
-            var (scores, tokens) = await model.EmbedAsync(new("", documents) { Query = query }, cancellationToken);
+            var (scores, tokens) = await model.EmbedAsync(new("", documents) { Query = query, Truncates = truncates }, cancellationToken);
             return (scores.Select(score => score[0]), tokens);
         }
         catch (ApiException refusal) when (refusal is { Code: ApiErrors.UnsupportedValue } or { Kind: ErrorKind.NotSupported })
         {
-            var (vectors, tokens) = await model.EmbedAsync(new("", [query, .. documents]), cancellationToken);
+            var (vectors, tokens) = await model.EmbedAsync(new("", [query, .. documents]) { Truncates = truncates }, cancellationToken);
             return (vectors.Skip(1).Select(vector => Score(vectors[0], vector, raw)), tokens);
         }
     }

@@ -7,7 +7,8 @@ using Router.Api.Http.Sending;
 namespace Router.Api.Protocols.OpenAI.Responses;
 
 /// <summary>The events of the Responses API: each with its type as its name, and numbered.</summary>
-internal sealed class ItemEvents(EventStream events, Completion completion)
+/// <param name="completion">Null where no model answers.</param>
+internal sealed class ItemEvents(EventStream events, Completion? completion)
 {
     private int _number;
 
@@ -23,7 +24,7 @@ internal sealed class ItemEvents(EventStream events, Completion completion)
     public void Opened(OutputItem item)
     {
         WriteItem("response.output_item.added", item);
-        if (item.Kind == ItemKind.FunctionCall)
+        if (item.Kind is ItemKind.FunctionCall or ItemKind.Hosted)
             return;
         var json = Begin("response.content_part.added", item, hasContent: true);
         json.WritePropertyName(ResponseNames.Part);
@@ -60,7 +61,7 @@ internal sealed class ItemEvents(EventStream events, Completion completion)
             call.WriteString(Names.FunctionName, item.Call.Name);
             End();
         }
-        else
+        else if (item.Kind != ItemKind.Hosted)
         {
             var text = Begin(item.Kind == ItemKind.Message ? "response.output_text.done" : "response.reasoning_text.done", item, hasContent: true);
             text.WriteString(Names.Text, item.Text.WrittenSpan);

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Security.Cryptography;
 
 namespace Router.Api.Protocols.OpenAI.Responses;
 
@@ -10,6 +11,9 @@ internal sealed class ItemIds(string responseId)
     private int _count;
 
     public string Next(string prefix) => $"{prefix}{responseId.AsSpan(Prefix.Length)}{_count++}";
+
+    /// <summary>For a response that no model writes.</summary>
+    public static string NewResponse() => Prefix + RandomNumberGenerator.GetHexString(Length, lowercase: true);
 
     /// <summary>Whether a response may have this id.</summary>
     public static bool IsResponse(string id) => id.Length == Prefix.Length + Length && id.StartsWith(Prefix, StringComparison.Ordinal) && id.AsSpan(Prefix.Length).IndexOfAnyExcept(Allowed) < 0;

@@ -16,7 +16,7 @@ internal enum ItemStatus
 }
 
 /// <summary>An item of an answer in the making.</summary>
-/// <param name="Kind">A message, a thought, or a call of a function.</param>
+/// <param name="Kind">A message, a thought, a call of a function, or a hosted search.</param>
 /// <param name="Index">Its place in the answer.</param>
 /// <param name="Call">Of a call: its id and its tool.</param>
 internal sealed record OutputItem(ItemKind Kind, int Index, string Id, ToolCall? Call = null)
@@ -29,11 +29,21 @@ internal sealed record OutputItem(ItemKind Kind, int Index, string Id, ToolCall?
 
     public ItemStatus Status { get; set; }
 
-    public void Write(Utf8JsonWriter json, Completion completion)
+    /// <summary>Of a hosted search, which always fails: its tool.</summary>
+    public string? Search { get; init; }
+
+    public void Write(Utf8JsonWriter json, Completion? completion)
     {
         json.WriteStartObject();
         json.WriteString(Names.Id, Id);
-        if (Call is not null)
+        if (Search is not null)
+        {
+            json.WriteString(Names.Type, $"{Search}_call");
+            json.WriteString(ResponseNames.Status, Status == ItemStatus.InProgress ? "in_progress"u8 : "failed"u8);
+            json.WritePropertyName(Search == "web_search" ? "action"u8 : "queries"u8);
+            json.WriteRawValue(Search == "web_search" ? """{"type":"search","query":""}"""u8 : "[]"u8);
+        }
+        else if (Call is not null)
         {
             json.WriteString(Names.Type, Call.IsCustom ? "custom_tool_call"u8 : "function_call"u8);
             json.WriteString(ResponseNames.Status, StatusName);
@@ -71,7 +81,7 @@ internal sealed record OutputItem(ItemKind Kind, int Index, string Id, ToolCall?
     };
 
     /// <summary>The one part of the content of a message or a thought.</summary>
-    public void WritePart(Utf8JsonWriter json, Completion completion)
+    public void WritePart(Utf8JsonWriter json, Completion? completion)
     {
         json.WriteStartObject();
         json.WriteString(Names.Type, Kind == ItemKind.Message ? ResponseNames.OutputText : ResponseNames.ReasoningText);
@@ -85,10 +95,11 @@ internal sealed record OutputItem(ItemKind Kind, int Index, string Id, ToolCall?
         json.WriteEndObject();
     }
 
-    public static void WriteLogProbabilities(Utf8JsonWriter json, Completion completion, IEnumerable<ListedToken> tokens)
+    public static void WriteLogProbabilities(Utf8JsonWriter json, Completion? completion, IEnumerable<ListedToken> tokens)
     {
         json.WriteStartArray(Names.LogProbs);
-        LogProbabilityJson.WriteTokens(json, completion, tokens);
+        if (completion is not null)
+            LogProbabilityJson.WriteTokens(json, completion, tokens);
         json.WriteEndArray();
     }
 }

@@ -1,6 +1,5 @@
 using Mesh.Contracts.Requests;
 using Mesh.Serving.Requests;
-using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
 using Router.Api.Http.Security;
 using Router.Api.Protocols.Reading;
@@ -20,7 +19,7 @@ internal static class ResponseEndpoints
     private static async Task CreateAsync(
         HttpContext context, SettingsReader reader, Responder responder, ResponseHistory history, IResponseStore store, TimeProvider time, ILogger<ResponsesFormat> log)
     {
-        var request = await RequestBody.ReadAsync(context, body => ResponseRequest.Read(body, reader));
+        var request = await IgnoredFields.ReadAsync(context, body => ResponseRequest.Read(body, reader));
         var owner = Authentication.KeyName(context);
         var past = await history.LoadAsync(request.PreviousId, owner, context.RequestAborted);
         var input = await history.ResolveAsync(request.Input, owner, context.RequestAborted);
@@ -29,8 +28,8 @@ internal static class ResponseEndpoints
         if (turns.Count == 0)
             throw ApiErrors.Invalid("input", "Invalid 'input': it is empty.", "empty_input");
         var chat = new AnswerInput.Chat("input", turns, Truncates: request.Truncate);
-        await responder.AnswerAsync(
-            context, new(ItemIds.Prefix, chat, request.Settings) { Parts = Conversation.Parts(request.Instructions, items) },
-            new ResponsesFormat(request, input, past.Responses, owner, store, new(context), time, log));
+        var format = new ResponsesFormat(request, input, past.Responses, owner, store, new(context), time, log);
+        await (request.Search is { } search ? format.SendFailedSearchAsync(context, search) : responder.AnswerAsync(
+            context, new(ItemIds.Prefix, chat, request.Settings) { Parts = Conversation.Parts(request.Instructions, items) }, format));
     }
 }

@@ -11,15 +11,17 @@ namespace Router.Api.Protocols.OpenAI.Responses;
 internal static class ResponseJson
 {
     /// <param name="isOver">False while it is being made: then it has neither output nor usage.</param>
+    /// <param name="completion">Null where no model answers.</param>
     public static void Write(
-        Utf8JsonWriter json, Completion completion, AnswerFormat format, ResponseRequest request, ResponseOutput output,
-        bool isOver, bool isStored, long? endedAt, ApiException? error)
+        Utf8JsonWriter json, (string Id, long Created) head, Completion? completion, AnswerFormat format, ResponseRequest request,
+        ResponseOutput output, bool isOver, bool isStored, long? endedAt, ApiException? error)
     {
+        var settings = completion?.Settings ?? request.Settings;
         var isIncomplete = isOver && error is null && output.IsIncomplete;
         json.WriteStartObject();
-        json.WriteString(Names.Id, completion.Id);
+        json.WriteString(Names.Id, head.Id);
         json.WriteString(Names.Object, ResponseNames.Response);
-        json.WriteNumber("created_at"u8, completion.Created);
+        json.WriteNumber("created_at"u8, head.Created);
         json.WriteString(ResponseNames.Status, error is not null ? "failed" : !isOver ? "in_progress" : isIncomplete ? "incomplete" : "completed");
         json.WriteBoolean("background"u8, false);
         WriteNumber(json, "completed_at", isIncomplete || error is not null ? null : endedAt);
@@ -28,7 +30,7 @@ internal static class ResponseJson
         json.WriteString("instructions"u8, request.Instructions);
         WriteNumber(json, "max_output_tokens", request.Settings.MaxTokens);
         json.WriteNull("max_tool_calls"u8);
-        json.WriteString(Names.Model, completion.Settings.Model);
+        json.WriteString(Names.Model, settings.Model);
         json.WriteStartArray("output"u8);
         if (isOver)
             foreach (var item in output.Items)
@@ -42,7 +44,7 @@ internal static class ResponseJson
         json.WriteEndObject();
         json.WriteString("service_tier"u8, "default"u8);
         json.WriteBoolean("store"u8, isStored);
-        json.WriteNumber("temperature"u8, completion.Settings.Sampling.Temperature);
+        json.WriteNumber("temperature"u8, settings.Sampling.Temperature);
         json.WriteStartObject(Names.Text);
         Write(json, "format", request.Format, """{"type":"text"}"""u8);
         json.WriteString("verbosity"u8, "medium"u8);
@@ -50,12 +52,13 @@ internal static class ResponseJson
         Write(json, "tool_choice", request.ToolChoice, "\"auto\""u8);
         Write(json, "tools", request.Tools, "[]"u8);
         json.WriteNumber(Names.TopLogProbs, request.TopLogProbabilities);
-        json.WriteNumber("top_p"u8, completion.Settings.Sampling.TopP);
+        json.WriteNumber("top_p"u8, settings.Sampling.TopP);
         json.WriteString("truncation"u8, request.Truncate ? "auto"u8 : "disabled"u8);
-        WriteUsage(json, isOver ? completion : null);
+        WriteUsage(json, completion, isOver);
         json.WriteString("user"u8, request.User);
         Write(json, "metadata", request.Metadata, "{}"u8);
-        format.WriteMesh(json, completion);
+        if (completion is not null)
+            format.WriteMesh(json, completion);
         json.WriteEndObject();
     }
 
@@ -80,23 +83,23 @@ internal static class ResponseJson
             json.WriteNull("incomplete_details"u8);
     }
 
-    private static void WriteUsage(Utf8JsonWriter json, Completion? completion)
+    private static void WriteUsage(Utf8JsonWriter json, Completion? completion, bool isOver)
     {
-        if (completion is null)
+        if (!isOver)
         {
             json.WriteNull(Names.Usage);
             return;
         }
         json.WriteStartObject(Names.Usage);
-        json.WriteNumber("input_tokens"u8, completion.PromptTokens);
+        json.WriteNumber("input_tokens"u8, completion?.PromptTokens ?? 0);
         json.WriteStartObject("input_tokens_details"u8);
-        json.WriteNumber("cached_tokens"u8, completion.CachedTokens);
+        json.WriteNumber("cached_tokens"u8, completion?.CachedTokens ?? 0);
         json.WriteEndObject();
-        json.WriteNumber("output_tokens"u8, completion.CompletionTokens);
+        json.WriteNumber("output_tokens"u8, completion?.CompletionTokens ?? 0);
         json.WriteStartObject("output_tokens_details"u8);
-        json.WriteNumber(Names.ReasoningTokens, completion.ThoughtTokens);
+        json.WriteNumber(Names.ReasoningTokens, completion?.ThoughtTokens ?? 0);
         json.WriteEndObject();
-        json.WriteNumber(Names.TotalTokens, completion.PromptTokens + completion.CompletionTokens);
+        json.WriteNumber(Names.TotalTokens, completion?.PromptTokens + completion?.CompletionTokens ?? 0);
         json.WriteEndObject();
     }
 

@@ -27,6 +27,15 @@ internal sealed class ResponseOutput(ItemIds ids, ItemEvents? events)
                 Add(call);
     }
 
+    /// <summary>The whole answer to a request that is made for a hosted search. Its item has no place for a reason, so a message follows.</summary>
+    public void FailSearch(string tool)
+    {
+        Open(new(ItemKind.Hosted, 0, ids.Next(tool == "web_search" ? "ws_" : "fs_")) { Search = tool });
+        var message = Open(new(ItemKind.Message, 1, ids.Next("msg_")));
+        Add(Encoding.UTF8.GetBytes($"No search was made: this server does not have the tool {tool}."), message);
+        Close(ItemStatus.Completed);
+    }
+
     /// <summary>True when the most tokens were reached.</summary>
     public bool IsIncomplete => _items.Exists(i => i.Status == ItemStatus.Incomplete);
 

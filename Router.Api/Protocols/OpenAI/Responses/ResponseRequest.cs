@@ -30,6 +30,9 @@ internal sealed record ResponseRequest
     public JsonElement? Tools { get; init; }
     public JsonElement? ToolChoice { get; init; }
 
+    /// <inheritdoc cref="ResponseTools.ReadSearch"/>
+    public string? Search { get; init; }
+
     public static ResponseRequest Read(in JsonFields body, SettingsReader reader)
     {
         foreach (var missing in (ReadOnlySpan<string>)["conversation", "prompt"])
@@ -46,7 +49,7 @@ internal sealed record ResponseRequest
         var text = body.Object("text");
         return new()
         {
-            Settings = settings with
+            Settings = reader.WithEnding(body, settings with
             {
                 MaxTokens = reader.ReadMaxTokens(body, "max_output_tokens"),
                 LogProbabilities = IncludesLogProbabilities(body) || top > 0 ? top ?? 0 : null,
@@ -56,12 +59,12 @@ internal sealed record ResponseRequest
                 {
                     ThoughtBudget = ThoughtLimit.Read(body),
                 },
-            },
+            }),
             Input = ReadInput(body, mayBeMissing: previous is not null),
             Instructions = body.Text("instructions"),
             PreviousId = previous,
             Store = body.Flag("store", otherwise: true),
-            Truncate = body.OneOf("truncation", ("auto", true), ("disabled", false)) ?? false,
+            Truncate = body.OneOf("truncation", ("auto", true), ("disabled", false)) ?? SettingsReader.ReadTruncates(body),
             Parallel = body.Flag("parallel_tool_calls", otherwise: true),
             User = settings.User,
             Effort = body.Object("reasoning")?.Text("effort"),
@@ -70,6 +73,7 @@ internal sealed record ResponseRequest
             Format = text is { } given && given.TryGet("format", out _) ? Kept(given, "format") : null,
             Tools = Kept(body, "tools"),
             ToolChoice = Kept(body, "tool_choice"),
+            Search = ResponseTools.ReadSearch(body),
         };
     }
 
@@ -88,8 +92,14 @@ internal sealed record ResponseRequest
     }
 
     /// <summary>All else that can be included belongs to tools and items that no answer here has.</summary>
-    private static bool IncludesLogProbabilities(in JsonFields body) =>
-        body.Array("include", 32)?.EnumerateArray().Select((name, i) => JsonFields.TextOf(name, $"include[{i}]")).ToArray().Contains("message.output_text.logprobs") ?? false;
+    private static bool IncludesLogProbabilities(in JsonFields body)
+    {
+        const string Known = "message.output_text.logprobs";
+        var names = body.Array("include", 32)?.EnumerateArray().Select((name, i) => JsonFields.TextOf(name, $"include[{i}]")).ToArray() ?? [];
+        foreach (var other in names.Where(name => name != Known))
+            body.Ignore($"include.{other}");
+        return names.Contains(Known);
+    }
 
     private static OutputFormat? ReadGrammar(in JsonFields text)
     {

@@ -9,11 +9,27 @@ internal static class ResponseTools
 {
     private const string Types = "'function', 'custom' and 'namespace'";
 
-    /// <summary>Null when there are none, or none may be called.</summary>
+    private static readonly string[] Searches = ["web_search", "file_search"];
+
+    /// <summary>The hosted search that the request is made for: it may use no other tool, or forces this one. Null for any other request.</summary>
+    public static string? ReadSearch(in JsonFields body)
+    {
+        var usable = Listed(body);
+        if (body.TryGet("tool_choice", out var choice) && choice.ValueKind == JsonValueKind.Object && body.Object("tool_choice") is { } chosen)
+            usable = chosen.Text("type", 64) == "allowed_tools" ? Listed(chosen) : [chosen];
+        else if (choice.ValueKind == JsonValueKind.String && choice.ValueEquals("none"))
+            return null;
+        var names = Array.ConvertAll(usable, tool => Array.Find(Searches, name => HostedTools.Is(tool.Text("type", 64) ?? "", name)));
+        return names.Contains(null) ? null : names.FirstOrDefault();
+    }
+
+    /// <summary>Null when there are none, none may be called, or the request is made for a search.</summary>
     public static ToolSet? Read(in JsonFields body)
     {
         var tools = ReadTools(body);
         var parallel = body.Flag("parallel_tool_calls", otherwise: true);
+        if (ReadSearch(body) is not null)
+            return null;
         if (!body.TryGet("tool_choice", out var choice))
             return tools.Length == 0 ? null : new(tools, ToolMode.Auto, parallel);
         if (choice.ValueKind == JsonValueKind.String)
@@ -36,7 +52,7 @@ internal static class ResponseTools
         return allowed.Length == 0 ? null : new(allowed, forced, parallel);
     }
 
-    private static Tool[] ReadTools(in JsonFields body)
+    private static Tool[] ReadTools(JsonFields body)
     {
         var tools = new List<Tool>();
         foreach (var tool in Listed(body))
@@ -52,7 +68,10 @@ internal static class ResponseTools
         {
             var type = tool.RequiredText("type", 64);
             if (HostedTools.Has(type))
+            {
+                HostedTools.LeaveOut(body, type);
                 return;
+            }
             if (tools.Count == ToolSet.MaxTools)
                 throw ApiErrors.Invalid("tools", $"Invalid 'tools': with those in namespaces there are more than {ToolSet.MaxTools}.", "array_above_max_length");
             var read = type switch

@@ -20,6 +20,7 @@ internal sealed partial class ResponsesFormat(
     ResponseRequest request, IReadOnlyList<ConversationItem> input, IReadOnlyList<string> before, string? owner, IResponseStore store, ImageAllowance allowance,
     TimeProvider time, ILogger<ResponsesFormat> log) : AnswerFormat
 {
+    private (string Id, long Created) _head;
     private ItemIds _ids = null!;
     private ResponseOutput _output = null!;
     private ItemEvents _events = null!;
@@ -34,7 +35,7 @@ internal sealed partial class ResponsesFormat(
     public override void Begin(EventStream events, Completion completion)
     {
         (_events, _begun) = (new(events, completion), completion);
-        Start(completion, _events);
+        Start(completion.Id, completion.Created, _events);
         _events.Write("response.created", json => Write(json, completion, isOver: false));
         // Codex counts only events as signs of life, not comments.
         events.Ping = () => _events.Write("response.in_progress", json => Write(json, completion, isOver: false));
@@ -56,10 +57,30 @@ internal sealed partial class ResponsesFormat(
     {
         if (!completion.Settings.Stream)
         {
-            Start(completion, null);
+            Start(completion.Id, completion.Created, null);
             _output.Add(completion.Choices[0]);
             _output.Close(completion.Choices[0].Finish);
         }
+        await StoreAsync(completion, cancellationToken);
+    }
+
+    /// <summary>Answers in place of a model, which would invent what the search has found.</summary>
+    public async Task SendFailedSearchAsync(HttpContext context, string tool)
+    {
+        using var stream = request.Settings.Stream ? new EventStream(context.Response.BodyWriter, EventStream.ContentType) : null;
+        context.Response.ContentType = StreamType;
+        var events = stream is null ? null : new ItemEvents(stream, null);
+        Start(ItemIds.NewResponse(), time.GetUtcNow().ToUnixTimeSeconds(), events);
+        events?.Write("response.created", json => Write(json, null, isOver: false));
+        events?.Write("response.in_progress", json => Write(json, null, isOver: false));
+        _output.FailSearch(tool);
+        await StoreAsync(null, context.RequestAborted);
+        events?.Write("response.completed", json => Write(json, null, isOver: true));
+        await (stream?.FlushAsync(context.RequestAborted).AsTask() ?? context.SendJsonAsync(json => Write(json, null, isOver: true)));
+    }
+
+    private async ValueTask StoreAsync(Completion? completion, CancellationToken cancellationToken)
+    {
         _endedAt = time.GetUtcNow().ToUnixTimeSeconds();
         if (!request.Store)
             return;
@@ -71,11 +92,11 @@ internal sealed partial class ResponsesFormat(
             {
                 Images = images.Count > 0 ? images.ConvertAll(image => image.Place) : null,
             };
-            await store.SaveAsync(completion.Id, response, images.ConvertAll(image => image.Json), cancellationToken);
+            await store.SaveAsync(_head.Id, response, images.ConvertAll(image => image.Json), cancellationToken);
         }
         catch (Exception e) when (e is ResponseStoreException or ApiException or ImageException)
         {
-            LogNotStored(e, completion.Id);
+            LogNotStored(e, _head.Id);
             _isStored = false;   // the answer is there and is sent; that it was not kept is told in it
         }
     }
@@ -86,7 +107,8 @@ internal sealed partial class ResponsesFormat(
     public override void Fail(EventStream events, ApiException error)
     {
         if (_begun is { } completion)
-            _events.Write("response.failed", json => ResponseJson.Write(json, completion, this, request, _output, isOver: true, isStored: false, null, error));
+            _events.Write("response.failed", json =>
+                ResponseJson.Write(json, _head, completion, this, request, _output, isOver: true, isStored: false, null, error));
         else
             WriteError(events, error);
     }
@@ -108,15 +130,15 @@ internal sealed partial class ResponsesFormat(
         events.End();
     }
 
-    private void Start(Completion completion, ItemEvents? events)
+    private void Start(string id, long created, ItemEvents? events)
     {
-        _ids = new(completion.Id);
+        (_head, _ids) = ((id, created), new(id));
         _input = [.. input.Select(item => ToElement(json => item.Write(json, _ids.Next(item.IdPrefix))))];
         _output = new(_ids, events);
     }
 
-    private void Write(Utf8JsonWriter json, Completion completion, bool isOver) =>
-        ResponseJson.Write(json, completion, this, request, _output, isOver, _isStored, isOver ? _endedAt : null, null);
+    private void Write(Utf8JsonWriter json, Completion? completion, bool isOver) =>
+        ResponseJson.Write(json, _head, completion, this, request, _output, isOver, _isStored, isOver ? _endedAt : null, null);
 
     private static JsonElement ToElement(Action<Utf8JsonWriter> write)
     {

@@ -187,7 +187,7 @@ public sealed class MessageTests
     [InlineData("""{"messages":[{"role":"user","content":"x"},{"role":"assistant","content":[{"type":"tool_use","id":"x","name":"x","input":{}}]}]}""", "tool_result")]
     [InlineData("""{"messages":[{"role":"user","content":"x"},{"role":"assistant","content":[{"type":"tool_use","id":"x","name":"x","input":"{}"}]}]}""", "ends in")]
     [InlineData("""{"messages":[{"role":"user","content":"\ud800"}]}""", "messages[0].content")]
-    [InlineData("""{"tools":[{"type":"web_search_20250305","name":"web_search"}],"tool_choice":{"type":"tool","name":"web_search"}}""", "tool_choice")]
+    [InlineData("""{"tools":[{"type":"bash_20250124","name":"bash"}],"tool_choice":{"type":"tool","name":"bash"}}""", "tool_choice")]
     [InlineData("""{"tools":[{"name":"x","strict":true,"input_schema":{"type":"object","properties":{"a":{"type":"tree"}}}}]}""", "tools[0].input_schema")]
     [InlineData("""{"tool_choice":{"type":"any"}}""", "tool_choice")]
     [InlineData("""{"tools":[{"name":"x","input_schema":{}}],"tool_choice":{"type":"tool","name":"y"}}""", "'y'")]

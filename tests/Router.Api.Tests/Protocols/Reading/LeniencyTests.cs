@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using Mesh.Chat;
+using Mesh.Chat.Thoughts;
 using Mesh.Contracts.Labels;
 using Mesh.Contracts.Requests;
 using Mesh.Serving.Requests;
@@ -89,12 +90,21 @@ public sealed class LeniencyTests(ThinkingModel thinking) : IClassFixture<Thinki
     [Theory]
     [InlineData(Chat, "'think':false"), InlineData(Chat, "'thinking':{'type':'disabled'}"), InlineData(Chat, "'reasoning':{'effort':'none'}")]
     [InlineData("/v1/messages", "'chat_template_kwargs':{'enable_thinking':false}"), InlineData("/v1/responses", "'input':'Hi','chat_template_kwargs':{'enable_thinking':false}")]
+    [InlineData(Chat, "'chat_template_kwargs':{'enable_thinking':'false'}"), InlineData(Chat, "'chat_template_kwargs':{'enable_thinking':'Off'}")]
+    [InlineData(Chat, "'chat_template_kwargs':{'reasoning_effort':'none'}"), InlineData(Chat, "'enable_thinking':'False'")]
+    [InlineData(Chat, "'think':0"), InlineData(Chat, "'reasoning':{'enabled':'false'}"), InlineData(Chat, "'reasoning':false")]
+    [InlineData("/api/chat", "'model':'mesh','stream':false,'think':'false'")]
     public async Task Each_way_to_turn_reasoning_off_is_obeyed(string path, string field)
     {
         await using var router = await thinking.StartAsync("Yes.");
         await AskAsync(router, path, $"{Hi},{field}");
         Assert.Contains("<think></think>", ThinkingModel.Prompt(router));
     }
+
+    [Fact]
+    public void Only_switches_among_the_variables_of_a_template_become_booleans() => Assert.Equal(
+        """{"enable_thinking":false,"thinking":true,"opens":false,"budget":0,"mode":"off"}""",
+        TemplateVariables.Read(Body("'chat_template_kwargs':{'enable_thinking':0,'thinking':'1','opens':'False','budget':0,'mode':'off'}")).ToJsonString());
 
     [Theory]
     [InlineData("/v1/messages", Hi + ",'output_format':{'type':'json_schema','schema':{'const':7}}")]

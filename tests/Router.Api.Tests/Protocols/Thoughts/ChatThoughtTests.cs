@@ -177,7 +177,7 @@ public sealed class ChatThoughtTests(ThinkingModel model) : IClassFixture<Thinki
     [InlineData("""{"chat_template_kwargs":{"mood":["x"]}}""", "chat_template_kwargs.mood")]
     [InlineData("""{"chat_template_kwargs":"x"}""", "chat_template_kwargs")]
     [InlineData("""{"chat_template_kwargs":{"mood":{}}}""", "chat_template_kwargs.mood")]
-    [InlineData("""{"enable_thinking":"yes"}""", "enable_thinking")]
+    [InlineData("""{"enable_thinking":"maybe"}""", "enable_thinking")]
     [InlineData("""{"reasoning_effort":1}""", "reasoning_effort")]
     public async Task What_is_no_such_thing_is_refused_by_name(string fields, string name)
     {

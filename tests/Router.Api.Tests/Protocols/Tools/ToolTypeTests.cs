@@ -84,7 +84,7 @@ public sealed class ToolTypeTests
     [InlineData(Responses, """  "input":[{"role":"user","content":"Hi"},{"type":"web_search_call","id":"ws_1"}],"tools":[{"type":"web_search"},{"type":"tool_search"}]  """)]
     [InlineData(Responses, """  "input":"Hi","tools":[{"type":"mcp"}],"tool_choice":{"type":"allowed_tools","mode":"auto","tools":[{"type":"mcp"}]}  """)]
     [InlineData(Chat, """  "messages":[{"role":"user","content":"Hi"}],"tools":[{"type":"web_search_preview"}]  """)]
-    [InlineData("/v1/messages", """  "max_tokens":9,"messages":[{"role":"user","content":"Hi"}],"tools":[{"type":"web_search_20250305","name":"web_search"}]  """)]
+    [InlineData("/v1/messages", """  "max_tokens":9,"messages":[{"role":"user","content":"Hi"}],"tools":[{"type":"bash_20250124","name":"bash"}]  """)]
     public async Task Hosted_tools_that_nothing_forces_are_left_out(string path, string fields)
     {
         await using var router = await StartAsync("Hello.");
@@ -93,7 +93,7 @@ public sealed class ToolTypeTests
     }
 
     [Theory]
-    [InlineData("""  "tools":[{"type":"web_search"}],"tool_choice":"required"  """, "tool_choice")]
+    [InlineData("""  "tools":[{"type":"mcp"}],"tool_choice":"required"  """, "tool_choice")]
     [InlineData($$"""  "tools":[{"type":"function","name":"mcp__notes__count"},{{Notes}}]  """, "tools[1].tools[0].name")]
     [InlineData("""  "tools":[{"type":"namespace","name":"a","tools":[{"type":"namespace","name":"b"}]}]  """, "tools[0].tools[0].type")]
     [InlineData($$"""  "tools":[{{Notes}}],"tool_choice":{"type":"function","name":"count","namespace":"other"}  """, "tool_choice.name")]

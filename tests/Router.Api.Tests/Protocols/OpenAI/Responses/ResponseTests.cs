@@ -164,7 +164,7 @@ public sealed class ResponseTests
     [InlineData("""{"model":"mesh","input":"x","tools":[{"type":"function","name":"a","description":"\udc00"}]}""", "tools[0].description")]
     [InlineData("""{"model":"mesh","input":"x","tools":[{"type":"function","name":"a","parameters":{"x":"\udc00"}}]}""", "tools[0].parameters")]
     [InlineData("""{"model":"mesh","input":"x","tools":[{"type":"function","name":"a"}],"tool_choice":{"type":"function","name":"b"}}""", "tool_choice.name")]
-    [InlineData("""{"model":"mesh","input":"x","tools":[{"type":"function","name":"a"}],"tool_choice":{"type":"file_search"}}""", "tool_choice.type")]
+    [InlineData("""{"model":"mesh","input":"x","tools":[{"type":"function","name":"a"}],"tool_choice":{"type":"image_generation"}}""", "tool_choice.type")]
     [InlineData("""{"model":"mesh","input":"x","tool_choice":"required"}""", "tool_choice")]
     [InlineData("""{"model":"mesh","input":"x","metadata":{"a":"\ud800"}}""", "metadata")]
     [InlineData("""{"model":"mesh","input":"x","max_output_tokens":"0"}""", "max_output_tokens")]
@@ -182,10 +182,10 @@ public sealed class ResponseTests
     public async Task A_forced_tool_that_the_mesh_does_not_have_is_named()
     {
         await using var router = await RouterHost.SharedAsync();
-        var body = """{"model":"mesh","input":"x","tools":[{"type":"web_search"}],"tool_choice":{"type":"web_search"}}""";
+        var body = """{"model":"mesh","input":"x","tools":[{"type":"mcp"}],"tool_choice":{"type":"mcp"}}""";
         var error = await RouterHost.ErrorAsync(await router.PostAsync(Path, body), 400);
         Assert.Equal("unsupported_value", error.GetProperty("code").GetString());
-        Assert.Contains("'web_search'", error.GetProperty("message").GetString());
+        Assert.Contains("'mcp'", error.GetProperty("message").GetString());
     }
 
     [Fact]
