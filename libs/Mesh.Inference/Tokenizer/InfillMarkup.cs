@@ -26,6 +26,9 @@ internal sealed class InfillMarkup(ModelTokenizer tokenizer, nint vocabulary)
             Add(_file, _file >= 0 ? $"{name}\n{text}" : $"\n\n--- {name} ---\n\n{text}");
         if (others.Count > 0 && _file >= 0)
             Add(_file, "file\n");
+        // llama-server puts it here, behind the other files.
+        if (Vocabulary.llama_vocab_get_add_bos(vocabulary) != 0)
+            Add(tokenizer.Begin, "");
         Add(_prefix, before);
         Add(_suffix, behind);
         Add(_middle, "");

@@ -120,6 +120,15 @@ public sealed class ModelTokenizerTests
     }
 
     [SkippableFact]
+    public void A_gap_follows_the_begin_token_where_the_model_wants_one()
+    {
+        var bytes = new GgufBytes(TestModels.Family("qwen3"));
+        using var file = new TemporaryFile().Write(bytes.With(bytes.Values["tokenizer.ggml.add_bos_token"].Start, 1, size: 1));
+        using var tokenizer = ModelTokenizer.Load(file.Path);
+        Assert.Equal([tokenizer.Begin, 151_659], tokenizer.EncodeInfill("", "", [])![..2]);
+    }
+
+    [SkippableFact]
     public void Another_vocabulary_has_another_fingerprint()
     {
         using var other = ModelTokenizer.Load(TestModels.SmolLm());
