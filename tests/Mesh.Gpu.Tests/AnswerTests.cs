@@ -30,7 +30,7 @@ public sealed class AnswerTests
     }
 
     [SkippableFact, Trait("Tier", "Full")]
-    public async Task The_warm_up_reads_a_full_batch_so_that_the_first_prompt_compiles_no_kernels()
+    public async Task The_warm_up_reads_a_batch_so_that_the_first_prompt_compiles_no_kernels()
     {
         var spec = Spec(Checkout.Model("arithmetic"));
         await using var loaded = await OnGpuAsync(spec);
@@ -44,7 +44,7 @@ public sealed class AnswerTests
 
         await using var expert = await LlamaExpert.OpenAsync(model, NullLogger.Instance);
 
-        Assert.Equal([1, Math.Min(model.Plan.BatchTokens, model.Plan.ContextLength), 1], batches);
+        Assert.InRange(batches.Max(), WarmUp.MinBatch, model.Plan.BatchTokens);
     }
 
     /// <summary>The middle stage has one of its two layers there.</summary>

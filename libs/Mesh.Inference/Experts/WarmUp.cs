@@ -14,42 +14,41 @@ internal static class WarmUp
     /// <summary>A processor reads a prompt at least this many times as fast as it writes.</summary>
     private const int PromptGain = 2;
 
+    /// <summary>A GPU reads as many tokens as it would write in so many seconds, which takes it about a tenth of that.</summary>
+    private const int BatchSeconds = 20;
+
+    /// <summary>From this length on, a GPU computes a batch with the kernels for prompts.</summary>
+    internal const int MinBatch = 32;
+
     /// <summary>Leaves the cache empty.</summary>
     /// <exception cref="ModelLoadException">The model does not run.</exception>
     public static Speed Run(DecodeContext context, LlamaModel model)
     {
-        // On one thread, a prompt would take long in layers that are left to the CPU.
-        var tokens = model.Card.Offload!.IsWhole ? Math.Min(context.BatchTokens, model.Plan.ContextLength) : 1;
-        using var batch = new BatchBuffer(tokens);
-        Fill(1);
-        var start = Stopwatch.GetTimestamp();
-        Decode();
-        var speed = Since(start);
-        // A GPU has other kernels for a prompt, and its driver may compile them at their first use.
-        if (tokens > 1)
-        {
-            Fill(tokens);
-            Decode();
-            Fill(1);
-        }
+        var speed = Decode(1);
+        if (!model.Weights.IsOnGpu)
+            return speed;
         // Metal reports a failure only with the next decode.
-        if (model.Weights.IsOnGpu)
-            Decode();
+        var warm = Decode(1);
+        // A driver may compile the kernels for prompts at their first use. Layers that are left to the CPU would take long on one thread.
+        if (model.Card.Offload!.IsWhole)
+        {
+            var full = Math.Min(context.BatchTokens, model.Plan.ContextLength);
+            Decode((int)Math.Min(full, Math.Max(MinBatch, BatchSeconds * warm.Generated)));
+            Decode(1);
+        }
         return speed;
 
-        void Fill(int count)
+        Speed Decode(int tokens)
         {
-            batch.Clear();
-            for (var i = 0; i < count; i++)
-                batch.Add(token: 0, i, sequence: 0, output: i == count - 1 || model.Plan.Header.Stage is { IsLast: false });
-        }
-
-        void Decode()
-        {
+            using var batch = new BatchBuffer(tokens);
+            for (var i = 0; i < tokens; i++)
+                batch.Add(token: 0, i, sequence: 0, output: i == tokens - 1 || model.Plan.Header.Stage is { IsLast: false });
+            var start = Stopwatch.GetTimestamp();
             var result = context.DecodeOnOneThread(batch);
             context.Clear(0);
-            if (result != DecodeResult.Ok)
-                throw new ModelLoadException($"The model loads but does not run: llama_decode returned {result}.");
+            return result == DecodeResult.Ok
+                ? Since(start)
+                : throw new ModelLoadException($"The model loads but does not run: llama_decode returned {result}.");
         }
     }
 
