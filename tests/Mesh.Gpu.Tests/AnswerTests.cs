@@ -30,7 +30,7 @@ public sealed class AnswerTests
     }
 
     [SkippableFact, Trait("Tier", "Full")]
-    public async Task The_warm_up_reads_a_batch_so_that_the_first_prompt_compiles_no_kernels()
+    public async Task The_warm_up_reads_a_batch_on_a_card_and_none_on_the_software_device()
     {
         var spec = Spec(Checkout.Model("arithmetic"));
         await using var loaded = await OnGpuAsync(spec);
@@ -44,7 +44,7 @@ public sealed class AnswerTests
 
         await using var expert = await LlamaExpert.OpenAsync(model, NullLogger.Instance);
 
-        Assert.InRange(batches.Max(), WarmUp.MinBatch, model.Plan.BatchTokens);
+        Assert.Equal(TestGpu.Card is not null, batches.Max() >= 32);
     }
 
     /// <summary>The middle stage has one of its two layers there.</summary>

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Mesh.Contracts.Experts;
 using Mesh.Inference.Decoding;
 using Mesh.Inference.Loading;
 using Mesh.Inference.Native;
@@ -7,7 +8,7 @@ namespace Mesh.Inference.Experts;
 
 /// <summary>
 /// Decodes one token. That shows that the model runs, brings its weights into memory, and gives a first guess of its speed. The guess is low as a rule; real requests
-/// correct it.
+/// correct it. A GPU also reads a batch.
 /// </summary>
 internal static class WarmUp
 {
@@ -18,7 +19,7 @@ internal static class WarmUp
     private const int BatchSeconds = 20;
 
     /// <summary>From this length on, a GPU computes a batch with the kernels for prompts.</summary>
-    internal const int MinBatch = 32;
+    private const int MinBatch = 32;
 
     /// <summary>Leaves the cache empty.</summary>
     /// <exception cref="ModelLoadException">The model does not run.</exception>
@@ -29,11 +30,9 @@ internal static class WarmUp
             return speed;
         // Metal reports a failure only with the next decode.
         var warm = Decode(1);
-        // A driver may compile the kernels for prompts at their first use. Layers that are left to the CPU would take long on one thread.
-        if (model.Card.Offload!.IsWhole)
+        if (BatchOf(model.Card.Offload!, warm, Math.Min(context.BatchTokens, model.Plan.ContextLength)) is > 0 and var batchTokens)
         {
-            var full = Math.Min(context.BatchTokens, model.Plan.ContextLength);
-            Decode((int)Math.Min(full, Math.Max(MinBatch, BatchSeconds * warm.Generated)));
+            Decode(batchTokens);
             Decode(1);
         }
         return speed;
@@ -51,6 +50,12 @@ internal static class WarmUp
                 : throw new ModelLoadException($"The model loads but does not run: llama_decode returned {result}.");
         }
     }
+
+    /// <summary>Tokens to read at once, because a driver may compile the kernels for prompts at their first use. 0: none.</summary>
+    /// <remarks>Layers on the CPU would take long on one thread. So would Mesa's software device, and in Mesa 22 it can crash then.</remarks>
+    internal static int BatchOf(Offload offload, Speed warm, int full) =>
+        !offload.IsWhole || offload.Device.Contains("llvmpipe", StringComparison.Ordinal) ? 0
+        : (int)Math.Min(full, Math.Max(MinBatch, BatchSeconds * warm.Generated));
 
     /// <summary>Warms up an encoder, which only reads.</summary>
     public static Speed Run(Embedder embedder)
