@@ -19,7 +19,9 @@ internal sealed class CacheBudget(ModelPlan plan, InferenceOptions options)
 
     /// <summary>What the KV cache leaves; below 0 where it is too large itself.</summary>
     public long Spare(int cells, int sequences) =>
-        plan.MaxCacheBytes / plan.Lanes - plan.CacheBytes(cells, sequences) - plan.RollbackBytes(sequences);
+        plan.MaxCacheBytes / plan.Lanes - plan.CacheBytes(cells, sequences) - plan.RollbackBytes(sequences)
+        // The plan has the masks of the first sequences, and each further window widens them.
+        - Math.Max(0, plan.MaskBytes(cells, sequences) - plan.MaskBytes(plan.CellsPerLane, plan.FirstSequences));
 
     /// <summary>Where memory is short they take half of it, but not less than a retry and an edit need.</summary>
     public long ForCheckpoints(int cells, int sequences)
