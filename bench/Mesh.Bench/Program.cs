@@ -30,7 +30,7 @@ internal static class Program
     [
         new("peer", "[rounds] [model...] [--quick] [--gpu]",
             "The mesh with one expert and llama-server with the same model, started in turns.", PeerBench.Help, PeerBench.RunAsync),
-        new("workday", "[model...]", "Long conversations beside llama-server. A grammar makes the mesh repeat; llama-server writes freely.",
+        new("workday", "[model...]", "Long conversations beside llama-server, with its defaults and tuned: -b 32 and a restored slot.",
             WorkdayBench.Help, WorkdayBench.RunAsync),
         new("switch", "[rounds] [first] [second]", "Switching between two models, against starting llama-server on each.", SwitchBench.Help, SwitchBench.RunAsync),
         new("images", "[rounds]", "The first token after an image, against llama-server with the same projector.", ImageBench.Help, ImageBench.RunAsync),

@@ -8,14 +8,15 @@ namespace Mesh.Bench.Peer;
 
 /// <summary>Long conversations at one server. Every server gets the same texts.</summary>
 /// <param name="words">Of a long prompt; each is about one token.</param>
-internal sealed class Workday(Server server, int words, bool isMesh)
+/// <param name="savesSlots">It is a llama-server with <c>--slot-save-path</c>.</param>
+internal sealed class Workday(Server server, int words, bool isMesh, bool savesSlots)
 {
     public const string Alone = "long prompt alone", Disturbed = "long prompt beside a short request",
         During = "16 tokens while another prompt is read", BesideIdle = "64 tokens beside three idle conversations",
         Load = "load and one token", Unloaded = "next turn after an unload", Start = "from the restart to an answer",
-        Restarted = "next turn after a restart", Repeat = "96 tokens that repeat the prompt", PlainRepeat = "the same without drafts";
+        Restarted = "next turn after a restart", WithRestart = "the restart and that turn";
 
-    private const int ShortWords = 8, RepeatedTokens = 96;
+    private const int ShortWords = 8;
 
     private static readonly TimeSpan HeadStart = TimeSpan.FromMilliseconds(300), UnloadTimeout = TimeSpan.FromMinutes(2);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
@@ -24,12 +25,10 @@ internal sealed class Workday(Server server, int words, bool isMesh)
     /// <returns>For each figure its seconds, and the prompt tokens that were computed.</returns>
     public async Task<Dictionary<string, (double Seconds, int? Computed)>> RunAsync()
     {
-        var figures = new Dictionary<string, (double, int?)>();
+        var figures = new Dictionary<string, (double Seconds, int?)>();
         await server.FirstAnswerAsync();
         await Task.Delay(isMesh ? Server.Settling : TimeSpan.Zero);
         await TurnAsync([], seed: 0, tokens: 16);
-        figures[Repeat] = (await RepeatAsync(seed: 1, drafts: true), null);
-        figures[PlainRepeat] = isMesh ? (await RepeatAsync(seed: 2, drafts: false), null) : figures[Repeat];
 
         Conversation first = [];
         await TurnAsync(first, seed: 3, words);
@@ -51,9 +50,15 @@ internal sealed class Workday(Server server, int words, bool isMesh)
         var turn = await TurnAsync(first, seed: 9);
         if (isMesh)
             figures[Unloaded] = turn;
+        int? slot = savesSlots ? await SaveSlotsAsync() : null;
         await server.RestartAsync();
         figures[Start] = (await server.FirstAnswerAsync(), null);
-        figures[Restarted] = await TurnAsync(first, seed: 10);
+        var clock = Stopwatch.StartNew();
+        if (slot is { } id)
+            await SlotAsync(id, "restore");
+        var (_, computed) = await TurnAsync(first, seed: 10);
+        figures[Restarted] = (clock.Elapsed.TotalSeconds, computed);
+        figures[WithRestart] = (figures[Start].Seconds + figures[Restarted].Seconds, computed);
         return figures;
     }
 
@@ -66,39 +71,23 @@ internal sealed class Workday(Server server, int words, bool isMesh)
         return figure;
     }
 
-    /// <summary>
-    /// Random weights repeat nothing, so a grammar forces the text. It has only digits, because words can be spelled with other tokens
-    /// than those of the prompt.
-    /// </summary>
-    private async Task<double> RepeatAsync(int seed, bool drafts)
+    /// <summary>llama-server saves a slot only when a client asks for it.</summary>
+    /// <returns>The slot with the longest conversation, which is the last one's.</returns>
+    private async Task<int> SaveSlotsAsync()
     {
-        var digits = new Random(seed).GetString("0123456789", RepeatedTokens);
-        var request = new Dictionary<string, object>
+        var saved = new Dictionary<int, int>();
+        foreach (var slot in (await server.Client.GetFromJsonAsync<JsonElement>("/slots")).EnumerateArray())
         {
-            ["prompt"] = $"Number:\n{digits}\nThe same number:\n",
-            ["temperature"] = 0,
-        };
-        // A grammar would slow llama-server down. It drafts nothing, so any other tokens take it as long as these.
-        if (isMesh)
-            request["grammar"] = $"root ::= \"{digits}\"";
-        else
-            request["ignore_eos"] = true;
-        if (!drafts)
-            request["mesh"] = new { speculation = 0 };
-        // The prompt is cached first, so that only the answer is timed.
-        await CompleteAsync(1);
-        var clock = Stopwatch.StartNew();
-        return await CompleteAsync(RepeatedTokens) == digits || !isMesh
-            ? clock.Elapsed.TotalSeconds
-            : throw new BenchException("The mesh did not repeat the prompt.");
-
-        async Task<string?> CompleteAsync(int tokens)
-        {
-            request["max_tokens"] = tokens;
-            using var response = await server.Client.PostAsJsonAsync("/v1/completions", request);
-            var answer = await response.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<JsonElement>();
-            return answer.GetProperty("choices")[0].GetProperty("text").GetString();
+            var id = slot.GetProperty("id").GetInt32();
+            saved[id] = (await SlotAsync(id, "save")).GetProperty("n_saved").GetInt32();
         }
+        return saved.MaxBy(slot => slot.Value).Key;
+    }
+
+    private async Task<JsonElement> SlotAsync(int id, string action)
+    {
+        using var response = await server.Client.PostAsJsonAsync($"/slots/{id}?action={action}", new { filename = $"{id}.slot" });
+        return await response.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<JsonElement>();
     }
 
     private async Task UnloadAsync()
