@@ -1,3 +1,4 @@
+using System.Text.Json;
 using AppHost.Starting;
 
 namespace AppHost.Tests;
@@ -14,6 +15,9 @@ public sealed class SharedModelsTests : IDisposable
         var model = Path.Combine(_folder.FullName, "model.gguf");
         using (var file = File.Create(model))
             file.SetLength(SharedModels.LargeBytes + bytesOverLimit);
-        Assert.Equal(expected, SharedModels.NeedOneWorker(string.Join(';', Enumerable.Repeat(model, experts)), _ => null));
+        var catalogue = Path.Combine(_folder.FullName, "experts.json");
+        var entries = Enumerable.Range(0, experts).Select(i => new { name = $"expert-{i}", path = model });
+        File.WriteAllText(catalogue, JsonSerializer.Serialize(new { experts = entries }));
+        Assert.Equal(expected, SharedModels.NeedOneWorker(catalogue, _ => null));
     }
 }
