@@ -14,54 +14,29 @@ internal sealed unsafe class LlamaLayout
     /// <summary>LLamaSharp.Backend.* 0.30.0: no LazyMode, MaxOutputsPerSequence or MoeCacheBytes, which reading makes 0.</summary>
     public static readonly LlamaLayout Ggml018 = new()
     {
-        GgmlVersion = "0.18.0",
-        Origin = "LLamaSharp.Backend 0.30.0",
-        LoadMode = 1,
-        LazyMode = 0,
-        ModelBytes = 72,
-        Model = [new(0, 0, 28), new(32, 28, 4), new(40, 32, 40)],
-        Context = [new(0, 0, 24), new(28, 24, 60), new(88, 88, 24), new(120, 112, 48)],
+        GgmlVersion = "0.18.0", Origin = "LLamaSharp.Backend 0.30.0", LoadMode = 1, LazyMode = 0, ModelBytes = 72,
+        Model = [new(0, 0, 28), new(32, 28, 4), new(40, 32, 40)], Context = [new(0, 0, 24), new(28, 24, 60), new(88, 88, 24), new(120, 112, 48)],
     };
 
     /// <summary>@node-llama-cpp 3.22.3: as our structs are.</summary>
     public static readonly LlamaLayout Ggml029 = new()
     {
-        GgmlVersion = "0.29.0",
-        LlamaVersion = "0.9.0-dev",
-        Origin = "@node-llama-cpp 3.22.3",
-        LoadMode = -1,
-        LazyMode = 1,
-        ModelBytes = 80,
-        TensorTypes = 44,
-        Model = [new(0, 0, 80)],
-        Context = [new(0, 0, 168)],
-        StateHasRotations = true,
+        GgmlVersion = "0.29.0", LlamaVersion = "0.9.0-dev", Origin = "@node-llama-cpp 3.22.3", LoadMode = -1, LazyMode = 1, ModelBytes = 80, TensorTypes = 44,
+        Model = [new(0, 0, 80)], Context = [new(0, 0, 168)], StateHasRotations = true,
     };
 
     /// <summary>@node-llama-cpp 3.22.1, which a MESH_LLAMA_DIR may hold: no MoeCacheBytes.</summary>
     public static readonly LlamaLayout Ggml025 = new()
     {
-        GgmlVersion = "0.25.1",
-        LlamaVersion = "0.5.0-dev",
-        Origin = "@node-llama-cpp 3.22.1",
-        LoadMode = -1,
-        LazyMode = 1,
-        ModelBytes = 80,
-        Model = [new(0, 0, 80)],
-        Context = [new(0, 0, 112), new(120, 112, 48)],
+        GgmlVersion = "0.25.1", LlamaVersion = "0.5.0-dev", Origin = "@node-llama-cpp 3.22.1", LoadMode = -1, LazyMode = 1, ModelBytes = 80,
+        Model = [new(0, 0, 80)], Context = [new(0, 0, 112), new(120, 112, 48)],
     };
 
     /// <summary>@node-llama-cpp 3.21.1, which earlier releases have on Windows and Apple Silicon.</summary>
     public static readonly LlamaLayout Ggml023 = new()
     {
-        GgmlVersion = "0.23.0",
-        LlamaVersion = "0.4.0-dev",
-        Origin = "@node-llama-cpp 3.21.1",
-        LoadMode = -1,
-        LazyMode = 1,
-        ModelBytes = 80,
-        Model = Ggml025.Model,
-        Context = Ggml025.Context,
+        GgmlVersion = "0.23.0", LlamaVersion = "0.4.0-dev", Origin = "@node-llama-cpp 3.21.1", LoadMode = -1, LazyMode = 1, ModelBytes = 80,
+        Model = Ggml025.Model, Context = Ggml025.Context,
     };
 
     /// <summary>The newest first.</summary>
