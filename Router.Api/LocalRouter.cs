@@ -1,8 +1,11 @@
+using System.Net;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Settings;
 using Mesh.Governance.Http.Doors;
 using Mesh.Platform.Paths;
 using Mesh.Pools.Experts;
+using Microsoft.AspNetCore.Hosting.Server;
+using Microsoft.AspNetCore.Hosting.Server.Features;
 using Router.Api.Local;
 using Router.Api.Workers;
 using ServiceDefaults;
@@ -12,41 +15,42 @@ namespace Router.Api;
 /// <inheritdoc cref="ILocalRouter"/>
 public sealed class LocalRouter : ILocalRouter
 {
-    private readonly CancellationTokenSource _stop;
-    private readonly Task _running;
     private readonly ExpertDirectory _experts;
+    private readonly IServer _server;
 
-    private LocalRouter(WebApplication app, Task running, CancellationTokenSource stop) =>
-        (_running, _stop, _experts, Address) = (running, stop, app.Services.GetRequiredService<ExpertDirectory>(), new(app.Urls.Single()));
+    private LocalRouter(IServiceProvider services) =>
+        (_experts, _server) = (services.GetRequiredService<ExpertDirectory>(), services.GetRequiredService<IServer>());
 
-    public Uri Address { get; }
+    public Uri Address => new(_server.Features.Get<IServerAddressesFeature>()!.Addresses.First());
 
-    /// <param name="settings">As <c>--Name=value</c>. They go over the environment.</param>
-    /// <exception cref="SettingException">It did not start; the message says why.</exception>
-    public static async Task<ILocalRouter> StartAsync(IOwnMachine machine, string[] settings)
+    /// <inheritdoc cref="RunLocalRouter"/>
+    public static async Task<string> RunAsync(
+        IOwnMachine machine, string[] settings, Action<WebApplicationBuilder> addDoor, Action<ILocalRouter> onStarted, CancellationToken stop)
     {
-        var started = new TaskCompletionSource<WebApplication>(TaskCreationOptions.RunContinuationsAsynchronously);
         var service = new Service(builder =>
         {
             builder.AddExperts();
             builder.AddRouterApi();
             builder.Services.AddMachine(machine);
+            builder.Services.AddSingleton<ILocalRouter>(services => new LocalRouter(services));
+            builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0));
+            addDoor(builder);
         }, app =>
         {
             app.MapRouterApi();
-            app.Lifetime.ApplicationStarted.Register(() => started.SetResult(app));
+            app.Lifetime.ApplicationStarted.Register(() => onStarted(app.Services.GetRequiredService<ILocalRouter>()));
         });
         var given = new ConfigurationBuilder().AddEnvironmentVariables().AddCommandLine(settings).Build();
-        var (stop, fault) = (new CancellationTokenSource(), "");
+        var fault = "";
         var output = new ServiceOutput((line, isError) =>
         {
             fault = isError ? line.Replace(SettingException.LinePrefix, "") : fault;
             if (bool.TryParse(given["Mesh:Verbose"], out var isVerbose) && isVerbose)
                 System.Console.WriteLine(line);
         });
-        var running = Task.Run(() => service.RunAsync(new Embedding(SettingsOf(machine, given), output, IsMain: false), stop.Token));
-        return await Task.WhenAny(started.Task, running) == started.Task ? new LocalRouter(await started.Task, running, stop)
-            : throw new SettingException(running.Exception?.GetBaseException().Message ?? fault);
+        var running = Task.Run(() => service.RunAsync(new Embedding(SettingsOf(machine, given), output, IsMain: false), stop));
+        await Task.WhenAny(running);
+        return running.Exception?.GetBaseException().Message ?? fault;
     }
 
     public IReadOnlyList<ExpertId> Find(string? model)
@@ -60,18 +64,11 @@ public sealed class LocalRouter : ILocalRouter
 
     public string NameOf(ExpertId expert) => _experts.NameOf(expert);
 
-    public async ValueTask DisposeAsync()
-    {
-        await _stop.CancelAsync();
-        await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        _stop.Dispose();
-    }
-
     /// <summary>The computer may have settings for a mesh of its own. None of them may open a port here.</summary>
     private static Dictionary<string, string?> SettingsOf(IOwnMachine machine, IConfiguration given) =>
         new(given.GetSection("Mesh").AsEnumerable().Where(setting => setting.Value is not null), StringComparer.OrdinalIgnoreCase)
         {
-            [WebHostDefaults.ServerUrlsKey] = "http://127.0.0.1:0",
+            [WebHostDefaults.ServerUrlsKey] = "",
             ["AllowedHosts"] = "*",
             [PathSettings.Data] = machine.Folder,
             ["Mesh:Instance"] = machine.Node.Name,

@@ -1,5 +1,4 @@
 using Mesh.Platform.Network;
-using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -23,13 +22,6 @@ public sealed record Embedding(IReadOnlyDictionary<string, string?> Settings, Se
         builder.Configuration.AddInMemoryCollection(Settings);
         builder.Logging.ClearProviders();
         builder.Services.AddSingleton<ILoggerProvider>(services => new LogLines.Provider(new(services.GetRequiredService<TimeProvider>()), Output))
-            .AddSingleton<IHostLifetime, NoSignals>();
-    }
-
-    private sealed class NoSignals : IHostLifetime
-    {
-        public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+            .AddSingleton<IHostLifetime, CallersLifetime>();
     }
 }

@@ -28,7 +28,7 @@ public sealed partial class PageRules(string server, IReadOnlyList<string> origi
         .SetIsOriginAllowed(_allowed.Contains).AllowAnyHeader().AllowAnyMethod()
         .WithExposedHeaders("x-request-id", "request-id", "Retry-After", "x-mesh-label", "x-mesh-override", "x-mesh-value", "x-mesh-learned", "x-mesh-lease")
         .WithExposedHeaders("x-mesh-memory", "x-mesh-memories", "x-mesh-fallback", "x-mesh-suggested-embedder", "x-mesh-alone", "x-mesh-warning")
-        .SetPreflightMaxAge(PreflightAge));
+        .WithExposedHeaders("x-mesh-error").SetPreflightMaxAge(PreflightAge));
 
     /// <summary>Why the request gets status 403; null if it may pass.</summary>
     public (string Code, string Message)? RefusalOf(HttpRequest request)

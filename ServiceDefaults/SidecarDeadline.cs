@@ -1,3 +1,5 @@
+using Mesh.Contracts.Timing;
+
 namespace ServiceDefaults;
 
 /// <summary>Gives each call to the Dapr sidecar a deadline, and turns its failures into the exception of the store that calls.</summary>
@@ -7,11 +9,10 @@ public sealed class SidecarDeadline(TimeSpan limit, TimeProvider time, Func<Exce
     /// <exception cref="OperationCanceledException">The caller gave up. Dapr's client would report that as a fault of its own.</exception>
     public async Task<T> RunAsync<T>(Func<CancellationToken, Task<T>> call, CancellationToken cancellationToken)
     {
-        using var deadline = new CancellationTokenSource(limit, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
+        using var deadline = new Deadline(limit, time, cancellationToken);
         try
         {
-            return await call(either.Token);
+            return await call(deadline.Token);
         }
         catch (Exception fault) when (failure is not null)
         {

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Timing;
 using Mesh.Governance.Http;
 using Mesh.Runner;
 using Mesh.Runner.Experts;
@@ -10,8 +11,8 @@ namespace Expert.Worker.Actors;
 
 /// <summary>Keeps this worker in the list of workers: often at first, when the list moves with every worker that comes up, and whenever its experts change.</summary>
 internal sealed partial class Announcer(
-    OwnProfile profile, ModelRunner experts, SidecarHttp sidecar, IConfiguration configuration, IOptions<WorkerOptions> options, NodeSleep sleep, TimeProvider time,
-    ILogger<Announcer> log) : BackgroundService
+    OwnProfile profile, ExpertOwners owners, ModelRunner experts, SidecarHttp sidecar, IConfiguration configuration,
+    IOptions<WorkerOptions> options, NodeSleep sleep, TimeProvider time, ILogger<Announcer> log) : BackgroundService
 {
     private const string Path = $"actors/{WorkerActorContract.ActorType}/{WorkerActorContract.Id}/method/{WorkerActorContract.Announce}";
     private static readonly TimeSpan MinPause = TimeSpan.FromMilliseconds(250), MaxRetryPause = TimeSpan.FromSeconds(2), CallTimeout = TimeSpan.FromSeconds(3);
@@ -42,11 +43,11 @@ internal sealed partial class Announcer(
 
     private async Task<bool> TryAsync(CancellationToken cancellationToken)
     {
-        using var deadline = new CancellationTokenSource(CallTimeout, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
+        using var deadline = new Deadline(CallTimeout, time, cancellationToken);
         try
         {
-            await sidecar.SendAsync(HttpMethod.Post, Path, JsonSerializer.SerializeToUtf8Bytes(await profile.ReadAsync(), JsonSerializerOptions.Web), either.Token);
+            var body = JsonSerializer.SerializeToUtf8Bytes(await profile.ReadAsync(owners.Experts), JsonSerializerOptions.Web);
+            await sidecar.SendAsync(HttpMethod.Post, Path, body, deadline.Token);
             return true;
         }
         catch (Exception fault) when (fault is HttpRequestException or OperationCanceledException && !cancellationToken.IsCancellationRequested)

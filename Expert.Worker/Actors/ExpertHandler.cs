@@ -1,11 +1,11 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 using Expert.Worker.Streams;
-using Expert.Worker.Tunnels;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
 using Mesh.Runner;
 using Mesh.Runner.Experts;
+using Mesh.Tunnels;
 using Microsoft.Extensions.Options;
 
 namespace Expert.Worker.Actors;
@@ -27,7 +27,7 @@ internal sealed class ExpertHandler(
 
     private MachineRelay? Relay => _spec?.Source.Machine is null ? null : machines;
 
-    private IRunner Runner => Relay ?? (IRunner)experts;
+    private IModelRunner Runner => Relay ?? (IModelRunner)experts;
 
     /// <summary>The first call brings up the replica. That call may bring another model: then the stored one is of an earlier start, and must not be fetched or refused.</summary>
     /// <param name="stored">What <paramref name="store"/> got last.</param>

@@ -1,8 +1,8 @@
 using Dapr.Actors;
 using Dapr.Actors.Runtime;
-using Expert.Worker.Tunnels;
 using Mesh.Contracts.Experts;
 using Mesh.Governance.Http;
+using Mesh.Tunnels;
 
 namespace Expert.Worker.Actors;
 

@@ -1,8 +1,9 @@
 using System.Text.Json;
-using Expert.Worker.Gateway;
-using Expert.Worker.Streams;
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Timing;
+using Mesh.Gateway;
 using Mesh.Governance.Http;
+using Mesh.Runner;
 using ServiceDefaults;
 
 namespace Expert.Worker.Actors;
@@ -27,11 +28,10 @@ internal sealed partial class GatewayAnnouncer(
 
     private async Task<bool> TryAsync(CancellationToken cancellationToken)
     {
-        using var deadline = new CancellationTokenSource(CallTimeout, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
+        using var deadline = new Deadline(CallTimeout, time, cancellationToken);
         try
         {
-            await sidecar.SendAsync(HttpMethod.Post, Path, JsonSerializer.SerializeToUtf8Bytes(identity.Key), either.Token);
+            await sidecar.SendAsync(HttpMethod.Post, Path, JsonSerializer.SerializeToUtf8Bytes(identity.Key), deadline.Token);
             return true;
         }
         catch (Exception fault) when (fault is HttpRequestException or OperationCanceledException && !cancellationToken.IsCancellationRequested)

@@ -2,6 +2,7 @@ using Dapr.Actors;
 using Dapr.Actors.Runtime;
 using Mesh.Contracts.Experts;
 using Mesh.Governance.Http;
+using Mesh.Runner;
 
 namespace Expert.Worker.Actors;
 
@@ -22,7 +23,7 @@ public interface IWorkerActor : IActor
 }
 
 [Actor(TypeName = WorkerActorContract.ActorType)]
-internal sealed class WorkerActor(ActorHost host, OwnProfile profile, NodeSleep sleep) : Actor(host), IWorkerActor
+internal sealed class WorkerActor(ActorHost host, OwnProfile profile, ExpertOwners owners, NodeSleep sleep) : Actor(host), IWorkerActor
 {
     private readonly Dictionary<string, (WorkerProfile Profile, TimeSpan Heard)> _workers = [];
 
@@ -40,7 +41,7 @@ internal sealed class WorkerActor(ActorHost host, OwnProfile profile, NodeSleep 
         return Task.FromResult<WorkerProfile[]>([.. _workers.Values.Select(worker => worker.Profile)]);
     }
 
-    public Task<WorkerProfile> ProfileAsync() => profile.ReadAsync();
+    public Task<WorkerProfile> ProfileAsync() => profile.ReadAsync(owners.Experts);
 
     public Task<RunnerNews> FollowAsync(NewsQuery query) => profile.FollowAsync(
         query.Wait < GatewayActorContract.MaxWait ? query : query with { Wait = GatewayActorContract.MaxWait }, CancellationToken.None);

@@ -1,8 +1,8 @@
-using Expert.Worker.Actors;
 using Expert.Worker.Hosting;
-using Expert.Worker.Streams;
 using Mesh.Contracts.Streams;
+using Mesh.Runner;
 using Mesh.Runner.Experts;
+using Mesh.Runner.Http;
 using OpenTelemetry.Logs;
 using ServiceDefaults;
 
@@ -53,9 +53,12 @@ public sealed record ChildProgram(int Port, ChildStart Start, Task WorkerMayStar
     private void Add(IHostApplicationBuilder builder)
     {
         var token = builder.Configuration["APP_API_TOKEN"] ?? throw new InvalidOperationException("Only `mesh serve` starts this program.");
-        builder.Services.AddLink(Port, token, Start == ChildStart.WorkerFirst);
-        builder.Services.AddHostedService(services => services.GetRequiredService<LinkServer>());
-        builder.AddRunner();
-        builder.Services.AddSingleton<ISplitter>(services => services.GetRequiredService<LateWorker>());
+        var worker = new LateWorker();
+        builder.Services.AddSingleton(worker).AddSingleton<ISplitter>(worker).AddSingleton<EarlyLoad>().AddSingleton<LinkCalls>();
+        builder.Services.AddSingleton<HaltCheck>(() => (worker.Node.IsCompleted ? worker.Node.Result : null)?.RequireSpeech());
+        builder.Services.AddHostedService(
+            services => ActivatorUtilities.CreateInstance<LinkServer>(services, Port, token, Start == ChildStart.WorkerFirst));
+        builder.AddRunner(WorkerServices.StartPhases);
+        builder.AddLocalRunner(new($"{RunnerLink.Scheme}://127.0.0.1:{Port}"));
     }
 }

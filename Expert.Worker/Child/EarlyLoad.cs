@@ -22,9 +22,9 @@ internal sealed class EarlyLoad(ModelRunner runner, HubModels hub, IConfiguratio
     }
 
     /// <summary>The router reads all headers before it loads anything. A model that it has not named by then was removed, and frees its memory.</summary>
-    public Task OnCallAsync(ExpertId replica, string method) =>
-        (replica == _unclaimed?.Id || method == ExpertActorContract.Configure) && Interlocked.Exchange(ref _unclaimed, null) is { } spec
-            && (spec.Id != replica || method == ExpertActorContract.Retire)
+    public Task OnWantedAsync(ExpertId replica, Wanted wanted) =>
+        (replica == _unclaimed?.Id || wanted == Wanted.Loaded) && Interlocked.Exchange(ref _unclaimed, null) is { } spec
+            && (spec.Id != replica || wanted == Wanted.Gone)
             ? runner.RemoveAsync(spec.Id)
             : Task.CompletedTask;
 }

@@ -1,68 +1,59 @@
-using System.Collections.Concurrent;
-using System.Reflection;
-using System.Text.Json;
-using Expert.Worker.Actors;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Streams;
-using Mesh.Runner.Experts;
+using Mesh.Runner;
 
 namespace Expert.Worker.Child;
 
-/// <summary>Answers the calls on a <see cref="RunnerLink"/> as a worker's actors would: by the method's name, one at a time for each replica.</summary>
-internal sealed class LinkCalls(IServiceProvider services, OwnProfile profile, EarlyLoad early, HubModels hub)
+/// <summary>Answers the calls on a <see cref="RunnerLink"/>.</summary>
+internal sealed class LinkCalls(LocalRunner runner, EarlyLoad early, TimeProvider time)
 {
-    private readonly ConcurrentDictionary<string, Actor> _actors = [];
+    /// <summary>Well below the shortest <c>Mesh:CallTimeout</c>, and often enough for a progress bar.</summary>
+    private static readonly TimeSpan HeartbeatInterval = TimeSpan.FromMilliseconds(100);
 
-    /// <returns>What has failed, or else the result as JSON.</returns>
-    public async Task<(string Fault, byte[] Answer)> AnswerAsync(string line, byte[] body, CancellationToken cancellationToken)
+    /// <returns>The router's next call.</returns>
+    /// <exception cref="IOException">The router has closed the link. That cancels the call.</exception>
+    public async Task<RunnerCall> AnswerAsync(RunnerLink link, RunnerCall call, CancellationToken stopping)
     {
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(stopping);
+        Download? progress = null;
+        var (reply, next) = (CallAsync(call, now => progress = now, end.Token), link.ReadAsync<RunnerCall>(stopping));
+        // An order must end within the router's timeout, and a follower must let the mesh sleep.
+        var pause = call is RunnerCall.Want or RunnerCall.Follow ? Timeout.InfiniteTimeSpan : HeartbeatInterval;
         try
         {
-            var result = line.Split(' ') switch
-            {
-                [WorkerActorContract.Profile, ..] => await profile.ReadAsync(),
-                [WorkerActorContract.Follow, ..] =>
-                    await profile.FollowAsync(JsonSerializer.Deserialize<NewsQuery>(body, RunnerJson.Default.Options)!, cancellationToken),
-                [var name, var id, var type] when typeof(ExpertHandler).GetMethod(name) is { } method =>
-                    await CallAsync(new(ExpertId.Parse(id), type), method, body, cancellationToken),
-                _ => throw new ArgumentException("The runner has no such method."),
-            };
-            return ("", JsonSerializer.SerializeToUtf8Bytes(result, RunnerJson.Default.Options));
-        }
-        catch (Exception fault)
-        {
-            return (fault.Message, []);
-        }
-    }
-
-    private async Task<object?> CallAsync(ExpertOwners.Owner owner, MethodInfo method, byte[] body, CancellationToken cancellationToken)
-    {
-        object?[] arguments = [.. method.GetParameters().Select(one => JsonSerializer.Deserialize(body, one.ParameterType, RunnerJson.Default.Options))];
-        // No specification outlives the child. So a model that needs no download counts as known, and is listed in a halted mesh too.
-        var known = arguments is [ExpertSpec spec] && !NeedsDownload(spec) ? spec : null;
-        var actor = _actors.GetOrAdd($"{owner.Expert} {owner.ActorType}", _ => new());
-        await actor.Turn.WaitAsync(cancellationToken);
-        try
-        {
-            if (actor.Handler?.Spec is null)
-                actor.Handler = ExpertHandler.Create(services, owner, known, _ => Task.CompletedTask);
-            await early.OnCallAsync(owner.Expert, method.Name);
-            var call = (Task)method.Invoke(actor.Handler, BindingFlags.DoNotWrapExceptions, null, arguments, null)!;
-            await call;
-            return method.ReturnType.GetProperty(nameof(Task<>.Result))?.GetValue(call);
+            for (Task over = Task.WhenAny(reply, next); await Task.WhenAny(over, Task.Delay(pause, time, end.Token)) != over;)
+                await link.WriteAsync(new RunnerReply(IsHeartbeat: true, Progress: progress), stopping);
         }
         finally
         {
-            actor.Turn.Release();
+            await end.CancelAsync();
         }
+        await link.WriteAsync(await reply, stopping);
+        return await next;
     }
 
-    private bool NeedsDownload(ExpertSpec spec) => HubModels.IsNamed(spec) && !hub.Has(spec);
-
-    private sealed class Actor
+    public async Task<RunnerReply> CallAsync(RunnerCall call, Action<Download> progress, CancellationToken token)
     {
-        public SemaphoreSlim Turn { get; } = new(1);
-
-        public ExpertHandler? Handler { get; set; }
+        try
+        {
+            if (call is RunnerCall.Want want)
+                await early.OnWantedAsync(want.Replica.Name, want.Wanted);
+            return call switch
+            {
+                RunnerCall.Profile => new(Profile: await runner.ProfileAsync(token)),
+                RunnerCall.Follow(var query) => new(News: await runner.FollowAsync(query, token)),
+                RunnerCall.Want(var replica, var wanted, var spec) => new(Status: await runner.WantAsync(replica, wanted, spec, token)),
+                RunnerCall.Embed(var replica, var texts) => new(Bytes: await runner.EmbedAsync(replica, texts, token)),
+                RunnerCall.Identify(var replica) => new(Hash: await runner.IdentifyAsync(replica, token)),
+                RunnerCall.Digest(var replica) => new(Hash: await runner.DigestAsync(replica, token)),
+                RunnerCall.Tokenizer(var replica, var offset) => new(Bytes: await runner.TokenizerAsync(replica, offset, token)),
+                RunnerCall.DownloadFiles(var order) => new(Report: await runner.DownloadAsync(order, progress, token)),
+                _ => new(Fault: "The runner has no such call."),
+            };
+        }
+        catch (ExpertUnreachableException fault)
+        {
+            return new(Fault: fault.Reason);
+        }
     }
 }

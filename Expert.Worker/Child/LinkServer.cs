@@ -1,17 +1,17 @@
-using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
-using Expert.Worker.Streams;
-using Mesh.Contracts.Experts;
+using System.Text.Json;
 using Mesh.Contracts.Streams;
 using Mesh.Runner;
+using Mesh.Runner.Experts;
+using Mesh.Runner.Http;
 using Mesh.Runner.Steps;
 
 namespace Expert.Worker.Child;
 
 /// <summary>The child's end of each <see cref="RunnerLink"/>.</summary>
 internal sealed class LinkServer(
-    int port, string token, bool isWorkerFirst, ModelRunner runner, LinkCalls calls, LateWorker worker, TimeProvider time)
+    int port, string token, bool isWorkerFirst, LocalRunner runner, LinkCalls calls, LateWorker worker, TimeProvider time)
     : BackgroundService
 {
     /// <summary>Connections that have not shown the token yet.</summary>
@@ -20,8 +20,6 @@ internal sealed class LinkServer(
 
     private readonly TcpListener _listener = new(IPAddress.Loopback, port);
     private readonly SemaphoreSlim _strangers = new(MaxStrangers);
-
-    public int Port => ((IPEndPoint)_listener.LocalEndpoint).Port;
 
     public override Task StartAsync(CancellationToken cancellationToken)
     {
@@ -36,7 +34,8 @@ internal sealed class LinkServer(
         if (isWorkerFirst)
             await worker.StartAsync(stoppingToken);
         // The router is still starting. This loads the code of a call before it has to wait for that.
-        await calls.AnswerAsync(WorkerActorContract.Follow, """{"replicas":[]}"""u8.ToArray(), stoppingToken);
+        var first = JsonSerializer.Deserialize("""{"$type":2,"query":{"replicas":[]}}""", RunnerJson.Default.RunnerCall)!;
+        JsonSerializer.Serialize(await calls.CallAsync(first, _ => { }, stoppingToken), RunnerJson.Default.RunnerReply);
         while (true)
         {
             await _strangers.WaitAsync(stoppingToken);
@@ -59,13 +58,10 @@ internal sealed class LinkServer(
             {
                 _strangers.Release();
             }
-            var (line, body) = await link.ReadAsync(stopping);
-            for (; !line.StartsWith(RunnerLink.OpenSteps, StringComparison.Ordinal); (line, body) = await link.ReadAsync(stopping))
-            {
-                var (fault, answer) = await calls.AnswerAsync(line, body, stopping);
-                await link.WriteAsync(fault, answer, stopping);
-            }
-            await StreamAsync(link, line.Split(' '), stopping);
+            var call = await link.ReadAsync<RunnerCall>(stopping);
+            while (call is not RunnerCall.OpenSteps)
+                call = await calls.AnswerAsync(link, call, stopping);
+            await StreamAsync(link, (RunnerCall.OpenSteps)call, stopping);
         }
         catch (Exception gone) when (gone is IOException or SocketException or OperationCanceledException or ObjectDisposedException)
         {
@@ -77,25 +73,29 @@ internal sealed class LinkServer(
         }
     }
 
-    private async Task StreamAsync(RunnerLink link, string[] call, CancellationToken stopping)
+    private async Task StreamAsync(RunnerLink link, RunnerCall.OpenSteps call, CancellationToken stopping)
     {
-        var (id, idleBeats) = (ExpertId.Parse(call[1]), int.Parse(call[2], CultureInfo.InvariantCulture));
-        var signer = bool.Parse(call[3]) ? await worker.StartAsync(stopping) : null;
-        var expert = runner.Find(id);
-        await link.WriteAsync(expert is null ? $"Expert '{id}' is not on this worker." : "", [], stopping);
-        if (expert is null)
-            return;
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(stopping);
-        var guarding = CutOnHaltAsync(link, end);
-        expert.CountLink(1);
+        var node = call.Signs ? await worker.StartAsync(stopping) : null;
+        HostedExpert expert;
         try
         {
-            var steps = new StepStream(expert, time, signer is null ? null : sender => new SessionHeads(id, signer, sender), idleBeats, notices: true);
-            await runner.ServeAsync(steps, "router", link.Stream, link.Stream, end.Token);
+            expert = runner.Admit(call.Replica);
+        }
+        catch (InvalidOperationException refused)
+        {
+            await link.WriteAsync(new RunnerReply(refused.Message), stopping);
+            return;
+        }
+        await link.WriteAsync(new RunnerReply(), stopping);
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(stopping);
+        var guarding = CutOnHaltAsync(link, end);
+        try
+        {
+            Func<FrameSender, ISessionSigner>? signer = node is null ? null : sender => new SessionHeads(call.Replica.Name, node, sender);
+            await runner.ServeAsync(new(expert, time, signer, call.IdleBeats, notices: true), link.Stream, link.Stream, end.Token);
         }
         finally
         {
-            expert.CountLink(-1);
             await end.CancelAsync();
             await guarding.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }

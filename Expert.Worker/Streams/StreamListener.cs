@@ -63,6 +63,3 @@ internal sealed class StreamListener
         return options;
     }
 }
-
-/// <summary>Marks the endpoint that belongs to the stream's port.</summary>
-internal sealed class StreamPortOnly;

@@ -4,19 +4,13 @@ using System.Security.Cryptography;
 using System.Text;
 using Mesh.Contracts.Experts;
 using Mesh.Runner.Experts;
+using Mesh.Runner.Http;
 using Microsoft.Extensions.Options;
 
 namespace Expert.Worker.Streams;
 
 /// <summary>Gives a router the address and the ticket for a stream.</summary>
 internal delegate StreamAdmission StreamAdmitter(ExpertId expert, string router);
-
-/// <summary>Says who may open a stream.</summary>
-internal interface IStreamGuard
-{
-    /// <summary>Checks a ticket; on success says whom it was granted to, else why it is no good.</summary>
-    bool Check(ExpertId expert, ReadOnlySpan<char> ticket, out string routerOrReason);
-}
 
 /// <summary>
 /// Tickets for direct streams: <c>base64url(expiry|expert|router) . base64url(HMAC-SHA256)</c> under a key that never leaves this process, so a

@@ -79,6 +79,7 @@ internal static class GovernanceServices
         services.AddSingleton(new LanSwitch(builder.Configuration)).AddSingleton<Knocks>().AddSingleton<PairingOffice>();
         services.AddSingleton<Resignations>().AddHostedService<LanRecorder>();
         services.AddHostedService<Beginning>();
+        services.AddSingleton<NodeFormats>().AddHostedService(provider => provider.GetRequiredService<NodeFormats>());
         services.AddSingleton<NewsDelivery>().AddSingleton<MeshSleep>().AddSingleton<Cosigning>().AddHostedService(provider => provider.GetRequiredService<Cosigning>());
         services.AddHostedService<HaltCatchUp>().AddSingleton<IRequiredWorkflows, DueWorkflows>();
         services.AddSingleton<Collector>().AddHostedService<RoundSchedule>();

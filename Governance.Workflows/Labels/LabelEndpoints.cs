@@ -43,7 +43,7 @@ internal static class LabelEndpoints
         var state = await ledger.RefreshAsync(cancellationToken);
         var now = time.GetUtcNow().ToUnixTimeSeconds();
         return TypedResults.Ok(new LabelDecisions(
-            [.. (state.Configuration!.Labels?.Promotions ?? []).Where(p => now < p.Until)], [.. state.Overrides.Values.OrderByDescending(o => o.Index).Select(OverrideView.Of)]));
+            [.. state.Configuration!.Promotions.Where(p => now < p.Until)], [.. state.Overrides.Values.OrderByDescending(o => o.Index).Select(OverrideView.Of)]));
     }
 
     private static async Task<Ok<OverrideView>> AllowAsync(HttpRequest request, OverrideOffice office, CancellationToken cancellationToken) =>

@@ -4,13 +4,15 @@ using Governance.Workflows.Ledger;
 using Governance.Workflows.Nodes;
 using Governance.Workflows.Witnessing;
 using Mesh.Contracts.Experts;
+using Mesh.Governance.Configurations;
 using Mesh.Governance.Members;
 using Microsoft.AspNetCore.Http.HttpResults;
 
 namespace Governance.Workflows.Machines;
 
 /// <param name="Gateways">Those that it has dialled; none: it is not connected.</param>
-public sealed record MachineView(string Name, bool Own, IReadOnlyList<ExpertId> Experts, IReadOnlyList<string> Gateways);
+/// <param name="Format">The highest data format that it reads. 0: its release reports none. Null: it has not been heard from.</param>
+public sealed record MachineView(string Name, bool Own, IReadOnlyList<ExpertId> Experts, IReadOnlyList<string> Gateways, int? Format = null);
 
 /// <param name="Machine">The name that it will have.</param>
 /// <param name="Expires">Unix time in seconds.</param>
@@ -22,7 +24,10 @@ public sealed record GatewayView(string Name, string Address);
 
 /// <param name="Invitations">Those that have not expired.</param>
 /// <param name="Authority">Fingerprint of the certificate authority.</param>
-public sealed record MachineRecords(IReadOnlyList<MachineView> Machines, IReadOnlyList<InvitationView> Invitations, IReadOnlyList<GatewayView> Gateways, string Authority);
+/// <param name="Upgrade">The nodes and listed machines that read an older format than governance does.</param>
+public sealed record MachineRecords(
+    IReadOnlyList<MachineView> Machines, IReadOnlyList<InvitationView> Invitations, IReadOnlyList<GatewayView> Gateways, string Authority,
+    IReadOnlyList<string> Upgrade);
 
 /// <param name="Version">Of the configuration, now.</param>
 public sealed record MachineAnswer(string Machine, long Version);
@@ -47,19 +52,22 @@ internal static class MachineEndpoints
     }
 
     private static async Task<Ok<MachineRecords>> ListAsync(
-        GovernanceLedger ledger, MachineOffice office, Gateways gateways, TimeProvider time, string? name,
+        GovernanceLedger ledger, MachineOffice office, Gateways gateways, NodeFormats formats, TimeProvider time, string? name,
         [Description("Names of the only machines to list, separated by commas. Used invitations are then left out.")] string? only, CancellationToken cancellationToken)
     {
         var state = await ledger.RefreshAsync(cancellationToken);
         var now = time.GetUtcNow().ToUnixTimeSeconds();
         var names = only?.Split(',').ToHashSet();
         var machines = (name is null ? names : [name])?.Select(state.Configuration!.FindMachine).OfType<Machine>() ?? state.Configuration!.Machines ?? [];
+        var listed = machines.Where(m => names?.Contains(m.Name) != false)
+            .Select(m => new MachineView(m.Name, m.Own, m.Experts, gateways.Of(m.Name), formats.Of(m.Name))).ToArray();
         return TypedResults.Ok(new MachineRecords(
-            [.. machines.Where(m => names?.Contains(m.Name) != false).Select(m => new MachineView(m.Name, m.Own, m.Experts, gateways.Of(m.Name)))],
+            listed,
             [.. state.Invitations.Values.Where(i => i.Act.Expires > now && (name is null || i.Act.Machine == name) && (names is null || i.UsedBy is null))
                 .OrderBy(i => i.Act.Expires)
                 .Select(i => new InvitationView(i.Act.Machine, i.Act.Member, i.Act.Expires, i.Act.Own, i.UsedBy is not null))],
-            [.. gateways.Known.Select(g => new GatewayView(g.Gateway, g.LanAddress ?? g.Address))], office.Authority.Fingerprint));
+            [.. gateways.Known.Select(g => new GatewayView(g.Gateway, g.LanAddress ?? g.Address))], office.Authority.Fingerprint,
+            [.. state.Configuration!.Nodes.Select(n => n.Name).Concat(listed.Select(m => m.Name)).Where(n => formats.Of(n) < DataFormat.Current)]));
     }
 
     private static async Task<Ok<MachineAnswer>> InviteAsync(HttpRequest request, MachineOffice office, GovernanceLedger ledger, CancellationToken cancellationToken) =>

@@ -20,12 +20,14 @@ public sealed record ProposalReceipt(string Hash, Tier Tier, long Deadline, long
 /// </summary>
 internal sealed class ProposalOffice(
     GovernanceLedger ledger, IMeshNode node, Decider decider, ProposalWorkflows next, WorkflowStarter starter, DaprWorkflowClient workflows, ProposalViews views,
-    GovernanceMeter meter, TimeProvider time)
+    NodeFormats formats, GovernanceMeter meter, TimeProvider time)
 {
     public async Task<ProposalReceipt> ProposeAsync(string note, CancellationToken cancellationToken)
     {
         var act = SignedAct.Parse<Proposal>(note);
         RequireRunning();
+        if (!ledger.State.Proposals.ContainsKey(act.Hash))
+            RequireReadable(act.Act);
         var tier = TierTable.Of(act.Act);
         var recorded = await ledger.AppendAsync(EntryTypes.Proposal, EntryIds.Proposal(act.Hash), new(note, act.Hash, tier), GovernanceJson.Default.ProposalBody, cancellationToken);
         var proposal = ledger.State.Find(act.Hash);
@@ -72,6 +74,19 @@ internal sealed class ProposalOffice(
     {
         await starter.WithoutFailingAsync(() => decider.DecideAsync(hash, cancellationToken));
         await starter.WithoutFailingAsync(() => workflows.RaiseEventAsync(ApprovalWorkflow.IdOf(hash), ApprovalWorkflow.Voted, member, cancellationToken));
+    }
+
+    private void RequireReadable(Proposal proposal)
+    {
+        try
+        {
+            var change = ledger.State.ChangeOf(proposal.Operation, time.GetUtcNow().ToUnixTimeMilliseconds());
+            formats.RequireReadable(change.Before, change.After);
+        }
+        catch (ActRefusedException refused) when (refused.Code != ActCode.UpgradeNeeded)
+        {
+            // The ledger reports other faults, after it has checked the signature and the role.
+        }
     }
 
     private void RequireRunning()

@@ -4,6 +4,7 @@ using Governance.Workflows.Proposals;
 using Mesh.Governance;
 using Mesh.Governance.Configurations;
 using Mesh.Governance.Members;
+using Mesh.Governance.Operations;
 using Mesh.Governance.State;
 using Microsoft.AspNetCore.Http.HttpResults;
 
@@ -13,7 +14,10 @@ namespace Governance.Workflows.Status;
 /// <param name="Id">Of its entry.</param>
 /// <param name="Time">Unix ms.</param>
 public sealed record VersionView(
-    string Id, long Index, long Version, Stage Stage, long Time, string? Proposal, string? Halt, string? Proposer, string? Reason, IReadOnlyList<VoteView>? Votes, MeshConfiguration Before, MeshConfiguration After);
+    string Id, long Index, long Version, Stage Stage, long Time, string? Proposal, string? Halt, string? Proposer, string? Reason, IReadOnlyList<VoteView>? Votes, MeshConfiguration Before, MeshConfiguration After)
+{
+    public IReadOnlyList<FieldChange> Diff => FieldChange.Between(Before, After);
+}
 
 public sealed record HistoryView(IReadOnlyList<VersionView> History);
 

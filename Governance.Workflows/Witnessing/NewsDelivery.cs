@@ -17,7 +17,8 @@ namespace Governance.Workflows.Witnessing;
 /// comes to it, and what governance missed comes from it. Orders go round also while the store or the quorum is away.
 /// </summary>
 internal sealed partial class NewsDelivery(
-    GovernanceLedger ledger, MeshNodes nodes, Gateways gateways, IMeshNode node, ILedgerStore store, TimeProvider time, ILogger<NewsDelivery> log)
+    GovernanceLedger ledger, MeshNodes nodes, Gateways gateways, NodeFormats formats, IMeshNode node, ILedgerStore store, TimeProvider time,
+    ILogger<NewsDelivery> log)
 {
     private readonly ConcurrentDictionary<string, CoalescingRunner> _handingOut = [];
     private readonly MachineDelivery _machines = new(time);
@@ -84,6 +85,7 @@ internal sealed partial class NewsDelivery(
         // Who does not know the newest witnesses refuses the head, and is given the versions that made them.
         if (await nodes.TellAsync(to.Name, news, cancellationToken) is not { } status && (status = await nodes.StatusAsync(to.Name, cancellationToken)) is null)
             return false;
+        formats.Record(to.Name, status.Format);
         if (!status.Halts.ToHashSet().SetEquals(node.Halts))
             await LearnAsync(to, cancellationToken);
         if (head is null)

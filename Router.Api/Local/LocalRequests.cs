@@ -20,9 +20,12 @@ internal sealed class LocalRequests(RequestDelegate next, IOwnMachine machine, M
 
     public async Task InvokeAsync(HttpContext context)
     {
-        var (path, isAlone) = (context.Request.Path, context.Request.Headers.ContainsKey(AlonePolicy.Header));
-        if (!CryptographicOperations.FixedTimeEquals(_key, Encoding.UTF8.GetBytes(context.Request.Headers.Authorization.ToString()))
-            || !(DoorRequests.AdmitOwn(context, machine.Node.Name) || Array.Exists(ForOwner, path.StartsWithSegments)))
+        var door = context.Features.Get<OwnDoorRequest>();
+        var (path, isAlone) = (context.Request.Path, door is { IsAlone: true });
+        if (door is not null)
+            DoorRequests.AdmitOwn(context, machine.Node.Name);
+        else if (!CryptographicOperations.FixedTimeEquals(_key, Encoding.UTF8.GetBytes(context.Request.Headers.Authorization.ToString()))
+            || !Array.Exists(ForOwner, path.StartsWithSegments))
             throw HttpErrors.Unauthorized("This port is not for programs. Use the address that `mesh join` has printed.", Authentication.WrongKey);
         // The page has the user's stored chats.
         if (isAlone && !machine.MayAnswerAlone && path != "/" && !path.StartsWithSegments("/console"))
@@ -45,7 +48,7 @@ internal sealed class LocalRequests(RequestDelegate next, IOwnMachine machine, M
     }
 
     private ApiException Unreachable(string more) => new(
-        ErrorKind.Unavailable, $"The mesh '{machine.MeshName}' cannot be reached from this machine. {more}", code: "mesh_unreachable")
+        ErrorKind.Unavailable, $"The mesh '{machine.MeshName}' cannot be reached from this machine. {more}", code: DoorErrors.Unreachable)
     {
         RetryAfter = TimeSpan.FromSeconds(2),
     };

@@ -2,10 +2,8 @@ using Mesh.Contracts.Experts;
 using Mesh.Governance.Http.Doors;
 using Mesh.Pools.Experts;
 using Mesh.Pools.Memory;
-using Mesh.Pools.Replicas;
-using Router.Api.Features.Learning.Storage;
-using Router.Api.Features.Memory.Storage;
 using Router.Api.Protocols.OpenAI.Responses;
+using Router.Api.State;
 using Router.Api.Workers.Actors;
 
 namespace Router.Api.Local;
@@ -18,10 +16,10 @@ internal static class LocalServices
     {
         var absent = new NoSidecar();
         services.AddSingleton(machine).AddSingleton(machine.Node).AddSingleton<ISpecStore, MachineStore>().AddHostedService<MachineCatalogue>();
-        services.AddSingleton<ILearningStore>(absent).AddSingleton<IMemoryStore>(absent).AddSingleton<IResponseStore, RecentResponses>();
+        services.AddKeyedSingleton<IStateStore>(IStateStore.Learning, absent).AddKeyedSingleton<IStateStore>(IStateStore.Memories, absent);
+        services.AddSingleton<IResponseStore, RecentResponses>();
         services.AddSingleton(provider => new Residency(provider.GetRequiredService<TimeProvider>()) { IsUsedElsewhere = machine.IsUsedByHome });
-        services.AddSingleton<IActorCalls>(provider => new ChildCalls([machine.RunnerPort], machine.Token, () => absent,
-            provider.GetRequiredService<ReplicaOptions>().CallTimeout, provider.GetRequiredService<TimeProvider>()));
+        services.AddSingleton(machine.Runner).AddSingleton<IActorCalls>(absent);
     }
 
     /// <summary>The directory makes one change at a time.</summary>
@@ -59,7 +57,7 @@ internal static class LocalServices
     }
 
     /// <summary>Memories, ratings and gateways are the home's. <see cref="LocalRequests"/> refuses the routes that would write here.</summary>
-    private sealed class NoSidecar : ILearningStore, IMemoryStore, IActorCalls
+    private sealed class NoSidecar : IStateStore, IActorCalls
     {
         public Task<(T? Value, string Tag)> ReadAsync<T>(string key, CancellationToken cancellationToken) where T : class =>
             Task.FromResult<(T?, string)>((null, ""));

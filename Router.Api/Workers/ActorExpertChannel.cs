@@ -3,7 +3,6 @@ using System.Buffers.Binary;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
 using Mesh.Contracts.Streams;
-using Mesh.Pools.Experts;
 using Mesh.Pools.Replicas;
 
 namespace Router.Api.Workers;
@@ -24,7 +23,7 @@ internal sealed partial class ActorExpertChannel : IExpertConnection
 
     private readonly TimeProvider _time;
     private readonly ReplicaId _replica;
-    private readonly IExpertActors _actors;
+    private readonly ActorRunner _actor;
     private readonly ExpertMetrics _metrics;
     private readonly ILogger _logger;
     private readonly PendingReplies _pending;
@@ -37,9 +36,9 @@ internal sealed partial class ActorExpertChannel : IExpertConnection
     private List<SessionId> _released = [];
     private volatile bool _isFinishing;
 
-    public ActorExpertChannel(ReplicaId replica, IExpertActors actors, ExpertMetrics metrics, TimeProvider time, ILogger logger)
+    public ActorExpertChannel(ReplicaId replica, ActorWorkers actors, ExpertMetrics metrics, TimeProvider time, ILogger logger)
     {
-        (_replica, _actors, _metrics, _time, _logger) = (replica, actors, metrics, time, logger);
+        (_replica, _actor, _metrics, _time, _logger) = (replica, actors.ActorOf(replica), metrics, time, logger);
         _pending = new PendingReplies(Expert, metrics);
         _pumping = Task.Run(PumpAsync);
         metrics.OnConnected(Expert);
@@ -112,7 +111,8 @@ internal sealed partial class ActorExpertChannel : IExpertConnection
                     continue;
                 }
                 _metrics.OnSent(Expert, batch.WrittenCount);
-                if (Take(await _actors.StepAsync(_replica, batch.WrittenSpan.ToArray(), _stop.Token)) && _pending.HasOnlyLongSteps)
+                var answers = await _actor.AskAsync<byte[]>(ExpertActorContract.Step, batch.WrittenSpan.ToArray(), _stop.Token);
+                if (Take(answers) && _pending.HasOnlyLongSteps)
                     await WaitForNextStepAsync();
             }
         }
@@ -168,7 +168,7 @@ internal sealed partial class ActorExpertChannel : IExpertConnection
         var bytes = new byte[8 * released.Count];
         for (var i = 0; i < released.Count; i++)
             BinaryPrimitives.WriteUInt64LittleEndian(bytes.AsSpan(8 * i), released[i].Value);
-        await _actors.ReleaseAsync(_replica, bytes, _stop.Token);
+        await _actor.TellAsync(ExpertActorContract.Release, bytes, _stop.Token);
     }
 
     private void Close(string reason)

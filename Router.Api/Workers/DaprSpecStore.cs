@@ -2,7 +2,7 @@ using Dapr.Client;
 using Mesh.Pools.Experts;
 using Microsoft.Extensions.Options;
 using Router.Api.Settings;
-using ServiceDefaults;
+using Router.Api.State;
 
 namespace Router.Api.Workers;
 
@@ -10,29 +10,28 @@ namespace Router.Api.Workers;
 internal sealed class DaprSpecStore(DaprClient dapr, IOptions<RegistryOptions> options, TimeProvider time) : ISpecStore
 {
     private const string Key = "experts";
-    private const int Attempts = 10;
-    private static readonly StateOptions FirstWrite = new() { Concurrency = ConcurrencyMode.FirstWrite, Consistency = ConsistencyMode.Strong };
 
-    public async Task<StoredExperts> LoadAsync(CancellationToken cancellationToken) => (await ReadAsync(cancellationToken)).Stored;
+    private readonly DaprState _state = new(dapr, options.Value.StateStore, options.Value.CallTimeout, time);
 
-    public async Task ChangeAsync(Func<StoredExperts, StoredExperts> change, CancellationToken cancellationToken)
+    public async Task<StoredExperts> LoadAsync(CancellationToken cancellationToken)
     {
-        for (var attempt = 0; attempt < Attempts; attempt++)
+        var read = _state.ReadAsync<StoredExperts>(Key, cancellationToken);
+        await TranslateAsync(read);
+        return (await read).Value ?? new();
+    }
+
+    public Task ChangeAsync(Func<StoredExperts, StoredExperts> change, CancellationToken cancellationToken) =>
+        TranslateAsync(_state.UpdateAsync<StoredExperts>(Key, stored => change(stored ?? new()), time, cancellationToken));
+
+    private static async Task TranslateAsync(Task call)
+    {
+        try
         {
-            var (stored, etag) = await ReadAsync(cancellationToken);
-            if (await Deadline.RunAsync(token => dapr.TrySaveStateAsync(options.Value.StateStore, Key, change(stored), etag, FirstWrite, null, token), cancellationToken))
-                return;
+            await call;
         }
-        throw new SpecStoreException($"The list of experts was changed concurrently during each of {Attempts} attempts. Try again.");
+        catch (StateStoreException fault)
+        {
+            throw new SpecStoreException(fault.Message, fault);
+        }
     }
-
-    private async Task<(StoredExperts Stored, string ETag)> ReadAsync(CancellationToken cancellationToken)
-    {
-        var (stored, etag) = await Deadline.RunAsync(
-            token => dapr.GetStateAndETagAsync<StoredExperts?>(options.Value.StateStore, Key, ConsistencyMode.Strong, null, token), cancellationToken);
-        return (stored ?? new(), etag);
-    }
-
-    private SidecarDeadline Deadline =>
-        new(options.Value.CallTimeout, time, fault => new SpecStoreException($"The state store '{options.Value.StateStore}' is unavailable: {fault.Message}", fault));
 }

@@ -1,7 +1,7 @@
-using System.Net.Security;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
 using Mesh.Contracts.Streams;
+using Mesh.Contracts.Timing;
 using Mesh.Ensemble.Experts;
 using Mesh.Pools.Experts;
 using Mesh.Pools.Replicas;
@@ -50,17 +50,18 @@ internal sealed partial class DirectExpertChannel : IExpertConnection
     internal int Silent => Volatile.Read(ref _silent);
 
     /// <param name="records">For an expert whose answers are checked.</param>
-    /// <param name="tls">For a worker on another machine.</param>
     /// <param name="idleBeats">See <see cref="StreamContract.IdleBeatsHeader"/>.</param>
     /// <exception cref="ExpertUnreachableException">The worker cannot be reached or does not admit this router.</exception>
     public static async Task<DirectExpertChannel> OpenAsync(
-        ExpertId expert, StreamAdmission admission, TimeSpan timeout, ExpertMetrics metrics, TimeProvider time, ILogger logger, CancellationToken cancellationToken,
-        ISessionRecords? records = null, SslClientAuthenticationOptions? tls = null, int idleBeats = 1)
+        ExpertId expert, Func<StreamRequest, CancellationToken, Task<OpenedStream>> open, TimeSpan timeout, ExpertMetrics metrics,
+        TimeProvider time, ILogger logger, CancellationToken cancellationToken, ISessionRecords? records = null, int idleBeats = 1)
     {
         var channel = new DirectExpertChannel(expert, metrics, time, logger, records);
         try
         {
-            await channel.OpenAsync(admission, tls, timeout, idleBeats, cancellationToken);
+            using var deadline = new Deadline(timeout, time, cancellationToken);
+            var request = new StreamRequest(new(expert), idleBeats, Signs: records is not null, channel._sender, channel._stop.Token);
+            channel.Begin(await open(request, deadline.Token), idleBeats);
             metrics.OnConnected(expert);
             return channel;
         }
@@ -69,7 +70,7 @@ internal sealed partial class DirectExpertChannel : IExpertConnection
             await channel.DisposeAsync();
             if (fault is ExpertUnreachableException || cancellationToken.IsCancellationRequested)
                 throw;
-            throw new ExpertUnreachableException(expert, $"Failed to open its stream at {admission.StreamUrl}: {fault.Message}", fault);
+            throw new ExpertUnreachableException(expert, $"Failed to open its stream: {fault.Message}", fault);
         }
     }
 
@@ -117,12 +118,8 @@ internal sealed partial class DirectExpertChannel : IExpertConnection
         _stop.Dispose();
     }
 
-    private async Task OpenAsync(
-        StreamAdmission admission, SslClientAuthenticationOptions? tls, TimeSpan timeout, int idleBeats, CancellationToken cancellationToken)
+    private void Begin(OpenedStream stream, int idleBeats)
     {
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _stop.Token);
-        deadline.CancelAfter(timeout);
-        var stream = await new StreamOpener(Expert, admission, idleBeats, signs: _records is not null, _sender, _stop.Token).OpenAsync(tls, deadline.Token);
         _records?.AreSigned = stream.IsSigned;
         _receiving = ReceiveAsync(stream);
         _heartbeats = new(_time, idleBeats, () => !_pending.IsEmpty, CountSilence);

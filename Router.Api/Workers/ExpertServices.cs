@@ -1,4 +1,5 @@
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Streams;
 using Mesh.Governance.Http;
 using Mesh.Governance.Http.Doors;
 using Mesh.Platform.Catalog;
@@ -25,7 +26,7 @@ internal static class ExpertServices
         services.TryAddSingleton<NodeSleep>();
         services.AddDaprClient();
         services.TryAddSingleton<ISpecStore, DaprSpecStore>();
-        services.TryAddSingleton<IEmbedder, ActorEmbedder>();
+        services.TryAddSingleton<IEmbedder, RunnerEmbedder>();
         services.TryAddSingleton<ITokenizerFiles, TokenizerFiles>();
         services.AddSingleton(provider => OptionsOf(
             provider.GetRequiredService<IOptions<RegistryOptions>>().Value, provider.GetRequiredService<NodeSleep>(), provider.GetRequiredService<Random>(),
@@ -34,7 +35,7 @@ internal static class ExpertServices
         services.AddSingleton(provider => ActivatorUtilities.CreateInstance<StatusPoll>(
             provider, () => provider.GetRequiredService<ReplicaTable>().Now.Wanted.Specs.Count));
         if (services.All(service => service.ServiceType != typeof(IReplicaHost)))
-            AddActorHosts(services, builder.Configuration);
+            AddRunnerHosts(services, builder.Configuration);
         AddServers(services);
         services.AddSingleton<CatalogueRules>();
         if (ModelName.IsOfWorkers(builder.Configuration["Mesh:Models"]))
@@ -45,21 +46,26 @@ internal static class ExpertServices
     }
 
     /// <summary>For <c>mesh serve</c>, before <see cref="AddExperts"/>.</summary>
-    public static void AddChildren(this IHostApplicationBuilder builder, IReadOnlyList<int> ports) => builder.Services
-        .AddSingleton<DaprSpecStore>().AddSingleton<ISpecStore, OwnModelsNote>()
-        .AddHostedService<LeaderNote>().AddSingleton<DaprActorCalls>().AddSingleton<IActorCalls>(provider => new ChildCalls(
-            ports, builder.Configuration["APP_API_TOKEN"]!, provider.GetRequiredService<DaprActorCalls>,
-            provider.GetRequiredService<ReplicaOptions>().CallTimeout, provider.GetRequiredService<TimeProvider>()));
+    public static void AddChildren(this IHostApplicationBuilder builder, IReadOnlyList<int> ports)
+    {
+        builder.Services.AddSingleton<DaprSpecStore>().AddSingleton<ISpecStore, OwnModelsNote>().AddHostedService<LeaderNote>();
+        foreach (var port in ports)
+            builder.Services.AddSingleton<ILocalRunner>(provider => ActivatorUtilities.CreateInstance<LinkRunner>(
+                provider, port, builder.Configuration["APP_API_TOKEN"]!, provider.GetRequiredService<ReplicaOptions>().CallTimeout));
+    }
 
     /// <summary>The hosts read the table, which is made of them, so they get it only when they first need it.</summary>
-    private static void AddActorHosts(IServiceCollection services, IConfiguration configuration)
+    private static void AddRunnerHosts(IServiceCollection services, IConfiguration configuration)
     {
         services.TryAddSingleton<IActorCalls, DaprActorCalls>();
         services.AddSingleton<ExpertMetrics>().AddSingleton<LiveWorkers>().AddSingleton<WorkerFeeds>()
             .AddSingleton<LiveGateways>().AddSingleton<MachineRoutes>().AddSingleton<MachineServers>();
-        services.AddSingleton(provider => ActivatorUtilities.CreateInstance<ReplicaActors>(
+        services.AddSingleton(provider => ActivatorUtilities.CreateInstance<ActorWorkers>(
             provider, (ReplicaId id) => Now(provider).Find(id), configuration["Mesh:Instance"] ?? configuration["OTEL_SERVICE_NAME"] ?? $"router on {Environment.MachineName}"));
-        services.AddSingleton<IExpertActors>(provider => provider.GetRequiredService<ReplicaActors>());
+        services.AddSingleton<IWorkers>(provider => provider.GetServices<ILocalRunner>().ToList() is { Count: > 0 } local
+            ? new LocalWorkers(local, provider.GetRequiredService<ActorWorkers>(), id => Now(provider).Find(id))
+            : provider.GetRequiredService<ActorWorkers>());
+        services.AddSingleton<IRunners>(provider => provider.GetRequiredService<IWorkers>());
         services.AddSingleton(provider => ActivatorUtilities.CreateInstance<ExpertTransport>(provider, () => Now(provider).Wanted.Specs.Count));
         services.AddSingleton<IReplicaHost, WorkerReplicaHost>().AddSingleton<IReplicaHost, MachineReplicaHost>();
 

@@ -1,11 +1,10 @@
 using Mesh.Contracts.Experts;
 using Mesh.Governance.Http;
-using Router.Api.Workers.Actors;
 
 namespace Router.Api.Workers;
 
 /// <summary>The workers as this router knows them, from the list that they keep. One that has failed to answer is away until it does. Safe for concurrent use.</summary>
-internal sealed class LiveWorkers(IActorCalls actors, NodeSleep sleep, TimeProvider time) : IAsyncDisposable
+internal sealed class LiveWorkers(IWorkers workers, NodeSleep sleep, TimeProvider time) : IAsyncDisposable
 {
     /// <summary>After a change, the list is read so often at the fast pace.</summary>
     private const int FastReads = 10;
@@ -17,8 +16,6 @@ internal sealed class LiveWorkers(IActorCalls actors, NodeSleep sleep, TimeProvi
 
     /// <summary>A call to a worker that is gone does not fail: the sidecar waits for it. A worker that is only late costs a move and a move back.</summary>
     private static readonly TimeSpan AnswerTime = TimeSpan.FromMilliseconds(150);
-
-    private static readonly ReplicaId Id = new(ExpertId.Parse(WorkerActorContract.Id));
 
     private readonly Lock _gate = new();
     private readonly Dictionary<string, Entry> _entries = [];
@@ -95,7 +92,7 @@ internal sealed class LiveWorkers(IActorCalls actors, NodeSleep sleep, TimeProvi
     {
         try
         {
-            var listed = await actors.AskAsync<WorkerProfile[]>(WorkerActorContract.ActorType, Id, WorkerActorContract.List, null, Stopping);
+            var listed = await workers.ListAsync(Stopping);
             Change(() =>
             {
                 foreach (var (key, entry) in _entries)
@@ -124,7 +121,7 @@ internal sealed class LiveWorkers(IActorCalls actors, NodeSleep sleep, TimeProvi
         WorkerProfile? told = null;
         try
         {
-            told = await actors.AskAsync<WorkerProfile>(WorkerActorContract.ActorTypeOn(entry.Profile.Key), Id, WorkerActorContract.Profile, null, Stopping);
+            told = await workers.ProfileAsync(entry.Profile.Key, Stopping);
         }
         catch (Exception fault) when (fault is ExpertUnreachableException || Stopping.IsCancellationRequested)
         {

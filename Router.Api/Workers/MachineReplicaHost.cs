@@ -1,5 +1,6 @@
 using Mesh.Contracts.Experts;
 using Mesh.Governance.Http;
+using Mesh.Pools.Experts;
 using Mesh.Pools.Replicas;
 using Router.Api.Workers.Gateways;
 
@@ -7,9 +8,9 @@ namespace Router.Api.Workers;
 
 /// <summary>Joined machines. A gateway that has the machine takes its orders, and reports each of its changes.</summary>
 internal sealed class MachineReplicaHost(
-    ReplicaActors actors, LiveGateways gateways, MachineRoutes routes, ExpertTransport transport, ITokenizerFiles tokenizers, IMeshNode node,
+    IRunners runners, LiveGateways gateways, MachineRoutes routes, ExpertTransport transport, ITokenizerFiles tokenizers, IMeshNode node,
     StatusPoll poll)
-    : ActorReplicaHost(actors, tokenizers, node)
+    : RunnerReplicaHost(runners, transport, tokenizers, node)
 {
     public override event Action<string?>? Changed
     {
@@ -35,10 +36,10 @@ internal sealed class MachineReplicaHost(
 
     /// <summary>A machine that has left is no longer connected, but its gateway still has the replica.</summary>
     protected override Task GiveUpAsync(Replica replica, Wanted wanted, CancellationToken cancellationToken) => wanted == Wanted.Rejected
-        ? Actors.TellAsync(replica, ExpertActorContract.Reject, replica.Status.Reason, cancellationToken)
+        ? AskRunnerAsync(replica, wanted, cancellationToken)
         : routes.RetireAsync(replica.Id, cancellationToken);
 
-    protected override async Task<ExpertStatus> OrderAsync(Replica replica, string method, ExpertSpec? spec, CancellationToken cancellationToken)
+    protected override async Task<ExpertStatus> OrderAsync(Replica replica, Wanted wanted, CancellationToken cancellationToken)
     {
         var machine = replica.Host!;
         if (replica.Connection is { } connection)
@@ -48,8 +49,8 @@ internal sealed class MachineReplicaHost(
         }
         // Another gateway's actor must be given the specification first.
         else if (routes.Choose(replica.Id, machine))
-            (method, spec) = (ExpertActorContract.Inspect, replica.Spec);
-        return routes.Of(replica.Id) is not null ? await Actors.AskAsync<ExpertStatus>(replica, method, spec, cancellationToken) : new()
+            wanted = Wanted.Inspected;
+        return routes.Of(replica.Id) is not null ? await AskRunnerAsync(replica, wanted, cancellationToken) : new()
         {
             Id = replica.Id.Name,
             State = ExpertState.Unreachable,
@@ -59,8 +60,4 @@ internal sealed class MachineReplicaHost(
             Memory = replica.Status.Memory,
         };
     }
-
-    /// <summary>A gateway hands on nothing but a stream.</summary>
-    protected override Task<IExpertConnection> OpenAsync(ReplicaId replica, CancellationToken cancellationToken) =>
-        transport.OpenStreamAsync(replica, isRelayed: true, cancellationToken);
 }

@@ -7,28 +7,17 @@ using Mesh.Contracts.Servers;
 using Mesh.Contracts.Streams;
 using Mesh.Governance.Http.Certificates;
 using Mesh.Governance.Members;
-using Mesh.Pools.Experts;
+using Mesh.Platform.Network;
 using Mesh.Servers.Relaying;
 
 namespace Router.Api.Workers;
 
 /// <summary>Reaches the servers of joined machines through a gateway's stream port, with the same tickets as a stream. Safe for concurrent use.</summary>
-internal sealed class MachineServers(IExpertActors actors, TimeProvider time, NodeCertificate? certificate = null) : IDisposable
+internal sealed class MachineServers(ActorWorkers actors, TimeProvider time, NodeCertificate? certificate = null) : IDisposable
 {
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(5);
 
-    private readonly HttpMessageInvoker _http = new(new SocketsHttpHandler
-    {
-        ConnectCallback = (context, cancellationToken) => ConnectAsync(context, certificate, cancellationToken),
-        ConnectTimeout = ConnectTimeout,
-        KeepAlivePingDelay = ConnectTimeout,
-        KeepAlivePingTimeout = 2 * ConnectTimeout,
-        KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests,
-        EnableMultipleHttp2Connections = true,
-        AllowAutoRedirect = false,
-        UseCookies = false,
-        UseProxy = false,
-    });
+    private readonly HttpMessageInvoker _http = new(CreateHandler(certificate));
 
     /// <param name="server">Its name in the ledger.</param>
     public IServer Open(ExpertId server, string machine)
@@ -47,6 +36,17 @@ internal sealed class MachineServers(IExpertActors actors, TimeProvider time, No
     }
 
     public void Dispose() => _http.Dispose();
+
+    private static SocketsHttpHandler CreateHandler(NodeCertificate? certificate)
+    {
+        var handler = HttpHandlers.Direct(ConnectTimeout);
+        handler.ConnectCallback = (context, cancellationToken) => ConnectAsync(context, certificate, cancellationToken);
+        handler.KeepAlivePingDelay = ConnectTimeout;
+        handler.KeepAlivePingTimeout = 2 * ConnectTimeout;
+        handler.KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests;
+        handler.EnableMultipleHttp2Connections = true;
+        return handler;
+    }
 
     /// <summary>The node's certificate is renewed while this client lives, so TLS is set up for each connection.</summary>
     private static async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, NodeCertificate? certificate, CancellationToken cancellationToken)

@@ -1,76 +1,50 @@
 using System.Net;
 using System.Net.Security;
-using System.Net.Sockets;
 using System.Text;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Streams;
+using Mesh.Platform.Network;
 
 namespace Router.Api.Workers;
 
-internal sealed record OpenedStream(Stream Replies, bool IsSigned, IDisposable Connection);
-
-/// <summary>Opens a direct stream: over a <see cref="RunnerLink"/> to the child of <c>mesh serve</c>, and over HTTP/2 to any other host.</summary>
-/// <param name="sender">Its frames go out until it is completed or <paramref name="stop"/> ends.</param>
-internal sealed class StreamOpener(ExpertId expert, StreamAdmission admission, int idleBeats, bool signs, FrameSender sender, CancellationToken stop)
+/// <summary>Opens a direct stream over HTTP/2, where an actor has admitted it.</summary>
+/// <param name="tls">For a worker on another machine.</param>
+internal sealed class StreamOpener(StreamAdmission admission, SslClientAuthenticationOptions? tls = null)
 {
     private const int MaxRefusalBytes = 2000;
 
-    private IDisposable? _connection;
-
-    /// <param name="tls">For a worker on another machine.</param>
-    public async Task<OpenedStream> OpenAsync(SslClientAuthenticationOptions? tls, CancellationToken cancellationToken)
+    public async Task<OpenedStream> OpenAsync(StreamRequest stream, CancellationToken cancellationToken)
     {
-        var url = new Uri(admission.StreamUrl);
+        var handler = HttpHandlers.Direct(TimeSpan.FromSeconds(2));
+        // Its one connection is never idle, and the handler looks four times in this span.
+        handler.PooledConnectionIdleTimeout = TimeSpan.FromHours(1);
+        handler.InitialHttp2StreamWindowSize = 1 << 20;
+        handler.ActivityHeadersPropagator = null;
+        handler.SslOptions = tls ?? new();
         try
         {
-            return await (url.Scheme == RunnerLink.Scheme ? OverLinkAsync(url.Port, cancellationToken) : OverHttpAsync(url, tls, cancellationToken));
+            return await SendAsync(new(handler), stream, cancellationToken);
         }
-        catch
+        catch (Exception fault)
         {
-            _connection?.Dispose();
-            throw;
-        }
-    }
-
-    private async Task<OpenedStream> OverLinkAsync(int port, CancellationToken cancellationToken)
-    {
-        var link = await RunnerLink.DialAsync(port, admission.Ticket, cancellationToken);
-        _connection = link;
-        await link.CallAsync($"{RunnerLink.OpenSteps} {expert} {idleBeats} {signs}", [], cancellationToken);
-        // If the link breaks, its reader says so.
-        _ = SendAsync();
-        return new(link.Stream, signs, link);
-
-        async Task SendAsync()
-        {
-            await sender.RunAsync(link.Stream, stop);
-            link.Stream.Socket.Shutdown(SocketShutdown.Send);
+            handler.Dispose();
+            throw fault as ExpertUnreachableException
+                ?? new(stream.Replica.Name, $"Failed to open its stream at {admission.StreamUrl}: {fault.Message}", fault);
         }
     }
 
-    private async Task<OpenedStream> OverHttpAsync(Uri url, SslClientAuthenticationOptions? tls, CancellationToken cancellationToken)
+    private async Task<OpenedStream> SendAsync(HttpMessageInvoker client, StreamRequest stream, CancellationToken cancellationToken)
     {
-        var client = new HttpMessageInvoker(new SocketsHttpHandler
-        {
-            ConnectTimeout = TimeSpan.FromSeconds(2),
-            // Its one connection is never idle, and the handler looks four times in this span.
-            PooledConnectionIdleTimeout = TimeSpan.FromHours(1),
-            InitialHttp2StreamWindowSize = 1 << 20,
-            UseProxy = false,
-            ActivityHeadersPropagator = null,
-            SslOptions = tls ?? new(),
-        });
-        _connection = client;
-        var request = new HttpRequestMessage(HttpMethod.Post, url)
+        var request = new HttpRequestMessage(HttpMethod.Post, admission.StreamUrl)
         {
             Version = HttpVersion.Version20,
             VersionPolicy = HttpVersionPolicy.RequestVersionExact,
-            Content = new SendingContent(sender, stop),
+            Content = new SendingContent(stream.Sender, stream.Stop),
         };
         request.Headers.Authorization = new(StreamContract.TicketScheme, admission.Ticket);
-        request.Headers.Add(StreamContract.IdleBeatsHeader, $"{idleBeats}");
+        request.Headers.Add(StreamContract.IdleBeatsHeader, $"{stream.IdleBeats}");
         request.Headers.Add(StreamContract.NoticesHeader, "1");
-        if (signs)
+        if (stream.Signs)
             request.Headers.Add(StreamContract.HeadsHeader, "1");
         var response = await client.SendAsync(request, cancellationToken);
         var body = await response.Content.ReadAsStreamAsync(cancellationToken);
@@ -79,7 +53,7 @@ internal sealed class StreamOpener(ExpertId expert, StreamAdmission admission, i
         using var refusal = response;
         var bytes = new byte[MaxRefusalBytes];
         var reason = Encoding.UTF8.GetString(bytes, 0, await body.ReadAtLeastAsync(bytes, bytes.Length, false, cancellationToken));
-        throw new ExpertUnreachableException(expert, $"Its worker refused to open the stream ({(int)refusal.StatusCode}): {reason}");
+        throw new ExpertUnreachableException(stream.Replica.Name, $"Its worker refused to open the stream ({(int)refusal.StatusCode}): {reason}");
     }
 
     /// <summary>The body of the request: lasts as long as the stream.</summary>

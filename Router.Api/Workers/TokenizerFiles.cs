@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Timing;
 using Mesh.Inference;
 using Mesh.Inference.Tokenizer;
 using Mesh.Platform.Paths;
@@ -9,7 +10,8 @@ namespace Router.Api.Workers;
 
 /// <summary>The tokenizer files that workers have sent. Only a file that is safe to load is kept, so one that is here needs no second trial.</summary>
 internal sealed partial class TokenizerFiles(
-    IExpertActors actors, IConfiguration configuration, TimeProvider time, ILogger<TokenizerFiles> log, long maxBytes = TokenizerFiles.MaxBytes) : ITokenizerFiles, IDisposable
+    IRunners runners, IConfiguration configuration, TimeProvider time, ILogger<TokenizerFiles> log,
+    long maxBytes = TokenizerFiles.MaxBytes) : ITokenizerFiles, IDisposable
 {
     /// <summary>Room for about fifty large vocabularies.</summary>
     private const long MaxBytes = 512 << 20;
@@ -88,11 +90,10 @@ internal sealed partial class TokenizerFiles(
 
     private async Task<byte[]> ReceiveAsync(ReplicaId replica, Fetch fetch, CancellationToken cancellationToken)
     {
-        using var deadline = new CancellationTokenSource(SendTimeout, time);
-        using var any = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, fetch.Overtaken.Token, cancellationToken);
+        using var deadline = new Deadline(SendTimeout, time, cancellationToken, fetch.Overtaken.Token);
         try
         {
-            return await FilePiece.ReceiveAsync((offset, token) => actors.TokenizerAsync(replica, offset, token), any.Token);
+            return await FilePiece.ReceiveAsync((offset, token) => runners.Of(replica).TokenizerAsync(replica, offset, token), deadline.Token);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Timing;
 using Mesh.Pools.Retries;
 using Microsoft.Extensions.Options;
 using Router.Api.Settings;
@@ -39,14 +40,14 @@ internal sealed partial class WorkerCatalogue(
 
     private async Task<bool> TryAsync(SidecarHttp sidecar, CancellationToken cancellationToken)
     {
-        using var deadline = new CancellationTokenSource(ReadTimeout, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
+        using var deadline = new Deadline(ReadTimeout, time, cancellationToken);
         SentCatalogue sent;
         try
         {
-            if (_settings is not null && await CallAsync<string>(sidecar, CatalogueActorContract.Settings, null, either.Token) == _settings)
+            if (_settings is not null && await CallAsync<string>(sidecar, CatalogueActorContract.Settings, null, deadline.Token) == _settings)
                 return true;
-            sent = SentCatalogue.Parse(await FilePiece.ReceiveAsync((offset, token) => CallAsync<byte[]>(sidecar, CatalogueActorContract.Read, offset, token), either.Token));
+            sent = SentCatalogue.Parse(await FilePiece.ReceiveAsync(
+                (offset, token) => CallAsync<byte[]>(sidecar, CatalogueActorContract.Read, offset, token), deadline.Token));
             if (sent.Fault is { } fault)
                 throw new InvalidDataException(fault);
             gate.Receive(sent.GateFile, sent.Gate);
@@ -74,10 +75,9 @@ internal sealed partial class WorkerCatalogue(
 
     private async Task<T> CallAsync<T>(SidecarHttp sidecar, string method, int? argument, CancellationToken cancellationToken)
     {
-        using var deadline = new CancellationTokenSource(options.Value.CallTimeout, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
+        using var deadline = new Deadline(options.Value.CallTimeout, time, cancellationToken);
         var path = $"actors/{CatalogueActorContract.ActorType}/{CatalogueActorContract.Id}/method/{method}";
-        var answer = await sidecar.SendAsync(HttpMethod.Post, path, argument is null ? null : JsonSerializer.SerializeToUtf8Bytes(argument), either.Token);
+        var answer = await sidecar.SendAsync(HttpMethod.Post, path, argument is null ? null : JsonSerializer.SerializeToUtf8Bytes(argument), deadline.Token);
         return JsonSerializer.Deserialize<T>(answer) ?? throw new JsonException("The worker's answer is empty.");
     }
 

@@ -1,6 +1,5 @@
 using Mesh.Contracts.Experts;
 using Mesh.Pools.Replicas;
-using Router.Api.Workers.Actors;
 
 namespace Router.Api.Workers;
 
@@ -10,12 +9,11 @@ namespace Router.Api.Workers;
 /// </summary>
 internal sealed class WorkerFeeds : IDisposable
 {
-    private readonly IActorCalls _actors;
+    private readonly IWorkers _runners;
     private readonly LiveWorkers _workers;
     private readonly StatusPoll _poll;
     private readonly ReplicaOptions _options;
     private readonly TimeProvider _time;
-    private readonly ReplicaId _follower = new(ExpertId.Parse($"router-{Guid.NewGuid():N}"));
     private readonly Lock _gate = new();
     private readonly CancellationTokenSource _stop = new();
     private readonly Dictionary<string, Feed> _feeds = [];
@@ -24,9 +22,9 @@ internal sealed class WorkerFeeds : IDisposable
     private readonly Dictionary<(ReplicaId Id, string? Host), Feed> _places = [];
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    public WorkerFeeds(IActorCalls actors, LiveWorkers workers, StatusPoll poll, ReplicaOptions options, TimeProvider time)
+    public WorkerFeeds(IWorkers runners, LiveWorkers workers, StatusPoll poll, ReplicaOptions options, TimeProvider time)
     {
-        (_actors, _workers, _poll, _options, _time) = (actors, workers, poll, options, time);
+        (_runners, _workers, _poll, _options, _time) = (runners, workers, poll, options, time);
         // Dapr may now place any actor elsewhere.
         workers.Changed += _ => Change(_places.Clear);
     }
@@ -88,8 +86,7 @@ internal sealed class WorkerFeeds : IDisposable
             while (PlacesOf(feed) is { Count: > 0 } places)
             {
                 var (began, query) = (_time.GetTimestamp(), new NewsQuery(feed.Revision, _options.CallTimeout / 2, [.. places.Select(p => p.Id.Name)]));
-                var news = await _actors.AskAsync<RunnerNews>(
-                    WorkerActorContract.ActorTypeOn(worker), _follower, WorkerActorContract.Follow, query, _stop.Token);
+                var news = await _runners.FollowAsync(worker, query, _stop.Token);
                 if (news.Revision < feed.Revision)
                     return;
                 if (news.Revision > feed.Revision)

@@ -6,12 +6,14 @@ namespace Router.Api.Workers;
 
 /// <summary>The mesh's own workers, which run models from files and from the hub.</summary>
 internal sealed class WorkerReplicaHost(
-    ReplicaActors actors, LiveWorkers workers, WorkerFeeds feeds, ExpertTransport transport, ITokenizerFiles tokenizers, IMeshNode node,
+    IWorkers runners, LiveWorkers workers, WorkerFeeds feeds, ExpertTransport transport, ITokenizerFiles tokenizers, IMeshNode node,
     TimeProvider time)
-    : ActorReplicaHost(actors, tokenizers, node)
+    : RunnerReplicaHost(runners, transport, tokenizers, node)
 {
     /// <summary>Workers of an earlier release keep no list, and the call for it only times out.</summary>
     private static readonly TimeSpan ListTimeout = TimeSpan.FromMilliseconds(500);
+
+    private readonly IWorkers _runners = runners;
 
     public override event Action<string?>? Changed
     {
@@ -31,17 +33,13 @@ internal sealed class WorkerReplicaHost(
     protected override Task GiveUpAsync(Replica replica, Wanted wanted, CancellationToken cancellationToken)
     {
         feeds.Forget(replica);
-        if (wanted == Wanted.Elsewhere)
-            return Actors.TellAsync(replica, ExpertActorContract.Leave, null, cancellationToken);
-        // The shared actor may have stored the specification before the replica got a worker of its own.
-        Replica[] places = replica.Host is null || replica.IsReference ? [replica] : [replica, replica with { Hosts = [] }];
-        return Task.WhenAll(places.Select(place => Actors.TellAsync(place, ExpertActorContract.Retire, null, cancellationToken)));
+        return _runners.GiveUpAsync(replica, wanted == Wanted.Elsewhere ? wanted : Wanted.Gone, cancellationToken);
     }
 
-    protected override async Task<ExpertStatus> OrderAsync(Replica replica, string method, ExpertSpec? spec, CancellationToken cancellationToken)
+    protected override async Task<ExpertStatus> OrderAsync(Replica replica, Wanted wanted, CancellationToken cancellationToken)
     {
-        var pushed = method == ExpertActorContract.Describe ? feeds.NewestOf(replica) : null;
-        var status = pushed ?? await Actors.AskAsync<ExpertStatus>(replica, method, spec, cancellationToken);
+        var pushed = wanted == Wanted.Unchanged ? feeds.NewestOf(replica) : null;
+        var status = pushed ?? await AskRunnerAsync(replica, wanted, cancellationToken);
         // The router starts beside the workers. It should know them before it loads or refuses anything.
         if ((replica is { Report: null, Host: null } && Workers.All(worker => worker.Name != status.Worker))
             || (status.State == ExpertState.Refused && replica.Report?.State != ExpertState.Refused))
@@ -50,6 +48,4 @@ internal sealed class WorkerReplicaHost(
             feeds.OnAnswered(replica, status);
         return status;
     }
-
-    protected override Task<IExpertConnection> OpenAsync(ReplicaId replica, CancellationToken cancellationToken) => transport.ConnectAsync(replica, cancellationToken);
 }

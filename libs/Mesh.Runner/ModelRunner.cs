@@ -15,7 +15,7 @@ namespace Mesh.Runner;
 public sealed partial class ModelRunner(
     IExpertLoader loader, HubModels hub, ModelRoots roots, MemoryBudget budget, HardwareSearch hardware, ModelIdentities identities,
     IOptions<WorkerOptions> options, TimeProvider time, ILogger<ModelRunner> logger, ISplitter? splitter = null)
-    : BackgroundService, IHostedLifecycleService, IRunner
+    : BackgroundService, IHostedLifecycleService, IModelRunner
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<ExpertId, HostedExpert> _experts = [];

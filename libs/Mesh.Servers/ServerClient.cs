@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Mesh.Contracts.Servers;
+using Mesh.Contracts.Timing;
 using Mesh.Servers.Fields;
 using Mesh.Servers.Programs;
 using Mesh.Servers.Wire;
@@ -47,7 +48,7 @@ public sealed class ServerClient(Uri url, Func<string?> key, Func<string> mesh, 
     {
         var (program, model) = await FindAsync(request.Model, cancellationToken);
         request = request with { Model = model.Listed.Name };
-        return await Deadline.RunAsync(ServerLimits.FirstPieceTimeout, time, token => program.CountAsync(request, token), cancellationToken);
+        return await TimedCalls.RunAsync(ServerLimits.FirstPieceTimeout, time, token => program.CountAsync(request, token), cancellationToken);
     }
 
     public async Task<ServerVectors> EmbedAsync(ServerTexts request, CancellationToken cancellationToken)

@@ -15,6 +15,9 @@ public sealed class ReferenceTests
         ["tests"] = ["AppHost", "services", "labs", "libs", "compat", "tests", "tools", "bench"],
     };
 
+    /// <summary>The libraries that a worker's or a machine's web host is made of. Actors stay in the worker.</summary>
+    private static readonly string[] NodeParts = ["Mesh.Tunnels", "Mesh.Gateway", "Mesh.Splitting", "Mesh.Door", "Mesh.Joining"];
+
     public static TheoryData<string> Paths => [.. Repository.Projects.Select(p => p.Path)];
 
     [Theory, MemberData(nameof(Paths))]
@@ -24,7 +27,8 @@ public sealed class ReferenceTests
         foreach (var reference in project.References)
         {
             var layer = Project.LayerOf(reference);
-            var shared = project.Layer is "services" or "labs" && reference.StartsWith("ServiceDefaults/", StringComparison.Ordinal);
+            var shared = (project.Layer is "services" or "labs" || NodeParts.Contains(project.Name))
+                && reference.StartsWith("ServiceDefaults/", StringComparison.Ordinal);
             Assert.True(shared || Allowed[project.Layer].Contains(layer), $"{path} ({project.Layer}) references {reference} ({layer}).");
         }
     }
@@ -49,6 +53,11 @@ public sealed class ReferenceTests
         var project = Repository.Projects.Single(p => p.Path == path);
         if (project.Layer is not ("libs" or "labs") || project.Name.Contains("Dapr") || project.Name.Contains("Workflows") || project.Name.Contains("Http"))
             return;
+        if (NodeParts.Contains(project.Name))
+        {
+            Assert.DoesNotContain(project.Packages, p => p.StartsWith("Dapr.Actors"));
+            return;
+        }
         Assert.False(project.UsesAspNet, $"{path} uses ASP.NET Core.");
         Assert.DoesNotContain(project.Packages, p => p.StartsWith("Dapr.") || p.StartsWith("Grpc.") || p.StartsWith("Microsoft.AspNetCore."));
         Assert.DoesNotContain(project.References, r => r.StartsWith("compat/", StringComparison.Ordinal));

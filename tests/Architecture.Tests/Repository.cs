@@ -37,7 +37,8 @@ internal sealed record Project(string Path, string Layer, IReadOnlyList<string> 
             .Select(r => System.IO.Path.GetRelativePath(Repository.Root, System.IO.Path.GetFullPath(r.Replace('\\', '/'), folder)).Replace('\\', '/'))
             .Concat(Includes(xml, "MeshPackage").Select(p => $"compat/{p}/{p}.csproj"));
         return new(path, LayerOf(path), [.. references], [.. Includes(xml, "PackageReference")],
-            Includes(xml, "FrameworkReference").Any() || (string?)xml.Root!.Attribute("Sdk") == "Microsoft.NET.Sdk.Web");
+            Includes(xml, "FrameworkReference").Any() || (string?)xml.Root!.Attribute("Sdk") == "Microsoft.NET.Sdk.Web"
+                || xml.Descendants("Import").Any(import => (string?)import.Attribute("Project") == "../Web.props"));
     }
 
     public static string LayerOf(string path) => path.Split('/') switch

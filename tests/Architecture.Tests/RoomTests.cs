@@ -22,22 +22,29 @@ public sealed class RoomTests
         ["Mesh.Memory"] = [],
         ["Mesh.Ledger"] = ["Mesh.Platform"],
         ["Mesh.Servers"] = ["Mesh.Platform"],
+        ["Mesh.Tunnels"] = ["Mesh.Runner", "Mesh.Servers", "Mesh.Governance.Http"],
+        ["Mesh.Runner.Http"] = ["Mesh.Tunnels", "Mesh.Fieldprint"],
+        ["Mesh.Splitting"] = ["Mesh.Runner.Http"],
+        ["Mesh.Gateway"] = ["Mesh.Tunnels", "ServiceDefaults"],
+        ["Mesh.Door"] = ["Mesh.Governance.Http", "ServiceDefaults"],
+        ["Mesh.Joining"] = ["Mesh.Door", "Mesh.Splitting"],
     };
 
     /// <summary>Of each room of the router, the other rooms that it may use and the libraries that it may reach. The project's own files put them together.</summary>
     private static readonly Dictionary<string, (string[] Rooms, string[] Libraries)> Rooms = new()
     {
         ["Settings"] = ([], ["Mesh.Platform"]),
+        ["State"] = (["Settings"], []),
         // Keys, limits and errors follow what people decided.
         ["Http"] = (["Settings"], ["Mesh.Governance.Http"]),
-        ["Workers"] = (["Settings"], ["Mesh.Pools", "Mesh.Inference", "Mesh.Servers", "Mesh.Governance.Http"]),
+        ["Workers"] = (["Settings", "State"], ["Mesh.Pools", "Mesh.Inference", "Mesh.Servers", "Mesh.Governance.Http"]),
         // A name of the hub is checked before it is stored.
-        ["Protocols"] = (["Settings", "Http"], ["Mesh.Serving", "Mesh.Platform", "Mesh.Hub"]),
+        ["Protocols"] = (["Settings", "State", "Http"], ["Mesh.Serving", "Mesh.Platform", "Mesh.Hub"]),
         ["Protocols/Grpc"] = (["Settings", "Http"], ["Mesh.Pools", "Mesh.Governance.Http"]),
-        ["Features"] = (["Settings", "Http"], ["Mesh.Serving", "Mesh.Governance.Http", "Mesh.Fieldprint", "Mesh.Memory"]),
+        ["Features"] = (["Settings", "State", "Http"], ["Mesh.Serving", "Mesh.Governance.Http", "Mesh.Fieldprint", "Mesh.Memory"]),
         ["Admin"] = (["Settings", "Http", "Protocols", "Features"], ["Mesh.Serving", "Mesh.Governance.Http", "Mesh.Hub", "Mesh.Diagnosis"]),
         // A machine's router has other stores than the home's.
-        ["Local"] = (["Settings", "Http", "Workers", "Protocols", "Features"], ["Mesh.Pools", "Mesh.Governance.Http"]),
+        ["Local"] = (["Settings", "State", "Http", "Workers", "Protocols", "Features"], ["Mesh.Pools", "Mesh.Governance.Http"]),
         // The page gets the ensemble's settings and the models' short names as modules.
         ["Console"] = (["Http"], ["Mesh.Ensemble", "Mesh.Platform"]),
     };
@@ -76,6 +83,45 @@ public sealed class RoomTests
     public void Filters_and_workers_know_no_HTTP_request() => Assert.Empty(RouterFiles()
         .Where(file => Top(file.Path) == "Workers" || file.Lines.Any(line => line.Contains(": IAnswerFilter") || line.Contains(": IRoutingFilter")))
         .Where(file => file.Lines.Any(line => line.Contains("HttpContext", StringComparison.Ordinal))).Select(file => file.Path));
+
+    [Theory, InlineData("Expert.Worker", "Mesh.Joining"), InlineData("Expert.Worker", "Mesh.Door")]
+    [InlineData("Mesh.Joining", "Mesh.Gateway"), InlineData("Router.Api", "Mesh.Runner")]
+    public void A_node_does_not_carry_the_job_of_another(string project, string library) => Assert.DoesNotContain(library, Reach([project]));
+
+    [Fact]
+    public void The_worker_has_only_its_actors_its_ports_and_its_two_ways_to_start() => Assert.Subset(
+        new HashSet<string> { "", "Actors", "Child", "Hosting", "Streams" },
+        ProjectSource.Of("Expert.Worker").Uses.SelectMany(use => new[] { use.From, use.To }).ToHashSet());
+
+    [Fact]
+    public void The_child_uses_no_actor() =>
+        Assert.DoesNotContain(ProjectSource.Of("Expert.Worker").Uses, use => use is { From: "Child", To: "Actors" });
+
+    [Fact]
+    public void Only_the_Dapr_adapter_calls_the_actor_of_a_replica() => Assert.Equal(
+        ["Workers/ActorExpertChannel.cs", "Workers/ActorRunner.cs", "Workers/ActorWorkers.cs", "Workers/Gateways/MachineRoutes.cs"],
+        RouterFiles().Where(file => file.Lines.Any(line => line.Contains("ExpertActorContract.") && !line.Contains(".AppId")))
+            .Select(file => file.Path).Order(StringComparer.Ordinal));
+
+    [Fact]
+    public void One_wrapper_calls_the_state_of_Dapr() => Assert.Equal(["State/DaprState.cs"], RouterFiles()
+        .Where(file => file.Lines.Any(line => line.Contains(".GetStateA") || line.Contains("SaveStateAsync("))).Select(file => file.Path));
+
+    [Fact]
+    public void The_diagram_of_the_layers_has_every_library_and_only_references_that_exist()
+    {
+        var page = File.ReadAllText(Path.Combine(Repository.Root, "docs", "architecture.md"));
+        var arrows = (
+            from line in page.Split("flowchart TD")[1].Split("```")[0].Split('\n')
+            where line.Contains("-->")
+            let ends = line.Split("-->", StringSplitOptions.TrimEntries)
+            from user in ends[0].Split(" & ")
+            from used in ends[1].Split(" & ")
+            select (From: $"Mesh.{user}", To: $"Mesh.{used}")).ToList();
+        Assert.All(arrows, arrow => Assert.Contains(arrow.To, ReferencesOf(arrow.From)));
+        Assert.Empty(Repository.Projects.Where(p => p is { Layer: "libs", References.Count: > 0 }).Select(p => p.Name)
+            .Except(arrows.Select(arrow => arrow.From)));
+    }
 
     private static string Top(string path) => path.Split('/')[0];
 

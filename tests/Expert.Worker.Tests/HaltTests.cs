@@ -1,14 +1,12 @@
 using System.Net;
 using System.Net.Http.Json;
-using Dapr.Actors.Runtime;
 using Expert.Worker.Actors;
-using Expert.Worker.Streams;
 using Expert.Worker.Tests.Streams;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Streams;
+using Mesh.Runner.Http;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
 namespace Expert.Worker.Tests;

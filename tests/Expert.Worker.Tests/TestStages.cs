@@ -1,6 +1,6 @@
-using Expert.Worker.Stages;
 using Mesh.Contracts.Experts;
 using Mesh.Inference.Splitting;
+using Mesh.Splitting.Stages;
 
 namespace Expert.Worker.Tests;
 

@@ -34,6 +34,9 @@ internal sealed class SimulatedHosts(TimeProvider time, Func<ExpertSpec, ModelCa
     /// <summary>Null: the hosts push their changes. They know nothing of reports that <see cref="OnOrder"/> gives.</summary>
     public Func<Replica, CancellationToken, Task>? Poll { get; set; }
 
+    /// <summary>The table's loop calls it in the middle of a turn.</summary>
+    public Func<bool> OnLookup { get; set; } = () => true;
+
     public bool IsSuspended { get; set; }
 
     public IEnumerable<SimulatedHost> All => _hosts.Values;
@@ -95,7 +98,7 @@ internal sealed class SimulatedHosts(TimeProvider time, Func<ExpertSpec, ModelCa
         Push();
     }
 
-    public bool Runs(ModelSource source) => true;
+    public bool Runs(ModelSource source) => OnLookup();
 
     public Task<ExpertStatus> WantAsync(Replica replica, Wanted wanted, CancellationToken cancellationToken) => wanted switch
     {

@@ -16,7 +16,7 @@ internal static class Ask
 
     public static ServerClient Client(Uri url, string? key = null, TimeProvider? time = null) => new(url, () => key, () => Via, time ?? TimeProvider.System);
 
-    public static ServerRequest Greedy(string model = StandInServer.Model, string question = "Name the capital of Italy.", int maxTokens = 24) =>
+    public static ServerRequest Greedy(string model = StandInServer.Model, string question = "Name the capital of Italy.", int? maxTokens = 24) =>
         new(model, maxTokens) { Messages = [new("user", [question])], Options = Json("""{"temperature":0,"repeat_penalty":1}""") };
 
     public static JsonObject Json(string json) => JsonNode.Parse(json)!.AsObject();

@@ -1,8 +1,6 @@
 using System.Collections.Concurrent;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Labels;
-using Mesh.Contracts.Steps;
-using Mesh.Ensemble.Experts;
 using Mesh.Inference.Experts;
 using Mesh.Inference.Tokenizer;
 using Mesh.Pools.Experts;
@@ -18,7 +16,7 @@ namespace Router.Api.Tests;
 /// Stands in for the workers and joined machines of a router. Its directory, families, pools and residency are the real ones. A replica that no test has scripted
 /// loads for ever. <see cref="RouterHost.ApplyAsync"/> tells the router of what was scripted.
 /// </summary>
-internal sealed class ScriptedWorkers : IReplicaHost, IExpertActors, ITokenizerFiles
+internal sealed class ScriptedWorkers : IReplicaHost, IRunners, IRunner, ITokenizerFiles
 {
     private readonly ConcurrentDictionary<ExpertId, ScriptedReplica> _replicas = [];
     private readonly ConcurrentQueue<ExpertId> _order = [];
@@ -75,7 +73,7 @@ internal sealed class ScriptedWorkers : IReplicaHost, IExpertActors, ITokenizerF
     public ScriptedReplica this[string name] => _replicas[ExpertId.Parse(name)];
 
     /// <summary>Call it before <c>AddExperts</c>.</summary>
-    public void AddTo(IServiceCollection services) => services.AddSingleton<IExpertActors>(this).AddSingleton<IReplicaHost>(this).AddSingleton<ITokenizerFiles>(this);
+    public void AddTo(IServiceCollection services) => services.AddSingleton<IRunners>(this).AddSingleton<IReplicaHost>(this).AddSingleton<ITokenizerFiles>(this);
 
     public ScriptedReplica Add(ScriptedReplica replica)
     {
@@ -174,15 +172,16 @@ internal sealed class ScriptedWorkers : IReplicaHost, IExpertActors, ITokenizerF
     Task<IExpertConnection> IReplicaHost.ConnectAsync(Replica replica, CancellationToken cancellationToken) =>
         Task.FromResult<IExpertConnection>(new ScriptedConnection(_replicas[replica.Id.Name]));
 
-    Task<DownloadReport> IExpertActors.DownloadAsync(Replica replica, DownloadOrder order, CancellationToken cancellationToken) =>
+    Task<DownloadReport> IRunner.DownloadAsync(DownloadOrder order, Action<Download> progress, CancellationToken cancellationToken) =>
         Task.FromResult(new DownloadReport { IsDone = true });
 
     Task<string> IReplicaHost.FetchAsync(Replica replica, ModelPart part, CancellationToken cancellationToken) =>
         part == ModelPart.Digest ? DigestAsync(replica.Id, cancellationToken) : Task.FromResult("");
 
-    Task<ExpertStatus> IExpertActors.DescribeAsync(ReplicaId replica, CancellationToken cancellationToken) => TellAsync(replica);
+    Task<ExpertStatus> IRunner.WantAsync(ReplicaId replica, Wanted wanted, ExpertSpec? spec, CancellationToken cancellationToken) =>
+        TellAsync(replica);
 
-    Task<string> IExpertActors.IdentifyAsync(ReplicaId replica, CancellationToken cancellationToken) => Task.FromResult(_replicas[replica.Name].Digest);
+    Task<string> IRunner.IdentifyAsync(ReplicaId replica, CancellationToken cancellationToken) => Task.FromResult(_replicas[replica.Name].Digest);
 
     public async Task<string> DigestAsync(ReplicaId replica, CancellationToken cancellationToken)
     {
@@ -192,7 +191,7 @@ internal sealed class ScriptedWorkers : IReplicaHost, IExpertActors, ITokenizerF
         return scripted.Digest;
     }
 
-    async Task<byte[]> IExpertActors.EmbedAsync(ReplicaId replica, byte[] texts, CancellationToken cancellationToken)
+    async Task<byte[]> IRunner.EmbedAsync(ReplicaId replica, byte[] texts, CancellationToken cancellationToken)
     {
         await TellAsync(replica);
         return StateCodec.AsksStates(texts)
@@ -200,13 +199,11 @@ internal sealed class ScriptedWorkers : IReplicaHost, IExpertActors, ITokenizerF
             : EmbeddingCodec.Write(await VectorsAsync(_replicas[replica.Name], EmbeddingCodec.ReadTexts(texts), EmbeddingCodec.AsksRaw(texts), cancellationToken));
     }
 
-    Task<StreamAdmission> IExpertActors.AdmitAsync(ReplicaId replica, CancellationToken cancellationToken) => throw new NotSupportedException();
+    IRunner IRunners.Of(ReplicaId replica) => this;
 
-    Task<byte[]> IExpertActors.StepAsync(ReplicaId replica, byte[] batch, CancellationToken cancellationToken) => throw new NotSupportedException();
+    IRunner IRunners.Of(Replica row) => this;
 
-    Task IExpertActors.ReleaseAsync(ReplicaId replica, byte[] sessions, CancellationToken cancellationToken) => throw new NotSupportedException();
-
-    Task<byte[]> IExpertActors.TokenizerAsync(ReplicaId replica, int offset, CancellationToken cancellationToken) => throw new NotSupportedException();
+    Task<byte[]> IRunner.TokenizerAsync(ReplicaId replica, int offset, CancellationToken cancellationToken) => throw new NotSupportedException();
 
     string? ITokenizerFiles.Find(ModelCard card) => File.Exists(card.ModelPath) ? card.ModelPath : ModelPath;
 

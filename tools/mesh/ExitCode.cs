@@ -37,6 +37,8 @@ internal sealed class ToolException(int code, string message) : Exception(messag
     /// <summary>Why the mesh refused it, in its own word (<c>ActCode</c>); null: it did not say.</summary>
     public string? Reason { get; init; }
 
+    public static ToolException Refused(string message) => new(ExitCode.Refused, message);
+
     public static ToolException Usage(string message) => new(ExitCode.Usage, message);
 
     public static ToolException Unverified(string message) => new(ExitCode.Unverified, message);

@@ -1,6 +1,4 @@
 using Mesh.Platform.Status;
-using Mesh.Tool.Governance;
-using Mesh.Tool.Verbs;
 using Spectre.Console;
 
 namespace Mesh.Tool;

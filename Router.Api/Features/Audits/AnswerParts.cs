@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Labels;
+using Mesh.Contracts.Timing;
 using Mesh.Ensemble.Experts;
 using Mesh.Governance.Acts;
 using Mesh.Pools.Experts;
@@ -10,7 +11,7 @@ using Mesh.Pools.Retries;
 namespace Router.Api.Features.Audits;
 
 /// <summary>Who had a part in an answer, and what each says to compute with.</summary>
-internal sealed class AnswerParts(TimeProvider time, IExpertActors? actors = null)
+internal sealed class AnswerParts(TimeProvider time, IRunners? runners = null)
 {
     private const int MostNameCharacters = 128;
 
@@ -64,12 +65,13 @@ internal sealed class AnswerParts(TimeProvider time, IExpertActors? actors = nul
                 : new AnswerPart(replicas.Key, ShareOf(replicas.Sum(w => w.Value), sum), await ModelAsync(replicas.Select(w => w.Key), cancellationToken))));
     }
 
-    /// <summary>From its actor, since a stage may have been replaced after the table's last report. Null: it does not tell.</summary>
+    /// <summary>From its runner, since a stage may have been replaced after the table's last report. Null: it does not tell.</summary>
     private async Task<Chain?> ChainAsync(ExpertPeer replica, CancellationToken cancellationToken)
     {
         try
         {
-            return actors is null ? null : (await actors.DescribeAsync(replica.Replica, cancellationToken)).Chain;
+            return runners is null ? null
+                : (await runners.Of(replica.Replica).WantAsync(replica.Replica, Wanted.Unchanged, null, cancellationToken)).Chain;
         }
         catch (ExpertUnreachableException)
         {
@@ -84,25 +86,24 @@ internal sealed class AnswerParts(TimeProvider time, IExpertActors? actors = nul
     /// <summary>Of the first of these replicas that tells it. They have the same files, but may differ in their builds.</summary>
     private async Task<string?> ModelAsync(IEnumerable<ExpertPeer> replicas, CancellationToken cancellationToken)
     {
-        using var deadline = new CancellationTokenSource(Patience, time);
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
+        using var deadline = new Deadline(Patience, time, cancellationToken);
         string? model = null;
-        await foreach (var asked in Task.WhenEach(replicas.Select(replica => ModelAsync(replica, stop.Token))))
+        await foreach (var asked in Task.WhenEach(replicas.Select(replica => ModelAsync(replica, deadline.Token))))
             if ((model ??= await asked) is not null)
-                await stop.CancelAsync();
+                await deadline.CancelAsync();
         return model;
     }
 
     private async Task<string?> ModelAsync(ExpertPeer replica, CancellationToken cancellationToken)
     {
-        if (_models.TryGetValue(replica, out var known) || actors is null)
+        if (_models.TryGetValue(replica, out var known) || runners is null)
             return known;
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var gone = GiveUpAsync(replica, stop);
         try
         {
             var model = await PatientCall.AskAsync(
-                async () => await actors.IdentifyAsync(replica.Replica, stop.Token) is { Length: > 0 } identity ? identity : null, Patience, time, stop.Token);
+                () => runners.Of(replica.Replica).IdentifyAsync(replica.Replica, stop.Token), Patience, time, stop.Token);
             return ValueHash.IsHash(model) ? _models.GetOrAdd(replica, model) : null;
         }
         catch (Exception fault) when (fault is ExpertUnreachableException or OperationCanceledException)

@@ -1,12 +1,13 @@
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Timing;
 using Mesh.Pools.Experts;
 
 namespace Router.Api.Features.Audits;
 
 /// <summary>Says whether two replicas have the same model, and the same build of llama.cpp.</summary>
-internal sealed class ModelHashes(IExpertActors actors, TimeProvider time)
+internal sealed class ModelHashes(IRunners runners, TimeProvider time)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2), Pause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2), MachineTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>By their digests, which leave the build out. A machine or worker of an earlier release has none, so there the builds must be equal too.</summary>
     /// <exception cref="NoEqualModelException">One of them does not say what it has.</exception>
@@ -29,14 +30,16 @@ internal sealed class ModelHashes(IExpertActors actors, TimeProvider time)
         }
     }
 
-    /// <inheritdoc cref="ExpertActorContract.Identify"/>
-    public Task<string> IdentityAsync(Hosted replica, CancellationToken cancellationToken) => AskAsync(replica, actors.IdentifyAsync, cancellationToken);
+    /// <inheritdoc cref="IRunner.IdentifyAsync"/>
+    public Task<string> IdentityAsync(Hosted replica, CancellationToken cancellationToken) =>
+        AskAsync(replica, runners.Of(new ReplicaId(replica.Name)).IdentifyAsync, cancellationToken);
 
     private async Task<string?> DigestAsync(Hosted replica, CancellationToken cancellationToken)
     {
         try
         {
-            return replica.IsJoined ? replica.Card?.Digest : await AskAsync(replica, actors.DigestAsync, cancellationToken);
+            return replica.IsJoined ? replica.Card?.Digest
+                : await AskAsync(replica, runners.Of(new ReplicaId(replica.Name)).DigestAsync, cancellationToken);
         }
         catch (ExpertUnreachableException)
         {
@@ -44,15 +47,19 @@ internal sealed class ModelHashes(IExpertActors actors, TimeProvider time)
         }
     }
 
-    /// <summary>A machine is asked once. It may be gone for good or keep silent, and all other audits wait behind this one.</summary>
+    /// <summary>A machine gets little time. It may be gone for good or keep silent, and all other audits wait behind this one.</summary>
     private async Task<string> AskAsync(Hosted replica, Func<ReplicaId, CancellationToken, Task<string>> ask, CancellationToken cancellationToken)
     {
-        for (var since = time.GetTimestamp(); time.GetElapsedTime(since) < Patience; await Task.Delay(Pause, time, cancellationToken))
-            if (await ask(new(replica.Name), cancellationToken) is { Length: > 0 } hash)
-                return hash;
-            else if (replica.IsJoined)
-                throw new NoEqualModelException("no-identity",
-                    $"The machine of '{replica.Name}' has not reported its model files and build. It is disconnected or still reading the files.");
-        throw new NoEqualModelException("no-identity", $"Failed to identify the model files and build of '{replica.Name}' within {Patience.TotalSeconds} s.");
+        using var deadline = new Deadline(replica.IsJoined ? MachineTimeout : Patience, time, cancellationToken);
+        try
+        {
+            return await ask(new(replica.Name), deadline.Token);
+        }
+        catch (Exception) when (deadline.HasPassed)
+        {
+            throw new NoEqualModelException("no-identity", replica.IsJoined
+                ? $"The machine of '{replica.Name}' has not reported its model files and build. It is disconnected or still reading the files."
+                : $"Failed to identify the model files and build of '{replica.Name}' within {Patience.TotalSeconds} s.");
+        }
     }
 }

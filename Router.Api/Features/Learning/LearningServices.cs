@@ -1,12 +1,14 @@
 using Mesh.Governance.Http.Pooling;
 using Mesh.Pools;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Options;
 using Router.Api.Features.Learning.Answers;
 using Router.Api.Features.Learning.Reports;
 using Router.Api.Features.Learning.Settings;
 using Router.Api.Features.Learning.Sharing;
 using Router.Api.Features.Learning.Storage;
 using Router.Api.Features.Learning.Teaching;
+using Router.Api.State;
 
 namespace Router.Api.Features.Learning;
 
@@ -16,7 +18,8 @@ internal static class LearningServices
     public static void AddLearning(this IServiceCollection services)
     {
         services.AddOptions<LearningOptions>().BindConfiguration(LearningOptions.Section).ValidateDataAnnotations().ValidateOnStart();
-        services.TryAddSingleton<ILearningStore, DaprLearningStore>();
+        services.TryAddKeyedSingleton<IStateStore>(IStateStore.Learning, (provider, _) =>
+            DaprState.ForFeedback(provider, $"learning-{provider.GetRequiredService<IOptions<LearningOptions>>().Value.Member}."));
         services.AddSingleton<FeedbackStore>().AddSingleton<IRatingFile>(provider => provider.GetRequiredService<FeedbackStore>());
         services.AddSingleton<LessonBook>().AddSingleton<DecisionLog>().AddSingleton<Regressions>().AddSingleton<IRatings, RatedVotes>();
         services.AddSingleton<Learners>().AddSingleton<Guide>().AddSingleton<Teacher>().AddSingleton<LearningReports>();

@@ -4,6 +4,7 @@ using Router.Api.Features.Memory.Recall;
 using Router.Api.Features.Memory.Routes;
 using Router.Api.Features.Memory.Search;
 using Router.Api.Features.Memory.Storage;
+using Router.Api.State;
 
 namespace Router.Api.Features.Memory;
 
@@ -11,7 +12,8 @@ internal static class MemoryServices
 {
     public static void AddMemories(this IServiceCollection services)
     {
-        services.AddMemorySearch().TryAddSingleton<IMemoryStore, DaprMemoryStore>();
+        services.AddMemorySearch()
+            .TryAddKeyedSingleton<IStateStore>(IStateStore.Memories, (provider, _) => DaprState.ForFeedback(provider, isPrivate: true));
         services.AddSingleton(new MemoryLimits()).AddSingleton<MemoryTable>().AddSingleton<MemoryPages>().AddSingleton<MemoryWriter>();
         services.AddSingleton<MemoryFollower>().AddHostedService(provider => provider.GetRequiredService<MemoryFollower>());
         services.AddSingleton<RecentAnswers>().AddSingleton<MemoryFinder>().AddSingleton<KeptMemories>().AddSingleton<IAnswerServer, RecallingServer>();

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Globalization;
 using Mesh.Contracts.Records;
 using Mesh.Contracts.Requests;
 using Router.Api.Features.Requests.Storage;
@@ -7,7 +6,7 @@ using Router.Api.Features.Requests.Storage;
 namespace Router.Api.Features.Requests;
 
 /// <summary>
-/// The records of this router. Its folder is opened at the first use. A request never waits for the disk; a reader waits until all
+/// The records of this router. Its database is opened at the first use. A request never waits for the disk; a reader waits until all
 /// that was added before is there. Safe for concurrent use.
 /// </summary>
 internal sealed class RequestLog(string path, TimeProvider time, ILogger<RequestLog> log) : IDisposable
@@ -19,7 +18,8 @@ internal sealed class RequestLog(string path, TimeProvider time, ILogger<Request
 
     private readonly ConcurrentQueue<StoredRequest> _waiting = new();
     private readonly SemaphoreSlim _turn = new(1, 1);
-    private RecordFolder? _folder;
+    private readonly RequestDatabase _database = new(path, time, log);
+    private long _addedByUsers;
     private bool _isDue, _isDisposed;
 
     public void Add(StoredRequest request)
@@ -31,58 +31,46 @@ internal sealed class RequestLog(string path, TimeProvider time, ILogger<Request
     }
 
     /// <summary>Everybody's that arrived in this time, both ends included, with background work. The oldest first.</summary>
-    public async ValueTask<IReadOnlyList<RequestRecord>> ReadAsync(
-        DateTimeOffset since, DateTimeOffset until, CancellationToken cancellationToken) =>
-        [.. (await ScanAsync(since, 0, withBackground: true, cancellationToken)).Where(r => r.At <= until).OrderBy(r => (r.At, r.Number))];
+    public Task<List<RequestRecord>> ReadAsync(DateTimeOffset since, DateTimeOffset until, CancellationToken cancellationToken) =>
+        UseAsync(table => table.Read(new(since, until), RequestOrder.Oldest, int.MaxValue, 0, cancellationToken), cancellationToken);
 
-    /// <summary>The newest that <see cref="IsNamed"/> so.</summary>
-    public async ValueTask<RequestRecord?> FindAsync(string id, CancellationToken cancellationToken) =>
-        (await ScanAsync(default, 0, withBackground: true, cancellationToken)).Where(r => IsNamed(r, id)).MaxBy(r => r.Number);
+    /// <summary>The newest with this <see cref="RequestFilter.Id"/>.</summary>
+    public Task<RequestRecord?> FindAsync(string id, CancellationToken cancellationToken) => UseAsync(
+        table => id is "" ? null : table.Read(new(Id: id), RequestOrder.Newest, 1, 0, cancellationToken).FirstOrDefault(), cancellationToken);
 
-    /// <param name="id">The answer's id, the <c>x-request-id</c>, or the number in digits.</param>
-    public static bool IsNamed(RequestRecord record, string id) => record.Id == id || record.RequestId == id
-        || (long.TryParse(id, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number == record.Number);
-
-    /// <summary>Reads the files one by one, as the caller goes through the result.</summary>
-    /// <param name="after">Only records with a higher number.</param>
-    public async Task<IEnumerable<RequestRecord>> ScanAsync(
-        DateTimeOffset since, long after, bool withBackground, CancellationToken cancellationToken) =>
-        (await UseAsync(folder => folder.Read(since, after, withBackground, withCounts: false), cancellationToken)).Select(one =>
-        {
-            cancellationToken.ThrowIfCancellationRequested();
-            return one.Record;
-        }).Where(record => record.At >= since);
+    /// <summary>One page, and the days of the filter's owner and key.</summary>
+    public Task<RequestList> ListAsync(RequestFilter filter, RequestOrder order, long limit, int offset, CancellationToken cancellationToken) =>
+        UseAsync(table => new RequestList(
+            table.Read(filter, order, limit, offset, cancellationToken), table.Count(filter), table.ReadDays(filter.Owner, filter.Key)),
+            cancellationToken);
 
     /// <summary>Of users' answers since the router's start that ended at <paramref name="since"/> or later.</summary>
     /// <returns>With a later time where the older ones have had to make room.</returns>
-    public Task<(DateTimeOffset From, IEnumerable<TokenCounts> Counts)> ReadCountsAsync(
+    public Task<(DateTimeOffset From, List<TokenCounts> Counts)> ReadCountsAsync(
         DateTimeOffset since, CancellationToken cancellationToken) =>
-        UseAsync(folder =>
+        UseAsync(table =>
         {
-            var oldest = folder.HasDropped ? Read(default).FirstOrDefault()?.Record.At : null;
-            var from = oldest > since ? oldest.Value : since;
-            return (from, Read(from).Select(one => one.Counts).OfType<TokenCounts>().Where(counts => counts.Ended >= from));
-
-            IEnumerable<StoredRequest> Read(DateTimeOffset at) =>
-                folder.Read(at, folder.LastBeforeStart, withBackground: false, withCounts: true);
+            var own = new RequestFilter(After: _database.LastBeforeStart, WithBackground: false);
+            var from = table.Count(own) < _addedByUsers && table.Read(own, RequestOrder.Oldest, 1, 0, cancellationToken) is [var oldest]
+                && oldest.At > since ? oldest.At : since;
+            return (from, table.ReadCounts(own, from, cancellationToken));
         }, cancellationToken);
-
-    /// <inheritdoc cref="DayTotals.Read"/>
-    public Task<OwnedDay[]> ReadDaysAsync(CancellationToken cancellationToken) => UseAsync(folder => folder.Days.Read(), cancellationToken);
 
     /// <summary>It keeps the turn, so nothing is written afterwards.</summary>
     public void Dispose()
     {
         if (Interlocked.Exchange(ref _isDisposed, true) || !_turn.Wait(StopTimeout))
             return;
-        (_waiting.IsEmpty ? _folder : CatchUp())?.Dispose();
+        if (!_waiting.IsEmpty)
+            CatchUp(table => table);
+        _database.Dispose();
     }
 
     private async Task WriteAsync()
     {
         try
         {
-            await UseAsync(folder => folder, CancellationToken.None);
+            await UseAsync(table => table, CancellationToken.None);
         }
         catch (ApiException)
         {
@@ -91,13 +79,13 @@ internal sealed class RequestLog(string path, TimeProvider time, ILogger<Request
         }
     }
 
-    private async Task<T> UseAsync<T>(Func<RecordFolder, T> use, CancellationToken cancellationToken)
+    private async Task<T> UseAsync<T>(Func<RequestTable, T> use, CancellationToken cancellationToken)
     {
         if (!await _turn.WaitAsync(ReadTimeout, cancellationToken))
             throw new ApiException(ErrorKind.Unavailable, "The disk with the request records does not answer.", code: "records_unavailable");
         try
         {
-            return use(CatchUp());
+            return CatchUp(use);
         }
         finally
         {
@@ -105,18 +93,21 @@ internal sealed class RequestLog(string path, TimeProvider time, ILogger<Request
         }
     }
 
-    private RecordFolder CatchUp()
+    /// <summary>All that waits is one transaction.</summary>
+    private T CatchUp<T>(Func<RequestTable, T> use)
     {
         Interlocked.Exchange(ref _isDue, false);
-        _folder ??= new(path, time, log);
-        var left = _waiting.Count;
-        do
+        var batch = new List<StoredRequest>();
+        while (batch.Count < MaxWaiting && _waiting.TryDequeue(out var next))
+            batch.Add(next);
+        _addedByUsers += batch.Count(one => !one.Record.Background);
+        return _database.Use(table =>
         {
-            if (_waiting.TryDequeue(out var next))
-                _folder.Add(next);
-            _folder.Write();
-        }
-        while (--left > 0);
-        return _folder;
+            if (batch.Count > 0)
+                table.Add(batch);
+            batch.Clear();   // a failure from here on must not add it again
+            table.Trim();
+            return use(table);
+        });
     }
 }

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Mesh.Contracts.Requests;
+using Mesh.Governance.Http.Doors;
 using Router.Api.Http.Json;
 
 namespace Router.Api.Http.Errors;
@@ -40,6 +41,7 @@ internal static class ErrorBody
         response.ContentLength = null;
         response.StatusCode = error.Status;
         response.ContentType = JsonResponse.ContentType;
+        response.Headers[DoorErrors.Header] = error.Code ?? error.Type;
         if (error.RetryAfter is { } wait)
             response.Headers.RetryAfter = $"{Math.Max(1, (int)Math.Ceiling(wait.TotalSeconds))}";
         if (error.Status == StatusCodes.Status401Unauthorized)

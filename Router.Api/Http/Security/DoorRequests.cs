@@ -1,3 +1,4 @@
+using Mesh.Contracts.Timing;
 using Mesh.Governance.Http;
 using Mesh.Governance.Http.Doors;
 
@@ -40,14 +41,10 @@ internal sealed class DoorRequests(RequestDelegate next, IMeshNode node, TimePro
     public Task InvokeAsync(HttpContext context) => context.Items.ContainsKey(Mark) ? AdmitAsync(context) : next(context);
 
     /// <summary>For a local router, which needs no proof from its own machine's door.</summary>
-    /// <returns>False: the request did not come through the door.</returns>
-    public static bool AdmitOwn(HttpContext context, string machine)
+    public static void AdmitOwn(HttpContext context, string machine)
     {
-        if (!context.Items.ContainsKey(Mark))
-            return false;
         CheckPath(context);
         context.Items[typeof(DoorRequests)] = machine;
-        return true;
     }
 
     private static void CheckPath(HttpContext context)
@@ -74,10 +71,9 @@ internal sealed class DoorRequests(RequestDelegate next, IMeshNode node, TimePro
 
     private async Task WaitForAsync(string machine, CancellationToken cancellationToken)
     {
-        using var timeout = new CancellationTokenSource(JoinTimeout, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
+        using var timeout = new Deadline(JoinTimeout, time, cancellationToken);
         for (var revision = node.Revision; node.Configuration!.FindMachine(machine) is null;)
-            revision = await node.WaitForChangeAsync(revision, either.Token);
+            revision = await node.WaitForChangeAsync(revision, timeout.Token);
     }
 
     private static HttpException Forbidden(string code, string message) => new(StatusCodes.Status403Forbidden, message, code);

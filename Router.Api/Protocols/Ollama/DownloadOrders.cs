@@ -8,50 +8,43 @@ namespace Router.Api.Protocols.Ollama;
 
 /// <summary>Has a replica's worker update or delete its files. The router may be on another machine than they are.</summary>
 internal sealed class DownloadOrders(
-    ExpertDirectory experts, IExpertActors actors, IPoolRules rules, IHostApplicationLifetime lifetime, TimeProvider time)
+    ExpertDirectory experts, IRunners runners, IPoolRules rules, IHostApplicationLifetime lifetime, TimeProvider time)
 {
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan ReportInterval = TimeSpan.FromMilliseconds(100);
 
     /// <summary>The replicas whose models the workers download.</summary>
     public IEnumerable<Replica> Replicas => experts.Now.All.Where(row => row is { IsReference: false, Source.Kind: SourceKind.Hub });
 
     /// <summary>Waits for the end of the order, whose deadlines are the worker's. A worker that does not answer is a failure.</summary>
-    /// <param name="poll">Is called after each answer of the worker, with the progress if there is any.</param>
+    /// <param name="tell">Is called ten times a second and at the end, with the progress if there is any.</param>
     public async Task<DownloadReport> RunAsync(
-        Replica replica, DownloadAction action, CancellationToken cancellationToken, Func<Download?, Task>? poll = null)
+        Replica replica, DownloadAction action, CancellationToken cancellationToken, Func<Download?, Task>? tell = null)
     {
         var used = experts.Now.Wanted.Specs.Where(spec => spec.Source.Kind != SourceKind.Server && spec.Source.Machine is null)
             .SelectMany(spec => new[] { spec.ModelPath, spec.DraftModelPath }).OfType<string>().Distinct();
-        var (order, report) = (new DownloadOrder(Guid.NewGuid(), action, replica.Spec, [.. used]), new DownloadReport());
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        Download? progress = null;
+        var running = runners.Of(replica).DownloadAsync(new(Guid.NewGuid(), action, replica.Spec, [.. used]), now => progress = now, stop.Token);
         try
         {
-            while (true)
+            while (await Task.WhenAny(running, Task.Delay(ReportInterval, time, CancellationToken.None)) != running)
             {
-                report = await AskAsync(replica, order, cancellationToken);
-                await (poll?.Invoke(report.Progress) ?? Task.CompletedTask);
-                if (report.IsDone)
-                    return report;
+                await (tell?.Invoke(progress) ?? Task.CompletedTask);
                 if (!rules.MaySpeak || lifetime.ApplicationStopping.IsCancellationRequested)
                     throw rules.MaySpeak ? ApiErrors.Stopping() : ApiErrors.Halted();
-                await Task.Delay(PollInterval, time, cancellationToken);
             }
-        }
-        finally
-        {
-            if (!report.IsDone)
-                await AskAsync(replica, order with { Action = DownloadAction.Cancel }, CancellationToken.None); // every call has a timeout
-        }
-    }
-
-    private async Task<DownloadReport> AskAsync(Replica replica, DownloadOrder order, CancellationToken cancellationToken)
-    {
-        try
-        {
-            return await actors.DownloadAsync(replica, order, cancellationToken);
+            var report = await running;
+            await (tell?.Invoke(report.Progress) ?? Task.CompletedTask);
+            return report;
         }
         catch (ExpertUnreachableException fault)
         {
             return new() { IsDone = true, Failure = fault.Message };
+        }
+        finally
+        {
+            await stop.CancelAsync();
+            await ((Task)running).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 }

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Mesh.Contracts.Requests;
+using Mesh.Governance.Http.Doors;
 using Mesh.Serving.Answers;
 using Mesh.Serving.Requests;
 using Router.Api.Http.Sending;
@@ -25,17 +26,15 @@ internal sealed class JournalReplay : IStreamJournal
     public BegunAnswer Begun { get; }
 
     /// <returns>Null: there is no journal, or the client has only had keep-alives.</returns>
-    /// <exception cref="ApiException">The ticket is unknown, or the answer cannot go on.</exception>
+    /// <exception cref="ApiException">The answer cannot go on.</exception>
     public static JournalReplay? For(HttpContext context)
     {
-        const string header = DoorJournal.ResumeHeader;
-        if (context.Request.Headers[header] is not [{ } ticket])
+        if (context.Features.Get<OwnDoorRequest>() is not { Marks: { } lent } door)
             return null;
-        var lent = DoorJournal.Find(ticket) ?? throw ApiErrors.Invalid(header, $"Invalid '{header}': only a machine's own door can send it.");
         if (lent.Any(mark => DoorJournal.BoundMark.SequenceEqual(mark)))
             throw BegunAnswer.Refuse("The answer depends on the mesh, for example on a consensus, a memory, a receipt or another server.");
         JournalMark[] marks = [.. lent.Select(mark => JsonSerializer.Deserialize(mark, JournalJson.Default.JournalMark)!)];
-        context.Response.Headers[header] = ticket;
+        door.IsResumed = true;
         return Array.Find(marks, mark => mark.Origin is not null) is { } first ? new(first, marks) : null;
     }
 

@@ -1,9 +1,12 @@
 using System.Runtime.ExceptionServices;
 using Mesh.Contracts.Requests;
 using Mesh.Ensemble.TokenLoop;
+using Mesh.Governance.Http.Doors;
 using Mesh.Serving;
 using Mesh.Serving.Answers;
 using Mesh.Serving.Requests;
+using Router.Api.Http;
+using Router.Api.Http.Security;
 using Router.Api.Http.Sending;
 
 namespace Router.Api.Protocols.Writing;
@@ -155,7 +158,17 @@ internal sealed partial class StreamedReply(
         if (error is null)
             LogDefect(fault, _isOpen is null ? Context.TraceIdentifier : Completion.Id);
         if (!wire.Answer.IsCut)
-            Format.Fail(wire.Events, error ?? ApiErrors.Internal());
+            WriteError(wire.Events, error ?? ApiErrors.Internal());
+    }
+
+    private void WriteError(EventStream events, ApiException error)
+    {
+        if (DoorRequests.MachineOf(Context) is not null && Context.Request.Headers.ContainsKey(DoorErrors.StreamHeader))
+        {
+            events.BeginAside(DoorErrors.CodePrefix).WriteStringValue(error.Code ?? error.Type);
+            events.End();
+        }
+        Format.Fail(events, error);
     }
 
     /// <summary>What the reader had not taken yet is gone: the next thing it reads is that the mesh was halted.</summary>
@@ -164,7 +177,7 @@ internal sealed partial class StreamedReply(
         if (!Context.Response.HasStarted)
             throw ApiErrors.Halted();
         wire.Events.GoOn(wire.Answer.LastWord);
-        Format.Fail(wire.Events, ApiErrors.Halted());
+        WriteError(wire.Events, ApiErrors.Halted());
         await wire.Answer.EndAsync();
     }
 

@@ -2,6 +2,8 @@ using System.Collections.Concurrent;
 using Dapr.Actors;
 using Dapr.Actors.Client;
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Timing;
+using Mesh.Platform.Network;
 using Microsoft.Extensions.Options;
 using Router.Api.Settings;
 using ServiceDefaults;
@@ -23,7 +25,7 @@ internal interface IActorCalls
 internal sealed class DaprActorCalls(IOptions<RegistryOptions> options, TimeProvider time, IConfiguration configuration) : IActorCalls, IDisposable
 {
     // Own handler: retries and time-outs of ordinary clients would repeat turns of an actor.
-    private readonly SocketsHttpHandler _handler = new() { EnableMultipleHttp2Connections = true, ConnectTimeout = TimeSpan.FromSeconds(2) };
+    private readonly SocketsHttpHandler _handler = HttpHandlers.Proxied(TimeSpan.FromSeconds(2));
     private readonly ConcurrentDictionary<ReplicaId, ActorProxy> _proxies = [];
     private ActorProxyFactory? _factory;
 
@@ -41,15 +43,14 @@ internal sealed class DaprActorCalls(IOptions<RegistryOptions> options, TimeProv
     private async Task<T> CallAsync<T>(string type, ReplicaId id, Func<ActorProxy, CancellationToken, Task<T>> call, CancellationToken cancellationToken)
     {
         var limit = options.Value.CallTimeout;
-        using var deadline = new CancellationTokenSource(limit, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
+        using var deadline = new Deadline(limit, time, cancellationToken);
         try
         {
-            return await call(ProxyOf(type, id), either.Token) ?? throw new ExpertUnreachableException(id.Name, "Its actor returned an empty response.");
+            return await call(ProxyOf(type, id), deadline.Token) ?? throw new ExpertUnreachableException(id.Name, "Its actor returned an empty response.");
         }
         catch (Exception fault) when (!cancellationToken.IsCancellationRequested && fault is not ExpertUnreachableException)
         {
-            var reason = deadline.IsCancellationRequested ? $"Its actor did not answer within {limit.TotalSeconds:0.#} s." : fault.Message;
+            var reason = deadline.HasPassed ? $"Its actor did not answer within {limit.TotalSeconds:0.#} s." : fault.Message;
             throw new ExpertUnreachableException(id.Name, reason, fault);
         }
     }

@@ -1,5 +1,5 @@
 using System.Text.Json;
-using System.Text.RegularExpressions;
+using Mesh.Serving.Grading;
 
 namespace Mesh.Bench.Memories;
 
@@ -16,6 +16,5 @@ internal sealed class Correction(JsonElement line)
 
     public static Correction[] Load(string path) => [.. File.ReadLines(path).Select(line => new Correction(JsonElement.Parse(line)))];
 
-    public bool IsIn(string answer) => this["accept"].Any(value => Regex.IsMatch(answer,
-        $"(?<![a-z0-9]|(?:[0-9][.,:/]|(?<![a-z0-9])-)(?=[0-9])){Regex.Escape(value)}(?![a-z0-9]|(?<=[0-9])[.,:/][0-9])", RegexOptions.IgnoreCase));
+    public bool IsIn(string answer) => this["accept"].Any(new Mentions(answer).Affirms);
 }

@@ -25,7 +25,7 @@ public enum DownloadAction
     Cancel,
 }
 
-/// <summary>The caller repeats it until it is done. A worker cancels an order that is no longer repeated.</summary>
+/// <summary>See <see cref="IRunner.DownloadAsync"/>.</summary>
 /// <param name="Spec">Its model is a name of the hub.</param>
 /// <param name="Used">The names and paths of all models that experts use. Their files are not deleted.</param>
 public sealed record DownloadOrder(Guid Id, DownloadAction Action, ExpertSpec Spec, IReadOnlyList<string> Used);

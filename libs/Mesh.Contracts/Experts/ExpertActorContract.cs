@@ -59,6 +59,7 @@ public static class ExpertActorContract
     public const string Digest = "DigestAsync";
 
     /// <summary><c>DownloadOrder -> DownloadReport</c>: starts the order, or says how far it is. It needs no configured expert.</summary>
+    /// <remarks>The caller repeats it until it is done. A worker cancels an order that is no longer repeated.</remarks>
     public const string Download = "DownloadAsync";
 
     /// <summary><c>string reason -> ()</c>: as <see cref="Retire"/>, and the machine that brought the expert is told why the mesh does not take it.</summary>

@@ -32,4 +32,7 @@ public sealed class ExpertUnreachableException(ExpertId expert, string reason, E
 
     /// <summary>The message without the expert's name.</summary>
     public string Reason { get; } = reason;
+
+    /// <summary>The runner had taken the call and was working on it, so it has not been away for long.</summary>
+    public bool WasWorking { get; init; }
 }

@@ -9,6 +9,7 @@ public static class ApiErrors
 
     public const string UnsupportedValue = "unsupported_value";
     public const string MeshHalted = "mesh_halted";
+    public const string ShuttingDown = "shutting_down";
     public const string NoneReady = "no_experts";
     public const string QuarantinedValue = "quarantined_value";
 
@@ -54,7 +55,7 @@ public static class ApiErrors
         new(ErrorKind.Unavailable, $"Nothing was changed. {reason}", code: "state_unavailable") { RetryAfter = TimeSpan.FromSeconds(5) };
 
     public static ApiException Stopping() =>
-        new(ErrorKind.Unavailable, "The router is shutting down. Please try again in a moment.", code: "shutting_down") { RetryAfter = TimeSpan.FromSeconds(5) };
+        new(ErrorKind.Unavailable, "The router is shutting down. Please try again in a moment.", code: ShuttingDown) { RetryAfter = TimeSpan.FromSeconds(5) };
 
     public static ApiException Halted() =>
         new(ErrorKind.Unavailable, "The mesh is halted: a member halted it, or this router has lost its lease. "

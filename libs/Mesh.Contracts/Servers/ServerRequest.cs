@@ -6,11 +6,16 @@ namespace Mesh.Contracts.Servers;
 
 /// <summary>One answer that a server is asked for. A server obeys all of it, or refuses. Joined machines get it as JSON.</summary>
 /// <param name="Model">A <see cref="ServerModel.Name"/>.</param>
-/// <param name="MaxTokens">1 or more. It may exceed the room in the context.</param>
-public sealed record ServerRequest(string Model, int MaxTokens)
+/// <param name="MaxTokens">1 or more. It may exceed the room in the context. Null: no limit, so a server may apply its own.</param>
+public sealed record ServerRequest(string Model, int? MaxTokens)
 {
-    /// <summary>A router asks for so many tokens if the client gave no limit. From this number on, a server may apply its own.</summary>
-    public const int DefaultMaxTokens = 131_072;
+    /// <summary>The router's setting <c>MaxTokens</c>. It ends an answer that has no limit.</summary>
+    [JsonIgnore]
+    public int Ceiling { get; init; } = 131_072;
+
+    /// <summary>The most tokens that are read, and the number for a server that needs one.</summary>
+    [JsonIgnore]
+    public int TokenBound => MaxTokens ?? Ceiling;
 
     /// <summary>Empty if there is a <see cref="Prompt"/>.</summary>
     public IReadOnlyList<ServerMessage> Messages { get; init; } = [];

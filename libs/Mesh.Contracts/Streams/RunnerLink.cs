@@ -3,20 +3,18 @@ using System.Net;
 using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Text;
+using System.Text.Json;
 
 namespace Mesh.Contracts.Streams;
 
 /// <summary>
-/// A loopback connection from the router of <c>mesh serve</c> to its child. It begins with the SHA-256 of a token. Then calls and answers
-/// take turns, until <see cref="OpenSteps"/> turns it into a direct stream. Both ends are the same program. For one caller at a time.
+/// A loopback connection from the router of <c>mesh serve</c> to its child. It begins with the SHA-256 of a token. Then it carries one
+/// <see cref="RunnerCall"/> at a time, until <see cref="RunnerCall.OpenSteps"/> makes it a direct stream. Closing it cancels the call.
 /// </summary>
-/// <remarks>A message is two lengths (int32, little-endian), a line of UTF-8 and a body. The line of an answer is empty, or says what failed.</remarks>
+/// <remarks>A message is its length (int32, little-endian) and JSON. Both ends are the same program.</remarks>
 public sealed class RunnerLink(Socket socket) : IDisposable
 {
     public const string Scheme = "runner";
-
-    /// <summary>The call <c>OpenSteps REPLICA IDLE_BEATS SIGNS</c>. Any other call is <c>METHOD ID ACTOR_TYPE</c>, with a body of JSON.</summary>
-    public const string OpenSteps = "OpenSteps";
 
     private const int MaxBytes = 64 << 20;
 
@@ -53,28 +51,18 @@ public sealed class RunnerLink(Socket socket) : IDisposable
         return false;
     }
 
-    /// <exception cref="IOException">The call has failed, or the link is broken.</exception>
-    public async Task<byte[]> CallAsync(string line, byte[] body, CancellationToken cancellationToken)
+    public ValueTask WriteAsync<T>(T message, CancellationToken cancellationToken)
     {
-        await WriteAsync(line, body, cancellationToken);
-        var (fault, answer) = await ReadAsync(cancellationToken);
-        return fault.Length == 0 ? answer : throw new IOException(fault);
+        byte[] bytes = [.. new byte[sizeof(int)], .. JsonSerializer.SerializeToUtf8Bytes(message, RunnerJson.Default.Options)];
+        BinaryPrimitives.WriteInt32LittleEndian(bytes, bytes.Length - sizeof(int));
+        return Stream.WriteAsync(bytes, cancellationToken);
     }
 
-    public ValueTask WriteAsync(string line, byte[] body, CancellationToken cancellationToken)
+    /// <exception cref="IOException">The link has ended, or the message has more than 64 MiB.</exception>
+    public async Task<T> ReadAsync<T>(CancellationToken cancellationToken)
     {
-        byte[] message = [.. new byte[8], .. Encoding.UTF8.GetBytes(line), .. body];
-        BinaryPrimitives.WriteInt32LittleEndian(message, message.Length - 8 - body.Length);
-        BinaryPrimitives.WriteInt32LittleEndian(message.AsSpan(4), body.Length);
-        return Stream.WriteAsync(message, cancellationToken);
-    }
-
-    /// <exception cref="IOException">The link has ended, or a part has more than 64 MiB.</exception>
-    public async Task<(string Line, byte[] Body)> ReadAsync(CancellationToken cancellationToken)
-    {
-        var lengths = await ReadAsync(8, cancellationToken);
-        var line = await ReadAsync(BinaryPrimitives.ReadInt32LittleEndian(lengths), cancellationToken);
-        return (Encoding.UTF8.GetString(line), await ReadAsync(BinaryPrimitives.ReadInt32LittleEndian(lengths.AsSpan(4)), cancellationToken));
+        var length = BinaryPrimitives.ReadInt32LittleEndian(await ReadAsync(sizeof(int), cancellationToken));
+        return JsonSerializer.Deserialize<T>(await ReadAsync(length, cancellationToken), RunnerJson.Default.Options)!;
     }
 
     public void Dispose() => Stream.Dispose();

@@ -12,6 +12,9 @@ public static class DoorProof
     /// <summary>Doors have paths of their own, so that a router that does not know them answers 404 instead of taking the machine for an admin.</summary>
     public const string Prefix = "/door";
 
+    /// <summary>A door asks this for a sign of life.</summary>
+    public const string ProbePath = Prefix + "/alive";
+
     public const string Header = "x-mesh-door";
     private const string Kind = "mesh-door/v1";
     private const int MaxLength = 2048, MaxSkewSeconds = 300;

@@ -1,12 +1,21 @@
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Requests;
+using Mesh.Contracts.Streams;
+using Microsoft.AspNetCore.Builder;
 
 namespace Mesh.Governance.Http.Doors;
 
+/// <summary>Runs an <see cref="ILocalRouter"/>, which is a service of its web host, until it is stopped or fails.</summary>
+/// <param name="settings">As <c>--Name=value</c>. They go over the environment.</param>
+/// <param name="addDoor">Called after the router has added its own services.</param>
+/// <returns>Why it has failed, if it has.</returns>
+public delegate Task<string> RunLocalRouter(
+    IOwnMachine machine, string[] settings, Action<WebApplicationBuilder> addDoor, Action<ILocalRouter> onStarted, CancellationToken stop);
+
 /// <summary>The router in an own machine's process. It answers from that machine's runner. Safe for concurrent use.</summary>
-public interface ILocalRouter : IAsyncDisposable
+public interface ILocalRouter
 {
-    /// <summary>On loopback. Each request needs <see cref="IOwnMachine.Token"/> as its API key.</summary>
+    /// <summary>The owner's port, on loopback. Each request needs <see cref="IOwnMachine.Token"/> as its API key.</summary>
     Uri Address { get; }
 
     /// <summary>The experts that a model's name means; null is the default ensemble. Empty: it has no such model that can answer.</summary>
@@ -27,10 +36,10 @@ public interface IOwnMachine
     /// <summary>Where the router may keep files.</summary>
     string Folder { get; }
 
-    /// <summary>A secret for this start. The runner's link asks for it too.</summary>
+    /// <summary>A secret for this start.</summary>
     string Token { get; }
 
-    int RunnerPort { get; }
+    ILocalRunner Runner { get; }
 
     /// <summary>See <see cref="AlonePolicy"/>.</summary>
     bool MayAnswerAlone { get; }

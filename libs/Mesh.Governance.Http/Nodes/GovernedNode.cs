@@ -200,7 +200,7 @@ internal sealed partial class GovernedNode : IMeshNode, IDisposable
     public NodeStatus Status(ICanaryReport? canary = null, IAppliedVersion? applied = null) => new(
         Name, _files.Key.Verifier.As(KeyKind.Cosignature).Text, _kind, _configuration?.Mesh, Lease, IsGoverned ? (long)_lease.Remaining.TotalMilliseconds : 0,
         _configuration?.Version ?? 0, IsHalted, Halts, Lamport.Now, IsGoverned ? _witness?.SizeOf(_genesis!.LogKey.Name) : 0, canary?.Report(), applied?.Applied,
-        EntriesRead, MaySleep && _sleep.IsIdle);
+        EntriesRead, MaySleep && _sleep.IsIdle, DataFormat.Current);
 
     public void Dispose() => _leaseTimer.Dispose();
 

@@ -24,6 +24,7 @@ public static class ConfigurationCheck
     public const int MostMachines = 8192;
 
     internal const string SharedKey = "Two members, nodes or machines have the same key.";
+    private const int MaxExtensions = 64;
     private const double MostSeconds = 90 * 86_400.0;
 
     /// <summary>Everything that is wrong with it, as sentences; empty when all is well.</summary>
@@ -44,7 +45,11 @@ public static class ConfigurationCheck
             $"witness_liars is {configuration.Policy.WitnessLiars}; it must be from 0 to the number of nodes ({configuration.Nodes.Count}) minus 2.");
         if (configuration.Security is { } security)
             CheckSecurity(faults, security);
-        configuration.Labels?.Check(faults);
+        if (configuration.Labels is { } labels)
+            LegacyForm.Check(faults, labels, isTyped: configuration.Voted is not null);
+        configuration.Voted?.Check(faults);
+        faults.Unless(configuration.Extensions is not { } extensions || (extensions.Count is > 0 and <= MaxExtensions && extensions.Keys.All(IsName)),
+            $"The section 'extensions' must have 1 to {MaxExtensions} entries. A name must be {NameRule}");
         CheckRouting(faults, configuration.Routing);
         CheckPools(faults, configuration);
         if (configuration.Canary is { } canary)
@@ -66,7 +71,7 @@ public static class ConfigurationCheck
     private static bool HasHoles(MeshConfiguration configuration)
     {
         var admitted = configuration.Routing.Experts.Admitted.Concat(configuration.Canary?.Routing.Experts.Admitted ?? []);
-        return configuration.Pools?.Values.Contains(null) == true
+        return configuration.Pools?.Values.Contains(null) == true || configuration.Voted is { HasHoles: true }
             || configuration.Security is { } security && (security.RevokedKeys.Contains(null) || security.RateLimits.Any(l => l?.Name is null))
             || configuration.Labels?.Promotions.Any(p => p?.Hash is null || p.Purpose is null) == true
             || Unchecked(configuration).Any(m => m?.Experts is null)

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using System.Text.Json.Serialization;
 using Mesh.Contracts.Experts;
 using Mesh.Ensemble;
@@ -36,28 +37,41 @@ public sealed record MeshConfiguration
     /// <summary>Who may ask, and how often; null: as the routers have it. Versions from before it was governed have none, and so has one that limits nobody.</summary>
     public SecuritySettings? Security { get; init; }
 
-    /// <summary>What people decided about single values; null: nothing, as in versions from before there were labels.</summary>
+    /// <summary>As stored; null: nothing. Read <see cref="Promotions"/> instead.</summary>
     public LabelSettings? Labels { get; init; }
 
-    /// <summary>The hashes of the memories that people voted to share; null: none. They are stored in <see cref="Labels"/>, and each read makes a new list.</summary>
-    [JsonIgnore]
-    public IReadOnlyList<string>? SharedMemories => Labels?.Promotions.Where(p => p.IsMemory).Select(p => p.Hash).ToArray() is { Length: > 0 } hashes ? hashes : null;
+    /// <summary>As stored; null while the mesh uses the <see cref="LegacyForm"/>. Read <see cref="Settings"/> instead.</summary>
+    public VotedSettings? Voted { get; init; }
 
-    /// <summary>The only members of the default ensemble; empty: the routers choose them. They are stored in <see cref="Labels"/> too.</summary>
-    [JsonIgnore]
-    public IReadOnlyList<ExpertId> Voters => StoredModels.IdsOf(StoredWords.Voters.Read(Labels));
+    /// <summary>What a node may safely ignore, by 1 to 64 names; null: nothing. Every change keeps the entries that it does not know.</summary>
+    public IReadOnlyDictionary<string, JsonElement>? Extensions { get; init; }
 
-    /// <summary>The experts that stay in named ensembles, by the ensemble's name. They are stored in <see cref="Labels"/> too.</summary>
+    /// <summary>The <see cref="DataFormat"/> that a node must report to run this version.</summary>
     [JsonIgnore]
-    public IReadOnlyDictionary<string, IReadOnlyList<ExpertId>> EnsembleVoters => StoredModels.Ensembles(Labels);
+    public int Format => Voted is null && Extensions is null ? DataFormat.Unreported : DataFormat.TypedFields;
 
-    /// <summary>At most one for each expert. They are stored in <see cref="Labels"/> too, and each read makes a new list.</summary>
+    /// <summary>The promoted values. Some may have expired.</summary>
     [JsonIgnore]
-    public IReadOnlyList<ModelTuning> Tunings => [.. StoredModels.Tunings(Labels)];
+    public IReadOnlyList<Promotion> Promotions => LegacyForm.PromotionsIn(Labels);
 
-    /// <summary>Whether own machines may answer without the home; null: there was no vote. It is stored in <see cref="Labels"/> too.</summary>
     [JsonIgnore]
-    public bool? AllowsAlone => Labels?.Promotions.FirstOrDefault(p => p.IsAlone)?.Equals(Promotion.OfAlone(true));
+    public VotedSettings Settings => Voted ?? LegacyForm.Read(Labels);
+
+    /// <summary>Null: none.</summary>
+    [JsonIgnore]
+    public IReadOnlyList<string>? SharedMemories => Settings.SharedMemories is { Count: > 0 } hashes ? hashes : null;
+
+    [JsonIgnore]
+    public IReadOnlyList<ExpertId> Voters => Settings.Voters;
+
+    [JsonIgnore]
+    public IReadOnlyDictionary<string, IReadOnlyList<ExpertId>> EnsembleVoters => Settings.EnsembleVoters;
+
+    [JsonIgnore]
+    public IReadOnlyList<ModelTuning> Tunings => Settings.Tunings;
+
+    [JsonIgnore]
+    public bool? AllowsAlone => Settings.Alone;
 
     [JsonRequired]
     public IReadOnlyList<Member> Members { get; init; } = [];
@@ -84,36 +98,26 @@ public sealed record MeshConfiguration
     public MeshConfiguration With(MachineRoster machines) => this with { Machines = machines.Count > 0 ? machines : null };
 
     /// <summary>Shares exactly these memories.</summary>
-    public MeshConfiguration WithSharedMemories(IEnumerable<string> hashes)
-    {
-        Promotion[] all = [.. Labels?.Promotions.Where(p => !p.IsMemory) ?? [], .. hashes.Select(Promotion.OfMemory)];
-        return this with { Labels = all.Length == 0 ? null : new() { Promotions = all } };
-    }
+    public MeshConfiguration WithSharedMemories(IEnumerable<string> hashes) => Voted is null
+        ? this with { Labels = LegacyForm.WithMemories(Labels, hashes) }
+        : this with { Voted = Voted with { SharedMemories = [.. hashes] } };
 
-    public MeshConfiguration WithVoters(IEnumerable<ExpertId> voters) =>
-        WithSetting(StoredWords.Voters.Write(voters.Select(id => id.Value)), StoredWords.Voters.IsPiece);
+    public MeshConfiguration WithVoters(IEnumerable<ExpertId> voters) => Voted is null
+        ? this with { Labels = LegacyForm.WithVoters(Labels, voters) }
+        : this with { Voted = Voted with { Voters = [.. voters] } };
 
     /// <summary>Has exactly these tunings and voters of named ensembles. Empty ones are left out.</summary>
-    public MeshConfiguration WithModels(IEnumerable<ModelTuning> tunings, IReadOnlyDictionary<string, IReadOnlyList<ExpertId>> ensembles) =>
-        StoredModels.Write(tunings, ensembles) is var words && words.SequenceEqual(StoredWords.Models.Read(Labels)) ? this
-        // The voters stay first, so that the same voters again are no change.
-        : WithSetting(StoredWords.Models.Write(words), StoredWords.Models.IsPiece).WithVoters(Voters);
+    public MeshConfiguration WithModels(IEnumerable<ModelTuning> tunings, IReadOnlyDictionary<string, IReadOnlyList<ExpertId>> ensembles) => Voted is null
+        ? this with { Labels = LegacyForm.WithModels(Labels, Settings.WithModels(tunings, ensembles)) }
+        : this with { Voted = Voted.WithModels(tunings, ensembles) };
 
-    internal MeshConfiguration WithoutModels() => WithSetting([], StoredWords.Models.IsPiece);
+    internal MeshConfiguration WithoutModels() => WithModels([], new Dictionary<string, IReadOnlyList<ExpertId>>());
 
-    public MeshConfiguration WithAlone(bool? isAllowed) =>
-        AllowsAlone == isAllowed ? this : WithSetting(isAllowed is { } voted ? [Promotion.OfAlone(voted)] : [], p => p.IsAlone);
+    public MeshConfiguration WithAlone(bool? isAllowed) => Voted is null
+        ? this with { Labels = LegacyForm.WithAlone(Labels, isAllowed) }
+        : this with { Voted = Voted with { Alone = isAllowed } };
 
-    /// <summary>Where the promotions are full, those that end first make room, as they do for another promotion.</summary>
-    private MeshConfiguration WithSetting(Promotion[] pieces, Func<Promotion, bool> isReplaced)
-    {
-        Promotion[] others = [.. Labels?.Promotions.Where(p => !isReplaced(p)) ?? []];
-        var surplus = others.Where(p => !p.IsMemory).OrderByDescending(p => (p.IsSetting, p.Until))
-            .Skip(LabelSettings.MostPromotions - pieces.Length)
-            .Where(p => !p.IsSetting);
-        Promotion[] all = [.. pieces, .. others.Except(surplus)];
-        return this with { Labels = all.Length == 0 ? null : new() { Promotions = all } };
-    }
+    internal MeshConfiguration With(Promotion promotion) => this with { Labels = LegacyForm.WithPromotion(Labels, promotion) };
 
     /// <summary>What people voted on, as it is stored.</summary>
     public MeshConfiguration WithoutMachines() => Machines is null ? this : this with { Machines = null };
@@ -141,7 +145,9 @@ public sealed record MeshConfiguration
         (Mesh, Version, Routing, Canary, Policy, Security, Labels) == (other.Mesh, other.Version, other.Routing, other.Canary, other.Policy, other.Security, other.Labels) &&
         Members.SequenceEqual(other.Members) && Nodes.SequenceEqual(other.Nodes) &&
         (ReferenceEquals(Machines, other.Machines) || (Machines ?? []).SequenceEqual(other.Machines ?? []))
-        && (Pools?.ToArray() ?? []).SequenceEqual(other.Pools?.ToArray() ?? []);
+        && (Pools?.ToArray() ?? []).SequenceEqual(other.Pools?.ToArray() ?? [])
+        && Voted == other.Voted && Extensions?.Count == other.Extensions?.Count
+        && Extensions?.All(e => other.Extensions!.TryGetValue(e.Key, out var value) && JsonElement.DeepEquals(e.Value, value)) != false;
 
     public override int GetHashCode() => HashCode.Combine(Mesh, Version, Members.Count, Nodes.Count);
 }

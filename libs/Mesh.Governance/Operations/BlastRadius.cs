@@ -15,7 +15,7 @@ public sealed record BlastRadius(IReadOnlyList<string> Experts, double SessionsS
     {
         if (change.Operation is SetVoters voters)
             return new([.. voters.Experts.Select(id => id.Value)], 1, change.After.Nodes.Count,
-                $"The model {voters.Ensemble ?? "mesh"}: all sessions at once; {change.After.Nodes.Count} nodes.{MemoryChanges.WarningOf(change.After)}");
+                $"The model {voters.Ensemble ?? "mesh"}: all sessions at once; {change.After.Nodes.Count} nodes.{WarningOf(change)}");
         if (change.Operation is TuneModels or EndTrial)
             return OfSettings(change);
         string[] experts = change.Operation switch
@@ -36,10 +36,14 @@ public sealed record BlastRadius(IReadOnlyList<string> Experts, double SessionsS
         return new(experts, share, nodes,
             !change.IsDeployed ? "No effect on answers."
             : (SecurityChanges.ReachOf(change.Operation) ?? LabelChanges.ReachOf(change.Operation) ?? MemoryChanges.ReachOf(change.Operation)) is { } reached
-                ? $"{reached}, at all routers at once; {nodes} nodes.{(change.Operation is ShareMemories or PromoteValue ? MemoryChanges.WarningOf(change.After) : "")}"
-            : share == 0 ? $"No sessions; {nodes} nodes apply the new members or rules."
+                ? $"{reached}, at all routers at once; {nodes} nodes.{WarningOf(change)}"
+            : share == 0 ? $"No sessions; {nodes} nodes apply the new members or rules.{WarningOf(change)}"
             : $"{(experts.Length == 0 ? all : $"Mixtures with {string.Join(", ", experts)}")}: {tried}; {nodes} nodes.");
     }
+
+    private static string WarningOf(Change change) =>
+        change.Operation is SetVoters or TuneModels or EndTrial or ShareMemories or PromoteValue or SetAlone
+            ? LegacyForm.WarningOf(change.Before, change.After) : "";
 
     private static BlastRadius OfSettings(Change change)
     {
@@ -48,6 +52,6 @@ public sealed record BlastRadius(IReadOnlyList<string> Experts, double SessionsS
         var nodes = change.After.Nodes.Count;
         return new([.. experts.Select(id => id.Value)], 1, nodes,
             $"Only {string.Join(", ", settings.Select(setting => setting.Name))}: all sessions at once; {nodes} nodes. "
-            + TuningChanges.EffectOf(change, experts) + MemoryChanges.WarningOf(change.After));
+            + TuningChanges.EffectOf(change, experts) + WarningOf(change));
     }
 }

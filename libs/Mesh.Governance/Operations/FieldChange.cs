@@ -35,7 +35,7 @@ public sealed record FieldChange(string Path, JsonElement? Before, JsonElement? 
         static JsonElement Tuning(MeshConfiguration stored, ExpertId id) =>
             JsonSerializer.SerializeToElement(TuningChanges.Of(stored, id), GovernanceJson.Default.ModelTuning);
 
-        static MeshConfiguration Plain(MeshConfiguration stored) => stored.WithSharedMemories([]).WithVoters([]).WithAlone(null).WithoutModels();
+        static MeshConfiguration Plain(MeshConfiguration stored) => stored with { Voted = null, Labels = LabelSettings.Of(stored.Promotions) };
     }
 
     private static JsonElement Json(MeshConfiguration configuration, MeshConfiguration other)

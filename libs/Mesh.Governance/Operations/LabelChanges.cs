@@ -14,12 +14,8 @@ internal static class LabelChanges
     {
         var (hash, purpose, until, why) = operation;
         Change.Require(why.Length is > 0 and <= MostWhy, $"The reason for promoting a value must have 1 to {MostWhy} characters.");
-        Change.Require(new Promotion(hash, purpose, until) is { IsMemory: false, IsSetting: false }, "A promotion's expiry must be in the future.");
-        var others = (before.Labels ?? new()).Promotions
-            .Where(p => p.IsAlone || StoredWords.Models.IsPiece(p) || (!p.IsMemory && (p.Hash, p.Purpose) != (hash, purpose))).ToList();
-        if (others.Count >= LabelSettings.MostPromotions)
-            others.Remove(others.Where(p => !p.IsSetting).MinBy(p => p.Until)!);
-        return before with { Labels = new() { Promotions = [.. others, new(hash, purpose, until), .. (before.SharedMemories ?? []).Select(Promotion.OfMemory)] } };
+        Change.Require(until > 1, "A promotion's expiry must be in the future.");
+        return before.With(new Promotion(hash, purpose, until));
     }
 
     /// <summary>Whom an operation is about, in words; null: it is none on values.</summary>

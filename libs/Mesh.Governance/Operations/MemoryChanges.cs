@@ -26,9 +26,4 @@ public static class MemoryChanges
     internal static IEnumerable<string> Added(MeshConfiguration before, MeshConfiguration after) => (after.SharedMemories ?? []).Except(before.SharedMemories ?? []);
 
     internal static string? ReachOf(Operation operation) => HashesOf(operation) is null ? null : "Every caller's questions that match these memories";
-
-    /// <summary>Earlier releases count shared memories as promoted values, and refuse a configuration with too many.</summary>
-    internal static string WarningOf(MeshConfiguration after) => after.Labels?.Promotions.Count > LabelSettings.MostPromotions
-        ? $" Joined machines and commands of releases without memories cannot read more than {LabelSettings.MostPromotions} shared memories and promoted values. Upgrade them."
-        : "";
 }

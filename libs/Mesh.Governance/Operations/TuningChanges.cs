@@ -1,4 +1,5 @@
 using Mesh.Contracts.Experts;
+using Mesh.Governance.Acts;
 using Mesh.Governance.Configurations;
 
 namespace Mesh.Governance.Operations;
@@ -50,19 +51,9 @@ internal static class TuningChanges
     private static void Check(ModelTuning model, MeshConfiguration before)
     {
         Change.Require(!before.Routing.Experts.Removed.Contains(model.Expert), $"The expert '{model.Expert}' is removed. Admit it again first.");
-        Change.Require(model.KeepAliveSeconds is null or (>= -1 and <= ModelTuning.MaxKeepAliveSeconds),
-            $"A keep-alive must be 0 to {ModelTuning.MaxKeepAliveSeconds} seconds, or -1 to keep the model until memory is short.");
-        Change.Require(model.ContextLength is null or (>= ModelTuning.MinContextLength and <= ModelTuning.MaxContextLength),
-            $"A context must have {ModelTuning.MinContextLength} to {ModelTuning.MaxContextLength} tokens.");
-        Change.Require(model.CacheType is null or "f16" or "q8_0", "A cache type must be f16 or q8_0.");
-        if (model.Machines is not { } machines)
-            return;
-        Change.Require(machines.Count is > 0 and <= ModelTuning.MaxMachines && machines.Distinct().Count() == machines.Count,
-            $"Name 1 to {ModelTuning.MaxMachines} machines, each of them once.");
-        foreach (var name in machines)
-        {
-            Change.Require(name is not null && ConfigurationCheck.IsName(name), $"A machine's name must be {ConfigurationCheck.NameRule}");
-            Change.Require(before.FindMachine(name!) is not { Own: false }, $"'{name}' is untrusted. Name a worker or an own machine.");
-        }
+        if (VotedSettings.FaultOf(model) is { } fault)
+            throw new ActRefusedException(ActCode.Invalid, fault);
+        foreach (var name in model.Machines ?? [])
+            Change.Require(before.FindMachine(name) is not { Own: false }, $"'{name}' is untrusted. Name a worker or an own machine.");
     }
 }

@@ -1,5 +1,5 @@
 using Mesh.Contracts.Experts;
-using Mesh.Ensemble;
+using Mesh.Governance.Acts;
 using Mesh.Governance.Configurations;
 
 namespace Mesh.Governance.Operations;
@@ -7,18 +7,13 @@ namespace Mesh.Governance.Operations;
 /// <summary>The operation on the members of an ensemble.</summary>
 internal static class VoterChanges
 {
-    private const int MaxName = 256;
-
     public static MeshConfiguration Apply(SetVoters operation, MeshConfiguration before)
     {
         var voters = operation.Experts;
-        Change.Require(voters is { Count: <= EnsembleOptions.MaxK }, $"The voters must be a list of at most {EnsembleOptions.MaxK} experts.");
-        Change.Require(voters.Distinct().Count() == voters.Count, "An expert is named twice.");
+        if (VotedSettings.FaultOf(operation.Ensemble, voters) is { } fault)
+            throw new ActRefusedException(ActCode.Invalid, fault);
         foreach (var voter in voters)
             Change.Require(!before.Routing.Experts.Removed.Contains(voter), $"The expert '{voter}' is removed. Admit it again to give it a vote.");
-        Change.Require(operation.Ensemble is not { } name || (name.Length is > 0 and <= MaxName && !name.Any(char.IsControl)),
-            $"An ensemble's name must have 1 to {MaxName} printable characters.");
-        Change.Require(operation.Ensemble != "mesh", "Name no ensemble to choose the voters of mesh.");
         return With(before, operation.Ensemble, [.. voters.OrderBy(voter => voter.Value, StringComparer.Ordinal)]);
     }
 

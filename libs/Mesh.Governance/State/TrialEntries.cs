@@ -18,7 +18,7 @@ internal static class TrialEntries
         Require(state.Unfinished.All(hash => state.Find(hash).Act.Operation != end), ActCode.Invalid, "The trial is already being ended.");
     }
 
-    public static Change ChangeOf(GovernanceState state, EndTrial end)
+    public static Change ChangeOf(GovernanceState state, EndTrial end, long time)
     {
         var (trial, now) = (InForce(state, end), state.Governed);
         // Also a setting that was changed and changed back: people have chosen its value since.
@@ -27,7 +27,7 @@ internal static class TrialEntries
         var changed = TrialSetting.Between(trial.Before, trial.After).Select(s => s.Name).Intersect(later.Select(s => s.Name)).ToArray();
         Require(changed.Length == 0, ActCode.Invalid,
             $"A later vote has changed {string.Join(", ", changed)}. Undoing the trial needs a vote now.");
-        return Change.Checked(end, now, TrialSetting.Repeat(now, trial.After, trial.Before));
+        return Change.Checked(end, now, configuration => TrialSetting.Repeat(configuration, trial.After, trial.Before), time);
     }
 
     /// <param name="by">The proposal that ends it.</param>
@@ -45,7 +45,7 @@ internal static class TrialEntries
         var kept = since.Where(change => change.Operation is EndTrial end && since.All(other => other.Proposal != end.Proposal))
             .Aggregate(restored, (configuration, end) => TrialSetting.Repeat(configuration, end.Before, end.After));
         // A halt cannot be refused.
-        return StoredWords.Fit(kept.Labels) ? kept : restored;
+        return LegacyForm.Fits(kept) ? kept : restored;
     }
 
     private static AppliedChange InForce(GovernanceState state, EndTrial end)

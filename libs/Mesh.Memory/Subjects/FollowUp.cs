@@ -1,3 +1,5 @@
+using Mesh.Memory.Words;
+
 namespace Mesh.Memory.Subjects;
 
 /// <summary>How a message depends on the turns before it.</summary>
@@ -53,9 +55,9 @@ internal static class FollowUp
             : null;
 
     /// <summary>The word that stands for the subject. Null also if an earlier clause of the message names that.</summary>
-    public static Token? PronounOf(Utterance message, Topic topic)
+    public static Term? PronounOf(Utterance message, Topic topic)
     {
-        var (tokens, found) = (message.Tokens, default(Token?));
+        var (tokens, found) = (message.Tokens, default(Term?));
         var noun = message.Phrases().FirstOrDefault(phrase => phrase.IsNoun);
         foreach (var (i, token) in tokens.Index().Where(one => one.Item.Use is WordUse.Pronoun or WordUse.Demonstrative or WordUse.Article))
         {
@@ -69,7 +71,7 @@ internal static class FollowUp
             if (found is { } earlier && !message.HasPause(earlier.End, token.Start))
                 continue;
             var isLast = i == tokens.Count - 1;
-            Token[] repeated = [.. tokens.Skip(i + 1).TakeWhile(word => topic.Words.Any(word.IsLike))];
+            Term[] repeated = [.. tokens.Skip(i + 1).TakeWhile(word => topic.Words.Any(word.IsLike))];
             if (token.Use == WordUse.Pronoun || (isLast && token.Use == WordUse.Article))
                 found = token;
             else if (token.Use == WordUse.Demonstrative && repeated is [.., var last])

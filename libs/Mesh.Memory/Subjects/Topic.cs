@@ -1,3 +1,5 @@
+using Mesh.Memory.Words;
+
 namespace Mesh.Memory.Subjects;
 
 /// <summary>What a conversation is about. Where several things may be meant, it has them all: a missed memory is better than a wrong one.</summary>
@@ -11,7 +13,7 @@ internal sealed record Topic(Phrase[] Phrases, string? Question = null, Topic? N
 
     public string Subject => string.Join(", ", Phrases.Select(phrase => phrase.Text));
 
-    public Token[] Words { get; } = [.. Phrases.SelectMany(phrase => phrase.Words)];
+    public Term[] Words { get; } = [.. Phrases.SelectMany(phrase => phrase.Words)];
 
     /// <summary>The topic after a user's message and its answer.</summary>
     public Topic After(Utterance message, Utterance answer)
@@ -35,12 +37,13 @@ internal sealed record Topic(Phrase[] Phrases, string? Question = null, Topic? N
     }
 
     /// <summary>The topic for a pronoun that follows this answer. It may mean what the answer has named, as after "Which editor do you like?".</summary>
-    public Topic AfterAnswer(Utterance answer, Token pronoun)
+    public Topic AfterAnswer(Utterance answer, Term pronoun)
     {
         Phrase[] nouns = [.. answer.Phrases().Where(phrase => phrase.IsNoun || (answer.Tokens.Count == 1 && char.IsUpper(answer.Text[0])))];
         if (Phrases.Length == 0)
             return new(Bounded(nouns), Question);
-        if (Question is not null && StopWords.Personal.Contains(pronoun.Key) && nouns is [{ Start: 0, Words: [_, { IsName: true } surname, ..] words }, ..]
+        if (Question is not null && Language.CanMeanPerson(pronoun.Key)
+            && nouns is [{ Start: 0, Words: [_, { IsName: true } surname, ..] words }, ..]
             && words[0].Start == 0 && !Words.Any(surname.IsLike) && new Utterance(answer.Text[..words.Skip(1).TakeWhile(word => word.IsName).Last().End]) is var name)
             return new([.. name.Phrases()], Question);
         var isOpen = Question is not null && !Phrases.Any(phrase => phrase.IsNoun || Utterance.SizeOf(phrase.Words) > 1);

@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 namespace Mesh.Memory.Words;
 
 /// <param name="IsCapital">It has a capital letter that no start of a sentence explains.</param>
-internal readonly record struct Token(string Text, bool IsCapital, bool IsQuoted);
+internal readonly record struct Token(string Text, int Start, int End, bool IsCapital, bool IsQuoted);
 
 /// <summary>Cuts a text of any script into tokens.</summary>
 internal static partial class Tokens
@@ -17,11 +17,24 @@ internal static partial class Tokens
             var token = text.Substring(match.Index, match.Length);
             var isFirst = end == 0 || text.AsSpan(end..match.Index).ContainsAny(".?!:\n¿");
             quotes += text.AsSpan(end..match.Index).Count('"');
-            // The options -r and -R differ.
-            tokens.Add(new(token[0] == '-' ? token : token.ToLowerInvariant(), token.Skip(isFirst ? 1 : 0).Any(char.IsUpper), quotes % 2 == 1));
             end = match.Index + match.Length;
+            var isCapital = token.Skip(isFirst ? 1 : 0).Any(char.IsUpper);
+            // The options -r and -R differ.
+            tokens.Add(new(token[0] == '-' ? token : token.ToLowerInvariant(), match.Index, end, isCapital, quotes % 2 == 1));
         }
         return tokens;
+    }
+
+    /// <summary>The tokens without symbols, dashes and apostrophes. "C++", "C#" and a run of Thai or Lao are one word each.</summary>
+    public static List<Token> WordsOf(string text)
+    {
+        var words = new List<Token>();
+        foreach (var token in Of(text))
+            if (words is [.., var last] && last.End == token.Start && token.Text[0] is '+' or '#' or (>= '\u0E00' and <= '\u0EFF'))
+                words[^1] = last with { Text = last.Text + token.Text, End = token.End };
+            else if (token.Text.TrimStart('-', '\'') is [var first, ..] bare && (char.IsLetter(first) || char.IsNumber(first)))
+                words.Add(token with { Text = bare.ToLowerInvariant(), Start = token.End - bare.Length });
+        return words;
     }
 
     /// <summary>Quotes, full-width forms and the digits of all scripts become ASCII.</summary>

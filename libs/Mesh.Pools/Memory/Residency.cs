@@ -22,13 +22,23 @@ public sealed class Residency : IDisposable
 
     public Residency(TimeProvider time) => (_time, _accounts) = (time, new(time, OnExpiry, OnGranted));
 
-    /// <summary>Is raised under <see cref="Gate"/> with the replicas that may have another <see cref="Resident.Wanted"/> or <see cref="Resident.Obstacle"/>.</summary>
-    internal event Action<IReadOnlyCollection<ExpertId>>? Changed;
+    /// <summary>Is raised under the lock when <see cref="HasDecisions"/> becomes true. It must only take note.</summary>
+    internal event Action? Decided;
+
+    /// <summary>Whether <see cref="TakeDecisions"/> would return any.</summary>
+    internal bool HasDecisions
+    {
+        get
+        {
+            lock (Gate)
+                return _changed.Count > 0;
+        }
+    }
 
     /// <summary>Such an expert does not expire, because this router does not see its requests. It is asked under the lock.</summary>
     public Func<ExpertId, bool>? IsUsedElsewhere { get; init; }
 
-    /// <summary>The table holds it for a turn, so no decision comes between a row's wanted state and its order.</summary>
+    /// <summary>Guards the accounts and their holds.</summary>
     internal Lock Gate { get; } = new();
 
     internal long LastTicket { get; private set; }
@@ -72,7 +82,7 @@ public sealed class Residency : IDisposable
                 _accounts.GrantIfFree(hold);
             else
                 _accounts.Enqueue(hold);
-            Settle();
+            _accounts.Settle();
             return hold;
         }
     }
@@ -184,18 +194,37 @@ public sealed class Residency : IDisposable
 
     internal long CountLoad() => Interlocked.Increment(ref _loads);
 
-    internal void OnChanged(Resident resident) => _changed.Add(resident.Id);
+    internal void OnChanged(Resident resident)
+    {
+        if (_changed.Add(resident.Id) && _changed.Count == 1)
+            Decided?.Invoke();
+    }
+
+    /// <summary>What holds now for the replicas that may have changed since the last call.</summary>
+    internal List<Decision> TakeDecisions()
+    {
+        lock (Gate)
+        {
+            var decisions = Find(_changed).ConvertAll(resident => resident.Decision);
+            _changed.Clear();
+            return decisions;
+        }
+    }
 
     /// <summary>What the replica has in memory goes on counting until the result is disposed; null: it has nothing.</summary>
-    /// <remarks>The table calls this before the replica moves or is removed.</remarks>
-    internal IDisposable? KeepMemoryOf(Resident resident)
+    /// <param name="removes">It leaves the accounts in the same step, so that no request sees its memory twice.</param>
+    internal IDisposable? KeepMemoryOf(Resident resident, bool removes = false)
     {
-        if (resident is not { TakesMemory: true, Account: { } account, Machine: { } machine })
-            return null;
-        // Weights that another replica shares stay counted with that one.
-        var bytes = account.BytesOn(machine, [], 0) - account.BytesOn(machine, [], 0, other => other == resident);
-        account.Copies.Add(new(this, machine, bytes, resident.OnGpu.Bytes, null));
-        return account.Copies[^1];
+        lock (Gate)
+        {
+            using var removed = removes ? resident : null;
+            if (resident is not { TakesMemory: true, Account: { } account, Machine: { } machine })
+                return null;
+            // Weights that another replica shares stay counted with that one.
+            var bytes = account.BytesOn(machine, [], 0) - account.BytesOn(machine, [], 0, other => other == resident);
+            account.Copies.Add(new(this, machine, bytes, resident.OnGpu.Bytes, null));
+            return account.Copies[^1];
+        }
     }
 
     internal bool TryBeginLoad(Resident resident)
@@ -206,7 +235,7 @@ public sealed class Residency : IDisposable
                 resident.CheckRoom();
             var begins = resident is { IsIn: true, LacksMemory: false, GivesWay: false };
             resident.IsAtWorker |= begins;
-            Settle();
+            _accounts.Settle();
             return begins;
         }
     }
@@ -230,17 +259,8 @@ public sealed class Residency : IDisposable
         lock (Gate)
         {
             change();
-            Settle();
+            _accounts.Settle();
         }
-    }
-
-    private void Settle()
-    {
-        _accounts.Settle();
-        if (_changed.Count == 0)
-            return;
-        Changed?.Invoke(_changed);
-        _changed.Clear();
     }
 
     private void OnExpiry(object? machine) => Change(() => _accounts.Open((string)machine!));

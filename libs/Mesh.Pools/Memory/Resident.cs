@@ -19,6 +19,9 @@ public enum WantedState
 /// <summary>Why a replica is not loaded, although it is wanted or its expert is.</summary>
 public enum Obstacle { None, NoWorker, NoMemory }
 
+/// <summary>What the accounts want of one replica at one moment. The table's loop writes it into the row.</summary>
+public readonly record struct Decision(ReplicaId Replica, WantedState Wanted, Obstacle Obstacle);
+
 /// <summary>One replica in the accounts of <see cref="Residency"/>. The table reports what the host says, and loads or unloads it as told. Safe for concurrent use.</summary>
 public sealed class Resident : IDisposable
 {
@@ -51,6 +54,8 @@ public sealed class Resident : IDisposable
     public Obstacle Obstacle => IsBarred ? Obstacle.NoWorker : (IsFurther || IsIn) && LacksMemory ? Obstacle.NoMemory : Obstacle.None;
 
     internal ExpertId Id { get; }
+
+    internal Decision Decision => new(new(Id), Wanted, Obstacle);
 
     /// <summary>The one that it is a replica of.</summary>
     internal ExpertId Expert { get; }
@@ -160,7 +165,14 @@ public sealed class Resident : IDisposable
     private bool HadImages { get; set; }
 
     /// <param name="replaces">Memory that was counted for it in another way so far. It is freed in the same step, so that nobody gets it in between.</param>
-    public void Report(ExpertStatus status, IEnumerable<IDisposable>? replaces = null) => _residency.Report(this, status, replaces ?? []);
+    public Decision Report(ExpertStatus status, IEnumerable<IDisposable>? replaces = null)
+    {
+        lock (_residency.Gate)
+        {
+            _residency.Report(this, status, replaces ?? []);
+            return Decision;
+        }
+    }
 
     /// <summary>True: its memory counts from now on, whatever is reported before the worker answers.</summary>
     /// <returns>False: it is no longer wanted, or it must wait until others have left. Then its <see cref="Obstacle"/> changes.</returns>

@@ -3,7 +3,10 @@ using Mesh.Contracts.Experts;
 namespace Mesh.Pools.Replicas;
 
 /// <summary>Carries out the table's orders for one kind of place, such as the mesh's workers or joined machines. An order goes to <see cref="Replica.Host"/>.</summary>
-/// <remarks>All but <see cref="FollowAsync"/> end in bounded time. They throw <see cref="ExpertUnreachableException"/> when nobody answered.</remarks>
+/// <remarks>
+/// All but <see cref="FollowAsync"/> and a digest end in bounded time.
+/// They throw <see cref="ExpertUnreachableException"/> when nobody answered.
+/// </remarks>
 public interface IReplicaHost
 {
     /// <summary>The replicas of the machine with this name have news. Null: <see cref="Workers"/> has changed.</summary>
@@ -26,7 +29,7 @@ public interface IReplicaHost
     /// <summary>Connects to the place that <see cref="Replica.Report"/> names. While <see cref="IsSuspended"/>, it waits.</summary>
     Task<IExpertConnection> ConnectAsync(Replica replica, CancellationToken cancellationToken);
 
-    /// <returns>The hash of what was fetched. Empty: it is not known yet.</returns>
+    /// <returns>The hash of what was fetched. Empty: it has none.</returns>
     /// <exception cref="InvalidDataException">The tokenizer cannot be used.</exception>
     Task<string> FetchAsync(Replica replica, ModelPart part, CancellationToken cancellationToken);
 

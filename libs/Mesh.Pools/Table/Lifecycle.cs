@@ -213,7 +213,7 @@ internal sealed class Lifecycle(OrderRunner orders, HostChoice hosts, Moves move
         var (resident, card, state) = (residency.Of(row.Id), status.Server is null ? status.Model ?? row.Card : null, status.ReplicaState);
         // A worker frees an earlier model before it reads the next header.
         var inherited = state == ReplicaState.Inspecting ? row.Inherited : [];
-        resident.Report(status, replaces: row.Inherited.Except(inherited));
+        var decision = resident.Report(status, replaces: row.Inherited.Except(inherited));
         if (row.Observed.IsHost && status is { Model: null, IsHost: false, State: not ExpertState.Refused })
             status = status with { HostsOnlyStages = row.Observed.HostsOnlyStages, Server = row.Observed.Server };
         if (status.Chain is { } chain)
@@ -222,8 +222,8 @@ internal sealed class Lifecycle(OrderRunner orders, HostChoice hosts, Moves move
         {
             State = state == ReplicaState.Ready && row.Peer is null ? ReplicaState.Connecting : state,
             AwaySince = state == ReplicaState.Away ? row.AwaySince ?? time.GetTimestamp() : null,
-            Wanted = resident.Wanted,
-            Obstacle = resident.Obstacle,
+            Wanted = decision.Wanted,
+            Obstacle = decision.Obstacle,
             // A machine that is away still has its hardware.
             Observed = row.IsJoined && status.Computer is null ? status with { Computer = row.Observed.Computer } : status,
             Card = card,

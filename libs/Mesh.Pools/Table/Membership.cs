@@ -4,7 +4,7 @@ using Mesh.Pools.Replicas;
 
 namespace Mesh.Pools.Table;
 
-/// <summary>Adds rows to the table and takes them out. Used under the table's lock.</summary>
+/// <summary>Adds rows to the table and takes them out. Only the table's loop uses it.</summary>
 internal sealed class Membership(Rows rows, HostChoice hosts, Residency residency, IReplicaStandings? standings, ReplicaOptions options, TimeProvider time)
 {
     /// <summary>Begins the name of an audit's reference.</summary>
@@ -81,8 +81,7 @@ internal sealed class Membership(Rows rows, HostChoice hosts, Residency residenc
     private Departure Remove(Replica row, bool retires)
     {
         row = hosts.AbandonMove(row);
-        using var resident = residency.Of(row.Id);
-        return new(row.Inherit(residency.KeepMemoryOf(resident)).Inherit(row.Handover?.Memory), retires);
+        return new(row.Inherit(residency.KeepMemoryOf(residency.Of(row.Id), removes: true)).Inherit(row.Handover?.Memory), retires);
     }
 }
 

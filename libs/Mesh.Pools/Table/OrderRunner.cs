@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Timing;
 using Mesh.Pools.Replicas;
 using Mesh.Pools.Retries;
 using Microsoft.Extensions.Logging;
@@ -29,7 +30,7 @@ internal sealed class OrderRunner(
 
     public bool Post(TableEvent happened) => post(happened);
 
-    /// <summary>Begins what was asked for during a turn. The table calls this after it has published the snapshot, and outside its lock.</summary>
+    /// <summary>Begins what was asked for during a turn. The table calls this after it has published the snapshot.</summary>
     public void Flush()
     {
         foreach (var begin in _due)
@@ -224,10 +225,9 @@ internal sealed class OrderRunner(
 
     private async Task WhileAsync(Func<ReplicaSnapshot, bool> isPending, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        using var deadline = new CancellationTokenSource(timeout, time);
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
-        for (var table = now(); isPending(table) && !stop.IsCancellationRequested; table = now())
-            await table.Replaced.WaitAsync(stop.Token).ConfigureAwait(Quietly);
+        using var deadline = new Deadline(timeout, time, cancellationToken);
+        for (var table = now(); isPending(table) && !deadline.Token.IsCancellationRequested; table = now())
+            await table.Replaced.WaitAsync(deadline.Token).ConfigureAwait(Quietly);
         cancellationToken.ThrowIfCancellationRequested();
     }
 
@@ -238,8 +238,7 @@ internal sealed class OrderRunner(
         try
         {
             digest = await PatientCall.AskAsync(
-                async () => await host.FetchAsync(now().Find(row.Id) ?? row, ModelPart.Digest, cancellationToken) is { Length: > 0 } told ? told : null,
-                DigestGrace, time, cancellationToken);
+                () => host.FetchAsync(now().Find(row.Id) ?? row, ModelPart.Digest, cancellationToken), DigestGrace, time, cancellationToken);
         }
         catch (ExpertUnreachableException)
         {
@@ -253,9 +252,8 @@ internal sealed class OrderRunner(
 
     private async Task CloseAsync(IExpertConnection connection, bool finishes, CancellationToken cancellationToken)
     {
-        using var deadline = new CancellationTokenSource(options.CallTimeout, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
+        using var deadline = new Deadline(options.CallTimeout, time, cancellationToken);
         await using (connection)
-            await (finishes ? connection.FinishAsync(either.Token) : Task.CompletedTask);
+            await (finishes ? connection.FinishAsync(deadline.Token) : Task.CompletedTask);
     }
 }

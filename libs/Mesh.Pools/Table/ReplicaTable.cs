@@ -20,7 +20,6 @@ public sealed class ReplicaTable
     /// <summary>Bounded by the rows: each has one order, and its host reports changes in batches.</summary>
     private readonly Channel<TableEvent> _events = Channel.CreateUnbounded<TableEvent>();
     private readonly Rows _rows = new();
-    private readonly HashSet<ExpertId> _rewanted = [];
     private readonly IReadOnlyList<IReplicaHost> _hosts;
     private readonly Residency _residency;
     private readonly ReplicaOptions _options;
@@ -31,8 +30,7 @@ public sealed class ReplicaTable
     private readonly Membership _membership;
     private readonly Tuner _tuner;
     private volatile ReplicaSnapshot _now;
-    private Task _settled = Task.CompletedTask;
-    private bool _isInTurn;
+    private volatile Task _turn = Task.CompletedTask;
 
     /// <param name="standings">Null where nobody is audited.</param>
     public ReplicaTable(
@@ -45,7 +43,7 @@ public sealed class ReplicaTable
         _lifecycle = new(_orders, choice, new(_orders, choice, residency, options, time), residency, _rows, options, time, log);
         _membership = new(_rows, choice, residency, standings, options, time);
         _tuner = new(_rows, residency, _orders);
-        residency.Changed += OnWantedChanged;
+        residency.Decided += () => _orders.Post(new Decided());
         foreach (var host in _hosts)
             host.Changed += machine => _orders.Post(new HostChanged(machine));
     }
@@ -53,14 +51,7 @@ public sealed class ReplicaTable
     public ReplicaSnapshot Now => _now;
 
     /// <summary>Completes when <see cref="Now"/> shows all that <see cref="Residency"/> has decided so far. As a rule it is complete.</summary>
-    public Task Settled
-    {
-        get
-        {
-            lock (_residency.Gate)
-                return _settled;
-        }
-    }
+    public Task Settled => _residency.HasDecisions ? ChangeAsync(() => { }) : _turn;
 
     /// <summary>The mesh's own workers, also those without a replica. Workers of an earlier release are not in the list.</summary>
     public IReadOnlyList<WorkerProfile> Workers => [.. _hosts.SelectMany(host => host.Workers)];
@@ -111,6 +102,9 @@ public sealed class ReplicaTable
         using var stop = cancellationToken.Register(() => _events.Writer.TryComplete());
         while (await _events.Reader.WaitToReadAsync(CancellationToken.None))
         {
+            // The last turn may have fetched these decisions already. A needless snapshot would wake all who wait.
+            if (_events.Reader.TryPeek(out var next) && next is Decided && !_residency.HasDecisions && _events.Reader.TryRead(out _))
+                continue;
             var before = Now;
             Turn();
             if (Now.Groups != before.Groups && _rows.All.Count > MaxRowsWithoutPause)
@@ -119,24 +113,22 @@ public sealed class ReplicaTable
         await Task.WhenAll(_rows.All.Select(row => _orders.EndAsync(row, retires: false)).Append(_orders.StopAsync()));
     }
 
-    /// <summary>Handles the events that are there. Those that come meanwhile wait for the next turn, so the lock is never held for long.</summary>
+    /// <summary>Handles the events that are there. Those that come meanwhile wait for the next turn, so a snapshot is never far away.</summary>
     private void Turn()
     {
         var commands = new List<Command>();
-        lock (_residency.Gate)
+        var published = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _turn = published.Task;
+        FollowWanted();
+        for (var count = _events.Reader.Count; count > 0 && _events.Reader.TryRead(out var happened); count--)
         {
-            _isInTurn = true;
+            Handle(happened, commands);
             FollowWanted();
-            for (var count = _events.Reader.Count; count > 0 && _events.Reader.TryRead(out var happened); count--)
-            {
-                Handle(happened, commands);
-                FollowWanted();
-            }
-            var (groups, families) = _rows.NeedsSorting || Now.Families.IsWaiting ? Sort() : (Now.Groups, Now.Families);
-            FollowWanted();
-            Publish(groups, families);
-            _isInTurn = false;
         }
+        var (groups, families) = _rows.NeedsSorting || Now.Families.IsWaiting ? Sort() : (Now.Groups, Now.Families);
+        FollowWanted();
+        Publish(groups, families);
+        published.SetResult();
         _orders.Flush();
         commands.ForEach(command => command.Done.SetResult());
     }
@@ -245,24 +237,15 @@ public sealed class ReplicaTable
         before.OnReplaced();
     }
 
-    /// <summary>Between two turns it only takes note, and asks the loop for a turn.</summary>
-    private void OnWantedChanged(IReadOnlyCollection<ExpertId> replicas)
-    {
-        if (!_isInTurn && _rewanted.Count == 0)
-            _settled = ChangeAsync(() => { });
-        _rewanted.UnionWith(replicas);
-    }
-
     /// <summary>Writes the decisions of <see cref="Residency"/> into the rows.</summary>
     private void FollowWanted()
     {
-        foreach (var name in _rewanted)
-            if (_rows.Find(new(name)) is { } row && _residency.Of(row.Id) is var resident && (row.Wanted, row.Obstacle) != (resident.Wanted, resident.Obstacle))
+        foreach (var (replica, wanted, obstacle) in _residency.TakeDecisions())
+            if (_rows.Find(replica) is { } row && (row.Wanted, row.Obstacle) != (wanted, obstacle))
             {
-                _rows.Put(row with { Wanted = resident.Wanted, Obstacle = resident.Obstacle });
+                _rows.Put(row with { Wanted = wanted, Obstacle = obstacle });
                 _orders.Post(new News(row.Id));
             }
-        _rewanted.Clear();
     }
 
     /// <summary>After the loop has ended, it changes nothing.</summary>

@@ -3,7 +3,7 @@ using Mesh.Pools.Replicas;
 
 namespace Mesh.Pools.Table;
 
-/// <summary>The rows as the table's loop changes them, between two snapshots. Used under the table's lock.</summary>
+/// <summary>The rows as the table's loop changes them, between two snapshots. Only the table's loop uses it.</summary>
 internal sealed class Rows
 {
     private Replica[] _all = [];

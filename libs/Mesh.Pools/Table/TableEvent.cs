@@ -15,6 +15,9 @@ internal sealed record Command(Action Change) : TableEvent
 /// <inheritdoc cref="IReplicaHost.Changed"/>
 internal sealed record HostChanged(string? Machine) : TableEvent;
 
+/// <summary>The accounts of memory have decisions for the loop to fetch.</summary>
+internal sealed record Decided : TableEvent;
+
 internal abstract record RowEvent(ReplicaId Id) : TableEvent;
 
 /// <summary>The row's host or its wanted state has changed.</summary>

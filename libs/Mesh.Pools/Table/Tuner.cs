@@ -4,7 +4,7 @@ using Mesh.Pools.Replicas;
 
 namespace Mesh.Pools.Table;
 
-/// <summary>Gives rows what people have voted for their experts. Used under the table's lock.</summary>
+/// <summary>Gives rows what people have voted for their experts. Only the table's loop uses it.</summary>
 internal sealed class Tuner(Rows rows, Residency residency, OrderRunner orders)
 {
     public ModelTuning? TuningOf(Replica row, ReplicaGroups groups) =>

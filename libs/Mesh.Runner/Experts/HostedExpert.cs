@@ -218,7 +218,7 @@ public sealed class HostedExpert : IProgress<float>
     /// <summary>Answers a request of <see cref="EmbeddingCodec"/> or <see cref="StateCodec"/>.</summary>
     /// <exception cref="ArgumentException">The texts are malformed or beyond the bounds.</exception>
     /// <exception cref="InvalidOperationException">It is not loaded.</exception>
-    public async Task<byte[]> EmbedAsync(byte[] texts)
+    public async Task<byte[]> EmbedAsync(byte[] texts, CancellationToken cancellationToken = default)
     {
         var backend = _backend ?? throw new InvalidOperationException($"Expert '{Spec.Id}' is {State.ToString().ToLowerInvariant()}.");
         Interlocked.Increment(ref _embeddings);
@@ -228,8 +228,11 @@ public sealed class HostedExpert : IProgress<float>
                 return StateCodec.Write(await backend.StatesAsync(StateCodec.ReadTexts(texts), Stopping));
             var vectors = new List<float[]>();
             foreach (var text in EmbeddingCodec.ReadTexts(texts))
+            {
+                cancellationToken.ThrowIfCancellationRequested();
                 vectors.Add(await (EmbeddingCodec.AsksLastState(texts) ? backend.LastStateAsync(text, Stopping)
                     : EmbeddingCodec.AsksRaw(texts) ? backend.EmbedRawAsync(text, Stopping) : backend.EmbedAsync(text, Stopping)));
+            }
             return EmbeddingCodec.Write(vectors);
         }
         finally

@@ -34,7 +34,7 @@ internal static class ClientJson
     public static string? Effort(this ServerRequest request) => request.Variables[Refusals.Effort]?.ToString();
 
     /// <summary>The answer can reach the budget.</summary>
-    public static bool LimitsReasoning(this ServerRequest request) => request.ReasoningBudget > 0 && request.ReasoningBudget < request.MaxTokens && request.Thinks() != false;
+    public static bool LimitsReasoning(this ServerRequest request) => request.ReasoningBudget > 0 && request.ReasoningBudget < request.TokenBound && request.Thinks() != false;
 
     public static bool HasImages(this ServerRequest request) => request.Messages.Any(message => message.Images.Count > 0);
 }

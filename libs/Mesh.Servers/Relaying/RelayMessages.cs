@@ -8,7 +8,16 @@ using Mesh.Servers.Wire;
 namespace Mesh.Servers.Relaying;
 
 /// <summary>The body of a POST. It has exactly one of its fields.</summary>
-internal sealed record RelayCall(ServerRequest? Answer = null, ServerTexts? Embed = null, string? Unload = null, ServerRequest? Count = null);
+internal sealed record RelayCall(ServerRequest? Answer = null, ServerTexts? Embed = null, string? Unload = null, ServerRequest? Count = null)
+{
+    /// <summary>Released peers need a number of tokens. From this one on, it is only the ceiling of an answer without a limit.</summary>
+    private const int MinCeiling = 131_072;
+
+    public static ServerRequest ToWire(ServerRequest request) => request with { MaxTokens = request.TokenBound };
+
+    public static ServerRequest FromWire(ServerRequest request) =>
+        request.MaxTokens >= MinCeiling ? request with { MaxTokens = null, Ceiling = request.TokenBound } : request;
+}
 
 /// <summary>A line of the reply. It has one of its fields.</summary>
 /// <param name="Tokens">Ends the reply to a call that embeds, counts or unloads.</param>

@@ -10,14 +10,15 @@ namespace Mesh.Servers.Relaying;
 public sealed class RelayedServer(Func<HttpContent, CancellationToken, Task<HttpResponseMessage>> post, TimeProvider time) : IServer
 {
     public IAsyncEnumerable<ServerEvent> AnswerAsync(ServerRequest request, CancellationToken cancellationToken) =>
-        AnswerStream.ReadAsync(async token => new(await PostAsync(new(Answer: request), token), new Parser(request)), time, cancellationToken);
+        AnswerStream.ReadAsync(
+            async token => new(await PostAsync(new(Answer: RelayCall.ToWire(request)), token), new Parser(request)), time, cancellationToken);
 
     public async Task<int?> CountAsync(ServerRequest request, CancellationToken cancellationToken)
     {
         try
         {
-            var (_, tokens) = await Deadline.RunAsync(
-                ServerLimits.FirstPieceTimeout, time, token => CallAsync(new(Count: request), 0, token), cancellationToken);
+            var (_, tokens) = await TimedCalls.RunAsync(
+                ServerLimits.FirstPieceTimeout, time, token => CallAsync(new(Count: RelayCall.ToWire(request)), 0, token), cancellationToken);
             return tokens is > 0 and <= ServerLimits.MaxTokenCount ? tokens : null;
         }
         catch (ApiException)
@@ -29,12 +30,12 @@ public sealed class RelayedServer(Func<HttpContent, CancellationToken, Task<Http
 
     public async Task<ServerVectors> EmbedAsync(ServerTexts request, CancellationToken cancellationToken)
     {
-        var reply = await Deadline.RunAsync(ServerLimits.FirstPieceTimeout, time, token => CallAsync(new(Embed: request), request.Texts.Count, token), cancellationToken);
+        var reply = await TimedCalls.RunAsync(ServerLimits.FirstPieceTimeout, time, token => CallAsync(new(Embed: request), request.Texts.Count, token), cancellationToken);
         return VectorCheck.Of(request, reply.Vectors, reply.Tokens);
     }
 
     public Task UnloadAsync(string model, CancellationToken cancellationToken) =>
-        Deadline.RunAsync(ServerLimits.UnloadTimeout, time, token => CallAsync(new(Unload: model), 0, token), cancellationToken);
+        TimedCalls.RunAsync(ServerLimits.UnloadTimeout, time, token => CallAsync(new(Unload: model), 0, token), cancellationToken);
 
     private async Task<ServerVectors> CallAsync(RelayCall call, int maxVectors, CancellationToken cancellationToken)
     {

@@ -22,7 +22,7 @@ public static class ServerRelay
             switch (await ReadAsync(request, cancellationToken))
             {
                 case ({ } answer, null, null, null) when IsWhole(answer):
-                    await foreach (var piece in server.AnswerAsync(answer, cancellationToken))
+                    await foreach (var piece in server.AnswerAsync(RelayCall.FromWire(answer), cancellationToken))
                         await WriteAsync(new(Event: piece));
                     break;
                 case (null, { Model: not null } texts, null, null) when IsWhole(texts.Texts):

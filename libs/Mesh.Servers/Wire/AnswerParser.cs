@@ -9,7 +9,7 @@ namespace Mesh.Servers.Wire;
 /// <summary>Turns the lines of one reply into events, and checks their order and size.</summary>
 internal abstract class AnswerParser(ServerRequest request)
 {
-    private readonly long _maxPieces = ServerLimits.MaxPiecesPerToken * (request.MaxTokens + 16L);
+    private readonly long _maxPieces = ServerLimits.MaxPiecesPerToken * (request.TokenBound + 16L);
     private long _length, _tokenBytes, _tokens, _idleBytes;
     private readonly ArrayBufferWriter<byte> _arguments = new();
     private int _calls;
@@ -55,7 +55,7 @@ internal abstract class AnswerParser(ServerRequest request)
             throw Faults.Invalid("a malformed piece of an answer");
         if (piece.Text.Length == 0 && piece.Kind is not (ServerEventKind.End or ServerEventKind.Call))
             return;
-        if (++Pieces > _maxPieces || (_length += piece.Text.Length) > Math.Min(ServerLimits.MaxAnswerLength, ServerLimits.MaxTokenBytes * (request.MaxTokens + 16L)))
+        if (++Pieces > _maxPieces || (_length += piece.Text.Length) > Math.Min(ServerLimits.MaxAnswerLength, ServerLimits.MaxTokenBytes * (request.TokenBound + 16L)))
             throw Faults.Invalid("a longer answer than it was asked for");
         if (piece.Usage is { } usage && ((uint)usage.PromptTokens > ServerLimits.MaxTokenCount || (uint)usage.CachedTokens > usage.PromptTokens
             || (uint)usage.AnswerTokens > Math.Min(_maxPieces, ServerLimits.MaxTokenCount)))

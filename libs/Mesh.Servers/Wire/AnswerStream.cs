@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Mesh.Contracts.Servers;
+using Mesh.Contracts.Timing;
 
 namespace Mesh.Servers.Wire;
 

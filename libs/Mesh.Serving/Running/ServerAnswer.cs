@@ -25,19 +25,20 @@ internal sealed class ServerAnswer(ChoiceRequest request)
 
     public bool HasBegun => Written > 0;
 
-    /// <summary>What is left. An answer without a limit gets none from its earlier parts or from a failed server.</summary>
-    public int MaxTokens => Settings.MaxTokens is null && request.Run.Plan.MaxTokens >= ServerRequest.DefaultMaxTokens
-        ? request.Run.Plan.MaxTokens : request.MaxTokens - Written;
-
     private int Written => Choice.TokenCount - _start;
 
     private CompletionChoice Choice => request.Choice;
 
     private CompletionSettings Settings => request.Run.Plan.Settings;
 
+    /// <summary>With the tokens that are left. A client that asks for -1, or for the whole ceiling, has given no limit.</summary>
+    public ServerRequest WithLimit(ServerRequest asked) => request.Run.Plan.MaxTokens >= asked.Ceiling
+        ? asked with { MaxTokens = null, Ceiling = Settings.MaxTokens is null ? request.Run.Plan.MaxTokens : request.MaxTokens - Written }
+        : asked with { MaxTokens = request.MaxTokens - Written };
+
     /// <returns>Null: the client has seen reasoning or calls. Their markup is lost, so no server can continue them.</returns>
     public ServerRequest? RestOf(ServerRequest asked) =>
-        !HasBegun ? asked : _hasMoreThanText ? null : ServerRequests.After(asked with { MaxTokens = MaxTokens }, _text.ToString());
+        !HasBegun ? asked : _hasMoreThanText ? null : ServerRequests.After(WithLimit(asked), _text.ToString());
 
     public void OnFailed(ServerAttempt attempt)
     {

@@ -17,7 +17,7 @@ internal sealed partial class ServerSource(TimeProvider time, ILogger log) : IAn
         var (run, grown, answer) = (request.Run, new AnswerEvent.Grown(request.Choice), new ServerAnswer(request));
         var planned = RequestOf(request);
         // A server that shortens the conversation itself could drop a memory that the response names.
-        var asked = planned with { MaxTokens = answer.MaxTokens, Truncates = planned.Truncates && run.Plan.Request.Added is null };
+        var asked = answer.WithLimit(planned) with { Truncates = planned.Truncates && run.Plan.Request.Added is null };
         var servers = new ServerChoice(() => run.Model.Pool.Experts.Peers.Where(run.Routing.Current.Experts.Admits), ServerRequests.PrefixesOf(asked), time);
         using var turn = run.Plan.Settings.Kind == RequestKind.Background ? await run.Model.Pool.Queue.Background.EnterAsync(1, cancellationToken) : null;
         while (true)

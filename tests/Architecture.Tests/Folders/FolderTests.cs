@@ -10,7 +10,6 @@ public sealed class FolderTests
         "Mesh.Hub",
         "Mesh.Simulation",
         "Mesh.Swarm",
-        "mesh",
     ];
 
     public static TheoryData<string> Product => [.. Repository.Projects.Where(p => p.Layer is not ("tests" or "bench" or "compat")).Select(p => p.Name)];
@@ -24,6 +23,10 @@ public sealed class FolderTests
         else
             Assert.True(cycles.Count == 0, $"Folders of {project} use each other:\n{string.Join('\n', cycles)}");
     }
+
+    [Fact]
+    public void A_command_lives_in_the_folder_of_its_feature() => Assert.DoesNotContain(
+        ProjectSource.Of("mesh").Uses, use => use.To.Split('/').Any(folder => folder is "Verbs" or "Commands"));
 
     [Fact]
     public void Every_excepted_project_exists() => Assert.All(Excepted, name => Assert.Contains(Repository.Projects, p => p.Name == name));

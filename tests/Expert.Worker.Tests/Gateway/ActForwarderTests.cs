@@ -1,4 +1,4 @@
-using Expert.Worker.Gateway;
+using Mesh.Gateway;
 using Mesh.Governance.Acts;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;

@@ -4,8 +4,7 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
-using Expert.Worker.Gateway;
-using Expert.Worker.Tunnels;
+using Mesh.Gateway;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Http;
 using Mesh.Governance.Http.Certificates;
@@ -13,6 +12,7 @@ using Mesh.Ledger.Signing;
 using Mesh.Testing;
 using Mesh.Testing.Governance;
 using Mesh.Testing.Sidecars;
+using Mesh.Tunnels;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
@@ -25,7 +25,7 @@ namespace Expert.Worker.Tests.Gateway;
 public sealed class GatewayConnectionsTests : IAsyncLifetime
 {
     private const string Ask = "GET /mesh HTTP/1.1\r\nHost: gateway\r\n\r\n";
-    private const string Dial = $"GET /tunnel HTTP/1.1\r\nHost: gateway\r\nConnection: Upgrade\r\nUpgrade: {GatewayEndpoints.Protocol}\r\n\r\n";
+    private const string Dial = $"GET /tunnel HTTP/1.1\r\nHost: gateway\r\nConnection: Upgrade\r\nUpgrade: {MachineTunnel.Protocol}\r\n\r\n";
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(1);
     private readonly TemporaryFolder _folder = new();
     private readonly int _port = Ports.Free(1)[0];
@@ -85,6 +85,14 @@ public sealed class GatewayConnectionsTests : IAsyncLifetime
     [Fact]
     public async Task A_machine_that_has_only_TLS_1_2_as_a_Mac_gets_its_tunnel() =>
         Assert.StartsWith("HTTP/1.1 101", await SendAsync(await ConnectAsync(_sam.Certificate, SslProtocols.Tls12), Dial));
+
+    [Theory, InlineData("Accept: */*", 403), InlineData("x-mesh-format: 21", 403), InlineData("x-mesh-format: 22", 101)]
+    public async Task A_machine_gets_a_tunnel_only_if_it_reads_the_format_of_the_mesh(string header, int status)
+    {
+        var node = (FakeNode)_app.Services.GetRequiredService<IMeshNode>();
+        node.Configuration = node.Configuration! with { Voted = new() };
+        Assert.StartsWith($"HTTP/1.1 {status}", await SendAsync(await ConnectAsync(_sam.Certificate), $"{Dial[..^2]}{header}\r\n\r\n"));
+    }
 
     [Fact]
     public async Task A_gateway_that_is_stopping_opens_no_tunnel()

@@ -1,5 +1,5 @@
-using Expert.Worker.Gateway;
 using Mesh.Contracts.Settings;
+using Mesh.Gateway;
 using Microsoft.AspNetCore.Builder;
 
 namespace Expert.Worker.Tests.Gateway;

@@ -1,5 +1,5 @@
 using System.Net;
-using Expert.Worker.Gateway;
+using Mesh.Gateway;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;

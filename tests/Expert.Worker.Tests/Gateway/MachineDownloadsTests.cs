@@ -1,4 +1,4 @@
-using Expert.Worker.Gateway;
+using Mesh.Gateway;
 using Mesh.Governance.Members;
 using Mesh.Ledger.Leases;
 using Mesh.Ledger.Signing;

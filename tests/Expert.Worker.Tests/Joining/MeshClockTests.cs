@@ -1,4 +1,4 @@
-using Expert.Worker.Joining;
+using Mesh.Joining.Dialling;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Expert.Worker.Tests.Joining;

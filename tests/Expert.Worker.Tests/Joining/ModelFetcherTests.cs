@@ -1,9 +1,11 @@
-using Expert.Worker.Gateway;
-using Expert.Worker.Joining;
 using Mesh.Contracts.Experts;
+using Mesh.Gateway;
+using Mesh.Joining.Dialling;
+using Mesh.Joining.Fetching;
 using Mesh.Platform.Catalog;
 using Mesh.Runner.Experts;
 using Mesh.Testing.Models;
+using Mesh.Tunnels;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -1,6 +1,7 @@
-using Expert.Worker.Gateway;
-using Expert.Worker.Joining;
 using Mesh.Contracts.Experts;
+using Mesh.Gateway;
+using Mesh.Joining.Dialling;
+using Mesh.Joining.Fetching;
 using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
 

@@ -1,5 +1,5 @@
-using Expert.Worker.Joining;
 using Mesh.Contracts.Experts;
+using Mesh.Joining;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Expert.Worker.Tests.Joining;

@@ -1,9 +1,10 @@
-using Expert.Worker.Gateway;
-using Expert.Worker.Joining;
-using Expert.Worker.Local;
 using Mesh.Contracts.Experts;
+using Mesh.Joining;
+using Mesh.Joining.Fetching;
+using Mesh.Joining.Local;
 using Mesh.Platform.Catalog;
 using Mesh.Testing;
+using Mesh.Tunnels;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Expert.Worker.Tests.Local;

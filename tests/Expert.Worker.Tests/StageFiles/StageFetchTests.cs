@@ -1,6 +1,6 @@
-using Expert.Worker.StageFiles;
-using Expert.Worker.StageHosting;
-using Expert.Worker.Stages;
+using Mesh.Splitting.StageFiles;
+using Mesh.Splitting.StageHosting;
+using Mesh.Splitting.Stages;
 using Mesh.Testing;
 using Microsoft.Extensions.Time.Testing;
 using static Expert.Worker.Tests.TestStages;

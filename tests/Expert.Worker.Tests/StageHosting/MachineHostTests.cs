@@ -1,11 +1,11 @@
 using System.Net;
-using Expert.Worker.Joining;
-using Expert.Worker.StageHosting;
-using Expert.Worker.Stages;
-using Expert.Worker.Tunnels;
 using Mesh.Contracts.Experts;
+using Mesh.Joining.Replicas;
 using Mesh.Ledger.Leases;
+using Mesh.Splitting.StageHosting;
+using Mesh.Splitting.Stages;
 using Mesh.Testing;
+using Mesh.Tunnels;
 using Microsoft.Extensions.DependencyInjection;
 using static Expert.Worker.Tests.TestStages;
 

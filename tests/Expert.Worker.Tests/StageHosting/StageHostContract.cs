@@ -1,6 +1,6 @@
-using Expert.Worker.Stages;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
+using Mesh.Splitting.Stages;
 using Mesh.Testing;
 using static Expert.Worker.Tests.TestStages;
 

@@ -1,5 +1,4 @@
 using System.IO.Pipelines;
-using Expert.Worker.Streams;
 using Mesh.Contracts.Streams;
 using Mesh.Runner.Steps;
 using Microsoft.Extensions.Time.Testing;

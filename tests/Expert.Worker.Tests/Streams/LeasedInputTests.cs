@@ -1,5 +1,5 @@
-using Expert.Worker.Streams;
 using Mesh.Ledger.Leases;
+using Mesh.Runner.Http;
 using Mesh.Testing.Governance;
 using Microsoft.Extensions.Time.Testing;
 

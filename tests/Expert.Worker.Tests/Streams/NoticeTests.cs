@@ -1,5 +1,4 @@
 using System.IO.Pipelines;
-using Expert.Worker.Streams;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
 using Mesh.Contracts.Streams;

@@ -1,8 +1,8 @@
 using Expert.Worker.Tests.StageHosting;
-using Expert.Worker.Tunnels;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
 using Mesh.Contracts.Streams;
+using Mesh.Tunnels;
 using Microsoft.AspNetCore.Http;
 
 namespace Expert.Worker.Tests.Tunnels;

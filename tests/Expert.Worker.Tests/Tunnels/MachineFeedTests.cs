@@ -1,4 +1,4 @@
-using Expert.Worker.Tunnels;
+using Mesh.Tunnels;
 
 namespace Expert.Worker.Tests.Tunnels;
 

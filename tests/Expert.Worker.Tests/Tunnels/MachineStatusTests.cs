@@ -1,6 +1,6 @@
-using Expert.Worker.Tunnels;
 using Mesh.Contracts.Experts;
 using Mesh.Runner.Experts;
+using Mesh.Tunnels;
 
 namespace Expert.Worker.Tests.Tunnels;
 

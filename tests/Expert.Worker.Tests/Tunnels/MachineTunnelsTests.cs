@@ -1,10 +1,10 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
-using Expert.Worker.Tunnels;
 using Mesh.Governance.Members;
 using Mesh.Testing;
 using Mesh.Testing.Governance;
+using Mesh.Tunnels;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;

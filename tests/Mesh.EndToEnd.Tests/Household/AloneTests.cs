@@ -1,9 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Mesh.Contracts.Experts;
 using Mesh.EndToEnd.Tests.Pairing;
 using Mesh.Governance.Http.Joining;
-using Mesh.Governance.Members;
 using Mesh.Platform.Paths;
 using Mesh.Testing;
 using Mesh.Testing.Hub;
@@ -173,6 +171,15 @@ public sealed class AloneTests(HomeAndLaptop house) : IClassFixture<HomeAndLapto
 
         await house.StartHomeAsync();
         await Laptop.AnswersAsync("sam", InMesh);
+    }
+
+    [Fact, Trait("Tier", "Full")]
+    public async Task A_door_whose_router_does_not_start_still_leads_to_the_home()
+    {
+        await using var other = new HomeComputer();
+        other.Set("Mesh__Router__MaxBodyBytes=many");
+        await other.Start("join", await InviteAsync("max")).SaysAsync("its router did not start");
+        await other.AnswersAsync("adder", InMesh);
     }
 
     private async Task<string> InviteAsync(string name) => (await house.Desk.RunAsync("invite", "--name", name, "--own")).Split(' ')

@@ -38,6 +38,10 @@ public abstract class CommandContract(MeshForARelease mesh)
         Assert.All([version.GetProperty("before"), version.GetProperty("after"), stored], shown => Assert.Equal(1, shown.GetProperty("machines").GetArrayLength()));
         var kept = Path.Combine(mesh.Data, "sam", "nodes", "sam", "configuration.json");
         await Eventually.HoldsAsync(() => Task.FromResult(File.Exists(kept) && File.ReadAllText(kept).Contains(proposal)), "sam has the new version", Limit, () => machine.Said);
+        var (_, table) = await MeshTool.RunAsync(mesh.Data, "machines");
+        var (_, json) = await MeshTool.RunAsync(mesh.Data, "machines", "--json");
+        Assert.Contains("Upgrade sam:", table);
+        Assert.Contains("\"upgrade\":[\"sam\"]", json);
         await RunAsync("ledger", "verify");
     }
 

@@ -58,7 +58,7 @@ public sealed class ServeProcessTests : IDisposable
     }
 
     [Theory, InlineData("--Mesh:OwnWorkers=false"), InlineData("--Mesh:Transport=actor"), InlineData("--Mesh:Governance:OnLeaseLost=halt")]
-    public async Task Its_child_also_answers_with_signatures_by_calls_or_under_a_lease(string setting)
+    public async Task Its_child_also_answers_with_signatures_with_either_transport_or_under_a_lease(string setting)
     {
         await using var serve = Start(Model, setting);
         await serve.SaysAsync("The mesh is up.");

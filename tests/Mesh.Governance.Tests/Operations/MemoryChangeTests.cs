@@ -46,7 +46,7 @@ public sealed class MemoryChangeTests
     [Fact]
     public void Their_number_is_bounded_and_voters_are_told_when_earlier_releases_cannot_follow()
     {
-        for (var shared = 0; shared < LabelSettings.MaxSharedMemories; shared += MemoryChanges.MaxHashes)
+        for (var shared = 0; shared < VotedSettings.MaxSharedMemories; shared += MemoryChanges.MaxHashes)
             Assert.Equal(shared >= LabelSettings.MostPromotions, Apply(new ShareMemories(Hashes(shared, MemoryChanges.MaxHashes))).BlastRadius.Text.Contains("Upgrade"));
         Refused("At most 256", new ShareMemories(Hashes(1000, 1)));
     }

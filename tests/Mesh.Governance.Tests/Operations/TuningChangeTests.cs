@@ -37,20 +37,25 @@ public sealed class TuningChangeTests
     }
 
     [Fact]
-    public void Thirty_models_fit_beside_the_other_settings_and_a_full_configuration_says_so()
+    public void Thirty_models_fit_in_the_old_form_and_256_in_typed_fields()
     {
         var now = Change.Of(new SetVoters([A]) { Ensemble = "Pair:1=ü" }, People.Configuration.WithVoters([A]).WithAlone(true)).After;
+        List<MeshConfiguration> versions = [];
         var refused = Assert.Throws<ActRefusedException>(() =>
         {
-            for (var i = 0; i < 100; i++)
-                now = Tune(now, Full with { Expert = ExpertId.Parse($"qwen3-coder-30b-instruct-q4_k_m-{i}") }).After;
+            for (var i = 0; i < 300; i++)
+                versions.Add(now = Tune(now, Full with { Expert = ExpertId.Parse($"qwen3-coder-30b-instruct-q4_k_m-{i}") }).After);
         });
-        Assert.Contains("no room", refused.Message);
-        Assert.InRange(now.Tunings.Count, 30, 40);
-        Assert.Equal((A, A, true), (now.Voters.Single(), now.EnsembleVoters["Pair:1=ü"].Single(), now.AllowsAlone));
-        Assert.Throws<ActRefusedException>(() => Change.Of(new SetVoters([A]), now));
-        var piece = now.Labels!.Promotions.First(p => p.Purpose == "models-0");
-        Assert.Throws<ActRefusedException>(() => Change.Of(new PromoteValue(piece.Hash, piece.Purpose, 99, "why"), now));
+        Assert.Contains("At most 256 models", refused.Message);
+        var old = versions.Last(version => version.Voted is null);
+        Assert.InRange(old.Tunings.Count, 30, 40);
+        foreach (var form in new[] { old, now })
+        {
+            Assert.Equal((A, A, true), (form.Voters.Single(), form.EnsembleVoters["Pair:1=ü"].Single(), form.AllowsAlone));
+            Assert.Throws<ActRefusedException>(() => Change.Of(new SetVoters([A]), form));
+        }
+        var piece = old.Labels!.Promotions.First(p => p.Purpose == "models-0");
+        Assert.Throws<ActRefusedException>(() => Change.Of(new PromoteValue(piece.Hash, piece.Purpose, 99, "why"), old));
     }
 
     private static Change Tune(MeshConfiguration before, ModelTuning tuning) => Change.Of(new TuneModels([tuning]), before);

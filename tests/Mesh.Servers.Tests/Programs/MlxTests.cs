@@ -1,6 +1,5 @@
 using System.Net.Sockets;
 using Mesh.Contracts.Requests;
-using Mesh.Contracts.Servers;
 using Microsoft.AspNetCore.Connections.Features;
 
 namespace Mesh.Servers.Tests.Programs;
@@ -17,7 +16,7 @@ public sealed class MlxTests : ScriptedTest
         DropEmptyChats(resets);
         Assert.Single((await Client.ListAsync(default)).Models);
         Answer(call => call.AnswerAsync([.. Enumerable.Repeat("a", call.Body["max_tokens"] is null ? 512 : 600)]));
-        Assert.Equal(600, (await Client.TextAsync(Ask.Greedy(maxTokens: ServerRequest.DefaultMaxTokens))).Length);
+        Assert.Equal(600, (await Client.TextAsync(Ask.Greedy(maxTokens: null))).Length);
     }
 
     [Theory]

@@ -1,5 +1,4 @@
 using Mesh.Contracts.Requests;
-using Mesh.Contracts.Servers;
 using Mesh.Testing.Servers;
 
 namespace Mesh.Servers.Tests.Programs;
@@ -35,7 +34,7 @@ public sealed class SglangTests(RunningPrograms programs) : ServerContract("SGLa
     public async Task A_text_whose_limit_exceeds_the_context_gets_the_room_that_is_left()
     {
         var (server, ask) = await OpenAsync("chats");
-        Assert.Contains("Rome", await server.TextAsync(new(ask.Model, ServerRequest.DefaultMaxTokens) { Prompt = "In Italy" }));
+        Assert.Contains("Rome", await server.TextAsync(new(ask.Model, null) { Prompt = "In Italy" }));
         Assert.Equal(1021, (int?)programs.Sglang.Calls.Last().Body["max_tokens"]);
     }
 

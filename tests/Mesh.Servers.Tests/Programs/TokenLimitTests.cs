@@ -1,5 +1,6 @@
+using System.Text;
 using Mesh.Contracts.Requests;
-using Mesh.Contracts.Servers;
+using Mesh.Servers.Relaying;
 using Mesh.Testing.Servers;
 
 namespace Mesh.Servers.Tests.Programs;
@@ -10,13 +11,13 @@ public sealed class TokenLimitTests : ScriptedTest
     public async Task A_chat_whose_client_gave_no_limit_is_sent_without_one()
     {
         Server.AsVllm().BehindProxy();
-        Assert.Contains("Rome", await Ask.Relayed(Client).TextAsync(Ask.Greedy(maxTokens: ServerRequest.DefaultMaxTokens)));
+        Assert.Contains("Rome", await Ask.Relayed(Client).TextAsync(Ask.Greedy(maxTokens: null)));
         Assert.False(Assert.Single(Server.Calls, call => call.Body.Count > 0).Body.ContainsKey("max_tokens"));
     }
 
     [Theory]
-    [InlineData(1023), InlineData(32_000), InlineData(ServerRequest.DefaultMaxTokens)]
-    public async Task A_limit_above_an_unlisted_context_is_no_error(int limit)
+    [InlineData(1023), InlineData(32_000), InlineData(131_072), InlineData(null)]
+    public async Task A_limit_above_an_unlisted_context_is_no_error(int? limit)
     {
         foreach (var become in new[] { StandInPrograms.AsVllm, StandInPrograms.AsSglang })
         {
@@ -25,6 +26,25 @@ public sealed class TokenLimitTests : ScriptedTest
             Assert.Contains("Rome", await Client.TextAsync(new(StandInServer.Model, limit) { Prompt = "In Italy" }));
             Assert.True(Server.Calls.Last().Body.ContainsKey("max_tokens"));
         }
+    }
+
+    [Fact]
+    public async Task An_older_machine_gets_the_number_that_older_routers_send()
+    {
+        Answer(call => call.AnswerAsync("a", "b"));
+        var bodies = new List<string>();
+        var machine = new RelayedServer(async (content, token) =>
+        {
+            bodies.Add(await content.ReadAsStringAsync(token));
+            var reply = new MemoryStream();
+            await ServerRelay.ServeAsync(Client, new MemoryStream(Encoding.UTF8.GetBytes(bodies[^1])), reply, token);
+            return new() { Content = new ByteArrayContent(reply.ToArray()) };
+        }, Time);
+        Assert.Equal("ab", await machine.TextAsync(Ask.Greedy(maxTokens: null)));
+        Assert.Single(bodies);
+        Assert.Contains("\"maxTokens\":131072,", bodies[^1]);
+        Assert.DoesNotMatch("ceiling|tokenBound", bodies[^1]);
+        Assert.False(Server.Calls.Last().Body.ContainsKey("max_tokens"));
     }
 
     [Fact]

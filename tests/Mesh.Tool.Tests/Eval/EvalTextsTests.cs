@@ -1,5 +1,5 @@
-using Mesh.Testing;
 using Mesh.Inference.Tokenizer;
+using Mesh.Testing;
 using Mesh.Tool.Eval;
 using Mesh.Training.Scores;
 
@@ -65,8 +65,8 @@ public sealed class EvalTextsTests : IDisposable
     [Fact]
     public void A_folder_without_texts_is_refused()
     {
-        Assert.Throws<EvalException>(() => EvalTexts.Read(_folder.Path));
-        Assert.Throws<EvalException>(() => EvalTexts.Read(Path.Combine(_folder.Path, "absent")));
+        Assert.Throws<ToolException>(() => EvalTexts.Read(_folder.Path));
+        Assert.Throws<ToolException>(() => EvalTexts.Read(Path.Combine(_folder.Path, "absent")));
     }
 
     public void Dispose()

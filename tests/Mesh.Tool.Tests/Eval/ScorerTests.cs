@@ -1,6 +1,6 @@
-using Mesh.Testing;
 using Mesh.Contracts.Experts;
 using Mesh.Inference.Tokenizer;
+using Mesh.Testing;
 using Mesh.Tool.Eval;
 using Mesh.Training.Scores;
 
@@ -35,13 +35,18 @@ public sealed class ScorerTests : IDisposable
         var again = await scorer.RunAsync(Specs, texts, (_, _) => { }, CancellationToken.None);
         Assert.Equal(table.Of(1, 1), again.Of(1, 1));
         Assert.Equal(written, Directory.GetLastWriteTimeUtc(Path.Combine(_folder.Path, "cache")));
+
+        foreach (var file in Directory.GetFiles(Path.Combine(_folder.Path, "cache")))
+            File.WriteAllBytes(file, File.ReadAllBytes(file)[..^1]);
+        var afterDamage = await scorer.RunAsync(Specs, texts, (_, _) => { }, CancellationToken.None);
+        Assert.Equal(table.Of(1, 1), afterDamage.Of(1, 1), (first, second) => Math.Abs(first - second) < 0.1);
     }
 
     [Fact]
     public async Task A_window_beyond_the_context_is_refused_with_a_hint()
     {
         var text = new EvalText("a", 0, 0, [.. Enumerable.Range(0, 600).Select(i => 20 + i)], 1);
-        var fault = await Assert.ThrowsAsync<EvalException>(() => new Scorer(null).RunAsync([Specs[0]], [text], (_, _) => { }, CancellationToken.None));
+        var fault = await Assert.ThrowsAsync<ToolException>(() => new Scorer(null).RunAsync([Specs[0]], [text], (_, _) => { }, CancellationToken.None));
         Assert.Contains("--window", fault.Message);
     }
 

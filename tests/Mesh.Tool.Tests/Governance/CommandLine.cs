@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Mesh.Tool.Startup;
 using Spectre.Console.Testing;
 
 namespace Mesh.Tool.Tests.Governance;

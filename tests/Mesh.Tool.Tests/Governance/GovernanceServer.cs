@@ -1,8 +1,6 @@
 using System.Text.Json.Nodes;
 using Mesh.Governance;
 using Mesh.Governance.Acts;
-using Mesh.Governance.Members;
-using Mesh.Governance.Operations;
 using Mesh.Governance.State;
 using Mesh.Governance.Tiers;
 using Mesh.Ledger.Tiles;

@@ -6,10 +6,13 @@ using System.Text;
 using System.Text.RegularExpressions;
 using Mesh.Ensemble;
 using Mesh.Testing;
-using Mesh.Tool.Governance;
+using Mesh.Tool.Client;
+using Mesh.Tool.Eval;
+using Mesh.Tool.Governance.Proposals;
+using Mesh.Tool.Keys;
 using Mesh.Tool.Learning;
 using Mesh.Tool.Ledger;
-using Mesh.Tool.Verbs;
+using Mesh.Tool.Startup;
 
 namespace Mesh.Tool.Tests.Help;
 

@@ -1,5 +1,6 @@
 using System.CommandLine.Help;
 using System.Text.RegularExpressions;
+using Mesh.Tool.Startup;
 
 namespace Mesh.Tool.Tests.Help;
 

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Text.RegularExpressions;
+using Mesh.Tool.Startup;
 using Mesh.Tool.Tests.Governance;
-using Mesh.Tool.Verbs;
 
 namespace Mesh.Tool.Tests.Help;
 

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.RegularExpressions;
 using Mesh.Testing.Manual;
+using Mesh.Tool.Startup;
 
 namespace Mesh.Tool.Tests.Help;
 

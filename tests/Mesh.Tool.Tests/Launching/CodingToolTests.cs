@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Mesh.Testing;
 using Mesh.Tool.Launching;
+using Mesh.Tool.Startup;
 using Mesh.Tool.Tests.Governance;
 
 namespace Mesh.Tool.Tests.Launching;

@@ -7,7 +7,7 @@ using Mesh.Learning.Questions;
 using Mesh.Learning.Regression;
 using Mesh.Platform.Catalog;
 using Mesh.Platform.Files;
-using Mesh.Tool.Learning;
+using Mesh.Tool.Learning.Comparison;
 
 namespace Mesh.Tool.Tests.Learning;
 
@@ -62,7 +62,7 @@ public sealed class ShippedMeshTests
             .Select(tokens => new Exchange(Samples.Text("", 0, tokens), tokens.Length)).ToArray();
         var (names, columns) = (specs.Select(spec => spec.Id.Value).ToArray(), new List<Reply[]>());
         foreach (var spec in specs)
-            columns.Add(await new Answerer(tokenizer, tokens: 0, cache: null).RunAsync(spec, exchanges, _ => { }, default));
+            columns.Add(await new Answerer(tokenizer, tokens: 0, exchanges).RunAsync(spec, new(cache: null), () => { }, default));
         return [.. exchanges.Select((exchange, n) =>
         {
             var (priors, shares) = (FirstToken.Priors(gate, names, exchange), new float[names.Length]);

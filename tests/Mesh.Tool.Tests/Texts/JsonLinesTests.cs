@@ -1,6 +1,7 @@
 using System.Text;
+using Mesh.Serving.Grading;
 using Mesh.Testing;
-using Mesh.Tool.Learning;
+using Mesh.Tool.Questions;
 
 namespace Mesh.Tool.Tests.Texts;
 
@@ -46,7 +47,7 @@ public sealed class JsonLinesTests : IDisposable
     {
         var path = Path.Combine(_folder.Path, "q.jsonl");
         File.WriteAllBytes(path, Encoding.Unicode.GetBytes(text));
-        Assert.Equal([("a,]", "2"), ("b", "2")], CheckedQuestion.Load(path).Select(question => (question.Question, question.Accept.Single())));
+        Assert.Equal([("a,]", "2"), ("b", "2")], QuestionFile.ForTable(path).Select(question => (question.Question, question.Accept.Single())));
     }
 
     [Theory, MemberData(nameof(Mistakes))]
@@ -55,14 +56,14 @@ public sealed class JsonLinesTests : IDisposable
     public void A_refusal_names_the_file_the_line_and_the_mistake(string line, string cause)
     {
         var path = _folder.Write("q.jsonl", Around(line));
-        Assert.StartsWith($"'{path}', line 3 is not a valid question: {cause}", Assert.Throws<InvalidDataException>(() => CheckedQuestion.Load(path)).Message);
+        Assert.StartsWith($"'{path}', line 3 is not a valid question: {cause}", Assert.Throws<InvalidDataException>(() => QuestionFile.ForTable(path)).Message);
     }
 
     [Fact]
     public void An_array_that_is_cut_off_is_not_taken_for_whole() =>
-        Assert.Contains("no closing ]", Assert.Throws<InvalidDataException>(() => CheckedQuestion.Load(_folder.Write("q.jsonl", $"[{One},\n"))).Message);
+        Assert.Contains("no closing ]", Assert.Throws<InvalidDataException>(() => QuestionFile.ForTable(_folder.Write("q.jsonl", $"[{One},\n"))).Message);
 
     [Fact]
     public void One_accepted_answer_needs_no_list_and_its_blanks_and_accents_do_not_count() =>
-        Assert.True(CheckedQuestion.Load(_folder.Write("q.jsonl", """{"domain": "d", "question": "a", "accept": "Lome\u0301 "}"""))[0].IsRight("It is Lom\u00e9."));
+        Assert.True(QuestionFile.ForTable(_folder.Write("q.jsonl", """{"domain": "d", "question": "a", "accept": "Lome\u0301 "}"""))[0].IsRight("It is Lom\u00e9."));
 }

@@ -1,6 +1,5 @@
 using Mesh.Testing;
 using Mesh.Tool.Eval;
-using Mesh.Tool.Learning;
 using Mesh.Tool.Questions;
 using Mesh.Tool.Tests.Governance;
 using Mesh.Tool.Texts;
@@ -29,7 +28,7 @@ public sealed class NamesTests : IDisposable
     {
         var path = Write("caf\u00e9", "cafe\u0301", "caf\u00e9 ");
         string[] domains =
-            [.. EvalTexts.Read(path).Select(t => t.Domain), .. CheckedQuestion.Load(path).Select(q => q.Domain), .. LabelledQuestion.Load(path).Select(q => q.Domain)];
+            [.. EvalTexts.Read(path).Select(t => t.Domain), .. QuestionFile.ForTable(path).Select(q => q.Domain), .. QuestionFile.ForGate(path).Select(q => q.Domain)];
         Assert.Equal(["caf\u00e9"], domains.Distinct());
     }
 

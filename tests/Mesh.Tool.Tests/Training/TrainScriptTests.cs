@@ -7,7 +7,7 @@ using System.Text.RegularExpressions;
 using Mesh.Contracts.Experts;
 using Mesh.Inference.Tokenizer;
 using Mesh.Testing;
-using Mesh.Tool.Learning;
+using Mesh.Tool.Learning.Comparison;
 using Mesh.Tool.Tests.Texts;
 
 namespace Mesh.Tool.Tests.Training;
@@ -44,7 +44,8 @@ public sealed class TrainScriptTests : IDisposable
         using var tokenizer = ModelTokenizer.Load(Base);
         var prompts = Shop.Select(example => tokenizer.EncodeChat([new("system", SystemText), new("user", example.Question)]));
         var spec = new ExpertSpec { Id = ExpertId.Parse("shop"), ModelPath = Base, Adapters = [new(Path.Combine(_folder.Path, "shop.gguf"))] };
-        var replies = await new Answerer(tokenizer, 24, null).RunAsync(spec, [.. prompts.Select(p => new Exchange(Samples.Text("shop", 0, [.. p]), p.Length))], _ => { }, default);
+        var answerer = new Answerer(tokenizer, 24, [.. prompts.Select(p => new Exchange(Samples.Text("shop", 0, [.. p]), p.Length))]);
+        var replies = await answerer.RunAsync(spec, new(cache: null), () => { }, default);
         Assert.Equal(Shop.Select(example => example.Answer), replies.Select(reply => reply.Text));
     }
 

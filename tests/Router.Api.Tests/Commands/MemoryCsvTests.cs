@@ -1,8 +1,7 @@
 using System.Text;
 using Mesh.Tool;
-using Mesh.Tool.Governance;
+using Mesh.Tool.Corrections;
 using Mesh.Tool.Memories;
-using Mesh.Tool.Tests.Governance;
 
 namespace Router.Api.Tests.Commands;
 

@@ -1,5 +1,5 @@
 using Microsoft.Playwright;
-using Router.Api.Features.Learning.Storage;
+using Router.Api.State;
 using Router.Api.Tests.Features.Learning;
 using static Microsoft.Playwright.Assertions;
 
@@ -32,7 +32,7 @@ public sealed class LearningTests(Browser browser) : ConsoleTest(browser)
         Assert.Empty(await _learning.ExportAsync());
         Assert.Empty(await File.ReadAllLinesAsync(_learning.FeedbackFile));
 
-        _store.Before = (_, _) => throw new LearningStoreException("The store is away.");
+        _store.Before = (_, _) => throw new StateStoreException("The store is away.");
         await up.ClickAsync();
         await Expect(outcome).ToContainTextAsync("not used for learning: the state store is unavailable");
     }

@@ -1,7 +1,8 @@
+using System.Net;
 using System.Text;
-using Expert.Worker.Doors;
-using Expert.Worker.Gateway;
 using Mesh.Contracts.Requests;
+using Mesh.Door;
+using Mesh.Gateway;
 using Mesh.Governance.Http;
 using Mesh.Governance.Http.Doors;
 using Mesh.Governance.Http.Hosting;
@@ -11,6 +12,8 @@ using Mesh.Testing;
 using Mesh.Testing.Governance;
 using Mesh.Testing.Sidecars;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -20,23 +23,52 @@ using Router.Api.Tests.Features.Governance;
 namespace Router.Api.Tests.Doors;
 
 /// <summary>A door, a <see cref="Cable"/> and a gateway's relay between two routers. The door's clock moves only when a test moves it.</summary>
-internal sealed class CabledDoor(HttpClient? local) : ILocalAnswers, IAsyncDisposable
+internal sealed class CabledDoor : IDoorMachine, IStartupFilter, IAsyncDisposable
 {
-    private WebApplication _gateway = null!, _door = null!;
+    private readonly CancellationTokenSource _stop = new();
+    private readonly DoorServer _door;
+    private WebApplication _gateway = null!;
+    private Task? _running;
     private int _probes;
 
+    public CabledDoor()
+    {
+        var port = Ports.Free(1)[0];
+        _door = new(new ConfigurationBuilder().Build(), forwarder =>
+            new(forwarder, new() { ConnectCallback = Cable.ConnectAsync, UseProxy = false }, () => [Gateway], "Away."), Time);
+        Assert.True(_door.TryListen(port));
+        Client.BaseAddress = new($"http://127.0.0.1:{port}");
+    }
+
+    public Uri Gateway { get; private set; } = null!;
     public FakeNode Node { get; } = new() { Key = SigningKey.Create(new FakeNode().Name) };
     public Cable Cable { get; } = new();
     public FakeTimeProvider Time { get; } = new();
     public HttpClient Client { get; } = new() { Timeout = TimeSpan.FromMinutes(2) };
     public bool CanAnswer { get; set; } = true;
     public bool IsReleasedHome { get; set; }
+    public bool SendsCodes { get; set; } = true;
     public bool IsExpired { get; set; }
 
     public string? OnlyHere { get; set; }
     public bool IsAlone { get; private set; }
     public int LocalRequests { get; private set; }
     public int Probes => Volatile.Read(ref _probes);
+
+    public bool MayAnswerAlone => true;
+    public bool HasOwnModels => OnlyHere is not null;
+
+    /// <summary>Gets each request before the local router does.</summary>
+    public Action<HttpContext>? BeforeRouter { get; set; }
+
+    /// <summary>Puts the door before a router, which keeps a port of its own. Without this call, nothing is behind the door.</summary>
+    public void AddTo(WebApplicationBuilder router)
+    {
+        router.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0));
+        _door.AddTo(router);
+        router.Services.AddSingleton<IDoorMachine>(this).AddSingleton<IStartupFilter>(this);
+        _running = Task.CompletedTask;
+    }
 
     public async Task<CabledDoor> StartAsync(HttpClient home, FakeNode homeNode)
     {
@@ -56,16 +88,23 @@ internal sealed class CabledDoor(HttpClient? local) : ILocalAnswers, IAsyncDispo
         {
             if (IsReleasedHome)
                 context.Request.Headers.Remove(DoorJournal.Header);
+            if (!SendsCodes)
+            {
+                context.Request.Headers.Remove(DoorErrors.StreamHeader);
+                context.Response.OnStarting(() =>
+                {
+                    context.Response.Headers.Remove(DoorErrors.Header);
+                    return Task.CompletedTask;
+                });
+            }
             await (IsExpired ? DoorErrors.SendAsync(context, 403, "certificate_required", DoorErrors.NoCertificate)
                 : context.RequestServices.GetRequiredService<DoorRelay>().SendAsync(context, machine, new()));
-            if (context.Request.Path == HomeWatch.ProbePath)
+            if (context.Request.Path == DoorProof.ProbePath)
                 Interlocked.Increment(ref _probes);
         });
         await _gateway.StartAsync();
-        var (port, gateway) = (Ports.Free(1)[0], new Uri(_gateway.Urls.First()));
-        _door = (await DoorServer.TryStartAsync(port, new ConfigurationBuilder().Build(), forwarder =>
-            new(forwarder, new() { ConnectCallback = Cable.ConnectAsync }, () => [gateway], "Away.", Time, local is null ? null : this)))!;
-        Client.BaseAddress = new($"http://127.0.0.1:{port}");
+        Gateway = new(_gateway.Urls.First());
+        _running ??= _door.RunAsync(_stop.Token);
         return this;
     }
 
@@ -95,27 +134,28 @@ internal sealed class CabledDoor(HttpClient? local) : ILocalAnswers, IAsyncDispo
         });
     }
 
-    public ValueTask<bool> CanAnswerAsync(string? model, CancellationToken cancellationToken) => new(CanAnswer);
+    bool IDoorMachine.CanAnswer(string? model) => CanAnswer;
 
-    public ValueTask<bool> IsOnlyHereAsync(string model, CancellationToken cancellationToken) => new(model == OnlyHere);
+    public bool IsOnlyHere(string model) => model == OnlyHere;
 
-    public Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, bool isAlone, CancellationToken cancellationToken)
+    public ValueTask<bool> IsConnectedAsync(CancellationToken cancellationToken) => new(true);
+
+    public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) => app => next(app.Use((context, router) =>
     {
-        LocalRequests++;
-        request.RequestUri = new(local!.BaseAddress!, request.RequestUri!.PathAndQuery[DoorProof.Prefix.Length..]);
-        request.Headers.Remove("X-Forwarded-Host");
-        return local.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellationToken);
-    }
-
-    public Task AddModelsAsync(HttpRequestMessage request, HttpResponseMessage response, CancellationToken cancellationToken) =>
-        response.Content.LoadIntoBufferAsync(cancellationToken);
+        if (context.Features.Get<OwnDoorRequest>() is not null)
+            LocalRequests++;
+        BeforeRouter?.Invoke(context);
+        return router(context);
+    }));
 
     public void OnAlone(bool isAlone) => IsAlone = isAlone;
 
     public async ValueTask DisposeAsync()
     {
         Client.Dispose();
-        await _door.DisposeAsync();
+        await _stop.CancelAsync();
+        await _running!.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _door.Dispose();
         await _gateway.DisposeAsync();
         Node.Key!.Dispose();
     }

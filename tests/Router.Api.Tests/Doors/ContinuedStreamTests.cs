@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Mesh.Testing;
+using Microsoft.AspNetCore.Builder;
 using Router.Api.Tests.Serving;
 
 namespace Router.Api.Tests.Doors;
@@ -68,8 +69,9 @@ public sealed partial class ContinuedStreamTests(ContinuedStreamTests.Routers ro
     {
         var model = Path.GetFullPath(Path.Combine(Checkout.Root, "..", "shared", "families", "models", "qwen3.gguf"));
         Skip.IfNot(File.Exists(model), "The shared folder with model families is not beside this repository.");
-        await using WholeRouter home = await WholeRouter.StartAsync(model), local = await WholeRouter.StartAsync(model);
-        await using var door = await new CabledDoor(local.Client).StartAsync(home.Client, home.Node);
+        await using var door = new CabledDoor();
+        await using WholeRouter home = await WholeRouter.StartAsync(model), local = await WholeRouter.StartAsync(door.AddTo, model);
+        await door.StartAsync(home.Client, home.Node);
         // Random weights would not begin to reason by themselves.
         const string fields = "'model':'qwen3','temperature':0,'max_tokens':16,'reasoning_budget':6,'logit_bias':{'151667':100},";
         Assert.Contains("reasoning_content", await CutEverywhereAsync(door, Chat, fields + Turns + ",'stream_options':{'include_usage':true}"));
@@ -141,12 +143,12 @@ public sealed partial class ContinuedStreamTests(ContinuedStreamTests.Routers ro
         private readonly TemporaryFolder _folder = new();
         private WholeRouter _home = null!, _local = null!;
 
-        internal CabledDoor Door { get; private set; } = null!;
+        internal CabledDoor Door { get; } = new();
 
         public async Task InitializeAsync()
         {
-            (_home, _local) = (await StartAsync("code"), await StartAsync("arithmetic"));
-            Door = await new CabledDoor(_local.Client).StartAsync(_home.Client, _home.Node);
+            (_home, _local) = (await StartAsync("code", _ => { }), await StartAsync("arithmetic", Door.AddTo));
+            await Door.StartAsync(_home.Client, _home.Node);
         }
 
         public async Task DisposeAsync()
@@ -158,10 +160,10 @@ public sealed partial class ContinuedStreamTests(ContinuedStreamTests.Routers ro
 
         public void Dispose() => _folder.Dispose();
 
-        private async Task<WholeRouter> StartAsync(string twin)
+        private async Task<WholeRouter> StartAsync(string twin, Action<WebApplicationBuilder> configure)
         {
             var catalogue = _folder.Write($"{twin}.json", $$"""{ "ensembles": [ { "name": "twin", "experts": ["{{twin}}"] } ] }""");
-            var router = await WholeRouter.StartAsync($"{Checkout.Model("code")};{Checkout.Model("arithmetic")};{catalogue}");
+            var router = await WholeRouter.StartAsync(configure, $"{Checkout.Model("code")};{Checkout.Model("arithmetic")};{catalogue}");
             await router.AskAsync("/v1/completions", new { model = "mesh", prompt = "a", max_tokens = 1 });
             return router;
         }

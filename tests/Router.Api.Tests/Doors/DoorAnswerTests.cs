@@ -1,6 +1,6 @@
 using System.Net.Http.Json;
 using System.Text.Json;
-using Expert.Worker.Gateway;
+using Mesh.Gateway;
 using Mesh.Testing;
 using Mesh.Testing.Sidecars;
 using Microsoft.AspNetCore.Builder;

@@ -1,12 +1,13 @@
 using System.Collections.Concurrent;
-using Expert.Worker.Gateway;
-using Expert.Worker.Joining;
+using Mesh.Gateway;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Http;
 using Mesh.Governance.Http.Certificates;
 using Mesh.Governance.Http.Hosting;
 using Mesh.Governance.Http.Joining;
 using Mesh.Governance.Members;
+using Mesh.Joining;
+using Mesh.Joining.Dialling;
 using Mesh.Ledger.Signing;
 using Mesh.Platform.Paths;
 using Mesh.Testing;
@@ -73,7 +74,7 @@ internal sealed class DoorLine : IAsyncDisposable
         if (!isEarlierRelease)
             line.Gateway.MapGateway();
         await line.Gateway.StartAsync();
-        await line.Door.OpenAsync(await MachineDoor.AskAsync(line._entrance, TimeProvider.System, default).WaitAsync(line.Client.Timeout), local: null);
+        line.Door.Open(await MachineDoor.AskAsync(line._entrance, TimeProvider.System, default).WaitAsync(line.Client.Timeout), local: null);
         if (line.Door.IsOpen)
             line.Client.BaseAddress = new(DoorAddress.Find(line.Data)!);
         return line;

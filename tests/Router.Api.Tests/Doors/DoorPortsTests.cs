@@ -1,4 +1,4 @@
-using Expert.Worker.Doors;
+using Mesh.Door;
 using Mesh.Platform.Paths;
 using Mesh.Testing;
 

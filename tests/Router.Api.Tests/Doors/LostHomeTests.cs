@@ -1,8 +1,8 @@
 using System.IO.Compression;
 using System.Net.Http.Json;
 using System.Text;
-using Expert.Worker.Doors;
 using Mesh.Contracts.Requests;
+using Mesh.Door;
 using Mesh.Governance.Http.Doors;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Time.Testing;
@@ -21,7 +21,7 @@ public sealed class LostHomeTests : IAsyncLifetime
     private readonly ScriptedLoop _loop = new();
     private readonly FakeTimeProvider _pings = new();
     private RouterHost _home = null!, _local = null!;
-    private CabledDoor _door = null!;
+    private readonly CabledDoor _door = new();
 
     [Theory, InlineData(Outage.Off, 0), InlineData(Outage.Frozen, 0), InlineData(Outage.Frozen, 450)]
     public async Task The_machine_answers_until_the_home_is_back(Outage outage, int afterBytes)
@@ -34,9 +34,10 @@ public sealed class LostHomeTests : IAsyncLifetime
         Assert.Equal(2, _door.LocalRequests);
     }
 
-    [Fact]
-    public async Task The_machine_answers_until_its_certificate_is_renewed()
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task The_machine_answers_until_its_certificate_is_renewed(bool sendsCodes)
     {
+        _door.SendsCodes = sendsCodes;
         _door.IsExpired = true;
         Assert.Contains("Hello", await _door.AskAsync(Chat, Whole));
         _door.IsExpired = false;
@@ -45,11 +46,13 @@ public sealed class LostHomeTests : IAsyncLifetime
         Assert.Equal(1, _door.LocalRequests);
     }
 
-    [Fact]
-    public async Task A_home_that_shuts_down_or_has_no_router_is_lost()
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task A_home_that_shuts_down_or_has_no_router_is_lost(bool sendsCodes)
     {
+        _door.SendsCodes = sendsCodes;
+        var stopping = sendsCodes ? new(ErrorKind.Unavailable, "In other words.", code: ApiErrors.ShuttingDown) : ApiErrors.Stopping();
         var whole = await _door.AskAsync("/api/chat", Streamed);
-        _loop.Before = (token, _) => token == 3 ? throw ApiErrors.Stopping() : Task.CompletedTask;
+        _loop.Before = (token, _) => token == 3 ? throw stopping : Task.CompletedTask;
         Assert.Equal(Comparable(whole), Comparable(await _door.AskAsync("/api/chat", Streamed)));
         await _door.MendAsync();
         Assert.Contains("Hello", await _door.AskAsync("/v1/messages", Whole));
@@ -134,7 +137,8 @@ public sealed class LostHomeTests : IAsyncLifetime
     [Theory, InlineData("lacks the model"), InlineData("released home"), InlineData("not own")]
     public async Task A_stream_that_nobody_can_continue_ends_with_the_error_event_of_its_API(string why)
     {
-        await using var door = await new CabledDoor(why == "not own" ? null : _local.Client).StartAsync(_home.Client, _home.Node);
+        await using var bare = why == "not own" ? await new CabledDoor().StartAsync(_home.Client, _home.Node) : null;
+        var door = bare ?? _door;
         (door.CanAnswer, door.IsReleasedHome) = (why != "lacks the model", why == "released home");
         _loop.Answer = string.Join(' ', Enumerable.Range(0, 100));
         (string Path, string Fields, string End)[] apis =
@@ -172,18 +176,18 @@ public sealed class LostHomeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_router_refuses_an_unknown_journal_and_one_whose_tokens_it_reads_differently()
+    public async Task A_router_takes_no_journal_from_a_header_and_refuses_one_whose_tokens_it_reads_differently()
     {
-        _local.Client.DefaultRequestHeaders.Add(DoorJournal.ResumeHeader, "unknown");
-        await RouterHost.ErrorAsync(await _local.Client.PostAsync(Chat, CabledDoor.Json(Streamed)), 400);
+        _local.Client.DefaultRequestHeaders.Add("x-mesh-resume", "unknown");
+        var whole = await (await _local.Client.PostAsync(Chat, CabledDoor.Json(Streamed))).Content.ReadAsStringAsync();
+        Assert.Equal(Comparable(await _door.AskAsync(Chat, Streamed)), Comparable(whole));
         _local.Client.DefaultRequestHeaders.Clear();
         _home.Client.DefaultRequestHeaders.Add(DoorJournal.Header, DoorJournal.Version);
         var proof = DoorProof.Sign(_door.Node, _door.Node.Configuration!.FindMachine("sam")!, DateTimeOffset.UtcNow);
         _home.Client.DefaultRequestHeaders.Add(DoorProof.Header, proof);
         var marked = await (await _home.Client.PostAsync(Chat, CabledDoor.Json(Streamed))).Content.ReadAsStringAsync();
         var mark = marked.Split(":mesh ")[1].Split('\n')[0].Replace("\"Sum\":", "\"Sum\":1,\"Was\":");
-        using var journal = new DoorJournal([Encoding.UTF8.GetBytes(mark)]);
-        _local.Client.DefaultRequestHeaders.Add(DoorJournal.ResumeHeader, journal.Ticket);
+        _door.BeforeRouter = context => context.Features.Set(new OwnDoorRequest(IsAlone: true, [Encoding.UTF8.GetBytes(mark)]));
         Assert.Equal("cannot_continue", await DoorAccessTests.CodeAsync(_local.Client.PostAsync(Chat, CabledDoor.Json(Streamed)), 503));
     }
 
@@ -191,8 +195,8 @@ public sealed class LostHomeTests : IAsyncLifetime
     {
         _home = await RouterHost.StartAsync(_loop, builder =>
             builder.Services.AddSingleton(services => ActivatorUtilities.CreateInstance<AnswerBuffers>(services, _pings)));
-        _local = await RouterHost.SharedAsync();
-        _door = await new CabledDoor(_local.Client).StartAsync(_home.Client, _home.Node);
+        _local = await RouterHost.StartAsync(new ScriptedLoop(), _door.AddTo);
+        await _door.StartAsync(_home.Client, _home.Node);
     }
 
     public async Task DisposeAsync()

@@ -7,9 +7,8 @@ using Mesh.Testing.Governance;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
-using Router.Api.Features.Learning.Storage;
-using Router.Api.Features.Memory.Storage;
 using Router.Api.Protocols.OpenAI.Responses;
+using Router.Api.State;
 using Router.Api.Tests.Features.Learning;
 using Router.Api.Tests.Features.Memory;
 using Router.Api.Tests.Protocols.OpenAI.Responses;
@@ -27,18 +26,21 @@ internal sealed class WholeRouter(WorkerHost worker, WebApplication router, Temp
     public FakeNode Node => (FakeNode)router.Services.GetRequiredService<IMeshNode>();
 
     /// <param name="settings">Of both.</param>
-    public static async Task<WholeRouter> StartAsync(string models, params string[] settings)
+    public static Task<WholeRouter> StartAsync(string models, params string[] settings) => StartAsync(_ => { }, models, settings);
+
+    public static async Task<WholeRouter> StartAsync(Action<WebApplicationBuilder> configure, string models, params string[] settings)
     {
         var data = new TemporaryFolder();
         settings = [$"--Mesh:Models={models}", $"--Mesh:Data={data.Path}", "--Mesh:Worker:Standby=false", .. settings];
         var worker = await WorkerHost.StartAsync(null, settings);
         var builder = WebApplication.CreateBuilder(["--urls=http://127.0.0.1:0", .. settings]);
-        builder.Services.AddSingleton<IActorCalls>(new LocalSidecar(worker)).AddSingleton<ISpecStore>(new MemoryStore()).AddSingleton<ILearningStore, MemoryLearningStore>();
+        builder.Services.AddSingleton<IActorCalls>(new LocalSidecar(worker)).AddSingleton<ISpecStore>(new MemoryStore()).AddKeyedSingleton<IStateStore, MemoryLearningStore>(IStateStore.Learning);
         builder.AddExperts();
-        builder.Services.AddSingleton<IMemoryStore, FakeMemoryStore>().AddSingleton<IResponseStore, MemoryResponses>();
+        builder.Services.AddKeyedSingleton<IStateStore, FakeMemoryStore>(IStateStore.Memories).AddSingleton<IResponseStore, MemoryResponses>();
         builder.AddRouterApi();
         builder.Services.AddSingleton<IMeshNode>(new FakeNode());
         builder.Logging.ClearProviders();
+        configure(builder);
         var router = builder.Build();
         router.MapRouterApi();
         await router.StartAsync();

@@ -1,5 +1,6 @@
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
+using Mesh.Contracts.Streams;
 using Mesh.Governance.Http;
 using Mesh.Pools.Experts;
 using Mesh.Pools.Memory;
@@ -33,7 +34,7 @@ internal sealed class DirectoryHost : ILogger<ReplicaTable>, IAsyncDisposable
 
     public ReplicaTable Table => _services.GetRequiredService<ReplicaTable>();
 
-    public IExpertActors Actors => _services.GetRequiredService<IExpertActors>();
+    public IRunners Runners => _services.GetRequiredService<IRunners>();
 
     public Residency Residency => _services.GetRequiredService<Residency>();
 
@@ -47,11 +48,13 @@ internal sealed class DirectoryHost : ILogger<ReplicaTable>, IAsyncDisposable
 
     public static async Task<DirectoryHost> StartAsync(
         WorkerHost worker, string models, MemoryStore? store = null, TransportKind transport = TransportKind.Direct, TimeSpan? callTimeout = null, TimeSpan? moveGrace = null,
-        IActorCalls? calls = null)
+        IActorCalls? calls = null, ILocalRunner? runner = null)
     {
         var (host, builder) = (new DirectoryHost(new(worker)), Host.CreateEmptyApplicationBuilder(new() { ContentRootPath = AppContext.BaseDirectory }));
         builder.Services.AddSingleton(calls ?? host.Sidecar).AddSingleton<ISpecStore>(store ?? new()).AddSingleton<ITokenizerFiles, OwnTokenizerFiles>()
             .AddSingleton<IMeshNode>(host.Node).AddSingleton<ILogger<ReplicaTable>>(host).AddSingleton<Residency>();
+        if (runner is not null)
+            builder.Services.AddSingleton(runner);
         builder.AddExperts();
         builder.Services.PostConfigure<RegistryOptions>(options =>
         {

@@ -40,7 +40,8 @@ public sealed class DirectChannelTests(DirectChannelTests.Fixture fixture) : Exp
             var status = await _worker.LoadAsync(WorkerHost.Spec("lexicon"));
             Assert.Equal(ExpertState.Ready, status.State);
             _channel = await DirectExpertChannel.OpenAsync(
-                status.Id, await _worker.HandlerOf(status.Id).AdmitAsync("test"), TimeSpan.FromMinutes(1), new(), TimeProvider.System, NullLogger.Instance, default);
+                status.Id, new StreamOpener(await _worker.HandlerOf(status.Id).AdmitAsync("test")).OpenAsync,
+                TimeSpan.FromMinutes(1), new(), TimeProvider.System, NullLogger.Instance, default);
         }
 
         public async Task DisposeAsync()

@@ -27,8 +27,9 @@ internal class LocalSidecar(WorkerHost shared, params WorkerHost[] others) : IAc
     public int Descriptions => Volatile.Read(ref _descriptions);
 
     /// <summary>For replicas that no table knows. They are on the shared type.</summary>
-    public static ReplicaActors ActorsOver(IActorCalls sidecar) => new(
-        sidecar, new(new LiveGateways(sidecar, Options.Create(new RegistryOptions()), TimeProvider.System), sidecar), id => new(new() { Id = id.Name, ModelPath = "" }), "test");
+    public static ActorWorkers ActorsOver(IActorCalls sidecar) => new(
+        sidecar, new(new LiveGateways(sidecar, Options.Create(new RegistryOptions()), TimeProvider.System), sidecar),
+        id => new(new() { Id = id.Name, ModelPath = "" }), "test", TimeProvider.System);
 
     public void Add(WorkerHost worker) => _workers = [.. _workers, worker];
 

@@ -84,7 +84,7 @@ internal sealed class WorkerHost : IAsyncDisposable
     {
         var profile = _app.Services.GetRequiredService<OwnProfile>();
         await profile.Found;
-        return await profile.ReadAsync();
+        return await profile.ReadAsync(Services.GetRequiredService<ExpertOwners>().Experts);
     }
 
     public Task<RunnerNews> FollowAsync(NewsQuery query) => Lost is { } reason

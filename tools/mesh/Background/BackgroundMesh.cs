@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using System.Net.Sockets;
+using Mesh.Contracts.Timing;
 using Mesh.Hub;
 using Mesh.Platform.Catalog;
 using Mesh.Platform.Files;
@@ -109,11 +110,10 @@ internal sealed class BackgroundMesh(string data, Terminal terminal, bool isMach
             return false;
         using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
         // Windows repeats a refused connection for two seconds.
-        using var limit = new CancellationTokenSource(PollInterval * 5, terminal.Clock);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellationToken);
+        using var deadline = new Deadline(PollInterval * 5, terminal.Clock, cancellationToken);
         try
         {
-            await socket.ConnectAsync(router.Host, router.Port, either.Token);
+            await socket.ConnectAsync(router.Host, router.Port, deadline.Token);
             return true;
         }
         catch (Exception fault) when (fault is SocketException || (fault is OperationCanceledException && !cancellationToken.IsCancellationRequested))

@@ -1,5 +1,5 @@
 using System.Text;
-using Mesh.Tool.Texts;
+using Mesh.Platform.Texts;
 using Spectre.Console;
 
 namespace Mesh.Tool.Backups;

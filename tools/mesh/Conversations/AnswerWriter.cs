@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Mesh.Tool.Chat;
 
 namespace Mesh.Tool.Conversations;
 

@@ -1,6 +1,5 @@
 using Mesh.Contracts.Images;
 using Mesh.Platform.Files;
-using Mesh.Tool.Governance;
 
 namespace Mesh.Tool.Conversations;
 

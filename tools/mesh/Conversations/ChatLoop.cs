@@ -1,6 +1,6 @@
 using System.Text;
 using Mesh.Platform.Files;
-using Mesh.Tool.Governance;
+using Mesh.Tool.Chat;
 using Mesh.Tool.Texts;
 using Spectre.Console;
 

@@ -1,6 +1,6 @@
 using Mesh.Contracts.Requests;
 using Mesh.Memory.Subjects;
-using Mesh.Tool.Governance;
+using Mesh.Tool.Chat;
 
 namespace Mesh.Tool.Conversations;
 
@@ -132,8 +132,14 @@ internal sealed class ChatSession(Terminal terminal, ChatModel model, ChatReques
             var error = terminal.Error.Profile.Out;
             using var progress = new ProgressLine(error.Writer);
             var request = settings with { Messages = conversation.With(question), ReturnProgress = error.IsTerminal ? true : null };
-            await foreach (var choice in model.AnswerAsync(request, TakeNotes, progress.Show, cancellationToken))
+            await foreach (var chunk in model.AnswerAsync(request, cancellationToken))
             {
+                if (chunk.Mesh is { } notes)
+                    TakeNotes(notes);
+                if (chunk.PromptProgress is { } read)
+                    progress.Show(read);
+                if (chunk.Choices is not [{ } choice, ..])
+                    continue;
                 if (choice.Delta is { Content.Length: > 0 } or { ReasoningContent.Length: > 0 })
                 {
                     await waiting.CancelAsync();

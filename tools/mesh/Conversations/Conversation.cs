@@ -1,3 +1,5 @@
+using Mesh.Tool.Chat;
+
 namespace Mesh.Tool.Conversations;
 
 /// <summary>The turns that the model is reminded of. A turn is a question with its answer.</summary>

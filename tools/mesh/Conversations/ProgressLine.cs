@@ -1,4 +1,5 @@
 using System.Globalization;
+using Mesh.Tool.Chat;
 
 namespace Mesh.Tool.Conversations;
 

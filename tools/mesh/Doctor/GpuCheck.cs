@@ -1,5 +1,6 @@
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Settings;
+using Mesh.Contracts.Timing;
 using Mesh.Hub.Progress;
 using Mesh.Inference.Gpus;
 using Mesh.Runner.Experts;
@@ -17,12 +18,11 @@ internal static class GpuCheck
     public static async Task<Finding[]> RunAsync(IConfiguration settings, TimeProvider time, CancellationToken cancellationToken)
     {
         _ = MachineChecks.Bytes(settings, "Mesh:Inference:GpuBudget");
-        using var deadline = new CancellationTokenSource(SurveyTimeout, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
+        using var deadline = new Deadline(SurveyTimeout, time, cancellationToken);
         try
         {
             var gpu = GpuSettings.Read(name => settings[name], HardwareSearch.Probe);
-            var survey = await GpuSearch.SurveyAsync(gpu, time, either.Token);
+            var survey = await GpuSearch.SurveyAsync(gpu, time, deadline.Token);
             return [.. Describe(survey), .. gpu.Mode is GpuSettings.Auto or GpuDriver.Vulkan && survey.Hardware.Backend != GpuDriver.Cuda ? RenderNodes("/dev/dri") : []];
         }
         catch (FormatException fault)

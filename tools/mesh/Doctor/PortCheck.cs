@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Mesh.Contracts.Settings;
+using Mesh.Contracts.Timing;
 using Mesh.Platform.Network;
 using Mesh.Platform.Paths;
 using Microsoft.Extensions.Configuration;
@@ -70,14 +71,13 @@ internal static class PortCheck
     /// <summary>By the console's page, which needs no API key. None may be sent, since anything may listen there.</summary>
     private static async Task<bool> IsMeshAsync(int port, TimeProvider time, CancellationToken cancellationToken)
     {
-        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false }) { MaxResponseContentBufferSize = MaxAnswerBytes };
+        using var http = new HttpClient(HttpHandlers.Direct()) { MaxResponseContentBufferSize = MaxAnswerBytes };
         http.DefaultRequestHeaders.Accept.ParseAdd("text/html");
-        using var deadline = new CancellationTokenSource(AnswerTimeout, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
+        using var deadline = new Deadline(AnswerTimeout, time, cancellationToken);
         try
         {
-            using var answer = await http.GetAsync($"http://127.0.0.1:{port}/", either.Token);
-            return (await answer.Content.ReadAsByteArrayAsync(either.Token)).AsSpan().IndexOf("<title>Mesh console</title>"u8) >= 0;
+            using var answer = await http.GetAsync($"http://127.0.0.1:{port}/", deadline.Token);
+            return (await answer.Content.ReadAsByteArrayAsync(deadline.Token)).AsSpan().IndexOf("<title>Mesh console</title>"u8) >= 0;
         }
         catch (Exception fault) when (fault is HttpRequestException or OperationCanceledException)
         {

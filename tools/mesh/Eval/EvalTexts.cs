@@ -28,15 +28,15 @@ internal static class EvalTexts
     private const string Example = """{"domain": "sums", "text": "17 + 25 = 42"}""";
 
     /// <param name="path">A folder of such files, or one file.</param>
-    /// <exception cref="EvalException">There is no text.</exception>
+    /// <exception cref="ToolException">There is no text.</exception>
     /// <exception cref="InvalidDataException">A line is no text; the message names it and says why.</exception>
     public static IReadOnlyList<(string Domain, string Text)> Read(string path)
     {
         if (!Path.Exists(path))
-            throw new EvalException($"'{path}' does not exist. --texts must name a .jsonl file or a folder of them.");
+            throw ToolException.Refused($"'{path}' does not exist. --texts must name a .jsonl file or a folder of them.");
         string[] files = Directory.Exists(path) ? [.. Directory.GetFileSystemEntries(path).Where(IsTexts).Order(StringComparer.Ordinal)] : [path];
         var texts = files.SelectMany(file => JsonLines.Read(file, MostBytes, "text", Example, line => (line.Name("domain"), line.Text("text", mayBeEmpty: true)))).ToArray();
-        return texts.Length > 0 ? texts : throw new EvalException(files.Length > 0 ? $"'{path}' has no texts." : $"The folder '{path}' has no .jsonl file.");
+        return texts.Length > 0 ? texts : throw ToolException.Refused(files.Length > 0 ? $"'{path}' has no texts." : $"The folder '{path}' has no .jsonl file.");
     }
 
     /// <summary>Every text of a fold cut into windows, one after the other.</summary>
@@ -99,6 +99,3 @@ internal static class EvalTexts
     /// <summary>Not the files "._NAME", in which macOS keeps attributes on other file systems.</summary>
     private static bool IsTexts(string file) => file.EndsWith(".jsonl", StringComparison.OrdinalIgnoreCase) && !Path.GetFileName(file).StartsWith("._", StringComparison.Ordinal);
 }
-
-/// <summary>The measurement cannot be made; the message says why and is for the user.</summary>
-internal sealed class EvalException(string message) : Exception(message);

@@ -1,6 +1,7 @@
 using Mesh.Governance.Http;
 using Mesh.Governance.Http.Client;
 using Mesh.Governance.Members;
+using Mesh.Platform.Network;
 
 namespace Mesh.Tool.Governance;
 
@@ -13,7 +14,7 @@ internal static class RunningNodes
     /// <exception cref="ToolException">One does not answer, or is no node.</exception>
     public static async Task<IReadOnlyList<MeshNode>> ReadAsync(Terminal terminal, IReadOnlyList<string> nodes, Func<string, MeshNode> written, CancellationToken cancellationToken)
     {
-        using var http = new HttpClient(new SocketsHttpHandler { AllowAutoRedirect = false, UseCookies = false }) { Timeout = Timeout.InfiniteTimeSpan };
+        using var http = new HttpClient(HttpHandlers.Proxied()) { Timeout = Timeout.InfiniteTimeSpan };
         var client = new NodeClient(http, Patience, terminal.Clock);
         return await Task.WhenAll(nodes.Select(text => IsAddress(text) ? AskAsync(terminal, client, new(text), cancellationToken) : Task.FromResult(written(text))));
     }

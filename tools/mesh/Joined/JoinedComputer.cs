@@ -1,10 +1,11 @@
-using Expert.Worker.Joining;
-using Expert.Worker.Local;
 using Mesh.Contracts.Experts;
 using Mesh.Governance.Http.Certificates;
 using Mesh.Governance.Http.Genesis;
 using Mesh.Governance.Http.Joining;
 using Mesh.Hosting.Stopping;
+using Mesh.Joining;
+using Mesh.Joining.Fetching;
+using Mesh.Joining.Local;
 using Mesh.Platform.Catalog;
 using Mesh.Platform.Files;
 using Mesh.Platform.Paths;

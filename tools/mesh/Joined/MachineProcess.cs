@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
-using Expert.Worker.Joining;
+using Expert.Worker.Hosting;
 using Mesh.Hosting.Stopping;
+using Mesh.Joining;
 using Mesh.Platform.Files;
 using Mesh.Platform.Paths;
 using Router.Api;
@@ -46,7 +47,8 @@ internal static class MachineProcess
         using var port = held is null || DataLock.IsHeld(options.Folder) ? null : new StopPort(options.Folder, stop.Cancel, TimeProvider.System);
         try
         {
-            await JoinedWorker.RunAsync(options with { StartRouter = LocalRouter.StartAsync }, say, stop.Token);
+            options = options with { RunRouter = LocalRouter.RunAsync, StartPhases = WorkerServices.StartPhases };
+            await JoinedWorker.RunAsync(options, say, stop.Token);
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {

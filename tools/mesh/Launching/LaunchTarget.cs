@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
-using Mesh.Tool.Conversations;
-using Mesh.Tool.Governance;
+using Mesh.Tool.Chat;
+using Mesh.Tool.Client;
 
 namespace Mesh.Tool.Launching;
 

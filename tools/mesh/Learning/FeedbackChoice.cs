@@ -1,4 +1,4 @@
-using Mesh.Tool.Governance;
+using Mesh.Tool.Texts;
 
 namespace Mesh.Tool.Learning;
 

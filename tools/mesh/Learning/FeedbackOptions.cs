@@ -1,6 +1,6 @@
 using System.CommandLine;
-using Mesh.Tool.Governance;
-using Mesh.Tool.Verbs;
+using Mesh.Tool.Parsing;
+using Mesh.Tool.Texts;
 
 namespace Mesh.Tool.Learning;
 

@@ -2,7 +2,7 @@ using System.CommandLine;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Mesh.Learning.Evaluation;
-using Mesh.Tool.Governance;
+using Mesh.Tool.Client;
 
 namespace Mesh.Tool.Learning;
 

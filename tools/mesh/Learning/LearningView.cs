@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Mesh.Learning.Evaluation;
-using Mesh.Tool.Governance.Views;
 using Spectre.Console;
 using Spectre.Console.Rendering;
 using static System.FormattableString;
@@ -20,32 +19,32 @@ internal static class LearningView
 
     public static IRenderable Of(LearningStatus status)
     {
-        var grid = ProposalView.Grid();
-        ProposalView.Row(grid, "method", JsonNamingPolicy.SnakeCaseLower.ConvertName(status.Method.ToString()));
+        var grid = Tables.Grid();
+        Tables.Row(grid, "method", JsonNamingPolicy.SnakeCaseLower.ConvertName(status.Method.ToString()));
         if (status.Idle is { } idle)
-            ProposalView.Row(grid, "idle", $"{idle} Feedback is kept, and changes no answer now.");
-        ProposalView.Row(grid, "member", status.Member);
-        ProposalView.Row(grid, "feedback", $"{Count(status.Lessons, "rating")} by {status.People} {(status.People == 1 ? "person" : "people")}, {status.Yours} by you");
+            Tables.Row(grid, "idle", $"{idle} Feedback is kept, and changes no answer now.");
+        Tables.Row(grid, "member", status.Member);
+        Tables.Row(grid, "feedback", $"{Count(status.Lessons, "rating")} by {status.People} {(status.People == 1 ? "person" : "people")}, {status.Yours} by you");
         if (status.Ignored > 0)
-            ProposalView.Row(grid, "ignored", $"{status.Ignored} of them, by a vote");
+            Tables.Row(grid, "ignored", $"{status.Ignored} of them, by a vote");
         if (status.Waiting > 0)
-            ProposalView.Row(grid, "waiting", $"{status.Waiting} of them have not reached the swarm yet");
-        ProposalView.Row(grid, "answers", $"{status.Answers} since this router started; learning changed who led {status.Changed} of them");
+            Tables.Row(grid, "waiting", $"{status.Waiting} of them have not reached the swarm yet");
+        Tables.Row(grid, "answers", $"{status.Answers} since this router started; learning changed who led {status.Changed} of them");
         if (status.Experts.Count == 0)
             return grid;
 
-        var experts = ProposalView.Table("expert", "liked", "disliked", "bonus (nats)", "leads by the gate alone", "leads now");
+        var experts = Tables.Table("expert", "liked", "disliked", "bonus (nats)", "leads by the gate alone", "leads now");
         foreach (var e in status.Experts)
-            experts.AddRow(ProposalView.Cells(e.Expert, $"{e.Up}", $"{e.Down}", Invariant($"{e.Bonus:+0.00;-0.00;0.00}"), $"{e.LedByGate}", $"{e.LedNow}"));
+            experts.AddRow(Tables.Cells(e.Expert, $"{e.Up}", $"{e.Down}", Invariant($"{e.Bonus:+0.00;-0.00;0.00}"), $"{e.LedByGate}", $"{e.LedNow}"));
         var parts = new List<IRenderable> { grid, experts };
         if (status.Replayed > 0)
             parts.Add(new Text(
                 $"Bonus and leads are for the newest {Count(status.Replayed, "rated question")}. {(status.Moves.Count == 0 ? "None moved to another expert." : "These moved:")}"));
         if (status.Moves.Count > 0)
         {
-            var moves = ProposalView.Table("from", "to", "questions");
+            var moves = Tables.Table("from", "to", "questions");
             foreach (var move in status.Moves)
-                moves.AddRow(ProposalView.Cells(move.From, move.To, $"{move.Questions}"));
+                moves.AddRow(Tables.Cells(move.From, move.To, $"{move.Questions}"));
             parts.Add(moves);
         }
         return new Rows(parts);
@@ -53,9 +52,9 @@ internal static class LearningView
 
     public static Table Of(IEnumerable<(string Name, Estimate? Estimate)> ways)
     {
-        var table = ProposalView.Table("experts chosen by", "liked", "95 % interval", "effective ratings", "coverage");
+        var table = Tables.Table("experts chosen by", "liked", "95 % interval", "effective ratings", "coverage");
         foreach (var (name, e) in ways)
-            table.AddRow(e is null ? ProposalView.Cells(name, "-", "-", "0", "-") : ProposalView.Cells(
+            table.AddRow(e is null ? Tables.Cells(name, "-", "-", "0", "-") : Tables.Cells(
                 name, Invariant($"{e.Liked * 100:0} %"), Invariant($"{e.Low * 100:0} to {e.High * 100:0} %"),
                 Invariant($"{Math.Floor(e.Effective + Rounding)}"), Invariant($"{e.Coverage:0.00}")));
         return table;

@@ -1,7 +1,7 @@
 using Mesh.Ledger.Checkpoints;
 using Mesh.Ledger.Tiles;
 using Mesh.Platform.Files;
-using Mesh.Tool.Governance;
+using Mesh.Tool.Client;
 
 namespace Mesh.Tool.Ledger;
 

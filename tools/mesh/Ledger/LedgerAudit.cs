@@ -6,7 +6,6 @@ using Mesh.Ledger.Checkpoints;
 using Mesh.Ledger.Entries;
 using Mesh.Ledger.Signing;
 using Mesh.Ledger.Verification;
-using Mesh.Tool.Governance;
 
 namespace Mesh.Tool.Ledger;
 

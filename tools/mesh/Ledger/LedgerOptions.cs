@@ -1,6 +1,6 @@
 using System.CommandLine;
 using Mesh.Governance.Http.Genesis;
-using Mesh.Tool.Governance;
+using Mesh.Tool.Client;
 
 namespace Mesh.Tool.Ledger;
 

@@ -5,7 +5,6 @@ using Mesh.Governance.Acts;
 using Mesh.Governance.State;
 using Mesh.Ledger.Entries;
 using Mesh.Ledger.Tiles;
-using Mesh.Tool.Governance;
 
 namespace Mesh.Tool.Ledger;
 

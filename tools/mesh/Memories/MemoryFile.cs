@@ -1,6 +1,6 @@
 using Mesh.Contracts.Labels;
 using Mesh.Platform.Files;
-using Mesh.Tool.Governance;
+using Mesh.Tool.Corrections;
 using Mesh.Tool.Texts;
 
 namespace Mesh.Tool.Memories;

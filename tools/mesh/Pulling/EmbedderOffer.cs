@@ -1,4 +1,4 @@
-using Mesh.Tool.Governance;
+using Mesh.Tool.Client;
 
 namespace Mesh.Tool.Pulling;
 

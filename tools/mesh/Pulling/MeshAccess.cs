@@ -5,7 +5,7 @@ using Mesh.Hub;
 using Mesh.Platform.Files;
 using Mesh.Platform.Paths;
 using Mesh.Tool.Background;
-using Mesh.Tool.Governance;
+using Mesh.Tool.Client;
 using Mesh.Tool.Joined;
 
 namespace Mesh.Tool.Pulling;

@@ -1,13 +1,12 @@
 using System.Text.Json;
-using Mesh.Governance.Http.Joining;
 using Mesh.Hub;
 using Mesh.Hub.Cache;
 using Mesh.Hub.Names;
 using Mesh.Platform.Catalog;
 using Mesh.Platform.Files;
 using Mesh.Platform.Paths;
-using Mesh.Tool.Conversations;
-using Mesh.Tool.Governance;
+using Mesh.Tool.Chat;
+using Mesh.Tool.Client;
 
 namespace Mesh.Tool.Pulling;
 

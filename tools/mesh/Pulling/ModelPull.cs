@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 using Mesh.Contracts.Experts;
 using Mesh.Hub.Progress;
 using Mesh.Platform.Catalog;
-using Mesh.Tool.Governance;
+using Mesh.Tool.Client;
 
 namespace Mesh.Tool.Pulling;
 

@@ -1,10 +1,11 @@
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Settings;
+using Mesh.Contracts.Timing;
 using Mesh.Inference.Gpus;
 using Mesh.Platform.Catalog;
 using Mesh.Runner.Experts;
+using Mesh.Tool.Client;
 using Mesh.Tool.Doctor;
-using Mesh.Tool.Governance;
 using Microsoft.Extensions.Configuration;
 
 namespace Mesh.Tool.Pulling;
@@ -35,11 +36,10 @@ internal static class Suggestions
 
     private static async Task<Hardware> HardwareAsync(IConfiguration settings, TimeProvider time, CancellationToken cancellationToken)
     {
-        using var deadline = new CancellationTokenSource(GpuTimeout, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
+        using var deadline = new Deadline(GpuTimeout, time, cancellationToken);
         try
         {
-            return (await GpuSearch.SurveyAsync(GpuSettings.Read(name => settings[name], HardwareSearch.Probe), time, either.Token)).Hardware;
+            return (await GpuSearch.SurveyAsync(GpuSettings.Read(name => settings[name], HardwareSearch.Probe), time, deadline.Token)).Hardware;
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {

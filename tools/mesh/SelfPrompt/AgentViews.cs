@@ -1,6 +1,5 @@
 using System.Globalization;
-using Mesh.Tool.Governance;
-using Mesh.Tool.Governance.Views;
+using Mesh.Tool.Texts;
 using Spectre.Console;
 using Spectre.Console.Rendering;
 
@@ -15,53 +14,53 @@ internal static class AgentViews
 
     public static IRenderable Status(AgentStatusAnswer status, IReadOnlyList<RunAnswer> runs)
     {
-        var grid = ProposalView.Grid();
-        ProposalView.Row(grid, "agent", status.Enabled ? $"on, as {status.Member}" : "off (Mesh__SelfPrompt__Enabled)");
-        ProposalView.Row(grid, "mesh", status.Mesh);
-        ProposalView.Row(grid, "model", $"{status.Model} ({status.Endpoint})");
-        ProposalView.Row(grid, "next run",
+        var grid = Tables.Grid();
+        Tables.Row(grid, "agent", status.Enabled ? $"on, as {status.Member}" : "off (Mesh__SelfPrompt__Enabled)");
+        Tables.Row(grid, "mesh", status.Mesh);
+        Tables.Row(grid, "model", $"{status.Model} ({status.Endpoint})");
+        Tables.Row(grid, "next run",
             status.NextSeconds is { } next ? $"in {Durations.Text(TimeSpan.FromSeconds(next))}, if there is something new" : "manual only");
-        ProposalView.Row(grid, "budget",
+        Tables.Row(grid, "budget",
             string.Create(CultureInfo.InvariantCulture, $"{status.Budget.Calls} calls, {status.Budget.Tokens} tokens, {status.Budget.Seconds:0} s per run"));
-        ProposalView.Row(grid, "kinds", string.Join(", ", status.Kinds));
+        Tables.Row(grid, "kinds", string.Join(", ", status.Kinds));
         if (runs.Count == 0)
             return grid;
-        var table = ProposalView.Table("run", "begun", "kind", "status", "proposal", "task of");
+        var table = Tables.Table("run", "begun", "kind", "status", "proposal", "task of");
         foreach (var run in runs)
-            table.AddRow(ProposalView.Cells(
+            table.AddRow(Tables.Cells(
                 Short(run.Run), $"{DateTimeOffset.FromUnixTimeSeconds(run.Begun):u}", run.Kind ?? "all", run.Status,
-                run.Proposal is { } hash ? ProposalView.Short(hash) : "", TaskOf(run, 3)));
+                run.Proposal is { } hash ? Plain.Short(hash) : "", TaskOf(run, 3)));
         return new Rows(grid, table);
     }
 
     public static IRenderable Run(RunAnswer run)
     {
-        var grid = ProposalView.Grid();
-        ProposalView.Row(grid, "run", run.Run);
-        ProposalView.Row(grid, "status", run.Status);
+        var grid = Tables.Grid();
+        Tables.Row(grid, "run", run.Run);
+        Tables.Row(grid, "status", run.Status);
         if (run.Parent is not null)
-            ProposalView.Row(grid, "task of", TaskOf(run, int.MaxValue));
+            Tables.Row(grid, "task of", TaskOf(run, int.MaxValue));
         foreach (var step in run.Steps)
-            ProposalView.Row(grid, step.Step, step.Summary);
+            Tables.Row(grid, step.Step, step.Summary);
         return grid;
     }
 
     /// <summary>Promised against measured, a line each, and both intervals drawn on one axis.</summary>
     public static IRenderable Report(ReportAnswer report)
     {
-        var table = ProposalView.Table("run", "outcome", "measure", "", "gain", "kept", "");
+        var table = Tables.Table("run", "outcome", "measure", "", "gain", "kept", "");
         foreach (var line in report.Runs)
         {
             var axis = new Axis([.. new[] { line.Promised, line.Measured }.OfType<EstimateAnswer>()]);
-            table.AddRow(ProposalView.Cells(Short(line.Run), line.Outcome ?? "running", line.Promised?.Metric ?? "", line.Promised is null ? ""
+            table.AddRow(Tables.Cells(Short(line.Run), line.Outcome ?? "running", line.Promised?.Metric ?? "", line.Promised is null ? ""
                 : "predicted", Text(line.Promised), "", axis.Bar(line.Promised, '-')));
             if (line.Measured is not null)
-                table.AddRow(ProposalView.Cells("", "", "", "measured", Text(line.Measured), line.Kept switch { true => "yes", false => "no", _ => "" }, axis.Bar(line.Measured, '=')));
+                table.AddRow(Tables.Cells("", "", "", "measured", Text(line.Measured), line.Kept switch { true => "yes", false => "no", _ => "" }, axis.Bar(line.Measured, '=')));
         }
         // An interval alone does not say why a trial was undone.
-        var notes = ProposalView.Grid();
+        var notes = Tables.Grid();
         foreach (var line in report.Runs.Where(line => line is { Kind: "waiting", Promised: not null, Outcome: "undone" or "promise_broken" }))
-            ProposalView.Row(notes, Short(line.Run), line.Summary);
+            Tables.Row(notes, Short(line.Run), line.Summary);
         return notes.Rows.Count == 0 ? table : new Rows(table, notes);
     }
 

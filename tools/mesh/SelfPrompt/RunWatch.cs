@@ -1,5 +1,6 @@
 using System.Text.Json;
-using Mesh.Tool.Governance;
+using Mesh.Contracts.Timing;
+using Mesh.Tool.Client;
 
 namespace Mesh.Tool.SelfPrompt;
 
@@ -15,11 +16,10 @@ internal sealed class RunWatch(Terminal terminal, GovernanceClient client, bool 
     /// <param name="toEnd">Also while people decide.</param>
     public async Task<int> FollowAsync(string run, bool toEnd, TimeSpan? timeout, CancellationToken cancellationToken)
     {
-        using var deadline = timeout is { } limit ? new CancellationTokenSource(limit, terminal.Clock) : new CancellationTokenSource();
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
+        using var deadline = new Deadline(timeout ?? Timeout.InfiniteTimeSpan, terminal.Clock, cancellationToken);
         try
         {
-            var (raw, answer) = await FollowAsync(run, toEnd, either.Token);
+            var (raw, answer) = await FollowAsync(run, toEnd, deadline.Token);
             if (isJson)
                 terminal.Print(raw.GetRawText());
             else if (!answer.IsOver && answer.Proposal is { } last)
@@ -29,7 +29,7 @@ internal sealed class RunWatch(Terminal terminal, GovernanceClient client, bool 
                 terminal.Print($"Finished: {answer.Status}");
             return ExitCode.Ok;
         }
-        catch (OperationCanceledException) when (either.IsCancellationRequested)
+        catch (OperationCanceledException) when (deadline.Token.IsCancellationRequested)
         {
             terminal.Say($"Stopped waiting. The run continues: mesh selfprompt status {AgentViews.Short(run)}");
             return cancellationToken.IsCancellationRequested ? ExitCode.Interrupted : ExitCode.TimedOut;

@@ -104,7 +104,7 @@ internal sealed class ServeHost : IDisposable
         _runners.ForEach(Start);
         _first.ForEach(Start);
         Start(_sidecar);
-        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        using var http = new HttpClient(HttpHandlers.Direct());
         (string Name, Task Up)[] first = [.. _first.Append(_sidecar).Select(part => (part.Name, UpAsync(part, _terminal.News.FirstReport)))];
         var late = StartLateAsync(Task.WhenAll(first.Select(start => start.Up)), cancellationToken);
         try

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Mesh.Platform.Texts;
 
 namespace Mesh.Tool.Texts;
 

@@ -9,7 +9,6 @@ import { changeTable, differences } from "./changes.js";
 import { check } from "./proof.js";
 import { fill, keep } from "./render.js";
 import { state } from "./state.js";
-import { readable } from "./stored.js";
 import { date } from "./time.js";
 
 const most = 50;   // that are listed
@@ -37,7 +36,10 @@ const update = (item, entry) => fill(item.firstChild, entry, () => [
   element("details", {}, element("summary", { textContent: "Before and after" }), changeTable(changesOf(entry), `Changes of version ${entry.version}`)),
 ]);
 
-const changesOf = ({ before, after }) => differences(readable(before), readable(after)).filter(change => change.path !== "version");
+// Governance lists the changes of these settings, because their stored form depends on the configuration's format.
+const isVoted = ({ path }) => /^(labels|voted|voters|ensembles|models|shared_memories|alone)\b/.test(path);
+const changesOf = ({ before, after, diff = [] }) =>
+  [...differences(before, after).filter(change => change.path !== "version" && !isVoted(change)), ...diff.filter(isVoted)];
 
 async function prove(entry, button, result) {
   result.className = "result";

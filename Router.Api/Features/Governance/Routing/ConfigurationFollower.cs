@@ -116,7 +116,7 @@ internal sealed partial class ConfigurationFollower(
                 Replicas = control.Replicas,
                 Examples = [.. control.Examples ?? [], .. configuration.Canary?.Routing.Experts.Examples?.Where(e => brought.Exists(b => b.Id == e.Id)) ?? []],
             },
-            node.Configuration?.Machines, configuration.Labels);
+            node.Configuration?.Machines, configuration.Settings);
         ExpertId[] withheld = [.. control.Quarantined, .. brought.Select(spec => spec.Id)];
         if (next == _given)
         {
@@ -156,6 +156,5 @@ internal sealed partial class ConfigurationFollower(
     private partial void LogBehind(string reason);
 
     /// <param name="Machines">Compared by reference: a node keeps its list until a machine changes.</param>
-    /// <param name="Labels">They hold the voters and the tunings.</param>
-    private sealed record Given(ExpertSettings Experts, IReadOnlyList<Machine>? Machines, LabelSettings? Labels);
+    private sealed record Given(ExpertSettings Experts, IReadOnlyList<Machine>? Machines, VotedSettings Voted);
 }

@@ -6,6 +6,7 @@ using Router.Api.Features.Learning.Storage;
 using Router.Api.Features.Learning.Teaching;
 using Router.Api.Http.OpenApi;
 using Router.Api.Http.Security;
+using Router.Api.State;
 
 namespace Router.Api.Features.Learning.Reports;
 
@@ -65,7 +66,7 @@ internal static class LearningEndpoints
             var lessons = await teacher.ForgetAsync(choice.Holds, context.RequestAborted);
             return TypedResults.Json(new Forgotten(lessons, await file.RemoveAsync(choice.Holds, context.RequestAborted)), LearningJson.Default.Forgotten);
         }
-        catch (LearningStoreException fault)
+        catch (StateStoreException fault)
         {
             throw Unavailable("Some of the feedback was not deleted. Repeat the request.", fault);
         }
@@ -77,12 +78,12 @@ internal static class LearningEndpoints
         {
             await book.RefreshAsync(whole: false, cancellationToken);
         }
-        catch (LearningStoreException fault)
+        catch (StateStoreException fault)
         {
             throw Unavailable("The feedback cannot be read.", fault);
         }
     }
 
-    private static ApiException Unavailable(string what, LearningStoreException fault) =>
+    private static ApiException Unavailable(string what, StateStoreException fault) =>
         new(ErrorKind.Unavailable, $"{what} {fault.Message}", code: "state_unavailable") { RetryAfter = TimeSpan.FromSeconds(5) };
 }

@@ -3,6 +3,7 @@ using Mesh.Learning.Choices;
 using Mesh.Serving.Answers;
 using Microsoft.Extensions.Options;
 using Router.Api.Features.Learning.Settings;
+using Router.Api.State;
 
 namespace Router.Api.Features.Learning.Storage;
 
@@ -10,7 +11,9 @@ namespace Router.Api.Features.Learning.Storage;
 /// The decisions of recent answers, for feedback that comes later, also to another router or after a restart. They are written behind the answer, which does not wait:
 /// what a dying router has not written yet, feedback can teach nothing about.
 /// </summary>
-internal sealed partial class DecisionLog(ILearningStore store, IOptions<LearningOptions> options, TimeProvider time, ILogger<DecisionLog> log) : BackgroundService
+internal sealed partial class DecisionLog(
+    [FromKeyedServices(IStateStore.Learning)] IStateStore store, IOptions<LearningOptions> options, TimeProvider time, ILogger<DecisionLog> log)
+    : BackgroundService
 {
     private const int MostInMemory = 2048, MostInOneWrite = 128;
 
@@ -41,7 +44,7 @@ internal sealed partial class DecisionLog(ILearningStore store, IOptions<Learnin
     }
 
     /// <summary>Null: no router of this member gave such an answer within <see cref="LearningOptions.FeedbackWindow"/>.</summary>
-    /// <exception cref="LearningStoreException">The store does not answer.</exception>
+    /// <exception cref="StateStoreException">The store does not answer.</exception>
     public async Task<Decision?> FindAsync(string answer, CancellationToken cancellationToken)
     {
         if (!AnswerPlan.IsId(answer))
@@ -93,7 +96,7 @@ internal sealed partial class DecisionLog(ILearningStore store, IOptions<Learnin
                 _isFailing = false;
             }
         }
-        catch (LearningStoreException fault)
+        catch (StateStoreException fault)
         {
             if (!_isFailing)
                 LogUnwritten(fault.Message);

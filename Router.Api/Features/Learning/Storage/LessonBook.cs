@@ -1,15 +1,15 @@
 using Mesh.Learning.Lessons;
+using Router.Api.State;
 
 namespace Router.Api.Features.Learning.Storage;
 
 /// <summary>
 /// All lessons of this member. The state store has them, and every router a copy: routers that have read the same pages have the same lessons in the same order.
-/// Methods throw <see cref="LearningStoreException"/>; what they changed is stored when they return.
+/// Methods throw <see cref="StateStoreException"/>; what they changed is stored when they return.
 /// </summary>
-internal sealed class LessonBook(ILearningStore store) : IDisposable
+internal sealed class LessonBook([FromKeyedServices(IStateStore.Learning)] IStateStore store, TimeProvider time) : IDisposable
 {
     private const string IndexKey = "index";
-    private const int Attempts = 50;
 
     private readonly SemaphoreSlim _turn = new(1, 1);
     private readonly LessonPage[] _pages = [.. Enumerable.Repeat(LessonPage.Empty, LessonPage.Pages)];
@@ -69,7 +69,7 @@ internal sealed class LessonBook(ILearningStore store) : IDisposable
             if (_stamps.All(stamp => stamp == 0))
                 await StampAsync(numbers, cancellationToken);
             foreach (var number in numbers)
-                await UpdateAsync<LessonPage>(KeyOf(number), page => change(Checked(page)).Marked(), cancellationToken);
+                await store.UpdateAsync<LessonPage>(KeyOf(number), page => change(Checked(page)).Marked(), time, cancellationToken);
             await StampAsync(numbers, cancellationToken);
             await ReadAsync(whole: false, cancellationToken);
         }
@@ -79,19 +79,9 @@ internal sealed class LessonBook(ILearningStore store) : IDisposable
         }
     }
 
-    private Task StampAsync(IReadOnlyList<int> numbers, CancellationToken cancellationToken) => UpdateAsync<LessonIndex>(
-        IndexKey, index => new([.. (index ?? LessonIndex.Empty).Stamps.Select((old, i) => numbers.Contains(i) ? Random.Shared.NextInt64(1, 1L << 52) : old)]), cancellationToken);
-
-    private async Task UpdateAsync<T>(string key, Func<T?, T> change, CancellationToken cancellationToken) where T : class
-    {
-        for (var attempt = 0; attempt < Attempts; attempt++)
-        {
-            var (value, tag) = await store.ReadAsync<T>(key, cancellationToken);
-            if (await store.TryWriteAsync(key, change(value), tag, cancellationToken))
-                return;
-        }
-        throw new LearningStoreException($"Other routers changed the feedback during each of {Attempts} attempts. Try again.");
-    }
+    private Task StampAsync(IReadOnlyList<int> numbers, CancellationToken cancellationToken) => store.UpdateAsync<LessonIndex>(
+        IndexKey, index => new([.. (index ?? LessonIndex.Empty).Stamps.Select((old, i) => numbers.Contains(i) ? Random.Shared.NextInt64(1, 1L << 52) : old)]),
+        time, cancellationToken);
 
     private async Task ReadAsync(bool whole, CancellationToken cancellationToken)
     {
@@ -114,7 +104,7 @@ internal sealed class LessonBook(ILearningStore store) : IDisposable
 
     private static LessonPage Checked(LessonPage? page) => page is null or { Format: LessonPage.WordsFormat or LessonPage.StatesFormat }
         ? page ?? LessonPage.Empty
-        : throw new LearningStoreException($"The stored feedback has format {page.Format}; this build reads formats {LessonPage.WordsFormat} and {LessonPage.StatesFormat}.");
+        : throw new StateStoreException($"The stored feedback has format {page.Format}; this build reads formats {LessonPage.WordsFormat} and {LessonPage.StatesFormat}.");
 
     private static string KeyOf(int number) => $"lessons-{number}";
 }

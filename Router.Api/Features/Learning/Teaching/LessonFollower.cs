@@ -4,6 +4,7 @@ using Mesh.Pools.Retries;
 using Microsoft.Extensions.Options;
 using Router.Api.Features.Learning.Settings;
 using Router.Api.Features.Learning.Storage;
+using Router.Api.State;
 
 namespace Router.Api.Features.Learning.Teaching;
 
@@ -49,7 +50,7 @@ internal sealed partial class LessonFollower(
                 worked = time.GetTimestamp();
                 whole = isWhole ? worked : whole;
             }
-            catch (LearningStoreException fault)
+            catch (StateStoreException fault)
             {
                 if (time.GetElapsedTime(worked) >= Patience)
                 {

@@ -1,6 +1,8 @@
+using Mesh.Contracts.Timing;
 using Mesh.Governance.Http;
 using Mesh.Learning.Lessons;
 using Router.Api.Features.Learning.Storage;
+using Router.Api.State;
 
 namespace Router.Api.Features.Learning.Teaching;
 
@@ -30,7 +32,7 @@ internal sealed partial class Teacher(DecisionLog decisions, LessonBook book, Le
             await book.AddAsync(lesson, isDue: learners.Remote(decision.Method) is not null, cancellationToken);
             return Learned;
         }
-        catch (LearningStoreException fault)
+        catch (StateStoreException fault)
         {
             LogUnlearned(fault.Message);
             return Unavailable;
@@ -40,19 +42,18 @@ internal sealed partial class Teacher(DecisionLog decisions, LessonBook book, Le
     /// <summary>Brings a lesson that is due to its learner. Several routers may do it at once: a learner takes it once.</summary>
     public async Task DeliverAsync(Lesson lesson, CancellationToken cancellationToken)
     {
-        using var deadline = new CancellationTokenSource(LongestLesson, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
+        using var deadline = new Deadline(LongestLesson, time, cancellationToken);
         var learner = learners.Remote(lesson.Decision.Method);
         if (learner is not null)
-            await learner.LearnAsync(Capped(lesson), either.Token);
-        await book.SettleAsync(lesson, either.Token);
+            await learner.LearnAsync(Capped(lesson), deadline.Token);
+        await book.SettleAsync(lesson, deadline.Token);
         // It was forgotten on its way.
         if (learner is not null && !book.Lessons.Any(lesson.Replaces))
-            await learner.ForgetAsync([lesson], either.Token);
+            await learner.ForgetAsync([lesson], deadline.Token);
     }
 
     /// <summary>Returns how many lessons there were. The book is last, so whatever fails can be asked for again.</summary>
-    /// <exception cref="LearningStoreException">The store or a learner does not answer.</exception>
+    /// <exception cref="StateStoreException">The store or a learner does not answer.</exception>
     public async Task<int> ForgetAsync(Func<Lesson, bool> isMeant, CancellationToken cancellationToken)
     {
         await book.RefreshAsync(whole: true, cancellationToken);
@@ -74,15 +75,14 @@ internal sealed partial class Teacher(DecisionLog decisions, LessonBook book, Le
 
     private async Task ForgetAsync(ILearner learner, IReadOnlyList<Lesson> lessons, CancellationToken cancellationToken)
     {
-        using var deadline = new CancellationTokenSource(LongestLesson, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
+        using var deadline = new Deadline(LongestLesson, time, cancellationToken);
         try
         {
-            await learner.ForgetAsync(lessons, either.Token);
+            await learner.ForgetAsync(lessons, deadline.Token);
         }
         catch (Exception fault) when (!cancellationToken.IsCancellationRequested)
         {
-            throw new LearningStoreException($"The swarm's memories are unavailable: {fault.Message}", fault);
+            throw new StateStoreException($"The swarm's memories are unavailable: {fault.Message}", fault);
         }
     }
 

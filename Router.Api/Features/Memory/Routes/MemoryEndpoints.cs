@@ -5,6 +5,7 @@ using Router.Api.Features.Memory.Storage;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
 using Router.Api.Http.Security;
+using Router.Api.State;
 
 namespace Router.Api.Features.Memory.Routes;
 
@@ -33,7 +34,7 @@ internal static class MemoryEndpoints
         {
             return await work();
         }
-        catch (MemoryStoreException fault)
+        catch (StateStoreException fault)
         {
             throw new ApiException(ErrorKind.Unavailable, $"{fault.Message} Please try again later.", code: "state_unavailable") { RetryAfter = TimeSpan.FromSeconds(5) };
         }

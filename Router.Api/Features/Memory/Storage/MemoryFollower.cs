@@ -1,6 +1,8 @@
+using Mesh.Contracts.Timing;
 using Mesh.Governance.Http;
 using Mesh.Pools.Retries;
 using Router.Api.Http.Security;
+using Router.Api.State;
 
 namespace Router.Api.Features.Memory.Storage;
 
@@ -29,13 +31,14 @@ internal sealed partial class MemoryFollower(MemoryPages pages, MemoryTable tabl
         var timeout = isLoaded ? RefreshTimeout : LoadTimeout - time.GetElapsedTime(_started);
         if (_isStalled || timeout <= TimeSpan.Zero || (isLoaded && !table.MayHaveAnyFor(caller)))
             return false;
-        using var deadline = new CancellationTokenSource(timeout, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
+        using var deadline = new Deadline(timeout, time, cancellationToken);
         try
         {
             if (isLoaded)
-                return await TryRefreshAsync(either.Token);
-            await Backoff.UntilAsync(async () => await TryRefreshAsync(either.Token) || time.GetElapsedTime(_started) >= StartTimeout, MaxStartPause, time, either.Token);
+                return await TryRefreshAsync(deadline.Token);
+            await Backoff.UntilAsync(
+                async () => await TryRefreshAsync(deadline.Token) || time.GetElapsedTime(_started) >= StartTimeout,
+                MaxStartPause, time, deadline.Token);
             _isStalled = !pages.IsLoaded;
             return pages.IsLoaded && table.MayHaveAnyFor(caller);
         }
@@ -65,7 +68,7 @@ internal sealed partial class MemoryFollower(MemoryPages pages, MemoryTable tabl
             (_isStalled, _isFailing) = (false, 0);
             return true;
         }
-        catch (MemoryStoreException fault)
+        catch (StateStoreException fault)
         {
             OnFailure(fault.Message);
             return false;

@@ -1,10 +1,12 @@
+using Router.Api.State;
+
 namespace Router.Api.Features.Memory.Storage;
 
 /// <summary>
 /// Keeps the memories in pages of the state store, and the table equal to them. Not every store can undo a failed transaction. So one conditional write of the head
 /// commits a change, and any router that reads it there copies it to its pages. Safe for concurrent use.
 /// </summary>
-internal sealed class MemoryPages(IMemoryStore store, MemoryTable table, TimeProvider time) : IDisposable
+internal sealed class MemoryPages([FromKeyedServices(IStateStore.Memories)] IStateStore store, MemoryTable table, TimeProvider time) : IDisposable
 {
     /// <summary>JSON's escapes can make a value six times as large, and a sidecar takes 4 MiB.</summary>
     public const int MaxChangeBytes = 512 << 10;
@@ -54,7 +56,7 @@ internal sealed class MemoryPages(IMemoryStore store, MemoryTable table, TimePro
                 await LoadAsync(CancellationToken.None);
                 return;
             }
-            throw new MemoryStoreException("Other routers keep changing the memories.");
+            throw new StateStoreException("Other routers keep changing the memories.");
         }
         finally
         {
@@ -122,14 +124,14 @@ internal sealed class MemoryPages(IMemoryStore store, MemoryTable table, TimePro
             if (await store.TryWriteAsync(MemoryPage.KeyOf(number), page, tag, cancellationToken))
                 return page;
         }
-        throw new MemoryStoreException($"The key '{MemoryPage.KeyOf(number)}' of the state store is missing or out of date.");
+        throw new StateStoreException($"The key '{MemoryPage.KeyOf(number)}' of the state store is missing or out of date.");
     }
 
     private async Task<(MemoryHead Head, string Tag)> ReadHeadAsync(CancellationToken cancellationToken)
     {
         var (head, tag) = await store.ReadAsync<MemoryHead>(MemoryHead.Key, cancellationToken);
         return head is { Format: not MemoryHead.KnownFormat }
-            ? throw new MemoryStoreException("A newer release has stored the memories. Upgrade this router.")
+            ? throw new StateStoreException("A newer release has stored the memories. Upgrade this router.")
             : (head ?? new(0, []), tag);
     }
 }

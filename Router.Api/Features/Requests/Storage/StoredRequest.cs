@@ -4,12 +4,13 @@ using Mesh.Serving.Answers;
 
 namespace Router.Api.Features.Requests.Storage;
 
-/// <summary>One line of a segment.</summary>
 /// <param name="Counts">Only of a user's answer that got a slot.</param>
 internal sealed record StoredRequest(string Owner, RequestRecord Record, TokenCounts? Counts = null);
 
-/// <summary>The same line, for a reader who needs no counts.</summary>
-internal sealed record BareRequest(string Owner, RequestRecord Record);
+/// <param name="Through">The number of the last record that these totals include.</param>
+internal sealed record StoredDays(long Through, List<OwnedDay>? Days);
+
+internal sealed record OwnedDay(string Owner, DayUse Use);
 
 /// <summary>What <c>GET /mesh/observations</c> adds up. Times are packed <see cref="LatencyCounts"/>.</summary>
 internal sealed record TokenCounts(
@@ -24,5 +25,5 @@ internal sealed record ExpertCounts(string Expert, string Pool, int Asked, int D
 
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
-[JsonSerializable(typeof(StoredRequest)), JsonSerializable(typeof(BareRequest)), JsonSerializable(typeof(StoredDays))]
+[JsonSerializable(typeof(StoredRequest)), JsonSerializable(typeof(StoredDays))]
 internal sealed partial class StoredJson : JsonSerializerContext;

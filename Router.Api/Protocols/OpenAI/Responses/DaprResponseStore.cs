@@ -1,9 +1,8 @@
-using System.Globalization;
 using System.Text.Json;
 using Dapr.Client;
 using Microsoft.Extensions.Options;
 using Router.Api.Settings;
-using ServiceDefaults;
+using Router.Api.State;
 
 namespace Router.Api.Protocols.OpenAI.Responses;
 
@@ -16,17 +15,19 @@ internal sealed class DaprResponseStore(DaprClient dapr, IOptions<RegistryOption
     /// <summary>It is part of the stored form. As base64, a piece has the size of the largest response.</summary>
     private const int PieceBytes = 768 << 10;
 
+    private readonly DaprState _state = new(dapr, mesh.Value.StateStore, mesh.Value.CallTimeout, time);
+
     public ImageQuota Quota { get; init; } = new();
 
-    public Task<StoredResponse?> LoadAsync(string id, CancellationToken cancellationToken) =>
-        Deadline.RunAsync(token => dapr.GetStateAsync<StoredResponse?>(mesh.Value.StateStore, Key(id), ConsistencyMode.Strong, null, token), cancellationToken);
+    public async Task<StoredResponse?> LoadAsync(string id, CancellationToken cancellationToken) =>
+        (await _state.ReadAsync<StoredResponse>(Key(id), cancellationToken)).Value;
 
     public async Task<byte[]?> LoadImageAsync(string id, StoredImage image, CancellationToken cancellationToken)
     {
         var bytes = new byte[image.Length];
         foreach (var (key, start, length) in Pieces(id, image))
         {
-            var piece = await LoadPieceAsync(key, cancellationToken);
+            var (piece, _) = await _state.ReadAsync<byte[]>(key, cancellationToken);
             if (piece?.Length != length)
                 return null;
             piece.CopyTo(bytes, start);
@@ -36,15 +37,15 @@ internal sealed class DaprResponseStore(DaprClient dapr, IOptions<RegistryOption
 
     /// <summary>The last piece is written last and deleted first.</summary>
     public async Task<bool> HasImagesAsync(string id, IReadOnlyList<StoredImage> images, CancellationToken cancellationToken) =>
-        await LoadPieceAsync(Pieces(id, images[^1]).Last().Key, cancellationToken) is not null;
+        (await _state.ReadAsync<byte[]>(Pieces(id, images[^1]).Last().Key, cancellationToken)).Value is not null;
 
     public async Task SaveAsync(string id, StoredResponse response, IReadOnlyList<ReadOnlyMemory<byte>> images, CancellationToken cancellationToken)
     {
         var bytes = JsonSerializer.SerializeToUtf8Bytes(response, dapr.JsonSerializerOptions);
         if (bytes.Length > MostBytes)
-            throw new ResponseStoreException($"The response has {bytes.Length} bytes; at most {MostBytes} can be stored.");
+            throw new StateStoreException($"The response has {bytes.Length} bytes; at most {MostBytes} can be stored.");
         // The response comes first, so that no image expires before it and each can be found to be deleted.
-        await PutAsync(Key(id), response, cancellationToken);
+        await _state.PutAsync(Key(id), response, router.Value.ResponseTtl, cancellationToken);
         if (response.Images is not { Count: > 0 } places)
             return;
         try
@@ -53,9 +54,9 @@ internal sealed class DaprResponseStore(DaprClient dapr, IOptions<RegistryOption
             await MakeRoomAsync(new(id, response.Owner, ImageQuota.BytesOf(places), expires), cancellationToken);
             foreach (var (image, content) in places.Zip(images))
                 foreach (var (key, start, length) in Pieces(id, image))
-                    await PutAsync(key, content.Slice(start, length), cancellationToken);
+                    await _state.PutAsync(key, content.Slice(start, length), router.Value.ResponseTtl, cancellationToken);
             // Another request may have evicted them before all were written.
-            if (!(await Index.ReadAsync(cancellationToken)).Entries.Any(entry => entry.Id == id && !entry.IsEvicted))
+            if (!(await Index.ReadAsync(cancellationToken)).Any(entry => entry.Id == id && !entry.IsEvicted))
                 await DeleteImagesAsync(id, cancellationToken);
         }
         catch
@@ -71,7 +72,7 @@ internal sealed class DaprResponseStore(DaprClient dapr, IOptions<RegistryOption
         if (await DeleteImagesAsync(id, cancellationToken))
             await Index.ChangeAsync(entries => entries.Where(entry => entry.Id != id), cancellationToken);
         // The response goes last, so that a deletion that failed can be repeated.
-        await RemoveAsync(Key(id), cancellationToken);
+        await _state.DeleteAsync(Key(id), cancellationToken);
     }
 
     private async Task MakeRoomAsync(ImageEntry added, CancellationToken cancellationToken)
@@ -89,23 +90,8 @@ internal sealed class DaprResponseStore(DaprClient dapr, IOptions<RegistryOption
     {
         var images = (await LoadAsync(id, cancellationToken))?.Images ?? [];
         foreach (var piece in images.SelectMany(image => Pieces(id, image)).Reverse())
-            await RemoveAsync(piece.Key, cancellationToken);
+            await _state.DeleteAsync(piece.Key, cancellationToken);
         return images.Count > 0;
-    }
-
-    private Task<byte[]?> LoadPieceAsync(string key, CancellationToken cancellationToken) => Deadline.RunAsync(
-        token => dapr.GetStateAsync<byte[]?>(mesh.Value.StateStore, key, ConsistencyMode.Strong, null, token), cancellationToken);
-
-    private Task RemoveAsync(string key, CancellationToken cancellationToken) => Deadline.RunAsync(
-        token => dapr.DeleteStateAsync(mesh.Value.StateStore, key, new() { Consistency = ConsistencyMode.Strong }, null, token),
-        cancellationToken);
-
-    /// <summary>As JSON, which every store takes.</summary>
-    private Task PutAsync<T>(string key, T value, CancellationToken cancellationToken)
-    {
-        var metadata = new Dictionary<string, string> { ["ttlInSeconds"] = ((long)router.Value.ResponseTtl.TotalSeconds).ToString(CultureInfo.InvariantCulture) };
-        return Deadline.RunAsync(
-            token => dapr.SaveStateAsync(mesh.Value.StateStore, key, value, new() { Consistency = ConsistencyMode.Strong }, metadata, token), cancellationToken);
     }
 
     private static IEnumerable<(string Key, int Start, int Length)> Pieces(string id, StoredImage image)
@@ -116,8 +102,5 @@ internal sealed class DaprResponseStore(DaprClient dapr, IOptions<RegistryOption
 
     private static string Key(string id) => "response-" + id;
 
-    private ImageIndex Index => new(dapr, mesh.Value.StateStore, Deadline, time);
-
-    private SidecarDeadline Deadline =>
-        new(mesh.Value.CallTimeout, time, fault => new ResponseStoreException($"The state store '{mesh.Value.StateStore}' is unavailable: {fault.Message}", fault));
+    private ImageIndex Index => new(_state, time);
 }

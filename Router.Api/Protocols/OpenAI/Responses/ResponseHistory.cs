@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Mesh.Contracts.Requests;
+using Router.Api.State;
 
 namespace Router.Api.Protocols.OpenAI.Responses;
 
@@ -23,7 +24,7 @@ internal sealed class ResponseHistory(IResponseStore store)
                 ? stored with { Input = [.. stored.Input.Select((item, i) => ItemImages.WithNotes(item, stored.ImagesOf(i)))], Images = null }
                 : stored;
         }
-        catch (ResponseStoreException e)
+        catch (StateStoreException e)
         {
             throw Unavailable(e);
         }
@@ -82,7 +83,7 @@ internal sealed class ResponseHistory(IResponseStore store)
         return items;
     }
 
-    public static ApiException Unavailable(ResponseStoreException e) =>
+    public static ApiException Unavailable(StateStoreException e) =>
         new(ErrorKind.Unavailable, $"Stored responses are unavailable. {e.Message}", code: "state_unavailable") { RetryAfter = TimeSpan.FromSeconds(5) };
 
     private static ApiException Gone(string id) =>

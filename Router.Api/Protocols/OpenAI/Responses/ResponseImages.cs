@@ -4,6 +4,7 @@ using Mesh.Contracts.Images;
 using Mesh.Contracts.Requests;
 using Router.Api.Http;
 using Router.Api.Protocols.Reading.Images;
+using Router.Api.State;
 
 namespace Router.Api.Protocols.OpenAI.Responses;
 
@@ -17,7 +18,7 @@ internal static class ResponseImages
     private const int MaxImages = 1024;
 
     /// <summary>Those that are stored apart from their items.</summary>
-    /// <exception cref="ResponseStoreException">They are too many or too large.</exception>
+    /// <exception cref="StateStoreException">They are too many or too large.</exception>
     /// <exception cref="ApiException">One of an earlier response cannot be read now.</exception>
     /// <exception cref="ImageException">One of an earlier response was evicted just now.</exception>
     public static async Task<List<(StoredImage Place, ReadOnlyMemory<byte> Json)>> CollectAsync(
@@ -38,7 +39,7 @@ internal static class ResponseImages
                 if (!json.IsEmpty)
                     images.Add((new(item, index, json.Length), json));
                 if ((bytes += json.Length) > RequestLimits.ImageBytes || images.Count > MaxImages)
-                    throw new ResponseStoreException($"At most {MaxImages} images with {RequestLimits.ImageBytes >> 20} MiB can be stored with a response.");
+                    throw new StateStoreException($"At most {MaxImages} images with {RequestLimits.ImageBytes >> 20} MiB can be stored with a response.");
             }
         return images;
     }
@@ -67,7 +68,7 @@ internal static class ResponseImages
         {
             return await store.LoadImageAsync(id, image, cancellationToken);
         }
-        catch (ResponseStoreException e)
+        catch (StateStoreException e)
         {
             throw ResponseHistory.Unavailable(e);
         }

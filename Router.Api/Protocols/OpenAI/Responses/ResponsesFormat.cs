@@ -10,6 +10,7 @@ using Router.Api.Http.Json;
 using Router.Api.Http.Sending;
 using Router.Api.Protocols.Reading.Images;
 using Router.Api.Protocols.Writing;
+using Router.Api.State;
 
 namespace Router.Api.Protocols.OpenAI.Responses;
 
@@ -95,7 +96,7 @@ internal sealed partial class ResponsesFormat(
             };
             await store.SaveAsync(_head.Id, response, images.ConvertAll(image => image.Json), cancellationToken);
         }
-        catch (Exception e) when (e is ResponseStoreException or ApiException or ImageException)
+        catch (Exception e) when (e is StateStoreException or ApiException or ImageException)
         {
             LogNotStored(e, _head.Id);
             _isStored = false;   // the answer is there and is sent; that it was not kept is told in it

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Router.Api.State;
 
 namespace Router.Api.Protocols.OpenAI.Responses;
 
@@ -33,7 +34,7 @@ internal sealed record StoredImage(int Item, int Index, int Length);
 internal interface IResponseStore
 {
     /// <summary>Null when there is none, or no longer.</summary>
-    /// <exception cref="ResponseStoreException">The store does not answer.</exception>
+    /// <exception cref="StateStoreException">The store does not answer.</exception>
     Task<StoredResponse?> LoadAsync(string id, CancellationToken cancellationToken);
 
     /// <inheritdoc cref="LoadAsync"/>
@@ -41,17 +42,14 @@ internal interface IResponseStore
 
     /// <summary>False once they were evicted. The images of a response go together.</summary>
     /// <param name="images">All of the response, at least one.</param>
-    /// <exception cref="ResponseStoreException">The store does not answer.</exception>
+    /// <exception cref="StateStoreException">The store does not answer.</exception>
     Task<bool> HasImagesAsync(string id, IReadOnlyList<StoredImage> images, CancellationToken cancellationToken);
 
     /// <param name="images">The content of each of <see cref="StoredResponse.Images"/>.</param>
-    /// <exception cref="ResponseStoreException">Nothing was stored.</exception>
+    /// <exception cref="StateStoreException">Nothing was stored.</exception>
     Task SaveAsync(string id, StoredResponse response, IReadOnlyList<ReadOnlyMemory<byte>> images, CancellationToken cancellationToken);
 
     /// <summary>With its images.</summary>
-    /// <exception cref="ResponseStoreException">The store does not answer.</exception>
+    /// <exception cref="StateStoreException">The store does not answer.</exception>
     Task DeleteAsync(string id, CancellationToken cancellationToken);
 }
-
-/// <summary>The state store did not take or give a response.</summary>
-internal sealed class ResponseStoreException(string message, Exception? inner = null) : Exception(message, inner);

@@ -4,6 +4,7 @@ using Mesh.Contracts.Requests;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
 using Router.Api.Protocols.Reading.Images;
+using Router.Api.State;
 
 namespace Router.Api.Protocols.OpenAI.Responses;
 
@@ -36,7 +37,7 @@ internal static class StoredResponseEndpoints
         {
             await store.DeleteAsync(id, context.RequestAborted);
         }
-        catch (ResponseStoreException e)
+        catch (StateStoreException e)
         {
             throw ResponseHistory.Unavailable(e);
         }

@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
-using Expert.Worker.Joining;
 using Mesh.Contracts.Experts;
 using Mesh.Governance.Http.Joining;
+using Mesh.Joining;
 using Mesh.Runner.Experts;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,6 +1,6 @@
 using System.Net;
 using System.Threading.Channels;
-using Expert.Worker.Joining;
+using Mesh.Joining.Dialling;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Http.Features;

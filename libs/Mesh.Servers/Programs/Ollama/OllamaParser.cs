@@ -40,7 +40,7 @@ internal sealed class OllamaParser(ServerRequest request) : AnswerParser(request
         {
             (_repeats, _last) = (piece.AsSpan().Trim().SequenceEqual(_last.AsSpan().Trim()) ? _repeats + 1 : 1, piece);
             // With a schema, Ollama starts to count again after the reasoning.
-            if (++_written > Request.MaxTokens && !isDone)
+            if (++_written > Request.TokenBound && !isDone)
             {
                 Add(new(ServerEventKind.End, "") { IsCut = true });
                 return;
@@ -58,7 +58,7 @@ internal sealed class OllamaParser(ServerRequest request) : AnswerParser(request
             Add(new(ServerEventKind.End, "")
             {
                 IsCut = chunk.At("done_reason").Text() switch { "length" => true, "stop" => false, _ => throw Faults.Truncated() },
-                Usage = new(chunk.At("prompt_eval_count").Int(), 0, Math.Max(chunk.At("eval_count").Int(), Math.Min(_written, Request.MaxTokens))),
+                Usage = new(chunk.At("prompt_eval_count").Int(), 0, Math.Max(chunk.At("eval_count").Int(), Math.Min(_written, Request.TokenBound))),
             });
     }
 }

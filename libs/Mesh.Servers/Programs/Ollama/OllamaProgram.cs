@@ -106,7 +106,7 @@ internal sealed class OllamaProgram(ServerHttp http, Version? version) : ServerP
         var isEngine = !model.IsGguf || (version < RunsLlamaServer && !model.HasProjector && EngineFamilies.Contains(model.Listed.Architecture));
         var table = isEngine ? OptionTable.OllamaEngine : version < RefusesTypicalP ? OptionTable.OllamaWithTypicalP : OptionTable.Ollama;
         var options = table.Translate(request.Options, model.Listed.ContextLength, Refuse);
-        options["num_predict"] = request.MaxTokens;
+        options["num_predict"] = request.TokenBound;
         if (request.Stops.Count > 0)
             options["stop"] = ClientJson.Texts(request.Stops.Union(model.Stops));
         var body = Begin(request.Model, request.KeepAlive);

@@ -54,7 +54,7 @@ internal sealed class ChunkParser(ServerRequest request) : AnswerParser(request)
         var text = (delta.Exists() ? delta.At("content") : choice.Exists() ? choice.At("text") : chunk.At("content")).StrictText() + delta.At("refusal").StrictText();
         var reasoning = (delta.At("reasoning_content").Exists() ? delta.At("reasoning_content") : delta.At("reasoning")).StrictText();
         var hasToken = text.Length + reasoning.Length > 0 || delta.At("tool_calls").First().Exists();
-        if (hasToken && AppliesLimit && ++_written > Request.MaxTokens)
+        if (hasToken && AppliesLimit && ++_written > Request.TokenBound)
         {
             _isCut = true;
             Finish();

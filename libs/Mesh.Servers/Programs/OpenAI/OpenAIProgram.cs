@@ -66,7 +66,7 @@ internal abstract class OpenAIProgram(ServerHttp http, OptionTable options, stri
     protected JsonObject BodyOf(ServerRequest request, ServerModel model, JsonNode? schema)
     {
         var body = options.Translate(request.Options, model.ContextLength, Refuse);
-        (body["model"], body["max_tokens"], body["stream"], body["stream_options"]) = (request.Model, request.MaxTokens, true, new JsonObject { ["include_usage"] = true });
+        (body["model"], body["max_tokens"], body["stream"], body["stream_options"]) = (request.Model, request.TokenBound, true, new JsonObject { ["include_usage"] = true });
         if (request.Prompt is null)
             body["messages"] = ChatMessages.Of(request.Messages, ReasoningFields);
         else
@@ -140,7 +140,7 @@ internal abstract class OpenAIProgram(ServerHttp http, OptionTable options, stri
 
     /// <summary>A chat has no limit if the client gave none, or if the context ends first.</summary>
     protected virtual bool SendsLimit(ServerRequest request, ServerModel model) =>
-        request.MaxTokens < ServerRequest.DefaultMaxTokens && (model.ContextLength == 0 || request.MaxTokens < model.ContextLength);
+        request.MaxTokens is not null && (model.ContextLength == 0 || request.MaxTokens < model.ContextLength);
 
     /// <summary>vLLM has only the routes that its model can serve.</summary>
     private static bool LacksRoute(JsonReply reply) =>

@@ -11,8 +11,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Router.Api.Features.Audits;
-using Router.Api.Features.Learning.Storage;
-using Router.Api.Features.Memory.Storage;
+using Router.Api.State;
 using Router.Api.Tests.Features.Learning;
 using Router.Api.Tests.Features.Memory;
 using Router.Api.Tests.Workers;
@@ -43,10 +42,10 @@ internal sealed class AuditedMesh : IAsyncDisposable
         var builder = WebApplication.CreateBuilder(
             ["--urls=http://127.0.0.1:0", $"--Mesh:Models={Checkout.Model("code")}", $"--Mesh:Data={mesh._data.Path}", "--Mesh:Fieldprint:FirstAudits=4", "--Mesh:WatchInterval=00:00:00.050", .. settings]);
         builder.Services.AddSingleton<IActorCalls>(new LocalSidecar(mesh._stranger, mesh._other))
-            .AddSingleton<ISpecStore>(new MemoryStore()).AddSingleton<ILearningStore, MemoryLearningStore>();
+            .AddSingleton<ISpecStore>(new MemoryStore()).AddKeyedSingleton<IStateStore, MemoryLearningStore>(IStateStore.Learning);
         builder.AddExperts();
         builder.Services.AddAudits();
-        builder.Services.AddSingleton<IMemoryStore, FakeMemoryStore>();
+        builder.Services.AddKeyedSingleton<IStateStore, FakeMemoryStore>(IStateStore.Memories);
         builder.AddRouterApi();
         builder.Services.AddSingleton<IMeshNode>(new FakeNode());
         builder.Logging.ClearProviders();

@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Http.Json;
 using System.Text.Json;
-using Expert.Worker.Tunnels;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Labels;
 using Mesh.Ensemble.Experts;
@@ -16,13 +15,13 @@ using Mesh.Pools.Table;
 using Mesh.Runner.Experts;
 using Mesh.Testing;
 using Mesh.Testing.Governance;
+using Mesh.Tunnels;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Router.Api.Features.Audits;
-using Router.Api.Features.Learning.Storage;
-using Router.Api.Features.Memory.Storage;
 using Router.Api.Http.Apps;
+using Router.Api.State;
 using Router.Api.Tests.Features.Governance;
 using Router.Api.Tests.Features.Learning;
 using Router.Api.Tests.Features.Memory;
@@ -76,10 +75,10 @@ internal sealed class ReplicatedMesh : HttpMessageHandler, ILogger<Auditor>, IAs
             "--Mesh:UntrustedReplicas=true", "--Mesh:Fieldprint:FirstAudits=4", "--Mesh:WatchInterval=00:00:00.050", .. settings,
         ]);
         builder.Services.AddSingleton<IActorCalls>(mesh._sidecar = new(mesh)).AddSingleton<ILogger<Auditor>>(mesh)
-            .AddSingleton<ISpecStore>(new MemoryStore()).AddSingleton<ILearningStore, MemoryLearningStore>();
+            .AddSingleton<ISpecStore>(new MemoryStore()).AddKeyedSingleton<IStateStore, MemoryLearningStore>(IStateStore.Learning);
         builder.AddExperts();
         builder.Services.AddAudits();
-        builder.Services.AddSingleton<IMemoryStore, FakeMemoryStore>();
+        builder.Services.AddKeyedSingleton<IStateStore, FakeMemoryStore>(IStateStore.Memories);
         builder.AddRouterApi();
         builder.Services.AddSingleton<IMeshNode>(mesh._node).AddSingleton(new MeshApps(new(mesh, disposeHandler: false)));
         builder.Logging.ClearProviders();

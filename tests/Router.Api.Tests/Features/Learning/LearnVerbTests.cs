@@ -5,7 +5,7 @@ using Mesh.Testing;
 using Mesh.Tool;
 using Mesh.Tool.Learning;
 using Mesh.Tool.Tests.Governance;
-using Router.Api.Features.Learning.Storage;
+using Router.Api.State;
 
 namespace Router.Api.Tests.Features.Learning;
 
@@ -125,7 +125,7 @@ public sealed class LearnVerbTests : IDisposable
         }
         Assert.Contains("There is no learning at", (await tool.RunAsync("learn", "status", "--url", $"{router.Host.Address}elsewhere")).Error);
 
-        store.Before = (_, _) => throw new LearningStoreException("The store is away.");
+        store.Before = (_, _) => throw new StateStoreException("The store is away.");
         var away = await tool.RunAsync("learn", "export");
         Assert.Equal(ExitCode.Unreachable, away.Code);
         Assert.Contains("Learning does not answer", away.Error);

@@ -5,7 +5,7 @@ using Mesh.Learning.Lessons;
 using Mesh.Testing;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
-using Router.Api.Features.Learning.Storage;
+using Router.Api.State;
 
 namespace Router.Api.Tests.Features.Learning;
 
@@ -32,7 +32,7 @@ internal sealed class LearningRouter(RouterHost host, TemporaryFolder data) : IA
         var data = new TemporaryFolder();
         var host = await RouterHost.StartToysAsync(experts, builder =>
         {
-            builder.Services.AddSingleton<ILearningStore>(store ?? new());
+            builder.Services.AddKeyedSingleton<IStateStore>(IStateStore.Learning, store ?? new());
             configure?.Invoke(builder);
         }, [$"--Mesh:Data={data.Path}", "--Mesh:Learning:RefreshInterval=00:00:00.100", "--Mesh:Ensemble:MinimumDeadline=00:01:00", .. settings]);
         return new(host, data);

@@ -1,10 +1,8 @@
 using Mesh.Learning.Choices;
 using Mesh.Testing;
 using Mesh.Testing.Sidecars;
-using Microsoft.Extensions.Options;
-using Router.Api.Features.Learning.Settings;
 using Router.Api.Features.Learning.Storage;
-using Router.Api.Settings;
+using Router.Api.State;
 using Router.Api.Tests.Workers.Sidecars;
 
 namespace Router.Api.Tests.Features.Learning;
@@ -31,7 +29,8 @@ public abstract class LearningStoreContract : StateStoreTest
         await store.PutAsync([KeyValuePair.Create("d3", decision)], TimeSpan.FromSeconds(1), default);
         await Eventually.HoldsAsync(async () => this is LearningStoreInMemoryTests || (await store.ReadAsync<Decision>("d3", default)).Value is null);
 
-        using LessonBook first = new(Store("one")), second = new(Store("one")), stranger = new(Store("other"));
+        var time = TimeProvider.System;
+        using LessonBook first = new(Store("one"), time), second = new(Store("one"), time), stranger = new(Store("other"), time);
         // The same answers, so the same pages.
         await Task.WhenAll(new[] { first, second }.SelectMany(
             (book, i) => Enumerable.Range(0, 8).Select(n => book.AddAsync(LessonBookTests.LessonOf($"a{n % 4}", $"p{i}-{n}"), false, default))));
@@ -41,8 +40,8 @@ public abstract class LearningStoreContract : StateStoreTest
         Assert.Equal(first.Lessons.Select(l => l.Person), second.Lessons.Select(l => l.Person));
     }
 
-    private protected virtual ILearningStore Store(string member) =>
-        new DaprLearningStore(Client, Options.Create(new RegistryOptions()), Options.Create(new LearningOptions { Member = member }), TimeProvider.System);
+    private protected virtual IStateStore Store(string member) =>
+        new DaprState(Client, "statestore", TimeSpan.FromMinutes(1), TimeProvider.System, $"learning-{member}.");
 }
 
 public sealed class LearningStoreOnTheEmbeddedSidecarTests() : LearningStoreContract(new EmbeddedProcesses { ApiToken = "token" }, null);
@@ -66,5 +65,5 @@ public sealed class LearningStoreInMemoryTests() : LearningStoreContract(null, n
 {
     private readonly Dictionary<string, MemoryLearningStore> _members = new() { ["one"] = new(), ["other"] = new() };
 
-    private protected override ILearningStore Store(string member) => _members[member];
+    private protected override IStateStore Store(string member) => _members[member];
 }

@@ -2,6 +2,7 @@ using Mesh.Learning;
 using Mesh.Learning.Lessons;
 using Mesh.Learning.Questions;
 using Router.Api.Features.Learning.Storage;
+using Router.Api.State;
 
 namespace Router.Api.Tests.Features.Learning;
 
@@ -17,8 +18,8 @@ public sealed class LessonBookTests
         for (var last = 0; ; last++)
         {
             var (store, calls, acknowledged) = (new MemoryLearningStore(), 0, new List<string>());
-            store.Before = (_, _) => _ = calls++ >= last ? throw new LearningStoreException("Killed.") : 0;
-            using var dying = new LessonBook(store);
+            store.Before = (_, _) => _ = calls++ >= last ? throw new StateStoreException("Killed.") : 0;
+            using var dying = new LessonBook(store, TimeProvider.System);
             var fault = await Record.ExceptionAsync(async () =>
             {
                 foreach (var answer in (string[])["a", "b", "c"])
@@ -28,7 +29,7 @@ public sealed class LessonBookTests
                 }
             });
             store.Before = null;
-            using var next = new LessonBook(store);
+            using var next = new LessonBook(store, TimeProvider.System);
             await next.RefreshAsync(whole: false, default);
             Assert.Superset(acknowledged.ToHashSet(), next.Lessons.Select(l => l.Answer).ToHashSet());
             // Who was not answered sends it again.
@@ -62,8 +63,8 @@ public sealed class LessonBookTests
     {
         var store = new MemoryLearningStore();
         await store.TryWriteAsync($"lessons-{LessonPage.NumberOf("a")}", LessonPage.Empty with { Format = 7 }, "", default);
-        using var book = new LessonBook(store);
-        Assert.Contains("format 7", (await Assert.ThrowsAsync<LearningStoreException>(() => book.AddAsync(LessonOf("a"), isDue: false, default))).Message);
+        using var book = new LessonBook(store, TimeProvider.System);
+        Assert.Contains("format 7", (await Assert.ThrowsAsync<StateStoreException>(() => book.AddAsync(LessonOf("a"), isDue: false, default))).Message);
     }
 
     [Fact]

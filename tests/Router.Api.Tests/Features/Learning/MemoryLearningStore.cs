@@ -1,10 +1,10 @@
 using System.Text.Json;
-using Router.Api.Features.Learning.Storage;
+using Router.Api.State;
 
 namespace Router.Api.Tests.Features.Learning;
 
 /// <summary>Keeps JSON, as the state store does. Several routers can share one.</summary>
-internal sealed class MemoryLearningStore : ILearningStore
+internal sealed class MemoryLearningStore : IStateStore
 {
     private readonly Dictionary<string, (string Json, int Writes)> _values = [];
 

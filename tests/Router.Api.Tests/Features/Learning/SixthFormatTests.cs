@@ -18,7 +18,7 @@ public sealed class SixthFormatTests
     [Fact]
     public async Task Ratings_of_format_3_give_the_bonuses_that_their_release_gave_also_where_the_question_has_a_state()
     {
-        using var book = new LessonBook(await ReleasedAsync());
+        using var book = new LessonBook(await ReleasedAsync(), TimeProvider.System);
         await book.RefreshAsync(whole: true, default);
         Assert.Equal(9, book.Lessons.Count);
         var model = RegressionModel.Of(book.Lessons);
@@ -35,7 +35,7 @@ public sealed class SixthFormatTests
     public async Task An_old_page_is_of_format_6_while_it_holds_a_state()
     {
         var store = await ReleasedAsync();
-        using var book = new LessonBook(store);
+        using var book = new LessonBook(store, TimeProvider.System);
         await book.RefreshAsync(whole: true, default);
         var old = book.Lessons[0];
         var key = $"lessons-{LessonPage.NumberOf(old.Answer)}";

@@ -6,6 +6,7 @@ using Mesh.Learning.Questions;
 using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Router.Api.Features.Learning.Storage;
+using Router.Api.State;
 
 namespace Router.Api.Tests.Features.Learning;
 
@@ -39,7 +40,7 @@ public sealed class TeacherTests
     public async Task A_decision_that_the_store_did_not_take_is_written_when_it_is_back()
     {
         var (store, refused) = (new MemoryLearningStore(), 0);
-        store.Before = (key, _) => _ = key.StartsWith("decision", StringComparison.Ordinal) && refused++ == 0 ? throw new LearningStoreException("It is away.") : false;
+        store.Before = (key, _) => _ = key.StartsWith("decision", StringComparison.Ordinal) && refused++ == 0 ? throw new StateStoreException("It is away.") : false;
         await using var router = await LearningRouter.StartAsync(store);
         var id = (await router.AskAsync()).Id;
         await Eventually.HoldsAsync(() => Task.FromResult(store.Values.ContainsKey("decision-" + id)));
@@ -76,7 +77,7 @@ public sealed class TeacherTests
         await using var router = await LearningRouter.StartAsync(store);
         var id = (await router.AskAsync()).Id;
         Assert.Equal("unknown_answer", await router.RateAsync("a||b", "up"));
-        store.Before = (_, _) => throw new LearningStoreException("It is away.");
+        store.Before = (_, _) => throw new StateStoreException("It is away.");
         Assert.Equal("unavailable", await router.RateAsync(id, "up"));
         Assert.NotEmpty((await router.AskAsync()).Weights);
         await RouterHost.ErrorAsync(await router.Client.DeleteAsync("/mesh/learning/feedback"), 503);
@@ -120,7 +121,7 @@ public sealed class TeacherTests
     public async Task A_learner_gets_the_lessons_of_a_flood_with_little_weight()
     {
         var (store, learner) = (new MemoryLearningStore(), new Remote());
-        using var book = new LessonBook(store);
+        using var book = new LessonBook(store, TimeProvider.System);
         foreach (var (person, i) in Enumerable.Repeat("flood", 39).Concat(["ann", "bob"]).Select((person, i) => (person, i)))
             await book.AddAsync(LessonBookTests.LessonOf($"a{i}", person), isDue: false, default);
         var last = LessonBookTests.LessonOf("last", "flood");

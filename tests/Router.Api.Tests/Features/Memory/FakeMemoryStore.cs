@@ -1,10 +1,10 @@
-using Router.Api.Features.Memory.Storage;
+using Router.Api.State;
 using Router.Api.Tests.Features.Learning;
 
 namespace Router.Api.Tests.Features.Memory;
 
 /// <summary>Several routers can share one.</summary>
-internal sealed class FakeMemoryStore : IMemoryStore
+internal sealed class FakeMemoryStore : IStateStore
 {
     public MemoryLearningStore State { get; } = new();
 
@@ -14,4 +14,7 @@ internal sealed class FakeMemoryStore : IMemoryStore
 
     public Task<bool> TryWriteAsync<T>(string key, T value, string tag, CancellationToken cancellationToken) where T : class =>
         State.TryWriteAsync(key, value, tag, cancellationToken);
+
+    public Task PutAsync<T>(IReadOnlyList<KeyValuePair<string, T>> values, TimeSpan life, CancellationToken cancellationToken) where T : class =>
+        State.PutAsync(values, life, cancellationToken);
 }

@@ -2,6 +2,7 @@ using System.Net.Http.Json;
 using System.Text.Json.Nodes;
 using Microsoft.Extensions.DependencyInjection;
 using Router.Api.Features.Memory.Storage;
+using Router.Api.State;
 
 namespace Router.Api.Tests.Features.Memory;
 
@@ -17,8 +18,9 @@ internal static class MemoryCalls
     public const string Question = "Which port does the billing service listen on?", Secret = "port 8186", Correction = $"The billing service listens on {Secret}.";
     public const string Memories = "/mesh/memories", Chat = "/v1/chat/completions";
 
-    public static Task<RouterHost> StartAsync(IMemoryStore store, MemoryLimits? limits = null) =>
-        RouterHost.StartAsync(new ScriptedLoop(), builder => builder.Services.AddSingleton(store).AddSingleton(limits ?? new()));
+    public static Task<RouterHost> StartAsync(IStateStore store, MemoryLimits? limits = null) =>
+        RouterHost.StartAsync(new ScriptedLoop(), builder =>
+            builder.Services.AddKeyedSingleton(IStateStore.Memories, store).AddSingleton(limits ?? new()));
 
     public static string LastPrompt(this RouterHost router) => ScriptedWorkers.Tokenizer.Decode(router.Loop.Requests[^1].Prompt.Span);
 

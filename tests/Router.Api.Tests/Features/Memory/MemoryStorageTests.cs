@@ -1,6 +1,6 @@
 using System.Net.Http.Json;
 using Mesh.Testing;
-using Router.Api.Features.Memory.Storage;
+using Router.Api.State;
 using static Router.Api.Tests.Features.Memory.MemoryCalls;
 
 namespace Router.Api.Tests.Features.Memory;
@@ -42,7 +42,7 @@ public sealed class MemoryStorageTests
         {
             await dying.Client.RememberAsync();
             var left = writes;
-            _store.State.Before = (key, isWrite) => _ = (isWrite ? --left : left) >= 0 ? 0 : throw new MemoryStoreException("It is down.");
+            _store.State.Before = (key, isWrite) => _ = (isWrite ? --left : left) >= 0 ? 0 : throw new StateStoreException("It is down.");
             Assert.Equal("state_unavailable", await dying.Client.PostAsJsonAsync(Memories, new { question = Question, correction = Newer }).CodeAsync(503));
             Assert.Null((await dying.Client.ChatAsync()).Used);
         }

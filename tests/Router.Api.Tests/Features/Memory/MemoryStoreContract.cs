@@ -1,7 +1,6 @@
 using Mesh.Testing.Sidecars;
-using Microsoft.Extensions.Options;
 using Router.Api.Features.Memory.Storage;
-using Router.Api.Settings;
+using Router.Api.State;
 using Router.Api.Tests.Workers.Sidecars;
 using static Router.Api.Tests.Features.Memory.MemoryCalls;
 
@@ -15,7 +14,7 @@ public abstract class MemoryStoreContract : StateStoreTest
     public async Task Routers_that_write_at_once_lose_nothing_and_the_largest_list_fits()
     {
         Skip.If(Missing is not null, Missing);
-        var store = new DaprMemoryStore(Client, Options.Create(new RegistryOptions()), TimeProvider.System);
+        var store = new DaprState(Client, "statestore", TimeSpan.FromMinutes(1), TimeProvider.System, isPrivate: true);
         await using RouterHost first = await StartAsync(store), second = await StartAsync(store);
         var ids = await Task.WhenAll(Enumerable.Range(100, 24).Select(i => (i % 2 == 0 ? first : second).Client.RememberAsync($"Guest {i + 500}.", $"Who is in room {i}?")));
         Assert.Equal(ids.Order(), (await first.Client.ListAsync()).Order());

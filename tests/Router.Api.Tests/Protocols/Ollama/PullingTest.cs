@@ -6,8 +6,7 @@ using Mesh.Testing.Hub;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
-using Router.Api.Features.Learning.Storage;
-using Router.Api.Features.Memory.Storage;
+using Router.Api.State;
 using Router.Api.Tests.Features.Learning;
 using Router.Api.Tests.Features.Memory;
 using Router.Api.Tests.Workers;
@@ -61,9 +60,9 @@ public abstract class PullingTest : IAsyncLifetime
     private async Task StartRouterAsync(string models)
     {
         var builder = WebApplication.CreateBuilder(["--urls=http://127.0.0.1:0", $"--Mesh:Models={models}", $"--Mesh:Data={Folder.Path}"]);
-        builder.Services.AddSingleton<IActorCalls>(new LocalSidecar(_worker)).AddSingleton<ISpecStore>(Store).AddSingleton<ILearningStore, MemoryLearningStore>();
+        builder.Services.AddSingleton<IActorCalls>(new LocalSidecar(_worker)).AddSingleton<ISpecStore>(Store).AddKeyedSingleton<IStateStore, MemoryLearningStore>(IStateStore.Learning);
         builder.AddExperts();
-        builder.Services.AddSingleton<IMemoryStore, FakeMemoryStore>();
+        builder.Services.AddKeyedSingleton<IStateStore, FakeMemoryStore>(IStateStore.Memories);
         builder.AddRouterApi();
         builder.Services.AddSingleton<IMeshNode>(Node);
         builder.Logging.ClearProviders();

@@ -1,10 +1,9 @@
 using System.Collections.Concurrent;
-using Expert.Worker.Tunnels;
 using Mesh.Contracts.Experts;
 using Mesh.Testing;
+using Mesh.Tunnels;
 using Microsoft.Extensions.Options;
 using Router.Api.Settings;
-using Router.Api.Workers;
 using Router.Api.Workers.Actors;
 using Router.Api.Workers.Gateways;
 

@@ -47,7 +47,8 @@ public sealed class ChildStartTests : IAsyncLifetime
     {
         await _child.InitializeAsync();
         using var link = await RunnerLink.DialAsync(_child.Port, "guess", default);
-        await Assert.ThrowsAnyAsync<IOException>(() => link.CallAsync(WorkerActorContract.Profile, [], default));
+        await link.WriteAsync<RunnerCall>(new RunnerCall.Profile(), default);
+        await Assert.ThrowsAnyAsync<IOException>(() => link.ReadAsync<RunnerReply>(default));
     }
 
     public Task InitializeAsync() => Task.CompletedTask;

@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Router.Api.Tests.Workers.Runners;
 
-/// <summary>What the router's table gets from a runner with llama.cpp, whichever of the three hosts wraps it.</summary>
+/// <summary>What the router's table gets from a runner with llama.cpp, whichever of the four hosts wraps it.</summary>
 public abstract class RunnerContract(RunnerHost host)
 {
     private static readonly ExpertSpec Spec = RunnerHost.Spec;
@@ -17,6 +17,8 @@ public abstract class RunnerContract(RunnerHost host)
 
     private Replica Row => Router.Table.Now.Find(new(Spec.Id))!;
 
+    private IRunner Runner => Router.Runners.Of(Row.Id);
+
     [Fact]
     public async Task Steps_and_embeddings_are_those_of_the_model_itself()
     {
@@ -24,7 +26,7 @@ public abstract class RunnerContract(RunnerHost host)
         var (own, served) = (await StepAsync(model), await StepAsync(Row.Connection!));
         Row.Connection!.Release(served.Session);
         Assert.Equal(own.Distributions[0].Ids.ToArray(), served.Distributions[0].Ids.ToArray());
-        var vectors = await UntilDoneAsync(() => Router.Actors.EmbedAsync(Row.Id, EmbeddingCodec.Write([Tokens]), default));
+        var vectors = await Runner.EmbedAsync(Row.Id, EmbeddingCodec.Write([Tokens]), default);
         Assert.Equal(await model.EmbedAsync(Tokens, default), EmbeddingCodec.ReadVectors(vectors, 1)[0], (a, b) => Math.Abs(a - b) < 1e-4);
     }
 
@@ -80,9 +82,10 @@ public abstract class RunnerContract(RunnerHost host)
     [Fact]
     public async Task It_sends_the_tokenizer_that_its_card_names_and_the_hash_of_its_files()
     {
-        var file = await FilePiece.ReceiveAsync((offset, token) => Router.Actors.TokenizerAsync(Row.Id, offset, token), default);
+        var file = await FilePiece.ReceiveAsync((offset, token) => Runner.TokenizerAsync(Row.Id, offset, token), default);
         Assert.Equal(Row.Card!.TokenizerFile, Api.Workers.TokenizerFolder.HashOf(file));
-        await Eventually.HoldsAsync(async () => await Router.Actors.DigestAsync(Row.Id, default) is { Length: 64 });
+        Assert.Equal(64, (await Runner.DigestAsync(Row.Id, default).WaitAsync(RunnerHost.Limit)).Length);
+        Assert.Equal(64, (await Runner.IdentifyAsync(Row.Id, default).WaitAsync(RunnerHost.Limit)).Length);
     }
 
     [Fact]
@@ -98,8 +101,8 @@ public abstract class RunnerContract(RunnerHost host)
     [Fact]
     public async Task A_malformed_call_fails_alone()
     {
-        await Assert.ThrowsAsync<ExpertUnreachableException>(() => UntilDoneAsync(() => Router.Actors.EmbedAsync(Row.Id, [1, 2, 3], default)));
-        Assert.Equal(ExpertState.Ready, (await Router.Actors.DescribeAsync(Row.Id, default)).State);
+        await Assert.ThrowsAsync<ExpertUnreachableException>(() => Runner.EmbedAsync(Row.Id, [1, 2, 3], default));
+        Assert.Equal(ExpertState.Ready, (await Runner.WantAsync(Row.Id, Wanted.Unchanged, null, default)).State);
     }
 
     private static async Task<StepReply> StepAsync(IExpertChannel channel)
@@ -112,11 +115,15 @@ public abstract class RunnerContract(RunnerHost host)
         return reply;
     }
 
-    private static async Task<byte[]> UntilDoneAsync(Func<Task<byte[]>> call)
+    public sealed class InProcess(DirectHost host) : RunnerContract(host), IClassFixture<DirectHost>
     {
-        byte[] answer = [];
-        await Eventually.HoldsAsync(async () => (answer = await call()).Length > 0);
-        return answer;
+        [Fact]
+        public async Task A_replica_stays_when_it_leaves_its_runner_under_another_name()
+        {
+            var workers = (Api.Workers.IWorkers)Router.Runners;
+            await workers.GiveUpAsync(Row with { Hosts = [Assert.Single(await workers.ListAsync(default)).Key] }, Wanted.Elsewhere, default);
+            Assert.Equal(ExpertState.Ready, (await Runner.WantAsync(Row.Id, Wanted.Unchanged, null, default)).State);
+        }
     }
 
     public sealed class AsActor(ActorHost host) : RunnerContract(host), IClassFixture<ActorHost>;

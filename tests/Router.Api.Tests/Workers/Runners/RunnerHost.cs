@@ -2,15 +2,21 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using Expert.Worker.Child;
-using Expert.Worker.Joining;
-using Expert.Worker.Tunnels;
 using Mesh.Contracts.Experts;
 using Mesh.Governance.Http;
+using Mesh.Joining;
+using Mesh.Joining.Dialling;
+using Mesh.Joining.Replicas;
+using Mesh.Runner;
+using Mesh.Runner.Http;
 using Mesh.Testing;
 using Mesh.Testing.Governance;
+using Mesh.Testing.Hub;
+using Mesh.Tunnels;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
-using Router.Api.Workers.Actors;
+using Microsoft.Extensions.Hosting;
+using Router.Api.Workers;
 
 namespace Router.Api.Tests.Workers.Runners;
 
@@ -27,8 +33,14 @@ public abstract class RunnerHost : IAsyncLifetime
 
     internal TemporaryFolder Data { get; } = new();
 
+    internal StandInHub? Hub { get; private set; }
+
+    private protected string[] Settings =>
+        [$"--Mesh:Data={Data.Path}", $"--Mesh:Inference:CacheBytes={CacheBytes}", $"--HF_HOME={Data.Path}", $"--HF_ENDPOINT={Hub?.Url}"];
+
     public async Task InitializeAsync()
     {
+        Hub = await StandInHub.StartAsync();
         Router = await StartAsync();
         await Router.ReachesAsync(Spec.Id.Value, ExpertState.Ready);
     }
@@ -37,6 +49,7 @@ public abstract class RunnerHost : IAsyncLifetime
     {
         await (Router?.DisposeAsync() ?? default);
         await StopAsync();
+        await (Hub?.DisposeAsync() ?? default);
         Data.Dispose();
     }
 
@@ -50,7 +63,7 @@ public sealed class ActorHost : RunnerHost
     private WorkerHost _worker = null!;
 
     private protected override async Task<DirectoryHost> StartAsync() => await DirectoryHost.StartAsync(
-        _worker = await WorkerHost.StartAsync(null, "--Mesh:Worker:Standby=false", $"--Mesh:Inference:CacheBytes={CacheBytes}"), Spec.ModelPath);
+        _worker = await WorkerHost.StartAsync(null, ["--Mesh:Worker:Standby=false", .. Settings]), Spec.ModelPath);
 
     private protected override async Task StopAsync()
     {
@@ -59,15 +72,36 @@ public sealed class ActorHost : RunnerHost
     }
 }
 
+/// <summary>As on an own machine: the router calls the runner's object.</summary>
+public sealed class DirectHost : RunnerHost
+{
+    private IHost _host = null!;
+
+    private protected override async Task<DirectoryHost> StartAsync()
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(new() { Args = [$"--Mesh:Models={Spec.ModelPath}", .. Settings] });
+        builder.AddRunner(startPhases: null);
+        builder.AddLocalRunner(address: null);
+        await (_host = builder.Build()).StartAsync();
+        return await DirectoryHost.StartAsync(null!, Spec.ModelPath, runner: _host.Services.GetRequiredService<LocalRunner>());
+    }
+
+    private protected override async Task StopAsync()
+    {
+        await _host.StopAsync();
+        _host.Dispose();
+    }
+}
+
 /// <summary>The child's program runs in this process, and its worker never starts.</summary>
 public sealed class ChildHost : RunnerHost
 {
-    private const string Token = "secret";
+    internal const string Token = "secret";
 
     private readonly CancellationTokenSource _stop = new();
     private readonly Mesh.Tool.Serve.PrivatePorts _ports = new();
     private Task<int>? _running;
-    private ChildCalls? _calls;
+    private LinkRunner? _runner;
 
     internal int Port { get; private set; }
 
@@ -79,6 +113,7 @@ public sealed class ChildHost : RunnerHost
         _ports.HandOver();
         var settings = new Dictionary<string, string?> { ["APP_API_TOKEN"] = Token, ["Mesh:Models"] = Spec.ModelPath, ["Mesh:Data"] = Data.Path };
         settings["Mesh:Inference:CacheBytes"] = CacheBytes;
+        (settings["HF_HOME"], settings["HF_ENDPOINT"]) = (Data.Path, Hub?.Url);
         _running = new ChildProgram(Port, start, new TaskCompletionSource().Task)
             .RunAsync(new(settings, new((line, _) => Log.Enqueue(line)), IsMain: false), _stop.Token);
     }
@@ -87,15 +122,15 @@ public sealed class ChildHost : RunnerHost
     {
         if (_running is null)
             StartChild(ChildStart.Idle);
-        _calls = new([Port], Token, () => throw new InvalidOperationException("It needs no sidecar."), Limit, TimeProvider.System);
-        return DirectoryHost.StartAsync(null!, Spec.ModelPath, calls: _calls);
+        _runner = new(Port, Token, Limit, TimeProvider.System);
+        return DirectoryHost.StartAsync(null!, Spec.ModelPath, runner: _runner);
     }
 
     private protected override async Task StopAsync()
     {
         await _stop.CancelAsync();
         Assert.Equal(0, await _running!.WaitAsync(Limit));
-        _calls?.Dispose();
+        _runner?.Dispose();
         _ports.Dispose();
     }
 }

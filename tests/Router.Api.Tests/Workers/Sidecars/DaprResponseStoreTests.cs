@@ -4,6 +4,7 @@ using Mesh.Testing.Sidecars;
 using Microsoft.Extensions.Options;
 using Router.Api.Protocols.OpenAI.Responses;
 using Router.Api.Settings;
+using Router.Api.State;
 
 namespace Router.Api.Tests.Workers.Sidecars;
 
@@ -46,8 +47,8 @@ public abstract class ResponseStoreContract : StateStoreTest
     {
         Skip.If(Missing is not null, Missing);
         var large = new StoredResponse(null, [], [Json($"\"{new string('x', 2 << 20)}\"")], Json("""{"output":[]}"""));
-        await Assert.ThrowsAsync<ResponseStoreException>(() => Store().SaveAsync("resp_3", large, [], default));
-        Assert.Contains("'nowhere'", (await Assert.ThrowsAsync<ResponseStoreException>(() => Store("nowhere").LoadAsync("resp_3", default))).Message);
+        await Assert.ThrowsAsync<StateStoreException>(() => Store().SaveAsync("resp_3", large, [], default));
+        Assert.Contains("'nowhere'", (await Assert.ThrowsAsync<StateStoreException>(() => Store("nowhere").LoadAsync("resp_3", default))).Message);
     }
 
     [SkippableFact, Trait("Tier", "Full")]

@@ -3,6 +3,7 @@ using Mesh.Testing.Sidecars;
 using Microsoft.Extensions.Options;
 using Router.Api.Protocols.OpenAI.Responses;
 using Router.Api.Settings;
+using Router.Api.State;
 
 namespace Router.Api.Tests.Workers.Sidecars;
 
@@ -46,12 +47,12 @@ public abstract class ImageQuotaContract : StateStoreTest
         await SaveAsync("a1");
         await Client.SaveStateAsync("statestore", "response-old", ResponseOf("a"));
         await Client.SaveStateAsync("statestore", "response-old-image-0-0-0", new byte[Image.Length]);
-        var index = new ImageIndex(Client, "statestore", new(TimeSpan.FromMinutes(1), TimeProvider.System), TimeProvider.System);
+        var index = new ImageIndex(new DaprState(Client, "statestore", TimeSpan.FromMinutes(1), TimeProvider.System), TimeProvider.System);
         await index.ChangeAsync(entries => entries.Select(entry => entry with { IsEvicted = true }), default);
 
         await SaveAsync("b1");
         Assert.Equal(["old", "b1"], await KeptAsync("old", "a1", "b1"));
-        Assert.Equal("b1", Assert.Single((await index.ReadAsync(default)).Entries).Id);
+        Assert.Equal("b1", Assert.Single(await index.ReadAsync(default)).Id);
     }
 
     private static StoredResponse ResponseOf(string owner) => new(owner, [], [], JsonElement.Parse("""{"output":[]}""")) { Images = [Image] };

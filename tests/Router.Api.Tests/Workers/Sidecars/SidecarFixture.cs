@@ -37,8 +37,9 @@ public abstract class SidecarFixture : IChannelFixture, IAsyncLifetime
         _actors = new DaprActorCalls(options, TimeProvider.System, settings);
         var status = await ReadyAsync(_actors, WorkerHost.Spec("lexicon"));
         options.Value.CallTimeout = TimeSpan.FromMinutes(1);   // from here on a call that takes too long is not tried again
-        var transport = new ExpertTransport(LocalSidecar.ActorsOver(_actors), () => 1, new(), options, TimeProvider.System, NullLoggerFactory.Instance);
-        _connection = await transport.ConnectAsync(new(status.Id), CancellationToken.None);
+        var workers = LocalSidecar.ActorsOver(_actors);
+        var transport = new ExpertTransport(workers, workers, () => 1, new(), options, TimeProvider.System, NullLoggerFactory.Instance);
+        _connection = await transport.ConnectAsync(new(status.Id), isRelayed: false, CancellationToken.None);
     }
 
     public async Task DisposeAsync()

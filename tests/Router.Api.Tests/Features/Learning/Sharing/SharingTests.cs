@@ -8,7 +8,7 @@ using Mesh.Testing;
 using Mesh.Testing.Learning;
 using Microsoft.Extensions.DependencyInjection;
 using Router.Api.Features;
-using Router.Api.Features.Learning.Storage;
+using Router.Api.State;
 using Router.Api.Tests.Features.Governance;
 
 namespace Router.Api.Tests.Features.Learning.Sharing;
@@ -92,7 +92,7 @@ public sealed class SharingTests
     [Fact]
     public async Task It_gives_nothing_before_it_has_read_its_feedback()
     {
-        await using var router = await LearningRouter.StartAsync(new() { Before = (_, _) => throw new LearningStoreException("Away.") });
+        await using var router = await LearningRouter.StartAsync(new() { Before = (_, _) => throw new StateStoreException("Away.") });
         Assert.Equal(503, Assert.Throws<NodeRefusedException>(() => router.Host.Services.GetRequiredService<IContributor>().Contribute(null)).Status);
     }
 

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Router.Api.Protocols.OpenAI.Responses;
+using Router.Api.State;
 
 namespace Router.Api.Tests.Protocols.OpenAI.Responses;
 
@@ -37,5 +38,5 @@ internal sealed class MemoryResponses : IResponseStore
         return Task.CompletedTask;
     }
 
-    private ConcurrentDictionary<string, StoredResponse> Reach() => IsAway ? throw new ResponseStoreException("The store is away.") : _kept;
+    private ConcurrentDictionary<string, StoredResponse> Reach() => IsAway ? throw new StateStoreException("The store is away.") : _kept;
 }

@@ -1,0 +1,44 @@
+using Mesh.Contracts.Experts;
+using Mesh.Pools.Replicas;
+using Router.Api.Workers.Actors;
+using Router.Api.Workers.Gateways;
+
+namespace Router.Api.Workers;
+
+/// <summary>Workers and gateways through Dapr.</summary>
+/// <param name="find">The replica's row of now; null: it is not in the table.</param>
+/// <param name="router">The name that this router has in stream tickets.</param>
+internal sealed class ActorWorkers(
+    IActorCalls actors, MachineRoutes routes, Func<ReplicaId, Replica?> find, string router, TimeProvider time) : IWorkers
+{
+    private static readonly ReplicaId ListId = new(ExpertId.Parse(WorkerActorContract.Id));
+
+    private readonly ReplicaId _follower = new(ExpertId.Parse($"router-{Guid.NewGuid():N}"));
+
+    public IRunner Of(ReplicaId replica) => ActorOf(replica);
+
+    public IRunner Of(Replica row) => new ActorRunner(actors, routes, () => row, time);
+
+    public ActorRunner ActorOf(ReplicaId replica) =>
+        new(actors, routes, () => find(replica) ?? throw new ExpertUnreachableException(replica.Name, "It was removed."), time);
+
+    /// <summary>The actor says where the replica lives, and signs the ticket.</summary>
+    public Task<StreamAdmission> AdmitAsync(ReplicaId replica, CancellationToken cancellationToken) =>
+        ActorOf(replica).AskAsync<StreamAdmission>(ExpertActorContract.Admit, router, cancellationToken);
+
+    public Task<WorkerProfile[]> ListAsync(CancellationToken cancellationToken) =>
+        actors.AskAsync<WorkerProfile[]>(WorkerActorContract.ActorType, ListId, WorkerActorContract.List, null, cancellationToken);
+
+    public Task<WorkerProfile> ProfileAsync(string worker, CancellationToken cancellationToken) => actors.AskAsync<WorkerProfile>(
+        WorkerActorContract.ActorTypeOn(worker), ListId, WorkerActorContract.Profile, null, cancellationToken);
+
+    public Task<RunnerNews> FollowAsync(string worker, NewsQuery query, CancellationToken cancellationToken) => actors.AskAsync<RunnerNews>(
+        WorkerActorContract.ActorTypeOn(worker), _follower, WorkerActorContract.Follow, query, cancellationToken);
+
+    public Task GiveUpAsync(Replica row, Wanted wanted, CancellationToken cancellationToken)
+    {
+        // The shared actor may have stored the specification before the replica got a worker of its own.
+        Replica[] places = wanted == Wanted.Elsewhere || row.Host is null || row.IsReference ? [row] : [row, row with { Hosts = [] }];
+        return Task.WhenAll(places.Select(place => Of(place).WantAsync(row.Id, wanted, null, cancellationToken)));
+    }
+}

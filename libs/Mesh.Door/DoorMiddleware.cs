@@ -1,0 +1,52 @@
+using Mesh.Contracts.Requests;
+using Mesh.Governance.Http.Doors;
+using ServiceDefaults;
+using Yarp.ReverseProxy.Forwarder;
+
+namespace Mesh.Door;
+
+/// <summary>Decides who answers a request at a machine's door: the home, or the router that comes next in the pipeline.</summary>
+/// <param name="machine">Null: nothing comes next.</param>
+internal sealed class DoorMiddleware(DoorForwarder gateways, PageRules pages, TimeProvider time, IDoorMachine? machine) : IDisposable
+{
+    private readonly HomeWatch _home = new(gateways.Failover, time, machine);
+    private readonly DoorMemory _memory = new();
+    private readonly CancellationTokenSource _closed = new(Timeout.InfiniteTimeSpan, time);
+
+    public Task InvokeAsync(HttpContext context, RequestDelegate next) => pages.RefusalOf(context.Request) is var (code, message)
+        ? DoorErrors.SendAsync(context, StatusCodes.Status403Forbidden, code, message)
+        : AnswerAsync(context, next);
+
+    /// <summary>Cuts off the requests that still run then. A router's host would wait much longer for them.</summary>
+    public void CloseAfter(TimeSpan delay) => _closed.CancelAfter(delay);
+
+    public void Dispose()
+    {
+        _home.Dispose();
+        gateways.Dispose();
+    }
+
+    private async Task AnswerAsync(HttpContext context, RequestDelegate next)
+    {
+        await using var closing = _closed.Token.Register(context.Abort);
+        using var memory = new DoorMemory.Share(_memory);
+        var kept = machine is null ? null : new KeptRequest(context, next, machine, memory);
+        if (!await DoorForwarder.AdmitAsync(context))
+            return;
+        context.Request.Headers.Remove(DoorJournal.Header);
+        context.Request.Headers.Remove(DoorErrors.StreamHeader);
+        try
+        {
+            await (kept?.KeepAsync() ?? Task.CompletedTask);
+        }
+        catch (IOException)
+        {
+            await gateways.ReportAsync(context, ForwarderError.RequestBodyClient);
+            return;
+        }
+        if (kept is { IsOnlyHere: true })
+            await kept.AnswerAsync(new(IsAlone: _home.IsLost));
+        else if (_home.IsLost || !await new DoorExchange(context, gateways, _home, kept, memory).TryAnswerAsync())
+            await kept!.AnswerAsync(new(IsAlone: true));
+    }
+}

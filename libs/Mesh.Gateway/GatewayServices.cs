@@ -1,0 +1,27 @@
+using Mesh.Governance.Http.Certificates;
+using Mesh.Tunnels;
+using ServiceDefaults;
+
+namespace Mesh.Gateway;
+
+/// <summary>What a gateway is made of. Its host brings the node and the runner.</summary>
+public static class GatewayServices
+{
+    public static void AddGateway(this WebApplicationBuilder builder)
+    {
+        var listener = new GatewayListener();
+        listener.Configure(builder);
+        builder.Services.AddOptions<GatewayOptions>().BindConfiguration(GatewayOptions.Section).ValidateDataAnnotations().ValidateOnStart();
+        builder.Services.AddSingleton(listener).AddSingleton(new AppAddresses(builder.Configuration)).AddSingleton<GovernanceCalls>();
+        builder.Services.AddSingleton<NodeCertificate>().AddSingleton<CertificateOffice>(
+            services => (note, token) => services.GetRequiredService<GovernanceCalls>().PostAsync("certificates", note, token));
+        builder.Services.AddHttpForwarder().AddSingleton<DoorRelay>();
+        // YARP warns of every client that leaves.
+        builder.Logging.AddFilter("Yarp", LogLevel.Error);
+        builder.Services.AddSingleton<ActForwarder>().AddSingleton<RouterCalls>().AddSingleton<SplitForecast>().AddSingleton<ExpertOffers>();
+        builder.Services.AddSingleton<MachineDownloads>().AddSingleton<MachineTunnels>().AddSingleton<MachineRelay>();
+        if (GatewayListener.CanOpen(builder.Configuration))
+            builder.Services.AddHostedService<GatewayReporter>().AddHostedService<LanFollower>()
+                .AddHostedService(services => services.GetRequiredService<MachineTunnels>());
+    }
+}

@@ -1,0 +1,55 @@
+using Mesh.Inference.Gpus;
+using Mesh.Inference.Windows;
+using Mesh.Platform.Catalog;
+using Mesh.Platform.Paths;
+using Mesh.Runner.Experts;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Options;
+
+namespace Mesh.Runner.Http;
+
+/// <summary>What a runner is made of.</summary>
+public static partial class RunnerServices
+{
+    /// <summary>For each of its hosts: a worker, the child of <c>mesh serve</c>, and a machine that joins.</summary>
+    /// <param name="startPhases">The experiment behind <c>Mesh:Phases</c>, which a library may not name. Null: it is left out.</param>
+    public static void AddRunner(this IHostApplicationBuilder builder, Func<IConfiguration, IPhases>? startPhases)
+    {
+        builder.Services.AddOptions<WorkerOptions>().BindConfiguration(WorkerOptions.Section).ValidateDataAnnotations().ValidateOnStart();
+        builder.Services.AddSingleton(services => Roots(builder, services.GetRequiredService<ILoggerFactory>().CreateLogger<ModelRoots>()));
+        builder.Services.AddSingleton<IExpertLoader, LlamaExpertLoader>();
+        if (startPhases is not null)
+            builder.Services.AddSingleton(startPhases);
+        builder.Services.AddSingleton(GpuSettings.Read(name => builder.Configuration[name], HardwareSearch.Probe))
+            .AddSingleton(services => ActivatorUtilities.CreateInstance<HardwareSearch>(services, Console.Out));
+        builder.Services.AddSingleton<IHardwareSource>(services => services.GetRequiredService<HardwareSearch>());
+        builder.Services.AddSingleton(_ => new FileHashes(builder.Configuration[PathSettings.Data] is { Length: > 0 } data
+            ? Path.GetFullPath(Path.Combine(data, "hashes"), builder.Environment.ContentRootPath) : null));
+        builder.Services.AddSingleton<ModelIdentities>().AddSingleton<Downloads>().AddHostedService<PromptCacheExpiry>();
+        builder.Services.AddSingleton(services => ActivatorUtilities.CreateInstance<HubModels>(services, Console.Out));
+        builder.Services.AddSingleton(services => new MemoryBudget(services.GetRequiredService<IOptions<WorkerOptions>>().Value.MemoryBudget));
+        builder.Services.TryAddSingleton(TimeProvider.System);
+        builder.Services.AddSingleton<ModelRunner>().AddHostedService(services => services.GetRequiredService<ModelRunner>());
+    }
+
+    /// <summary>Lets a router on this computer call the runner.</summary>
+    /// <param name="address">Tells this runner from the router's others. Null: it is the only one.</param>
+    public static void AddLocalRunner(this IHostApplicationBuilder builder, Uri? address) => builder.Services
+        .AddSingleton(new WorkerIdentity(builder.Configuration, () => address)).AddSingleton<OwnProfile>().AddSingleton<LocalRunner>();
+
+    private static ModelRoots Roots(IHostApplicationBuilder builder, ILogger logger)
+    {
+        try
+        {
+            return ModelRoots.From(builder.Configuration, builder.Environment.ContentRootPath);
+        }
+        catch (CatalogException fault)
+        {
+            LogNoRoots(logger, fault.Message);
+            return new([]);
+        }
+    }
+
+    [LoggerMessage(LogLevel.Error, "No model roots, every expert will be refused: {Fault}")]
+    private static partial void LogNoRoots(ILogger logger, string fault);
+}

@@ -1,0 +1,24 @@
+using System.Diagnostics;
+
+namespace Mesh.Tool.Fieldprint;
+
+/// <summary>What MESH_LLAMA_CPU can name on this machine.</summary>
+internal static class KernelNames
+{
+    private const string Library = "ggml-cpu";
+
+    /// <summary>Of the llama.cpp build that this process has loaded, so load something of it first.</summary>
+    public static IReadOnlyList<string> Find()
+    {
+        using var process = Process.GetCurrentProcess();
+        string[] files = [.. process.Modules.Cast<ProcessModule>().Select(m => m.FileName).Where(IsKernels).Distinct().Order(StringComparer.Ordinal)];
+        // One library for each kind of processor, of which those that run here stay loaded; or a folder for each, with the others beside it.
+        string[] variants = [.. files.Select(f => Path.GetFileNameWithoutExtension(f).Split(Library + "-")).Where(parts => parts.Length == 2).Select(parts => parts[1])];
+        if (variants.Length > 0 || files.Length == 0)
+            return variants;
+        var folders = Directory.GetDirectories(Path.GetDirectoryName(Path.GetDirectoryName(files[0]))!).Where(f => Directory.EnumerateFiles(f).Any(IsKernels));
+        return [.. folders.Select(f => Path.GetFileName(f)).Order(StringComparer.Ordinal)];
+    }
+
+    private static bool IsKernels(string file) => Path.GetFileName(file).Contains(Library, StringComparison.Ordinal);
+}

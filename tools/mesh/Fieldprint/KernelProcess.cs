@@ -1,0 +1,49 @@
+using System.Diagnostics;
+using Mesh.Fieldprint.Records;
+
+namespace Mesh.Tool.Fieldprint;
+
+/// <summary>This program once more, with kernels of its own.</summary>
+internal static class KernelProcess
+{
+    /// <summary>The sessions of all models, see <see cref="Reading.AllAsync"/>.</summary>
+    /// <exception cref="ToolException">It did not succeed; the message is that of the process.</exception>
+    public static async Task<IReadOnlyList<Exchange[]>> RecordAsync(string kernels, string models, int texts, CancellationToken cancellationToken)
+    {
+        var file = Path.GetTempFileName();
+        try
+        {
+            var (code, _, error) = await RunAsync(kernels, ["fieldprint", RecordVerb.Name, "--models", models, "--texts", $"{texts}", "--out", file], cancellationToken);
+            return code == ExitCode.Ok ? Read(file) : throw new ToolException(ExitCode.Refused, error.Trim());
+        }
+        finally
+        {
+            File.Delete(file);
+        }
+    }
+
+    public static async Task<(int Code, string Output, string Error)> RunAsync(string kernels, IEnumerable<string> arguments, CancellationToken cancellationToken)
+    {
+        var start = new ProcessStartInfo(Environment.ProcessPath!) { RedirectStandardOutput = true, RedirectStandardError = true };
+        if (Path.GetFileNameWithoutExtension(Environment.ProcessPath) == "dotnet")
+            start.ArgumentList.Add(typeof(KernelProcess).Assembly.Location);
+        foreach (var argument in arguments)
+            start.ArgumentList.Add(argument);
+        start.Environment["MESH_LLAMA_CPU"] = kernels;
+        using var process = Process.Start(start)!;
+        await using var stop = cancellationToken.Register(process.Kill);
+        var (output, error) = (process.StandardOutput.ReadToEndAsync(CancellationToken.None), process.StandardError.ReadToEndAsync(CancellationToken.None));
+        await process.WaitForExitAsync(CancellationToken.None);
+        cancellationToken.ThrowIfCancellationRequested();
+        return (process.ExitCode, await output, await error);
+    }
+
+    private static List<Exchange[]> Read(string file)
+    {
+        using var reader = new BinaryReader(File.OpenRead(file));
+        var sessions = new List<Exchange[]>();
+        while (reader.BaseStream.Position < reader.BaseStream.Length)
+            sessions.Add(Recordings.Read(reader));
+        return sessions;
+    }
+}

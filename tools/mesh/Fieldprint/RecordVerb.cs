@@ -1,0 +1,39 @@
+using System.CommandLine;
+using Mesh.Inference;
+using Mesh.Platform.Catalog;
+
+namespace Mesh.Tool.Fieldprint;
+
+/// <summary>The part of <c>mesh fieldprint calibrate</c> that runs in a process of its own, because a process computes with the kernels that it began with.</summary>
+internal static class RecordVerb
+{
+    public const string Name = "record";
+
+    public static Verb Create(Terminal terminal)
+    {
+        var models = new Option<string>("--models") { Required = true };
+        var texts = new Option<int>("--texts") { Required = true };
+        var output = new Option<string>("--out") { Required = true };
+        var command = new Verb(Name, "Read the calibration texts with the kernels of MESH_LLAMA_CPU.", "mesh fieldprint record --models models --texts 8 --out readings")
+        {
+            models, texts, output,
+        };
+        command.Hidden = true;
+        command.Does(terminal, async (arguments, cancellationToken) =>
+        {
+            try
+            {
+                using var file = new BinaryWriter(File.Create(arguments.GetValue(output)!));
+                foreach (var spec in ModelCatalog.Read(arguments.GetValue(models)!, Environment.CurrentDirectory))
+                    foreach (var session in await Reading.AllAsync(spec, arguments.GetValue(texts), cancellationToken))
+                        Recordings.Write(file, session);
+                return ExitCode.Ok;
+            }
+            catch (Exception fault) when (fault is CatalogException or ModelLoadException)
+            {
+                throw new ToolException(ExitCode.Refused, fault.Message);
+            }
+        });
+        return command;
+    }
+}

@@ -1,0 +1,37 @@
+using System.CommandLine;
+using System.Security.Cryptography;
+using Mesh.Governance.Acts;
+using Mesh.Governance.Members;
+using Mesh.Tool.Client;
+using Mesh.Tool.Keys;
+
+namespace Mesh.Tool.Machines;
+
+/// <summary><c>mesh revoke</c>: puts a machine out, at once.</summary>
+internal static class RevokeVerb
+{
+    public static Command Create(Terminal terminal)
+    {
+        var name = new Argument<string>("name") { Description = "Machine name." };
+        var reason = new Option<string?>("--reason") { Description = "Reason, for the ledger." };
+        var command = new Verb("revoke", "Remove a machine from the mesh.", "mesh revoke sam --reason 'its owner left'") { name, reason };
+        var mesh = new MeshOptions(command, terminal);
+        var keys = new MemberKeys(command, mesh);
+        command.Does(terminal, async (arguments, cancellationToken) =>
+        {
+            using var client = mesh.Open(arguments);
+            var configuration = await client.ConfigurationAsync(cancellationToken);
+            using var key = keys.LoadWith(arguments, configuration, Role.Admin, Role.Oncall);
+            var nonce = RandomNumberGenerator.GetHexString(32, lowercase: true);
+            var act = new MachineRevocation(configuration.Mesh, key.Name, arguments.GetValue(name)!, arguments.GetValue(reason) ?? "No reason was given.", terminal.Now, nonce);
+            var answer = await client.PostNoteAsync("governance/machines/revocations", SignedAct.Sign(act, key).Note.ToString(), cancellationToken);
+            if (mesh.IsJson(arguments))
+                terminal.Print(answer.GetRawText());
+            terminal.Say($"Removed '{act.Machine}'. Its certificate is no longer valid.");
+            terminal.Say($"Memories stored through its door stay here. It finds them again only if it pairs from the same data folder.");
+            terminal.Say($"After `mesh leave` or a reinstallation, those memories are lost to it.");
+            return ExitCode.Ok;
+        });
+        return command;
+    }
+}

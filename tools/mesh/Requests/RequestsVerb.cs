@@ -1,0 +1,79 @@
+using System.CommandLine;
+using Mesh.Contracts.Records;
+using Mesh.Tool.Client;
+using Mesh.Tool.Pulling;
+using static Mesh.Tool.Requests.RecordWords;
+
+namespace Mesh.Tool.Requests;
+
+/// <summary><c>mesh requests</c>: where each request's time went, and what each key has used.</summary>
+internal static class RequestsVerb
+{
+    private const int BarWidth = 16, ShownDays = 7, MaxLimit = 1000;
+
+    public static Command Create(Terminal terminal)
+    {
+        var limit = new Option<int>("--limit") { Description = $"How many requests, up to {MaxLimit}.", DefaultValueFactory = _ => 20 };
+        var since = Since("Only requests of this last period, such as 2h or 7d.");
+        var model = new Option<string?>("--model") { Description = "Only requests for this model." };
+        var key = new Option<string?>("--key") { Description = "Only requests with the API key of this name." };
+        var slowest = new Option<bool>("--slowest") { Description = "List the slowest instead of the newest." };
+        var command = new Verb("requests", "List recent requests with their times, and tokens by key and day.", "mesh requests --slowest")
+        {
+            limit, since, model, key, slowest,
+        };
+        var mesh = new MeshOptions(command, terminal);
+        command.Does(terminal, async (arguments, cancellationToken) =>
+        {
+            if (arguments.GetValue(limit) is < 1 or > MaxLimit)
+                throw ToolException.Usage($"--limit must be 1 to {MaxLimit}.");
+            using var router = await new MeshAccess(mesh, arguments, terminal).OpenRouterAsync(cancellationToken);
+            router.Service = Problem.Router;
+            var query = Query(
+                ("limit", $"{arguments.GetValue(limit)}"), ("since", Ago(arguments.GetValue(since), terminal)),
+                ("model", arguments.GetValue(model)),
+                ("key", arguments.GetValue(key)), ("order", arguments.GetValue(slowest) ? "slowest" : null));
+            var raw = await router.GetAsync($"mesh/requests?{query}", cancellationToken);
+            if (mesh.IsJson(arguments))
+                terminal.Print(raw.GetRawText());
+            else
+                Show(router.Read(raw, RecordJson.Default.RequestList), terminal);
+            return ExitCode.Ok;
+        });
+        return command;
+    }
+
+    private static void Show(RequestList list, Terminal terminal)
+    {
+        if (list.Requests.Count == 0)
+            terminal.Print(list.Days.Count == 0 ? "No requests are recorded." : "No recorded request matches.");
+        else
+        {
+            var longest = list.Requests.Max(record => record.Seconds);
+            string[] head = ["ID", "WHEN", "KEY", "MODEL", "MACHINE", "IN", "CACHED", "OUT", "TIME", "", "NOTE"];
+            Columns.Print([head, .. list.Requests.Select(record => RowOf(record, longest, terminal))], terminal.Print);
+            terminal.Print($"\n{Number(list.Requests.Count)} of {Number(list.Total)}. L loading, Q queue, R reading, W writing. `mesh why ID` explains one.");
+        }
+        if (list.Days.Count == 0)
+            return;
+        var days = list.Days.GroupBy(use => use.Day).Take(ShownDays).SelectMany(day => day).Select(string[] (use) =>
+            [$"{use.Day:O}", use.Key ?? "-", Number(use.Requests), Number(use.PromptTokens), Number(use.CachedTokens), Number(use.CompletionTokens)]);
+        terminal.Print("");
+        Columns.Print([["DAY", "KEY", "REQUESTS", "IN", "CACHED", "OUT"], .. days], terminal.Print);
+    }
+
+    private static string[] RowOf(RequestRecord record, double longest, Terminal terminal) =>
+    [
+        $"{record.Number}", When(record.At, terminal), record.Key ?? "-", record.Model, MachinesOf(record), Number(record.PromptTokens),
+        Number(record.CachedTokens), Number(record.CompletionTokens), Time(record.Seconds), Bar(record, longest), Note(record),
+    ];
+
+    /// <summary>Each letter names what the request did in the middle of that part of its time.</summary>
+    private static string Bar(RequestRecord record, double longest)
+    {
+        var width = record.Seconds > 0 ? (int)Math.Ceiling(BarWidth * record.Seconds / longest) : 0;
+        return string.Concat(Enumerable.Range(0, width).Select(i => (i + 0.5) / width * record.Seconds).Select(at =>
+            at < record.LoadSeconds ? 'L' : at < record.LoadSeconds + record.QueueSeconds
+                ? 'Q' : at < record.Seconds - record.WriteSeconds ? 'R' : 'W'));
+    }
+}
