@@ -47,6 +47,19 @@ internal sealed class DoorRequests(RequestDelegate next, IMeshNode node, TimePro
         context.Items[typeof(DoorRequests)] = machine;
     }
 
+    /// <summary>Tells the door that this router leaves out what the marks cover.</summary>
+    /// <returns>The marks of the stream that the home has begun. Null: there is none.</returns>
+    public static IReadOnlyList<byte[]>? ResumeStream(HttpContext context)
+    {
+        var door = context.Features.Get<OwnDoorRequest>();
+        door?.IsResumed = door.Marks is not null;
+        return door?.Marks;
+    }
+
+    /// <summary>What comes before the code of a stream's error. Empty: no door has asked for that code.</summary>
+    public static ReadOnlySpan<byte> ErrorCodePrefix(HttpContext context) =>
+        MachineOf(context) is not null && context.Request.Headers.ContainsKey(DoorErrors.StreamHeader) ? DoorErrors.CodePrefix : [];
+
     private static void CheckPath(HttpContext context)
     {
         var path = context.Request.Path;

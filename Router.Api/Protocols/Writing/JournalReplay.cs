@@ -1,8 +1,8 @@
 using System.Text.Json;
 using Mesh.Contracts.Requests;
-using Mesh.Governance.Http.Doors;
 using Mesh.Serving.Answers;
 using Mesh.Serving.Requests;
+using Router.Api.Http.Security;
 using Router.Api.Http.Sending;
 
 namespace Router.Api.Protocols.Writing;
@@ -29,12 +29,11 @@ internal sealed class JournalReplay : IStreamJournal
     /// <exception cref="ApiException">The answer cannot go on.</exception>
     public static JournalReplay? For(HttpContext context)
     {
-        if (context.Features.Get<OwnDoorRequest>() is not { Marks: { } lent } door)
+        if (DoorRequests.ResumeStream(context) is not { } lent)
             return null;
         if (lent.Any(mark => DoorJournal.BoundMark.SequenceEqual(mark)))
             throw BegunAnswer.Refuse("The answer depends on the mesh, for example on a consensus, a memory, a receipt or another server.");
         JournalMark[] marks = [.. lent.Select(mark => JsonSerializer.Deserialize(mark, JournalJson.Default.JournalMark)!)];
-        door.IsResumed = true;
         return Array.Find(marks, mark => mark.Origin is not null) is { } first ? new(first, marks) : null;
     }
 

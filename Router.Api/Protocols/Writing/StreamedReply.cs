@@ -1,7 +1,6 @@
 using System.Runtime.ExceptionServices;
 using Mesh.Contracts.Requests;
 using Mesh.Ensemble.TokenLoop;
-using Mesh.Governance.Http.Doors;
 using Mesh.Serving;
 using Mesh.Serving.Answers;
 using Mesh.Serving.Requests;
@@ -163,9 +162,9 @@ internal sealed partial class StreamedReply(
 
     private void WriteError(EventStream events, ApiException error)
     {
-        if (DoorRequests.MachineOf(Context) is not null && Context.Request.Headers.ContainsKey(DoorErrors.StreamHeader))
+        if (DoorRequests.ErrorCodePrefix(Context) is [_, ..] prefix)
         {
-            events.BeginAside(DoorErrors.CodePrefix).WriteStringValue(error.Code ?? error.Type);
+            events.BeginAside(prefix).WriteStringValue(error.Code ?? error.Type);
             events.End();
         }
         Format.Fail(events, error);
