@@ -26,10 +26,10 @@ internal sealed class ProposalOffice(
     {
         var act = SignedAct.Parse<Proposal>(note);
         RequireRunning();
-        if (!ledger.State.Proposals.ContainsKey(act.Hash))
-            RequireReadable(act.Act);
+        var format = ledger.State.Proposals.ContainsKey(act.Hash) ? null : NewFormatOf(act.Act);
         var tier = TierTable.Of(act.Act);
-        var recorded = await ledger.AppendAsync(EntryTypes.Proposal, EntryIds.Proposal(act.Hash), new(note, act.Hash, tier), GovernanceJson.Default.ProposalBody, cancellationToken);
+        var recorded = await ledger.AppendAsync(
+            EntryTypes.Proposal, EntryIds.Proposal(act.Hash), new(note, act.Hash, tier, format), GovernanceJson.Default.ProposalBody, cancellationToken);
         var proposal = ledger.State.Find(act.Hash);
         var due = next.For(proposal);
         await starter.WithoutFailingAsync(() => next.BeginAsync(proposal, cancellationToken));
@@ -76,16 +76,20 @@ internal sealed class ProposalOffice(
         await starter.WithoutFailingAsync(() => workflows.RaiseEventAsync(ApprovalWorkflow.IdOf(hash), ApprovalWorkflow.Voted, member, cancellationToken));
     }
 
-    private void RequireReadable(Proposal proposal)
+    /// <returns>Null: the proposal keeps the format.</returns>
+    /// <exception cref="ActRefusedException">A node could not read the new format.</exception>
+    private int? NewFormatOf(Proposal proposal)
     {
         try
         {
             var change = ledger.State.ChangeOf(proposal.Operation, time.GetUtcNow().ToUnixTimeMilliseconds());
             formats.RequireReadable(change.Before, change.After);
+            return change.After.Format > change.Before.Format ? change.After.Format : null;
         }
         catch (ActRefusedException refused) when (refused.Code != ActCode.UpgradeNeeded)
         {
             // The ledger reports other faults, after it has checked the signature and the role.
+            return null;
         }
     }
 

@@ -1,5 +1,7 @@
 using System.Net;
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Texts;
+using Mesh.EndToEnd.Tests.Halting;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Operations;
 using Mesh.Governance.State;
@@ -28,6 +30,8 @@ public sealed class TypedFieldsTests(MeshForFormat20 mesh) : IClassFixture<MeshF
         var proposal = await people.ProposeAsync("ada", large);
         await people.ApproveOpenAsync(proposal, "ben", "cleo");
         await Eventually.AnswersAsync(() => people.IsCommittedAsync(EntryIds.Report(proposal, EntryIds.EffectStep)), "the nodes run it", Limit);
+        var (code, said) = await MeshTool.RunProgramAsync(mesh.Release.Tool, mesh.Data, ["ledger", "verify"]);
+        Assert.True(code == NewerFormatException.ExitCode, $"The released command must ask for an upgrade. It ended with {code}: {said}");
 
         var (folder, token) = (Path.Combine(mesh.Data, "kim"), await mesh.InviteAsync("kim"));
         await using var released = new JoinedProcess(folder, token, program: mesh.Release.Tool);
