@@ -11,6 +11,9 @@ internal sealed class MixedMesh : IAsyncDisposable
 {
     private const string Router = "router";
     private static readonly string Components = Path.Combine(Checkout.Root, "components", "local");
+
+    /// <summary>The first load on Mesa's software GPU compiles shaders for 30 s of processor time. A busy machine needs minutes for that.</summary>
+    private static readonly TimeSpan LoadLimit = TimeSpan.FromMinutes(10);
     private readonly TemporaryFolder _folder = new();
     private readonly Dictionary<string, ChildProcess> _processes = [];
     private readonly Dictionary<string, App> _apps;
@@ -51,8 +54,8 @@ internal sealed class MixedMesh : IAsyncDisposable
         await Eventually.HoldsAsync(
             async () => (expert = (await _client.GetFromJsonAsync<JsonElement>("/mesh/experts")).GetProperty("experts")[0]).GetProperty("state").GetString() == state
                 && workers.Contains(expert.GetProperty("worker").GetString()),
-            $"the expert is {state} on {string.Join(" or ", workers)}", seen: () => $"{expert}\n{Logs()}", notYet: fault => fault is HttpRequestException,
-            pause: TimeSpan.FromMilliseconds(100));
+            $"the expert is {state} on {string.Join(" or ", workers)}", LoadLimit, seen: () => $"{expert}\n{Logs()}",
+            notYet: fault => fault is HttpRequestException, pause: TimeSpan.FromMilliseconds(100));
         return expert;
     }
 
