@@ -60,8 +60,8 @@ internal sealed partial class NodeFormats : BackgroundService
         string[] behind = [.. NamesIn(after).Where(name => !(Of(name) >= after.Format)).Select(name => Of(name) is null ? $"{name} (away)" : name)];
         var names = string.Join(", ", behind.Take(MaxNames)) + (behind.Length > MaxNames ? $" and {behind.Length - MaxNames} more" : "");
         if (behind.Length > 0)
-            throw new ActRefusedException(ActCode.UpgradeNeeded, $"This change needs format {after.Format}. First upgrade and start: {names}. "
-                + "`mesh revoke NAME` removes a machine that is gone.");
+            throw new ActRefusedException(ActCode.UpgradeNeeded, $"This change needs format {after.Format}. "
+                + $"Upgrade and start these first: {names}. `mesh revoke NAME` removes a machine that is gone.");
     }
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)

@@ -14,7 +14,8 @@ namespace Governance.Workflows.Status;
 /// <param name="Id">Of its entry.</param>
 /// <param name="Time">Unix ms.</param>
 public sealed record VersionView(
-    string Id, long Index, long Version, Stage Stage, long Time, string? Proposal, string? Halt, string? Proposer, string? Reason, IReadOnlyList<VoteView>? Votes, MeshConfiguration Before, MeshConfiguration After)
+    string Id, long Index, long Version, Stage Stage, long Time, string? Proposal, string? Halt, string? Proposer, string? Reason,
+    IReadOnlyList<VoteView>? Votes, MeshConfiguration Before, MeshConfiguration After)
 {
     public IReadOnlyList<FieldChange> Diff => FieldChange.Between(Before, After);
 }

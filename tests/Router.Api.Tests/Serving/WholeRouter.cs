@@ -34,7 +34,8 @@ internal sealed class WholeRouter(WorkerHost worker, WebApplication router, Temp
         settings = [$"--Mesh:Models={models}", $"--Mesh:Data={data.Path}", "--Mesh:Worker:Standby=false", .. settings];
         var worker = await WorkerHost.StartAsync(null, settings);
         var builder = WebApplication.CreateBuilder(["--urls=http://127.0.0.1:0", .. settings]);
-        builder.Services.AddSingleton<IActorCalls>(new LocalSidecar(worker)).AddSingleton<ISpecStore>(new MemoryStore()).AddKeyedSingleton<IStateStore, MemoryLearningStore>(IStateStore.Learning);
+        builder.Services.AddSingleton<IActorCalls>(new LocalSidecar(worker)).AddSingleton<ISpecStore>(new MemoryStore())
+            .AddKeyedSingleton<IStateStore, MemoryLearningStore>(IStateStore.Learning);
         builder.AddExperts();
         builder.Services.AddKeyedSingleton<IStateStore, FakeMemoryStore>(IStateStore.Memories).AddSingleton<IResponseStore, MemoryResponses>();
         builder.AddRouterApi();

@@ -45,7 +45,8 @@ internal static class PriorsVerb
                     var results = mechanisms.Select(mechanism => Enumerable.Range(1, runs).AsParallel().AsOrdered().WithCancellation(cancellationToken)
                         .Select(seed => PriorSimulation.Run(scenario, mechanism, seed, length)).ToArray()).ToArray();
                     foreach (var (name, format, of) in measures.Where(m => m.Name != Until || scenario.Change != ExpertChange.None))
-                        table.AddRow(Tables.Cells([scenario.Name, name, Mean(results[0].Select(of), format), .. results.Skip(1).Select(r => Difference(r, results[0], of, format))]));
+                        table.AddRow(Tables.Cells([scenario.Name, name, Mean(results[0].Select(of), format),
+                            .. results.Skip(1).Select(r => Difference(r, results[0], of, format))]));
                 }
                 terminal.Out.Write(table);
             }

@@ -96,7 +96,8 @@ internal static class ProposalView
         var table = Tables.Table($"canary, {canary.Share * 100:0.###} % of the sessions", "sessions", "errors", "p99 per token", "own tokens, nats", "feedback");
         foreach (var (name, arm) in new[] { ("candidate", canary.Candidate), ("control", canary.Control) })
             if (arm is not null)
-                table.AddRow(Tables.Cells(name, $"{arm.Sessions} of {canary.Sessions}", $"{arm.Errors}", $"{P99(arm):0.#} ms", $"{arm.Own.Mean:0.###}", $"{arm.Feedback.Sum:+0;-0;0}"));
+                table.AddRow(Tables.Cells(name, $"{arm.Sessions} of {canary.Sessions}", $"{arm.Errors}",
+                    $"{P99(arm):0.#} ms", $"{arm.Own.Mean:0.###}", $"{arm.Feedback.Sum:+0;-0;0}"));
         var verdict = $"gates: {canary.Verdict} {canary.Reason}{(canary.Ends is { } ends ? $"; ends in {Durations.Until(ends, now)}" : "")}";
         return new Rows(table, new Text(Plain.Of(verdict)));
     }

@@ -18,7 +18,8 @@ internal static class StatusView
         Tables.Row(grid, "phase", Phase(status.Phase));
         Tables.Row(grid, "halted", status.Halts.Count == 0 ? "no" : "YES");
         foreach (var halt in status.Halts)
-            Tables.Row(grid, "", $"{Plain.Short(halt.Id)} by {halt.Requester}, {DateTimeOffset.FromUnixTimeSeconds(halt.Time):u}: {halt.Reason}{(halt.Unreached is { Count: > 0 } unreached ? $"; not reached: {string.Join(", ", unreached)}" : "")}");
+            Tables.Row(grid, "", $"{Plain.Short(halt.Id)} by {halt.Requester}, {DateTimeOffset.FromUnixTimeSeconds(halt.Time):u}: {halt.Reason}"
+                + (halt.Unreached is { Count: > 0 } unreached ? $"; not reached: {string.Join(", ", unreached)}" : ""));
         foreach (var domain in status.Locked ?? [])
             Tables.Row(grid, "read-only", $"{domain.Domain}, since {Plain.Short(domain.Proposal)} was rejected");
         foreach (var node in status.Nodes.Where(n => n.UnreadEntries > 0))
