@@ -4,6 +4,7 @@ using Mesh.Contracts.Steps;
 using Mesh.Ensemble;
 using Mesh.Ensemble.Mixing;
 using Mesh.Pools;
+using Mesh.Sampling;
 using Router.Api.Features.Governance.Routing;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;

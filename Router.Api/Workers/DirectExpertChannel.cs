@@ -18,6 +18,8 @@ internal sealed partial class DirectExpertChannel : IExpertConnection
     private const int SilentBeats = 3;
 
     private readonly PendingReplies _pending;
+    private readonly AheadReplies _ahead;
+    private readonly Action<StepReply> _onAnswered;
     private readonly FrameSender _sender = new();
     private readonly StepReply _scratch = new();
     private readonly CancellationTokenSource _stop = new();
@@ -34,6 +36,8 @@ internal sealed partial class DirectExpertChannel : IExpertConnection
     {
         (Expert, _metrics, _time, _logger, _records) = (expert, metrics, time, logger, records);
         _pending = new PendingReplies(expert, metrics);
+        _ahead = new(_pending, _sender, records);
+        _onAnswered = _ahead.OnAnswered;
     }
 
     public ExpertId Expert { get; }
@@ -43,6 +47,8 @@ internal sealed partial class DirectExpertChannel : IExpertConnection
     public Task Used => _pending.Used;
 
     public bool OutlivesSidecar => true;
+
+    public bool Streams => true;
 
     public ExpertLoad Load { get; } = new();
 
@@ -81,6 +87,11 @@ internal sealed partial class DirectExpertChannel : IExpertConnection
         PendingReply step;
         try
         {
+            if (_ahead.TryFollow(request, reply, out var waiting))
+            {
+                _heartbeats?.OnStep();
+                return waiting?.WaitAsync(cancellationToken) ?? default;
+            }
             step = _pending.Add(request, reply);
         }
         catch (ExpertUnreachableException unreachable)
@@ -98,6 +109,7 @@ internal sealed partial class DirectExpertChannel : IExpertConnection
 
     public void Release(SessionId session)
     {
+        _ahead.Release(session);
         _records?.Release(session);
         _sender.Release(session);
     }
@@ -166,7 +178,9 @@ internal sealed partial class DirectExpertChannel : IExpertConnection
         Volatile.Write(ref _silent, 0);
         if (Interlocked.Exchange(ref _waited, 0) >= SilentBeats)
             Load.IsSilent = false;
-        if (frame.Kind >= FrameKind.Leaving)
+        if (frame.Kind == FrameKind.Ahead)
+            _ahead.OnAhead(frame.Payload);
+        else if (frame.Kind >= FrameKind.Leaving)
             Note(frame);
         if (frame.Kind == FrameKind.Error)
             reason = $"Its worker has closed the stream: {frame.ReadError()}";
@@ -176,7 +190,7 @@ internal sealed partial class DirectExpertChannel : IExpertConnection
             return frame.Kind != FrameKind.Error;
         var payload = frame.Payload;
         _records?.Answer(payload);
-        if (!_pending.Answer(ref payload, _scratch, out var error))
+        if (!_pending.Answer(ref payload, _scratch, out var error, _onAnswered))
             LogInvalid(_logger, Expert, error);
         return true;
     }
@@ -189,7 +203,7 @@ internal sealed partial class DirectExpertChannel : IExpertConnection
             Load.OtherSessions = notice.ReadOtherSessions();
         else if (notice.Kind == FrameKind.Progress)
             Report(notice.Payload);
-        else
+        else if (notice.Kind == FrameKind.Prompt)
             Load.Prompts.Add(notice.ReadMarks(stackalloc ulong[PromptMarks.Max]));
     }
 

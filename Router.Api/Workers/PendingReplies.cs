@@ -60,7 +60,7 @@ internal sealed class PendingReplies(ExpertId expert, ExpertMetrics metrics)
             if (_waiting.ContainsKey(request.Session))
                 throw new InvalidOperationException($"Session {request.Session} has a step in flight at expert '{expert}'.");
             var step = _free.TryPop(out var free) ? free : new PendingReply(this);
-            step.Begin(request.Session, request.Turn, reply);
+            step.Begin(request, reply);
             step.OnProgress = request.OnProgress;
             if (encode && request.OnProgress is not null)
                 (step.Encoded ??= new(256)).Write(ProgressReport.Marker);
@@ -75,19 +75,29 @@ internal sealed class PendingReplies(ExpertId expert, ExpertMetrics metrics)
 
     /// <summary>Completes the step that <paramref name="encoded"/> answers and moves behind it. An answer nobody waits for is read past.</summary>
     /// <returns><c>false</c>: it cannot be read, so its end is unknown. The step it seems to answer has got <see cref="StepStatus.Failed"/>.</returns>
-    public bool Answer(ref ReadOnlySpan<byte> encoded, StepReply scratch, out string? error)
+    /// <param name="ahead">Sees the reply first.</param>
+    public bool Answer(ref ReadOnlySpan<byte> encoded, StepReply scratch, out string? error, Action<StepReply>? ahead = null)
+    {
+        var step = StepCodec.TryPeekReply(encoded, out var session, out var turn) ? Take(session, turn) : null;
+        var read = Read(ref encoded, step?.Reply ?? scratch, out error);
+        if (step is not null)
+            ahead?.Invoke(step.Reply!);
+        step?.Complete();
+        return read;
+    }
+
+    /// <summary>Fills a reply, counts it, and moves behind it.</summary>
+    /// <returns><c>false</c>: it cannot be read, and has got <see cref="StepStatus.Failed"/>.</returns>
+    public bool Read(ref ReadOnlySpan<byte> encoded, StepReply reply, out string? error)
     {
         var length = encoded.Length;
-        var step = StepCodec.TryPeekReply(encoded, out var session, out var turn) ? Take(session, turn) : null;
-        var reply = step?.Reply ?? scratch;
         var read = StepCodec.TryRead(ref encoded, reply, out error);
         if (!read)
         {
             metrics.OnInvalid(expert);
-            reply.Reset(session, turn, StepStatus.Failed);
+            reply.Reset(reply.Session, reply.Turn, StepStatus.Failed);
         }
         metrics.OnAnswered(expert, length - encoded.Length);
-        step?.Complete();
         return read;
     }
 
@@ -159,7 +169,8 @@ internal sealed class PendingReplies(ExpertId expert, ExpertMetrics metrics)
             _free.Push(step);
     }
 
-    private PendingReply? Take(SessionId session, uint turn)
+    /// <summary>The caller must complete it. Null: no such step waits.</summary>
+    public PendingReply? Take(SessionId session, uint turn)
     {
         lock (_gate)
             return _waiting.TryGetValue(session, out var step) && step.Turn == turn && _waiting.Remove(session) ? step : null;

@@ -7,7 +7,7 @@ namespace Router.Api.Workers;
 /// <summary>One step that waits for its answer, as a task that is reused.</summary>
 internal sealed class PendingReply(PendingReplies owner) : IValueTaskSource
 {
-    private ManualResetValueTaskSourceCore<bool> _core = new() { RunContinuationsAsynchronously = true };
+    private ManualResetValueTaskSourceCore<bool> _core;
     private CancellationTokenRegistration _registration;
     private SessionId _session;
 
@@ -21,10 +21,12 @@ internal sealed class PendingReply(PendingReplies owner) : IValueTaskSource
     /// <summary>How often it went into a batch.</summary>
     public int Asked { get; set; }
 
-    public void Begin(SessionId session, uint turn, StepReply reply)
+    public void Begin(StepRequest request, StepReply reply)
     {
         _core.Reset();
-        (_session, Turn, Reply) = (session, turn, reply);
+        // Only the token loop gives credit, and it only sets a signal when a step ends. That needs no further thread.
+        _core.RunContinuationsAsynchronously = request.Credit == 0;
+        (_session, Turn, Reply) = (request.Session, request.Turn, reply);
         Asked = 0;
         Encoded?.ResetWrittenCount();
     }

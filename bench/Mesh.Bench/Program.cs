@@ -1,6 +1,7 @@
 using Mesh.Bench.Busy;
 using Mesh.Bench.Bytes;
 using Mesh.Bench.Decoding;
+using Mesh.Bench.Distance;
 using Mesh.Bench.Durability;
 using Mesh.Bench.Failover;
 using Mesh.Bench.Governance;
@@ -30,6 +31,10 @@ internal static class Program
     [
         new("peer", "[rounds] [model...] [--quick] [--gpu]",
             "The mesh with one expert and llama-server with the same model, started in turns.", PeerBench.Help, PeerBench.RunAsync),
+        new("overhead", "[rounds] [part...]", "A token's own cost, the first answer and several users, beside llama-server.",
+            OverheadBench.Help, OverheadBench.RunAsync),
+        new("distance", "[rounds]", "A model on a distant machine, beside llama-server at the same distance.",
+            DistanceBench.Help, DistanceBench.RunAsync),
         new("workday", "[model...]", "Long conversations beside llama-server, with its defaults and tuned: -b 32 and a restored slot.",
             WorkdayBench.Help, WorkdayBench.RunAsync),
         new("switch", "[rounds] [first] [second]", "Switching between two models, against starting llama-server on each.", SwitchBench.Help, SwitchBench.RunAsync),

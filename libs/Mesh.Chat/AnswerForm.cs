@@ -21,7 +21,7 @@ public readonly record struct AnswerForm(Rule? Grammar = null, ToolSet? Tools = 
     public OutputFormat? Format { get; private init; }
 
     /// <summary>The prompt still tells of the tools, so that the cache has it, but the answer is text.</summary>
-    public bool ForbidsCalls { get; private init; }
+    public bool ForbidsCalls { get; internal init; }
 
     private bool IsFree => Grammar is null && Tools?.IsForced != true;
 

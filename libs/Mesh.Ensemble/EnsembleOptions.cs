@@ -1,15 +1,8 @@
 using System.Text.Json.Serialization;
 using Mesh.Contracts.Steps;
+using Mesh.Sampling;
 
 namespace Mesh.Ensemble;
-
-public enum MixMode
-{
-    /// <summary><c>p = sum w_i p_i</c>.</summary>
-    Arithmetic,
-    /// <summary><c>p ~ exp(sum w_i log p_i)</c>, normalised.</summary>
-    Geometric,
-}
 
 public enum GateKind
 {
@@ -29,7 +22,7 @@ public enum GateKind
 public sealed record EnsembleOptions
 {
     /// <summary>The maximum number of experts that are mixed for one token.</summary>
-    public const int MaxK = 16;
+    public const int MaxK = Mixture.MaxAnswers;
 
     [Setting("Experts per token (K)", "Experts mixed for every token.", Least = 1, Most = MaxK)]
     public int K { get; init; } = 4;
@@ -86,7 +79,7 @@ public sealed record EnsembleOptions
     /// <remarks>
     /// With the same noise they mostly draft what is drawn; without it an expert learns nothing by which it could foresee a draw. The text is the same either way.
     /// </remarks>
-    [Setting("Coupled drafts", "Experts draft with the router's sampling noise.", Scope = SettingScope.Router)]
+    [Setting("Coupled drafts", "Experts draft and stream with the router's sampling noise.", Scope = SettingScope.Router)]
     public bool CoupledDrafts { get; init; } = true;
 
     /// <remarks>Read when the token loop is made. The text then depends on what else the mesh does.</remarks>

@@ -1,5 +1,6 @@
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Settings;
+using Mesh.Inference.Tokenizer;
 using Mesh.Inference.Windows;
 
 namespace Mesh.Inference;
@@ -90,6 +91,9 @@ public sealed record InferenceOptions
 
     /// <summary>The phases of the experts of a process, for those whose windows follow them and for who looks at them; null where nobody turns them. No setting: the host gives it.</summary>
     public IPhases? Phases { get; init; }
+
+    /// <summary>Null: experts foresee draws without their constraints. No setting: the host gives it.</summary>
+    public FormCompiler? Forms { get; init; }
 
     /// <summary>In place of one by <see cref="BatchWindow"/>, for a single lane.</summary>
     internal BatchWindow? Window { get; init; }

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using CsCheck;
+using Mesh.Sampling;
 
 namespace Mesh.Ensemble.Tests;
 

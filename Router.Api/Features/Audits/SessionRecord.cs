@@ -49,14 +49,21 @@ internal sealed class SessionRecord(bool isDrawn)
             {
                 if (_turns[i].Turn != turn)
                     continue;
-                var asked = _asked.WrittenSpan.Slice(_turns[i].Start, _turns[i].Length);
-                _transcript.Add(asked, reply);
-                Keep(asked, reply);
+                Add(_asked.WrittenSpan.Slice(_turns[i].Start, _turns[i].Length), reply);
                 _turns.RemoveRange(0, i + 1);
                 if (_turns.Count == 0)
                     _asked.ResetWrittenCount();
                 return;
             }
+        }
+    }
+
+    public void Add(ReadOnlySpan<byte> asked, ReadOnlySpan<byte> reply)
+    {
+        lock (_turns)
+        {
+            _transcript.Add(asked, reply);
+            Keep(asked, reply);
         }
     }
 

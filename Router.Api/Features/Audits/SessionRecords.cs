@@ -34,6 +34,12 @@ internal sealed class SessionRecords(ExpertId expert, AuditOffice office) : ISes
             record.Answer(turn, reply);
     }
 
+    public void Accept(SessionId session, ReadOnlySpan<byte> request, ReadOnlySpan<byte> reply)
+    {
+        if (_records.TryGetValue(session, out var record))
+            record.Add(request, reply);
+    }
+
     public void Sign(SessionId session, string note)
     {
         if (_records.TryRemove(session, out var record))

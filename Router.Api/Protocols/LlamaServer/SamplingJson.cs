@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Mesh.Ensemble.Sampling;
+using Mesh.Sampling;
 
 namespace Router.Api.Protocols.LlamaServer;
 

@@ -1,6 +1,6 @@
 using System.Text.Json;
 using Mesh.Contracts.Requests;
-using Mesh.Ensemble.Sampling;
+using Mesh.Sampling;
 using Mesh.Serving.Requests;
 using Router.Api.Protocols.Reading;
 using Router.Api.Settings;

@@ -1,6 +1,6 @@
 using System.Text.Json;
 using Mesh.Contracts.Requests;
-using Mesh.Ensemble.Sampling;
+using Mesh.Sampling;
 
 namespace Router.Api.Protocols.Reading;
 

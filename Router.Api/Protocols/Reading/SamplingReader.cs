@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using Mesh.Contracts.Requests;
-using Mesh.Ensemble.Sampling;
+using Mesh.Sampling;
 
 namespace Router.Api.Protocols.Reading;
 

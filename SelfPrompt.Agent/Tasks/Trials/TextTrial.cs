@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Mesh.Ensemble;
 using Mesh.Governance.Operations;
+using Mesh.Sampling;
 using Mesh.Statistics;
 using SelfPrompt.Agent.Findings;
 using SelfPrompt.Agent.Observing;

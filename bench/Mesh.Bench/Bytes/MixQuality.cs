@@ -1,7 +1,7 @@
 using System.Text;
 using Mesh.Contracts.Steps;
 using Mesh.Ensemble;
-using Mesh.Ensemble.Mixing;
+using Mesh.Sampling;
 
 namespace Mesh.Bench.Bytes;
 

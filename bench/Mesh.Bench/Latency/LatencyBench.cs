@@ -3,10 +3,10 @@ using Mesh.Bench.Running;
 using Mesh.Contracts.Experts;
 using Mesh.Ensemble;
 using Mesh.Ensemble.Experts;
-using Mesh.Ensemble.Sampling;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Inference.Experts;
 using Mesh.Inference.Tokenizer;
+using Mesh.Sampling;
 using Mesh.Simulation.Time;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -28,10 +28,9 @@ internal sealed class SplitMesh(Server mesh) : IAsyncDisposable
             _ => [.. Launcher(0), program, "serve", $"--Mesh:Gateway:Address={home?.Gateway ?? "127.0.0.1"}", $"--Mesh:Gateway:Port={gateway}"], models));
         try
         {
-            string? token = null;
-            await Eventually.HoldsAsync(async () => (token = await split.TryInviteAsync(program)) is not null, "the mesh invites a machine", TimeSpan.FromMinutes(3));
+            var token = await InviteAsync(split.Server, "sam");
             var clock = System.Diagnostics.Stopwatch.StartNew();
-            split._machine = new(_ => [.. home?.Launcher ?? [], .. Launcher(1), program, "join", token!], models: "");
+            split._machine = new(_ => [.. home?.Launcher ?? [], .. Launcher(1), program, "join", token], models: "");
             await split.Server.FirstAnswerAsync();
             split.JoinSeconds = clock.Elapsed.TotalSeconds;
             return (await split.StagesAsync()).Length == 2 ? split : throw new BenchException("The model is not in two stages. Give a budget that holds more than half of it.");
@@ -58,9 +57,19 @@ internal sealed class SplitMesh(Server mesh) : IAsyncDisposable
         await mesh.DisposeAsync();
     }
 
-    private async Task<string?> TryInviteAsync(string program)
+    /// <summary>The token for an own machine, once governance has started.</summary>
+    public static async Task<string> InviteAsync(Server home, string name)
     {
-        using var invite = Server.Start([program, "invite", "--name", "sam", "--own", "--json", "--url", $"{mesh.Client.BaseAddress}"], new() { ["Mesh__Data"] = mesh.Data });
+        string? token = null;
+        await Eventually.HoldsAsync(
+            async () => (token = await TryInviteAsync(home, name)) is not null, "the mesh invites a machine", TimeSpan.FromMinutes(3));
+        return token!;
+    }
+
+    private static async Task<string?> TryInviteAsync(Server home, string name)
+    {
+        using var invite = Server.Start(
+            [Server.Mesh(0)[0], "invite", "--name", name, "--own", "--json", "--url", $"{home.Client.BaseAddress}"], new() { ["Mesh__Data"] = home.Data });
         var said = await invite.StandardOutput.ReadToEndAsync();
         await invite.WaitForExitAsync();
         return invite.ExitCode == 0 ? JsonElement.Parse(said).GetProperty("token").GetString() : null;

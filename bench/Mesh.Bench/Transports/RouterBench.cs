@@ -4,8 +4,8 @@ using Mesh.Bench.Hosting;
 using Mesh.Bench.Running;
 using Mesh.Contracts.Experts;
 using Mesh.Ensemble;
-using Mesh.Ensemble.Sampling;
 using Mesh.Ensemble.TokenLoop;
+using Mesh.Sampling;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Mesh.Bench.Transports;

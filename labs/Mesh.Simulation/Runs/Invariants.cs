@@ -3,6 +3,7 @@ using Mesh.Ensemble.TokenLoop;
 using Mesh.Ledger.Checkpoints;
 using Mesh.Ledger.Signing;
 using Mesh.Ledger.Tree;
+using Mesh.Sampling;
 using Mesh.Simulation.Nodes;
 using Mesh.Simulation.Serving;
 using Mesh.Simulation.Timelines;

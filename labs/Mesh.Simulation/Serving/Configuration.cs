@@ -1,5 +1,6 @@
 using Mesh.Ensemble;
 using Mesh.Ensemble.Routing;
+using Mesh.Sampling;
 
 namespace Mesh.Simulation.Serving;
 

@@ -3,7 +3,6 @@ using System.Text.Json;
 using Mesh.Chat.Turns;
 using Mesh.Contracts.Requests;
 using Mesh.Grammar.Rules;
-using Mesh.Grammar.Schemas;
 using Mesh.Templates;
 
 namespace Mesh.Chat.Tools;
@@ -30,7 +29,8 @@ public static class CustomTool
                 description = TextParts.Joined(description, $"The argument 'input' keeps this Lark grammar:\n{definition}");
         }
         var schema = JsonSerializer.SerializeToElement(new { type = "object", properties = new { input }, required = new[] { "input" } });
-        return new(name, ToolDefinition.Of(Tool.NameIn(space, name), description, schema), LooseSchema.CompileArguments(schema, tool.Path("format"))) { IsCustom = true };
+        var told = ToolDefinition.Of(Tool.NameIn(space, name), description, schema);
+        return Tool.Of(name, told, schema, tool.Path("format"), isStrict: false) with { IsCustom = true };
     }
 
     /// <summary>An earlier call, as the model wrote it.</summary>

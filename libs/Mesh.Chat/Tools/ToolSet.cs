@@ -1,3 +1,5 @@
+using System.Runtime.InteropServices;
+using System.Text;
 using System.Text.Json;
 using Mesh.Contracts.Requests;
 using Mesh.Grammar.Machine;
@@ -21,6 +23,21 @@ public sealed record Tool(string Name, string Definition, Rule Arguments)
 
     /// <summary>The client wants a text, and no JSON. See <see cref="CustomTool"/>.</summary>
     public bool IsCustom { get; init; }
+
+    /// <summary>What <see cref="Arguments"/> was made of; null: it takes none.</summary>
+    public string? Schema { get; private init; }
+
+    public bool IsStrict { get; private init; }
+
+    /// <param name="schema">Of the arguments; null: it takes none.</param>
+    /// <param name="path">The request's field, for errors.</param>
+    public static Tool Of(string name, string definition, JsonElement? schema, string path, bool isStrict) => schema is not { } given
+        ? new(name, definition, JsonRules.EmptyObject)
+        : new(name, definition, isStrict ? SchemaCompiler.CompileArguments(given, path) : LooseSchema.CompileArguments(given, path))
+        {
+            Schema = Encoding.UTF8.GetString(JsonMarshal.GetRawUtf8Value(given)),
+            IsStrict = isStrict,
+        };
 
     /// <summary>Models know no namespaces, so each is a part of the name.</summary>
     public static string NameIn(string? space, string name) => space is null ? name : $"{space.TrimEnd('_')}__{name}";
@@ -80,6 +97,6 @@ public sealed record ToolSet(IReadOnlyList<Tool> Tools, ToolMode Mode, bool Para
         var path = function.Path(schemaName);
         if (schema.ValueKind is not (JsonValueKind.Object or JsonValueKind.True or JsonValueKind.False))
             throw ApiErrors.WrongType(path, "an object", JsonFields.Kind(schema));
-        return new(name, definition, isStrict ? SchemaCompiler.CompileArguments(schema, path) : LooseSchema.CompileArguments(schema, path));
+        return Tool.Of(name, definition, schema, path, isStrict);
     }
 }

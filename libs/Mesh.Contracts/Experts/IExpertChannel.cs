@@ -10,6 +10,9 @@ public interface IExpertChannel
 {
     ExpertId Expert { get; }
 
+    /// <summary>Its steps may have <see cref="StepRequest.Credit"/>. It answers those that the expert foresaw from what came ahead of them.</summary>
+    bool Streams => false;
+
     /// <summary>
     /// Performs <paramref name="request"/> and fills <paramref name="reply"/>. Once the returned task has ended, however it ended, the channel
     /// touches neither object again; until then the caller must not change them. What the expert has to say (a lost cache, being busy, loading)

@@ -155,6 +155,13 @@ public sealed record ModelCard
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool TakesScopes { get; init; }
 
+    /// <summary>
+    /// The most <see cref="Steps.StepRequest.Credit"/> that it takes. Above 0, its steps may also have a <see cref="Steps.StepSampling"/>.
+    /// It is 0 until it is loaded, if it is split, and from an earlier release, which would take both for a broken stream.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int MaxCredit { get; init; }
+
     /// <summary>It reads every prompt whole, as tiny models and deterministic workers do. An earlier release does not tell.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool LacksPromptCache { get; init; }

@@ -18,6 +18,17 @@ public static class SparseCodec
     /// <summary>Ids are below 2^20: 256 entries of one byte each; 64 deltas can need 3 bytes, the others 2.</summary>
     public const int MaxBytes = 2 + 4 + 1 + 4 + StepLimits.Entries * (3 + 1);
 
+    /// <summary>Fills <paramref name="into"/> with what a router reads of a distribution.</summary>
+    public static void Round(SparseDistribution distribution, SparseDistribution into)
+    {
+        Span<byte> bytes = stackalloc byte[MaxBytes];
+        var writer = new WireWriter(bytes);
+        Write(ref writer, distribution);
+        var reader = new WireReader(bytes);
+        Read(ref reader, into);
+        into.Extra.CopyFrom(distribution.Extra);
+    }
+
     internal static void Write(ref WireWriter writer, SparseDistribution distribution)
     {
         var ids = distribution.Ids;

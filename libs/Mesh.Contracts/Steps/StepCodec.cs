@@ -16,6 +16,7 @@ namespace Mesh.Contracts.Steps;
 /// (varint count, varints) or the fault (varint length, UTF-8), where its status has those.
 /// It also holds for a request with a <see cref="CacheScope"/>, which has <see cref="Extended"/> added to its drafts. The owner (u64) and the position (varint) follow them.
 /// With <see cref="AboutStates"/> as its position, a request goes on with a <see cref="StateStep"/>. Its reply ends with a length and bytes.
+/// A request may have a <see cref="StepSampling"/> before it.
 /// </summary>
 public static class StepCodec
 {
@@ -32,6 +33,7 @@ public static class StepCodec
     /// <param name="scope">Is written in place of the request's own.</param>
     public static void Write(StepRequest request, CacheScope scope, IBufferWriter<byte> target)
     {
+        StepSampling.Write(request, target);
         var about = request.Image?.MaxBytes ?? request.State?.MaxBytes ?? 0;
         var writer = new WireWriter(target.GetSpan(16 + 7 * Varint + 12 + Varint * request.TokenCount + request.Biases.MaxBytes + about));
         writer.UInt64(request.Session.Value);
@@ -77,9 +79,13 @@ public static class StepCodec
     public static bool TryRead(ref ReadOnlySpan<byte> source, StepRequest into, out string? error)
     {
         var reader = new WireReader(source);
+        var sampling = StepSampling.Take(ref reader);
         var session = new SessionId(reader.UInt64());
         var turn = reader.Varint("turn");
         var position = reader.Varint("position");
+        // A gateway looks for steps about states only at the start of a frame.
+        if (!sampling.IsEmpty)
+            reader.AtMost(position, StepLimits.Tokens, "position");
         if (position == AboutImage)
         {
             into.Reset(session, turn, 0);
@@ -113,7 +119,20 @@ public static class StepCodec
             into.Append(ReadToken(ref reader));
         if (hasBiases)
             into.Biases.Read(ref reader, StepLimits.Biases, float.NegativeInfinity, StepLimits.Bias);
+        if (!sampling.IsEmpty && reader.Error is null && StepSampling.Read(sampling, into) is { } fault)
+            reader.Fail(fault);
         return Finish(ref source, in reader, out error);
+    }
+
+    /// <summary>The step that stands in a transcript for one that the expert computed ahead. It has the turn of the step that began the stream.</summary>
+    public static void WriteAhead(SessionId session, uint turn, int position, int token, IBufferWriter<byte> target)
+    {
+        var writer = new WireWriter(target.GetSpan(8 + 7 * Varint));
+        writer.UInt64(session.Value);
+        // One token; no drafts, scores or continuation.
+        foreach (var value in (ReadOnlySpan<uint>)[turn, (uint)position, 1, 0, 0, 0, (uint)token])
+            writer.Varint(value);
+        target.Advance(writer.Written);
     }
 
     public static void Write(StepReply reply, IBufferWriter<byte> target)

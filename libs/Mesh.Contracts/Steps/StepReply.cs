@@ -59,6 +59,15 @@ public sealed class StepReply
     /// <summary>Bytes this reply took on the wire; 0 in process.</summary>
     public int WireBytes;
 
+    /// <summary>Set by the channel: so many more tokens the expert computes unasked, beginning with its continuation.</summary>
+    public int Credit { get; set; }
+
+    /// <summary>Set by the channel: the expert did not wait for this step, so its time says nothing of the way.</summary>
+    public bool WasAhead { get; set; }
+
+    /// <summary>The token that a stream goes on with; null: it ends with this reply.</summary>
+    public int? NextToken => Status == StepStatus.Ok && ContinuationCount == 1 ? _continuation[0] : null;
+
     /// <summary>The image's cells, with the tokens that its family puts around and between them.</summary>
     public int[] ImageTokens { get; set; } = [];
 
@@ -90,7 +99,7 @@ public sealed class StepReply
     {
         (Session, Turn, Status) = (session, turn, status);
         NeedFrom = Cached = WireBytes = ScoreCount = DistributionCount = ContinuationCount = 0;
-        ComputeMicroseconds = 0;
+        (ComputeMicroseconds, Credit, WasAhead) = (0, 0, false);
         State = null;
     }
 

@@ -44,6 +44,21 @@ public sealed class StepRequest
     /// </summary>
     public TokenValues Biases { get; } = new();
 
+    /// <summary>
+    /// Where it is set, it replaces the draft's temperature and key.
+    /// Only for an expert whose card has a <see cref="Experts.ModelCard.MaxCredit"/>.
+    /// </summary>
+    public StepSampling Sampling { get; } = new();
+
+    /// <summary>
+    /// So many tokens beyond this step the expert may compute unasked, up to <see cref="StepLimits.Credit"/>. It needs <see cref="Sampling"/>,
+    /// a <see cref="Continuation"/> of 1, no drafts, and a channel that <see cref="Experts.IExpertChannel.Streams"/>.
+    /// </summary>
+    public int Credit { get; set; }
+
+    /// <summary>The runner has made this step itself, from the token that it drew. It is never on the wire.</summary>
+    public bool IsAhead { get; private set; }
+
     /// <summary>Every step of a session has the same owner. Only for an expert whose card says that it takes scopes.</summary>
     public CacheScope Scope { get; set; }
 
@@ -71,6 +86,15 @@ public sealed class StepRequest
         Biases.Clear();
         State = null;
         OnProgress = null;
+        (Credit, IsAhead) = (0, false);
+        Sampling.Clear();
+    }
+
+    /// <summary>Becomes the plain step that follows it, if this token is drawn.</summary>
+    public void GoAhead(int token)
+    {
+        (Position, _tokens[0], TokenCount) = (Position + TokenCount, token, 1);
+        (Scores, OnProgress, Sampling.Form, IsAhead) = (0, null, null, true);
     }
 
     public void Append(int token)
@@ -94,6 +118,9 @@ public static class StepLimits
 {
     /// <summary>Most draft tokens in a request, and most tokens of continuation in a reply.</summary>
     public const int Drafts = 16;
+
+    /// <summary>Most tokens that an expert computes ahead of its router.</summary>
+    public const int Credit = 256;
 
     /// <summary>Highest temperature.</summary>
     public const float Temperature = 2f;

@@ -31,10 +31,17 @@ public sealed class FrameBuffer : IBufferWriter<byte>
         End(start);
     }
 
-    public void Step(StepReply reply)
+    public void Step(StepReply reply, bool isAhead = false)
     {
-        var start = Begin(FrameKind.Step);
+        var start = Begin(isAhead ? FrameKind.Ahead : FrameKind.Step);
         StepCodec.Write(reply, this);
+        End(start);
+    }
+
+    public void Credit(StepCredit credit)
+    {
+        var start = Begin(FrameKind.Credit);
+        credit.Write(this);
         End(start);
     }
 

@@ -40,6 +40,15 @@ public enum FrameKind : byte
 
     /// <summary>To the expert, without a payload: the next step wants reports. From it: a <see cref="ProgressReport"/>.</summary>
     Progress = 12,
+
+    /// <summary>
+    /// From the expert, after a step with <see cref="StepRequest.Credit"/>: the reply to the next plain step, with the turn of that first one.
+    /// It follows every reply that has a <see cref="StepReply.NextToken"/>, as far as the credit goes. Any new step of the session ends them.
+    /// </summary>
+    Ahead = 13,
+
+    /// <summary>To the expert: a <see cref="StepCredit"/>. Not answered.</summary>
+    Credit = 14,
 }
 
 /// <summary>Bounds and names of the direct stream.</summary>

@@ -18,7 +18,7 @@ public sealed class FrameSender
     private FrameBuffer _sending = new();
     private bool _completed;
 
-    /// <param name="copy">Gets the step as it goes out, without the frame's header.</param>
+    /// <param name="copy">Gets the step as it goes out, without the frame's header and its <see cref="StepSampling"/>.</param>
     /// <returns>Bytes of the frame; 0: the sender was completed or the other side takes too little, and nothing will be sent.</returns>
     public int Send(StepRequest request, IBufferWriter<byte>? copy = null)
     {
@@ -32,14 +32,15 @@ public sealed class FrameSender
             bytes = -_filling.Count;
             _filling.Step(request);
             bytes += _filling.Count;
-            copy?.Write(_filling.Written.Span[^(bytes - StreamContract.HeaderBytes)..]);
+            copy?.Write(StepSampling.Skip(_filling.Written.Span[^(bytes - StreamContract.HeaderBytes)..]));
         }
         _signal.Set();
         return bytes;
     }
 
     /// <inheritdoc cref="Send(StepRequest, IBufferWriter{byte})"/>
-    public int Send(StepReply reply, IBufferWriter<byte>? copy = null)
+    /// <param name="mayWait">It goes out with the next frame, which is sure to come soon.</param>
+    public int Send(StepReply reply, IBufferWriter<byte>? copy = null, bool isAhead = false, bool mayWait = false)
     {
         int bytes;
         lock (_gate)
@@ -47,12 +48,21 @@ public sealed class FrameSender
             if (!Accepts)
                 return 0;
             bytes = -_filling.Count;
-            _filling.Step(reply);
+            _filling.Step(reply, isAhead);
             bytes += _filling.Count;
             copy?.Write(_filling.Written.Span[^(bytes - StreamContract.HeaderBytes)..]);
         }
-        _signal.Set();
+        if (!mayWait)
+            _signal.Set();
         return bytes;
+    }
+
+    public void Credit(StepCredit credit)
+    {
+        lock (_gate)
+            if (Accepts)
+                _filling.Credit(credit);
+        _signal.Set();
     }
 
     public void Release(SessionId session)

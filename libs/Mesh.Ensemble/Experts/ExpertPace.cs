@@ -10,6 +10,9 @@ public sealed class ExpertPace(ModelCard card)
 {
     private const int Prompt = 8;
 
+    /// <summary>The most seconds that are believed of a step that nobody waited for.</summary>
+    private const double MaxAhead = 10;
+
     /// <summary>What each further session adds to a decode, as a share of it: until that is measured, on a GPU, and where nothing is batched.</summary>
     private const double UsualSharing = 0.5, MinSharing = 0.05, MaxSharing = 1.5;
 
@@ -24,13 +27,19 @@ public sealed class ExpertPace(ModelCard card)
 
     /// <summary>A decode without other sessions, one with them, and how many they were.</summary>
     private Average _alone, _crowded, _crowd;
-    private double _usualWay = -1;
+    private double _usualWay = -1, _lastWay;
     private (float, bool) _drafter = (card.DraftCost, card.IsRecurrent);
 
     internal DraftCosts Costs { get; private set; } = new(card);
 
     /// <summary>Seconds on the way as a rule. It follows a short way at once and a long one slowly, so that a pause of this process does not look like distance.</summary>
     public double UsualWay => Math.Max(0, Volatile.Read(ref _usualWay));
+
+    /// <summary>The same, or those of the last step if they were more.</summary>
+    public double LongWay => Math.Max(UsualWay, Volatile.Read(ref _lastWay));
+
+    /// <summary>The part of a plain round that the expert computes for, 0 to 1.</summary>
+    public double DecodeShare => 1 / (1 + UsualWay / (Parts.Decode + 1e-9));
 
     /// <summary>Seconds of one round that are spent on the way, and on one decode.</summary>
     public (double Way, double Decode) Parts
@@ -80,12 +89,11 @@ public sealed class ExpertPace(ModelCard card)
     internal void Record(StepShape step, TimeSpan elapsed, TimeSpan compute, bool wasAlone, int others)
     {
         var total = Math.Max(0, elapsed.TotalSeconds);
-        var work = Math.Clamp(compute.TotalSeconds, 0, total);
+        var work = Math.Clamp(compute.TotalSeconds, 0, step.WasAhead ? MaxAhead : total);
         lock (_gate)
         {
-            var way = total - work;
-            _way.Add(way);
-            _usualWay = _usualWay < 0 ? way : way < _usualWay ? (_usualWay + way) / 2 : _usualWay + (Math.Min(way, 4 * _usualWay + 0.001) - _usualWay) / 8;
+            if (!step.WasAhead)
+                RecordWay(total - work, step.BeginsStream);
             if (step.Tokens - step.Drafts > Prompt)
             {
                 var drafting = Math.Max(0, step.Continuation - 1) * Costs.Drafting;
@@ -106,6 +114,15 @@ public sealed class ExpertPace(ModelCard card)
                 Costs.Charge((decodes - 1) * decode / round);
             RecordDecode(work / decodes, others);
         }
+    }
+
+    /// <param name="isRare">Few steps measure it, so two long ways in a row are believed.</param>
+    private void RecordWay(double way, bool isRare)
+    {
+        _way.Add(way);
+        var usual = _usualWay < 0 ? way
+            : way < _usualWay ? (_usualWay + way) / 2 : _usualWay + (Math.Min(way, 4 * _usualWay + 0.001) - _usualWay) / 8;
+        (_usualWay, _lastWay) = (isRare ? Math.Max(usual, Math.Min(way, _lastWay)) : usual, way);
     }
 
     private void RecordDecode(double seconds, int others)

@@ -11,4 +11,10 @@ internal readonly record struct StepShape(int Tokens, int Drafts, int Continuati
 
     /// <summary>Its draft model may have had to read earlier tokens first.</summary>
     public bool CatchesUp { get; init; }
+
+    /// <inheritdoc cref="Contracts.Steps.StepReply.WasAhead"/>
+    public bool WasAhead { get; init; }
+
+    /// <summary>It may be the only step of its answer that measures the way.</summary>
+    public bool BeginsStream { get; init; }
 }

@@ -1,5 +1,5 @@
 using System.Numerics.Tensors;
-using Mesh.Ensemble.Mixing;
+using Mesh.Sampling;
 
 namespace Mesh.Ensemble.TokenLoop;
 

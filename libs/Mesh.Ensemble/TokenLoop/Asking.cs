@@ -1,13 +1,14 @@
 using Mesh.Contracts.Images;
 using Mesh.Contracts.Steps;
 using Mesh.Ensemble.Experts;
+using Mesh.Sampling;
 
 namespace Mesh.Ensemble.TokenLoop;
 
 /// <summary>Writes the questions: what an expert lacks of the text, the drafts that a voter shall verify, and until when the answer is in time.</summary>
 internal sealed class Asking(
-    SessionRouting routing, Roster roster, Round round, SessionText text, Evidence evidence, Drafting drafting, TokenChoice choice, int maxTokens, int images = 0,
-    CacheScope scope = default)
+    SessionRouting routing, Roster roster, Round round, SessionText text, Evidence evidence, Drafting drafting, TokenChoice choice,
+    SharedSampling sampling, Streaming streaming, int maxTokens, int images = 0, CacheScope scope = default)
 {
     /// <summary>A step gets the timeout once for so many tokens. The pace of short prompts says little of a long one: each token costs more than the one before.</summary>
     private const int TokensPerTimeout = 1024;
@@ -56,9 +57,9 @@ internal sealed class Asking(
             request.Drafts = drafting.Count;
             // The first token waits for no continuation.
             request.Continuation = round.Number == 1 ? 0 : Math.Min(drafting.ContinuationOf(lane), Math.Max(0, Math.Min(Room, lane.Window - text.Count) - drafting.Count));
-            // Whoever knows the noise can shape its distribution to win draws.
-            if (routing.Options.CoupledDrafts && lane.Peer.Standing.IsOwn)
-                choice.ShareNoise(request);
+            if (roster.Lanes.Count == 1)
+                streaming.Grant(lane, Math.Min(Room, lane.Window - text.Count));
+            sampling.Share(lane, isAlone: roster.Lanes.Count == 1);
         }
         // In a geometric mix, an untrusted expert could veto any token by giving it next to no probability.
         if (lane.Peer.Card.TakesBiases && (!lane.Peer.IsUntrusted || roster.Lanes.Count == 1 || routing.Options.Mix == MixMode.Arithmetic))

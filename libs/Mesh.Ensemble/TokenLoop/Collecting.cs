@@ -143,7 +143,9 @@ internal sealed partial class Collecting(
             if (!lane.IsVoter || lane.Round != round.Number || now >= lane.Deadline)
                 continue;
             inTime++;
-            wake = Math.Min(wake, lane.Deadline);
+            // A lone expert is awaited anyway, and a timer that fires takes a core from it.
+            if (roster.Lanes.Count > 1)
+                wake = Math.Min(wake, lane.Deadline);
         }
         return (voters, inTime, missing, doubtful, wake);
     }

@@ -8,7 +8,7 @@ namespace Mesh.Ensemble.TokenLoop;
 /// never quality: a draft counts only where it is the very token that is drawn.
 /// </summary>
 /// <param name="isPaced">The generation gives way to others between two tokens, so it drafts none.</param>
-internal sealed class Drafting(SessionRouting routing, SessionText text, bool isPaced)
+internal sealed class Drafting(SessionRouting routing, SessionText text, Streaming streaming, bool isPaced)
 {
     /// <summary>A lookup of so many tokens replaces an expert's own continuation, and that of a draft model.</summary>
     private const int SureLookup = 3, LongLookup = 7;
@@ -61,6 +61,8 @@ internal sealed class Drafting(SessionRouting routing, SessionText text, bool is
         return new(request.TokenCount - computed - cached, request.Drafts - computed, reply.ContinuationCount)
         {
             Rejection = _rejection,
+            WasAhead = reply.WasAhead,
+            BeginsStream = request.Credit > 0 && !reply.WasAhead,
             CatchesUp = lane.Peer.Card.DraftCost > 0 && request.Continuation > 1 && (_unread > FewUnread || reply.ContinuationCount <= 1),
         };
     }
@@ -76,12 +78,15 @@ internal sealed class Drafting(SessionRouting routing, SessionText text, bool is
             isPossible &= lane.Peer.Card is { IsRecurrent: false } or { RollsBack: true };
             hasUntrusted |= !lane.Peer.Standing.IsOwn;
         }
+        streaming.Begin(lanes);
         if (isPossible)
-            _costs.Measure(voters);
+            _costs.Measure(voters, streaming.Lane, streaming.IsAhead);
         _depth.Begin(lanes);
         var isPlain = WantsPlainStep(voters);
         // An untrusted expert that has seen the others' draft counts for less, and that would change the text.
         _wantsContinuations = isPossible && (!hasUntrusted || lanes.Count == 1 || routing.Options.OverSelection > 0);
+        // A stream saves the same round trips as an expert's own continuation, and more.
+        _wantsContinuations &= streaming.Lane is null || !_depth.IsOwn;
 
         Count = 0;
         var limit = isPossible ? Math.Min(routing.Options.Speculation, room) : 0;
@@ -93,12 +98,15 @@ internal sealed class Drafting(SessionRouting routing, SessionText text, bool is
         if (limit > 0 && !isPlain && (!IsOfExperts || lanes.Count == 1))
             Look(limit, isAlone: lanes.Count == 1);
         _restCount = 0;
+        if (streaming.Lane is { } lone && !streaming.Choose(wantsDrafts: Count > 0 || ContinuationOf(lone) > 1))
+            (Count, IsOfExperts, _wantsContinuations) = (0, false, false);
     }
 
     /// <summary>The round has ended with so many tokens, of which so many were drafts.</summary>
     public void OnVerified(List<Lane> lanes, int drawn, int accepted)
     {
         _lookup.Learn(text.Tokens[^drawn..]);
+        streaming.OnVerified(accepted);
         var isRejected = accepted < Math.Min(drawn, Count);
         for (var i = 0; i < accepted; i++)
             _goesOn += 0.2 * ((i + 1 < drawn ? 1 : 0) - _goesOn);

@@ -3,9 +3,9 @@ using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
 using Mesh.Ensemble.Experts;
 using Mesh.Ensemble.Gating;
-using Mesh.Ensemble.Mixing;
 using Mesh.Ensemble.Routing;
 using Mesh.Ensemble.SavedStates;
+using Mesh.Sampling;
 using Microsoft.Extensions.Logging;
 
 namespace Mesh.Ensemble.TokenLoop;

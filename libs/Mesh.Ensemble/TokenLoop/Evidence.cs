@@ -1,4 +1,5 @@
 using Mesh.Ensemble.Gating;
+using Mesh.Sampling;
 
 namespace Mesh.Ensemble.TokenLoop;
 
@@ -121,12 +122,12 @@ internal sealed class Evidence(SessionRouting routing, SessionText text, IGenera
         }
     }
 
-    /// <summary>As <see cref="Mixing.Mixture"/> reads it, but for the little that listed and tail mass may be off from 1.</summary>
+    /// <summary>As <see cref="Mixture"/> reads it, but for the little that listed and tail mass may be off from 1.</summary>
     private float Foretold(Lane lane, int place)
     {
         var distribution = lane.Reply.Distributions[place];
         return distribution.Find(text.Last)
-            ?? MathF.Log(Math.Max(distribution.Tail, Mixing.Mixture.LeastTail) / Math.Max(1, lane.Peer.Card.VocabularySize - distribution.Count));
+            ?? MathF.Log(Math.Max(distribution.Tail, Mixture.LeastTail) / Math.Max(1, lane.Peer.Card.VocabularySize - distribution.Count));
     }
 
     /// <summary>The text was cut.</summary>

@@ -44,9 +44,12 @@ internal sealed class Generation : IDisposable
         _round = new(_routing);
         var evidence = new Evidence(_routing, _text, request.Observer);
         _selection = new(_routing, _text);
-        _drafting = new(_routing, _text, isPaced: request.Pace is not null);
         _choice = new(loop.Lanes, request, _routing, _text, evidence, loop.NextSeed());
-        _asking = new(_routing, _roster, _round, _text, evidence, _drafting, _choice, request.MaxTokens, request.Images.Count, request.Scope);
+        var sampling = new SharedSampling(request, _routing, _text, _choice);
+        var streaming = new Streaming(_routing, _text, sampling, isPaced: request.Pace is not null);
+        _drafting = new(_routing, _text, streaming, isPaced: request.Pace is not null);
+        _asking = new(
+            _routing, _roster, _round, _text, evidence, _drafting, _choice, sampling, streaming, request.MaxTokens, request.Images.Count, request.Scope);
         _collecting = new(_routing, _roster, _round, evidence, new(_routing, _round, evidence), _selection, _asking, _signal, loop.Logger);
         _asking.ShowsProgress = request.OnProgress is not null;
         _outbox = new(request.Hold);

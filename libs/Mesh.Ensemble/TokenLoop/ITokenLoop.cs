@@ -3,7 +3,7 @@ using Mesh.Contracts.Steps;
 using Mesh.Contracts.Tokens;
 using Mesh.Ensemble.Experts;
 using Mesh.Ensemble.Routing;
-using Mesh.Ensemble.Sampling;
+using Mesh.Sampling;
 
 namespace Mesh.Ensemble.TokenLoop;
 
@@ -71,6 +71,9 @@ public sealed record GenerationRequest
 
     /// <summary>Makes what the text must look like: when the answer begins, and again when tokens are taken back, since a constraint only goes forward.</summary>
     public Func<ITokenConstraint?>? NewConstraint { get; init; }
+
+    /// <summary>Writes the constraint down for a lone expert, see <see cref="Contracts.Steps.StepSampling.Form"/>. Null: no expert is told.</summary>
+    public Func<byte[]>? WriteConstraint { get; init; }
 
     /// <summary>A fresh one with every look, at the beginning of the text; null for free text.</summary>
     public ITokenConstraint? Constraint => NewConstraint?.Invoke();

@@ -1,4 +1,5 @@
 using Mesh.Contracts.Steps;
+using Mesh.Sampling;
 
 namespace Mesh.Ensemble.TokenLoop;
 

@@ -14,6 +14,9 @@ internal sealed class RoundCosts
     /// <summary>By the number of drafts.</summary>
     private readonly double[] _batches = new double[StepLimits.Drafts + 1], _rereading = new double[StepLimits.Drafts + 1];
 
+    /// <summary>The tokens that a round's time brings without drafts, and the time that it takes to leave a stream and come back.</summary>
+    private double _plainRate = 1, _change;
+
     private double _decode;
     private int _voters = 1;
 
@@ -25,8 +28,12 @@ internal sealed class RoundCosts
     }
 
     /// <summary>A round waits for all its voters, so the highest cost counts.</summary>
-    public void Measure(List<Lane> voters)
+    /// <param name="streams">The lane that would stream in place of drafts.</param>
+    /// <param name="isAhead">It does so now.</param>
+    public void Measure(List<Lane> voters, Lane? streams = null, bool isAhead = false)
     {
+        var busy = streams?.Pace.DecodeShare ?? 1;
+        (_plainRate, _change) = (1 / (busy + 1e-9), isAhead ? 1 - busy : 0);
         (_voters, _decode) = (Math.Max(1, voters.Count), 0);
         Array.Clear(_batches);
         Array.Clear(_rereading);
@@ -63,12 +70,12 @@ internal sealed class RoundCosts
     /// <param name="wasted">What a rejection adds for each.</param>
     public int BestCount(ReadOnlySpan<double> chances, double drafting = 0, double wasted = 0)
     {
-        var (best, bestRate, tokens, allRight, reread) = (0, MinGain, 1.0, 1.0, 0.0);
+        var (best, bestRate, tokens, allRight, reread) = (0, MinGain * _plainRate, 1.0, 1.0, 0.0);
         for (var drafts = 1; drafts <= chances.Length; drafts++)
         {
             reread += allRight * (1 - chances[drafts - 1]) * (_decode + _batches[drafts - 1]);
             tokens += allRight *= chances[drafts - 1];
-            var cost = 1 + _batches[drafts] + drafts * (drafting + (1 - allRight) * wasted) + _rereading[drafts] * reread;
+            var cost = 1 + _change + _batches[drafts] + drafts * (drafting + (1 - allRight) * wasted) + _rereading[drafts] * reread;
             if (tokens / cost > bestRate)
                 (best, bestRate) = (drafts, tokens / cost);
         }

@@ -1,8 +1,7 @@
 using Mesh.Contracts.Steps;
 using Mesh.Ensemble.Gating;
-using Mesh.Ensemble.Mixing;
 using Mesh.Ensemble.Routing;
-using Mesh.Ensemble.Sampling;
+using Mesh.Sampling;
 
 namespace Mesh.Ensemble.TokenLoop;
 
@@ -26,9 +25,10 @@ internal sealed class TokenChoice(LanePool buffers, GenerationRequest request, S
     /// <summary>Of the newest tokens, so many can be drawn again.</summary>
     public int Repeatable => _kept?.Count ?? 0;
 
-    /// <summary>Lets an expert draft with the noise that the next tokens are drawn with.</summary>
-    public void ShareNoise(StepRequest step) =>
-        (step.DraftTemperature, step.DraftKey) = (Math.Min(request.Sampling.Temperature, StepLimits.Temperature), Key(text.Epoch));
+    public Sampler Sampler => _sampler;
+
+    /// <summary>Of the noise that tokens are drawn with.</summary>
+    public ulong Key(int epoch) => epoch == _epoch ? _key : _key = _sampler.Key(_epoch = epoch);
 
     /// <summary>Has an expert tell the true probabilities of the tokens that the biases bring into play.</summary>
     public void ShareBiases(StepRequest step)
@@ -174,9 +174,6 @@ internal sealed class TokenChoice(LanePool buffers, GenerationRequest request, S
         Mix(scores[.._voters.Count], stackalloc float[_voters.Count], _mixture!, step.Mix);
         return _sampler.Draw(Key(step.Epoch), step.Position) == token;
     }
-
-    /// <summary>Of the noise that tokens are drawn with.</summary>
-    private ulong Key(int epoch) => epoch == _epoch ? _key : _key = _sampler.Key(_epoch = epoch);
 
     /// <summary>What an expert has beyond <see cref="Experts.ExpertStanding.MostWeight"/> goes to those that have proven most; where all are alike there is nobody to give it to.</summary>
     private void Cap(Span<float> weights)

@@ -4,6 +4,7 @@ using Mesh.Inference.Images;
 using Mesh.Inference.Loading;
 using Mesh.Inference.Native;
 using Mesh.Inference.PromptCache;
+using Mesh.Inference.Tokenizer;
 using Microsoft.Extensions.Logging;
 
 namespace Mesh.Inference.Decoding;
@@ -50,7 +51,7 @@ internal sealed class DecodeLane : IDisposable
 
     public void Start(
         ModelHandle model, ExpertSpec spec, ModelPlan plan, InferenceOptions options, BlockStore? store, BatchCost cost, ILogger logger,
-        ImageCache? images = null, StageRole? stage = null)
+        ConstraintReader constraints, ImageCache? images = null, StageRole? stage = null)
     {
         var vocabulary = Native.Vocabulary.llama_vocab_n_tokens(model.Vocabulary);
         var places = stage?.Places ?? CheckpointPlaces.Of(model);
@@ -60,12 +61,13 @@ internal sealed class DecodeLane : IDisposable
         {
             MaxCells = plan.CellsPerLane,
         };
-        var answer = new StepAnswer(_context, vocabulary, model, _draft);
+        var answer = new StepAnswer(_context, vocabulary, model, _draft, constraints);
         Policy = plan.IsExact ? null : new(options, plan.Sequences, Name, new(spec.Id.Value));
         _loop = new(_context, _abort, sequences, batches, answer, plan.ContextLength, Policy, spec.Id.Value, logger)
         {
             Faults = _faults,
             Images = images,
+            Fit = cost == BatchCost.Proportional && !plan.IsExact && stage is null ? new(_context, sequences, batches) : null,
             Stage = stage is null ? null
                 : new(stage, stage.Facts.IsFirst ? TokenTable.Open(plan.File) : null, batches.Batch, plan.IsExact, model.HasGridPositions),
         };

@@ -23,7 +23,7 @@ internal sealed partial class DecodeLoop
             if (work.Reading is { } reading)
                 reading.Run(_context, _sequences);
             else if (work.Request is null)
-                End(work.Released);
+                End(work.Released.Session, work.Released.Length);
             else if (!TryAdmit(work))
                 _waiting.Add(work);
         }
@@ -31,10 +31,13 @@ internal sealed partial class DecodeLoop
         _sequences.Saving?.Proceed();
     }
 
-    private void End(SessionId session)
+    private void End(SessionId session, int length)
     {
         if (_sequences.Look(session) is { IsBusy: false } sequence)
+        {
             _sequences.Rewinder.DropDrafts(sequence);
+            _sequences.Rewinder.DropAhead(sequence, length);
+        }
         _sequences.Release(session);
     }
 
@@ -70,6 +73,7 @@ internal sealed partial class DecodeLoop
                 return false;
             case StepStatus.Ok:
                 _running.Add(work);
+                _answer.OnAdmitted(work);
                 _policy?.OnAdmitted(work);
                 _plan.Share.OnAdmitted(work.Sequence!.Id, work.Enqueued, work.End - work.Next);
                 work.OnAdvanced();

@@ -37,7 +37,8 @@ internal sealed class DraftHead(HeadModel model, DecodeContext context, ModelPla
 
     public void Continue(StepWork work)
     {
-        var (position, token) = DraftChoice.First(work);
+        if (_choice.First(work) is not var (position, token))
+            return;
         work.Reply.AddContinuation(token);
         var sequence = work.Sequence!;
         var text = _texts[sequence.Id] ??= new();
@@ -118,7 +119,8 @@ internal sealed class DraftHead(HeadModel model, DecodeContext context, ModelPla
         {
             _batch.Clear();
             Add(token, row, SharesCache ? position : at, id, output: true);
-            if (!Decode(id) || _choice.Of(request, _head.Logits(0, plan.Facts.Vocabulary), at + 1, _listed) is not { } next)
+            if (!Decode(id) || !_choice.TryList(request, _head.Logits(0, plan.Facts.Vocabulary), _listed)
+                || _choice.Next(work, _listed) is not { } next)
                 return;
             reply.AddContinuation(token = next);
             row = HeadRows.Of(_head, 0, Width);

@@ -42,7 +42,8 @@ internal sealed class DraftModel : IDrafter
     {
         var (request, reply) = (work.Request, work.Reply);
         var tokens = work.Sequence!.Tokens;
-        var (position, token) = DraftChoice.First(work);
+        if (_choice.First(work) is not var (position, token))
+            return;
         reply.AddContinuation(token);
 
         _text.Clear();
@@ -51,7 +52,8 @@ internal sealed class DraftModel : IDrafter
         var sequence = work.Sequence.Id % _held.Length;
         while (reply.ContinuationCount < request.Continuation && _text.Count <= _contextLength
             && Read(sequence, work, isFirst: reply.ContinuationCount == 1)
-            && _choice.Of(request, _context.Logits(_batch.Count - 1, Math.Min(_vocabulary, _targetVocabulary)), _text.Count, _listed) is { } next)
+            && _choice.TryList(request, _context.Logits(_batch.Count - 1, Math.Min(_vocabulary, _targetVocabulary)), _listed)
+            && _choice.Next(work, _listed) is { } next)
         {
             reply.AddContinuation(next);
             _text.Add(next);

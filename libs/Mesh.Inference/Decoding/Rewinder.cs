@@ -14,7 +14,7 @@ namespace Mesh.Inference.Decoding;
 internal sealed class Rewinder(DecodeContext context, CheckpointPlaces? places, BlockStore? store, Func<bool> mayWait)
 {
     /// <summary>The most that a step takes back: the last step's drafts and continuation, and the accepted drafts before them, which it may score again.</summary>
-    private const int DraftReach = 3 * StepLimits.Drafts + 2;
+    public const int DraftReach = 3 * StepLimits.Drafts + 2;
 
     /// <summary>Its cells end at this length. Until it is resumed it lists more tokens, so that its step can use their scores.</summary>
     private (Sequence? Sequence, int Length) _restored;
@@ -79,6 +79,13 @@ internal sealed class Rewinder(DecodeContext context, CheckpointPlaces? places, 
     {
         if (!context.HasFailed && context.Unverified(sequence.Id) is > 0 and var tokens)
             Resume(sequence, sequence.Length - tokens);
+    }
+
+    /// <summary>For a session that ends: drops what it computed beyond its router's text, unless that would cost more than those tokens.</summary>
+    public void DropAhead(Sequence sequence, int length)
+    {
+        if (!context.HasFailed && length < sequence.Length && context.CanCut(sequence.Id, sequence.Length, length))
+            Resume(sequence, length);
     }
 
     public void Clear(Sequence sequence)

@@ -109,7 +109,7 @@ internal sealed partial class SequenceTable : IDisposable
     {
         if (!_sessions.Remove(session, out var sequence))
             return;
-        (sequence.Session, sequence.HasDrafts) = (default, false);
+        (sequence.Session, sequence.HasDrafts, sequence.Draws) = (default, false, null);
         Volatile.Write(ref _active, _sessions.Count);
         // Where nobody else works its cells cost nothing, and the next turn of a chat goes on right there.
         if (SharesPrefixes && !sequence.Scope.IsBackground && Array.Exists(_sequences, IsPersonAtWork))

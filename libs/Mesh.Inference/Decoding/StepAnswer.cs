@@ -1,5 +1,6 @@
 using Mesh.Inference.Native;
 using Mesh.Inference.Sparse;
+using Mesh.Inference.Tokenizer;
 
 namespace Mesh.Inference.Decoding;
 
@@ -11,9 +12,15 @@ internal enum StepProgress
 }
 
 /// <summary>Reads a decoded batch into the replies: exact scores, sparse distributions, the continuation.</summary>
-internal sealed class StepAnswer(DecodeContext context, int vocabulary, ModelHandle model, IDrafter? drafter)
+internal sealed class StepAnswer(DecodeContext context, int vocabulary, ModelHandle model, IDrafter? drafter, ConstraintReader constraints)
 {
     private readonly DraftChoice _choice = new();
+
+    public void OnAdmitted(StepWork work)
+    {
+        if (work.Request is { Continuation: > 0 } or { Sampling.Form: not null })
+            (work.Sequence!.Draws ??= new(constraints, vocabulary)).OnAdmitted(work.Request);
+    }
 
     public StepProgress Collect(StepWork work, BatchBuffer batch)
     {
@@ -30,7 +37,7 @@ internal sealed class StepAnswer(DecodeContext context, int vocabulary, ModelHan
             var row = context.Logits(work.BatchStart + i, vocabulary);
             if (position >= work.End)
             {
-                if (!Continue(work, row, position + 1))
+                if (!Continue(work, row))
                     return StepProgress.BadRow;
                 continue;
             }
@@ -46,7 +53,8 @@ internal sealed class StepAnswer(DecodeContext context, int vocabulary, ModelHan
             if (position < work.End - 1 - request.Drafts)
                 continue;
             _choice.List(request, row, max, logSumExp, reply.AddDistribution());
-            if (position < work.End - 1)
+            // The row only gives the next token's score, which a stream does not ask for.
+            if (position < work.End - 1 || request.Credit > 0)
                 continue;
             sequence.KeepRow(row, position, logSumExp);
         }
@@ -61,7 +69,7 @@ internal sealed class StepAnswer(DecodeContext context, int vocabulary, ModelHan
     {
         if (work.Request.Continuation == 0)
             return;
-        if (drafter is not null)
+        if (drafter is not null && work.Request.Credit == 0)
         {
             drafter.Continue(work);
             return;
@@ -71,7 +79,7 @@ internal sealed class StepAnswer(DecodeContext context, int vocabulary, ModelHan
             return;
         work.Continuing = work.Request.Continuation;
         work.Sequence!.BeginAhead(work.Request.Biases);
-        Continue(work, DraftChoice.Of(work.Request, work.Reply.Distributions[^1], work.End));
+        Continue(work, _choice.First(work, stopsAtWrongDraft: false)?.Token);
     }
 
     /// <summary>The answer of a stage that is not the last.</summary>
@@ -87,18 +95,19 @@ internal sealed class StepAnswer(DecodeContext context, int vocabulary, ModelHan
         return work.Next == work.End ? StepProgress.Done : StepProgress.More;
     }
 
-    private bool Continue(StepWork work, ReadOnlySpan<float> row, int position)
+    private bool Continue(StepWork work, ReadOnlySpan<float> row)
     {
-        if (_choice.Of(work.Request, row, position, work.Sequence!.AddAhead()) is not { } token)
+        var listed = work.Sequence!.AddAhead();
+        if (!_choice.TryList(work.Request, row, listed))
             return false;
-        Continue(work, token);
+        Continue(work, _choice.Next(work, listed));
         return true;
     }
 
     /// <summary>The last token of a continuation is answered but not decoded; nor is one that would leave the sequence's room. It ends before an end token.</summary>
-    private void Continue(StepWork work, int token)
+    private void Continue(StepWork work, int? drawn)
     {
-        if (Vocabulary.llama_vocab_is_eog(model.Vocabulary, token) != 0)
+        if (drawn is not { } token || Vocabulary.llama_vocab_is_eog(model.Vocabulary, token) != 0)
         {
             work.Continuing = 0;
             return;

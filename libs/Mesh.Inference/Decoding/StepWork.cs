@@ -22,8 +22,8 @@ internal sealed class StepWork : IValueTaskSource, IThreadPoolWorkItem
     public StepRequest Request { get; set; } = null!;
     public StepReply Reply { get; private set; } = null!;
 
-    /// <summary>Set for a message that only ends a session.</summary>
-    public SessionId Released;
+    /// <summary>Set for a message that only ends a session, with the length of the text that its router accepted.</summary>
+    public (SessionId Session, int Length) Released;
 
     /// <summary>Set for a message that only looks at a session's keys.</summary>
     public StateReading? Reading;
@@ -154,7 +154,11 @@ internal sealed class StepWork : IValueTaskSource, IThreadPoolWorkItem
         (Sequence, Chunk, _image) = (null, null, null);
         _wasCancelled = cancelled;
         _loop!.OnEnded();
-        ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+        // The caller of a stream only queues the reply and the next step. Done here, that step is in time for the next batch.
+        if (!cancelled && Request.Credit > 0 && Reply.Status == StepStatus.Ok)
+            _source.SetResult(true);
+        else
+            ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
     }
 
     private void Cancel()

@@ -8,6 +8,7 @@ using Mesh.Inference.Loading;
 using Mesh.Inference.Native;
 using Mesh.Inference.PromptCache;
 using Mesh.Inference.Threads;
+using Mesh.Inference.Tokenizer;
 using Mesh.Inference.Windows;
 using Microsoft.Extensions.Logging;
 
@@ -62,15 +63,19 @@ public sealed class LlamaExpert : IExpertChannel, IAsyncDisposable
                 PromptTokensPerSecond = speed.Prompt,
                 // An architecture that is newer than this code may have a state that its header does not show.
                 IsRecurrent = model.Card.IsRecurrent || model.Weights.IsRecurrent,
+                MaxCredit = plan.Header.Stage is not null || plan.Embeddings.OnlyEmbeds ? 0
+                    : model.Weights.Window > 0 && !plan.IsExact ? Rewinder.DraftReach - 1 : StepLimits.Credit,
             };
             if (plan.Header.Stage is { } stage)
                 Stage = new(stage, plan.Facts.Embedding, stage.IsLast ? CheckpointPlaces.Of(model.Weights) : new(_ => false, hasPreamble: false));
             (_store, _exchange) = plan.IsExact ? default : OpenStore(logger);
             Images = Card.Projector is { } projector ? ImageEncoder.Open(EncoderSettingsOf(projector), options, logger) : null;
+            var constraints = new ConstraintReader(model.Weights, spec, options, logger);
             foreach (var lane in _lanes)
             {
                 lane.Context.Speed.Guess(speed);
-                lane.Start(model.Weights, spec, plan, joins ? options : options with { Phases = null }, _store, CostOf(model), logger, Images?.Cache, Stage);
+                lane.Start(model.Weights, spec, plan, joins ? options : options with { Phases = null }, _store, CostOf(model), logger, constraints,
+                    Images?.Cache, Stage);
             }
         }
         catch
@@ -192,10 +197,13 @@ public sealed class LlamaExpert : IExpertChannel, IAsyncDisposable
     /// <inheritdoc cref="DecodeLoop.Wake"/>
     internal void Wake(SessionId session) => _lanes[_table.LaneOf(session, begins: false)].Loop.Wake();
 
-    public void Release(SessionId session)
+    public void Release(SessionId session) => Release(session, int.MaxValue);
+
+    /// <param name="length">Of the text that the router accepted. The cache keeps no more, where it can be cut.</param>
+    public void Release(SessionId session, int length)
     {
         if (_disposed == 0 && _table.Remove(session) is >= 0 and var lane)
-            _lanes[lane].Loop.Release(session);
+            _lanes[lane].Loop.Release(session, length);
     }
 
     /// <summary>

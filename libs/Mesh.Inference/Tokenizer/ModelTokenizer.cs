@@ -1,6 +1,7 @@
 using System.Collections.Frozen;
 using System.Text;
 using System.Text.Json.Nodes;
+using Mesh.Contracts.Experts;
 using Mesh.Contracts.Images;
 using Mesh.Inference.Gguf;
 using Mesh.Inference.Native;
@@ -84,6 +85,10 @@ public sealed unsafe class ModelTokenizer : ITokenizer, IDisposable
         var model = ModelHandle.LoadVocabulary(modelPath, preTokenizer: IsLlama3WithoutPreTokenizer(file) ? "llama-bpe" : null);
         return new(file, model, chatTemplate, time ?? TimeProvider.System, name);
     }
+
+    /// <summary>For a model that is loaded with its weights. It is not disposed, and must not be used after the model is.</summary>
+    internal static ModelTokenizer Over(ModelHandle model, ExpertSpec spec, TimeProvider time) =>
+        new(GgufFile.Read(spec.ModelPath), model, spec.ChatTemplate, time, Path.GetFileName(spec.ModelPath));
 
     /// <summary>Early files of Llama 3 name none, some of Ollama's among them. llama.cpp would split their texts wrongly.</summary>
     private static bool IsLlama3WithoutPreTokenizer(GgufFile file) =>

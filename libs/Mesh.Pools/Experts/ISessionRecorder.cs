@@ -24,6 +24,10 @@ public interface ISessionRecords
     /// <param name="reply">As it came, without the frame's header.</param>
     void Answer(ReadOnlySpan<byte> reply);
 
+    /// <summary>A reply that came ahead has answered a step.</summary>
+    /// <param name="request">As <see cref="StepCodec.WriteAhead"/> writes it.</param>
+    void Accept(SessionId session, ReadOnlySpan<byte> request, ReadOnlySpan<byte> reply);
+
     /// <summary>The worker has signed what it answered in a session that was released.</summary>
     void Sign(SessionId session, string note);
 

@@ -122,6 +122,8 @@ public sealed class HostedExpert : IProgress<float>
     public bool IsInUse => _backend is { } backend && (Volatile.Read(ref _embeddings) > 0 || (backend.IsStepping && IsAlive)
         || (backend.ActiveSessions > 0 && _time.GetElapsedTime(Volatile.Read(ref _stepped)) < LongestPause));
 
+    internal bool IsStepping => _backend is { IsStepping: true };
+
     private long UsedBytes => _backend?.UsedBytes ?? (_phase == Phase.Freeing ? _freed : 0);
 
     /// <summary>Its status may change without <see cref="OnChanged"/>.</summary>
@@ -242,7 +244,7 @@ public sealed class HostedExpert : IProgress<float>
         }
     }
 
-    public void Release(SessionId session) => _backend?.Release(session);
+    public void Release(SessionId session, int length = int.MaxValue) => _backend?.Release(session, length);
 
     /// <param name="change">1 before a stream of the runner's own router opens, and -1 after it has closed.</param>
     public void CountLink(int change) => Interlocked.Add(ref _links, change);

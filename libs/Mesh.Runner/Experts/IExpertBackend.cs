@@ -42,6 +42,9 @@ public interface IExpertBackend : IAsyncDisposable
     /// <inheritdoc cref="IExpertChannel.Release"/>
     void Release(SessionId session);
 
+    /// <inheritdoc cref="LlamaExpert.Release(SessionId, int)"/>
+    void Release(SessionId session, int length) => Release(session);
+
     /// <summary>The normalised mean of the final hidden states over <paramref name="tokens"/>.</summary>
     /// <exception cref="ArgumentException">No tokens, more than the context holds, or an id outside the vocabulary.</exception>
     Task<float[]> EmbedAsync(ReadOnlyMemory<int> tokens, CancellationToken cancellationToken);

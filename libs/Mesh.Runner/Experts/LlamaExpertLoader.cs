@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Mesh.Chat;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
 using Mesh.Inference;
@@ -39,6 +40,7 @@ public sealed class LlamaExpertLoader : IExpertLoader, IDisposable
             Neighbours = Math.Max(1, catalogue.Count),
             MachineBytes = SystemMemory.Here.Bytes,
             EncoderProgram = HardwareSearch.Probe,
+            Forms = static (tokenizer, form) => AnswerConstraint.Read(tokenizer, form).Begin,
             HeadRefusal = configuration["Mesh:Ensemble:Speculation"] == "0" ? "Mesh__Ensemble__Speculation is 0." : null,
             // Several machines may share the data folder.
             GpuFolder = data is null ? null : Path.Combine(data, "gpu", Environment.MachineName),
@@ -189,6 +191,8 @@ public sealed class LlamaExpertLoader : IExpertLoader, IDisposable
             request.State is null ? expert.StepAsync(request, reply, cancellationToken) : states!.StepAsync(request, reply, cancellationToken);
 
         public void Release(SessionId session) => expert.Release(session);
+
+        public void Release(SessionId session, int length) => expert.Release(session, length);
 
         public Task<float[]> EmbedAsync(ReadOnlyMemory<int> tokens, CancellationToken cancellationToken) => expert.EmbedAsync(tokens, cancellationToken);
 

@@ -30,6 +30,17 @@ public sealed class StepSlot
     /// <summary>The session has ended while this step ran.</summary>
     public bool Released;
 
+    /// <summary>Of a released session: the length of the text that its router accepted.</summary>
+    public int Accepted;
+
+    /// <summary>See <see cref="StepCredit.Limit"/>.</summary>
+    public int Limit;
+
+    /// <summary>Replies in a row, up to the newest, that may wait for a later frame.</summary>
+    public int Unsent;
+
+    public bool HasCredit => Request.Position < Limit;
+
     /// <summary>
     /// What to cancel, later and outside of any lock: the slot may serve another step by then, so it does not use this source again.
     /// To be called under the stream's lock, like <see cref="Reset"/>.
@@ -42,7 +53,7 @@ public sealed class StepSlot
 
     public void Reset()
     {
-        (Next, Released, Awaiter) = (null, false, default);
+        (Next, Released, Awaiter, Unsent) = (null, false, default, 0);
         Asked.ResetWrittenCount();
         Answered.ResetWrittenCount();
         if (_cancelling || !_cancel.TryReset())

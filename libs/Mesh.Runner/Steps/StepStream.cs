@@ -9,13 +9,13 @@ namespace Mesh.Runner.Steps;
 /// One direct stream: steps of many sessions in, replies out in whatever order they are done. A session has one step running; a further request waits
 /// for it (its tokens are usually a prefix) and makes its answer moot. When the stream ends, however it ends, its sessions are released.
 /// </summary>
-public sealed class StepStream
+public sealed partial class StepStream
 {
     private const int MostRunning = 1024;
     private const int MostSessions = 1 << 16;
     private readonly Lock _gate = new();
     private readonly Dictionary<SessionId, StepSlot> _running = [];
-    private readonly HashSet<SessionId> _sessions = [];
+    private readonly Dictionary<SessionId, int> _sessions = [];   // with the length of the text that the router has accepted
     private readonly Stack<StepSlot> _free = [];
     private readonly TaskCompletionSource _idle = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly FrameSender _sender = new();
@@ -25,7 +25,7 @@ public sealed class StepStream
     private readonly ISessionSigner? _heads;
     private readonly int _idleBeats;
     private readonly RouterStreams.Member _member;
-    private int _finishing;   // steps that are done and not answered yet: they run no more, and the stream does not end before them
+    private int _finishing;   // steps that run no more, and that the stream still waits for
     private bool _ending, _nextWantsProgress;
 
     /// <param name="signer">Signs what is answered, where the router wants that.</param>
@@ -95,7 +95,7 @@ public sealed class StepStream
                 if (payload.Length > 0)
                     throw new StreamProtocolException($"{payload.Length} bytes follow the step.");
                 if (_heads is not null && slot.Request.State is null)
-                    slot.Asked.Write(frame.Payload);
+                    slot.Asked.Write(StepSampling.Skip(frame.Payload));
                 if (_nextWantsProgress)
                     slot.Request.OnProgress = _sender.Progress;
                 _nextWantsProgress = false;
@@ -103,6 +103,9 @@ public sealed class StepStream
                 break;
             case FrameKind.Progress:
                 _nextWantsProgress = true;
+                break;
+            case FrameKind.Credit:
+                Extend(StepCredit.TryRead(frame.Payload, out var credit, out var fault) ? credit : throw new StreamProtocolException(fault!));
                 break;
             case FrameKind.Release:
                 Release(frame.ReadSession());
@@ -115,9 +118,15 @@ public sealed class StepStream
     private void Accept(StepSlot slot)
     {
         var session = slot.Request.Session;
+        var end = slot.Request.Position + slot.Request.TokenCount;
+        slot.Limit = end + slot.Request.Credit;
+        var accepted = slot.Request.Credit > 0 ? end : int.MaxValue;
         bool isNew, starts;
         lock (_gate)
         {
+            DropParked(session);
+            if (_sessions.ContainsKey(session))
+                _sessions[session] = accepted;
             if (_running.TryGetValue(session, out var current))
             {
                 if (current.Next is { } replaced)
@@ -126,9 +135,9 @@ public sealed class StepStream
                 return;
             }
             // A copy of saved states is no load to other routers, and a worker that stops does not wait for it.
-            if ((isNew = slot.Request.State is null && _sessions.Add(session)) && _sessions.Count > MostSessions)
+            if ((isNew = slot.Request.State is null && _sessions.TryAdd(session, accepted)) && _sessions.Count > MostSessions)
                 throw new StreamProtocolException($"More than {MostSessions} sessions on one stream that were not released.");
-            starts = _running.Count < MostRunning && _running.TryAdd(session, slot);
+            starts = _running.Count + _parked.Count < MostRunning && _running.TryAdd(session, slot);
         }
         if (isNew)
             _member.OnBegun(slot.Request);
@@ -173,11 +182,21 @@ public sealed class StepStream
             slot.Reply.Reset(session, turn, _expert.Stopping.IsCancellationRequested ? StepStatus.Refused : StepStatus.Failed);
         }
         StepSlot? next;
-        bool released;
+        bool released, goesAhead = false;
         lock (_gate)
         {
-            next = slot.Next;
-            released = slot.Released;
+            (next, released) = (slot.Next, slot.Released);
+            // Under the lock, so that no answer follows the session's head.
+            if (next is null && !released)
+            {
+                slot.Unsent = MayWait(slot) ? slot.Unsent + 1 : 0;
+                Answer(slot);
+                goesAhead = TryGoAhead(slot);
+            }
+            if (goesAhead && slot.HasCredit)
+                next = slot;
+            else if (goesAhead)
+                _parked[session] = slot;
             if (next is null)
                 _running.Remove(session);
             else
@@ -185,14 +204,13 @@ public sealed class StepStream
             _finishing++;
         }
         if (released)
-            _expert.Release(session);
+            _expert.Release(session, slot.Accepted);
         if (next is not null)
             Start(next);
-        if (next is null && !released)
-            Answer(slot);
         lock (_gate)
         {
-            Return(slot);
+            if (!goesAhead)
+                Return(slot);
             _finishing--;
             TellIdle();
         }
@@ -201,7 +219,7 @@ public sealed class StepStream
     private void Answer(StepSlot slot)
     {
         if (_heads is null || slot.Request.State is not null)
-            _sender.Send(slot.Reply);
+            _sender.Send(slot.Reply, copy: null, slot.Request.IsAhead, mayWait: slot.Unsent > 0);
         else
             _heads.Answer(slot);
     }
@@ -217,13 +235,15 @@ public sealed class StepStream
     {
         CancellationTokenSource? running = null;
         bool wasOpen;
+        int accepted;
         lock (_gate)
         {
-            wasOpen = _sessions.Remove(session);
+            if (!(wasOpen = _sessions.Remove(session, out accepted)))
+                accepted = int.MaxValue;
+            DropParked(session);
             if (_running.TryGetValue(session, out var slot))
             {
-                slot.Released = true;
-                slot.Next = null;
+                (slot.Accepted, slot.Released, slot.Next) = (slot.Released ? slot.Accepted : accepted, true, null);
                 running = slot.TakeCancellation();
             }
         }
@@ -231,7 +251,7 @@ public sealed class StepStream
         if (_heads?.End(session, wasOpen ? _member.OnReleased : null) != true && wasOpen)
             _member.OnReleased();
         if (running is null)
-            _expert.Release(session);
+            _expert.Release(session, accepted);
         else
             running.Cancel();
     }
@@ -250,8 +270,8 @@ public sealed class StepStream
                 CancelAll();
             await _idle.Task;
         }
-        foreach (var session in _sessions)
-            _expert.Release(session);
+        foreach (var (session, accepted) in _sessions)
+            _expert.Release(session, accepted);
     }
 
     private void CancelAll()

@@ -1,6 +1,6 @@
 using Mesh.Contracts.Requests;
-using Mesh.Ensemble.Sampling;
 using Mesh.Pools;
+using Mesh.Sampling;
 using Mesh.Serving.Requests;
 
 namespace Mesh.Serving.Consensus;

@@ -1,6 +1,6 @@
 using Mesh.Contracts.Requests;
-using Mesh.Ensemble.Sampling;
 using Mesh.Ensemble.TokenLoop;
+using Mesh.Sampling;
 
 namespace Mesh.Serving.Requests;
 

@@ -1,7 +1,7 @@
 using Mesh.Chat;
 using Mesh.Chat.Text;
 using Mesh.Contracts.Steps;
-using Mesh.Ensemble.Sampling;
+using Mesh.Sampling;
 
 namespace Mesh.Serving.Requests;
 

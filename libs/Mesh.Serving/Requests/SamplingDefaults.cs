@@ -1,6 +1,6 @@
 using Mesh.Contracts.Experts;
-using Mesh.Ensemble.Sampling;
 using Mesh.Pools;
+using Mesh.Sampling;
 
 namespace Mesh.Serving.Requests;
 

@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.Json.Nodes;
 using Mesh.Contracts.Servers;
-using Mesh.Ensemble.Sampling;
+using Mesh.Sampling;
 
 namespace Mesh.Serving.Requests;
 

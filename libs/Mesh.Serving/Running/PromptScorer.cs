@@ -7,6 +7,7 @@ using Mesh.Ensemble.Gating;
 using Mesh.Ensemble.Mixing;
 using Mesh.Ensemble.Routing;
 using Mesh.Ensemble.TokenLoop;
+using Mesh.Sampling;
 
 namespace Mesh.Serving.Running;
 

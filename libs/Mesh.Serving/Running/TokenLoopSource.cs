@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
+using Mesh.Chat;
 using Mesh.Contracts.Experts;
 using Mesh.Ensemble.TokenLoop;
-using Mesh.Grammar.Tokens;
 using Mesh.Pools.Queueing;
 using Mesh.Serving.Answers;
 using Mesh.Serving.Requests;
@@ -74,6 +74,7 @@ internal sealed class TokenLoopSource(TimeProvider time, ILogger log) : IAnswerS
         var (plan, model) = (run.Plan, run.Model);
         var (settings, sampling, tokenizer, prompt) = (plan.Settings, plan.Settings.Sampling, model.RequireTokenizer(), PromptOf(plan, choice));
         var room = Math.Min(maxTokens, (plan.Request.Begun?.Origin.Window ?? PromptLimits.WindowOf(run.Writers)) - prompt.Length);
+        var constraint = new AnswerConstraint(tokenizer, settings.Form, plan.Reasoning, room, settings.LeastTokens);
         return new()
         {
             Prompt = prompt.AsMemory(),
@@ -88,7 +89,8 @@ internal sealed class TokenLoopSource(TimeProvider time, ILogger log) : IAnswerS
             EndTokens = settings.StopTokens.Count == 0 ? tokenizer.EndTokens : tokenizer.EndTokens.Union(settings.StopTokens).ToHashSet(),
             Only = model.Only,
             Routing = run.Routing,
-            NewConstraint = () => settings.LeastTokens > 0 ? new LateEndConstraint(tokenizer, settings.LeastTokens) : settings.Form.Constrain(tokenizer, plan.Reasoning, room),
+            NewConstraint = constraint.Begin,
+            WriteConstraint = constraint.Write,
             Hold = settings.Stream ? settings.Hold : 0,
             TakesBack = settings.TakesBack,
             Answer = plan.Id,

@@ -2,6 +2,7 @@ using CsCheck;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
 using Mesh.Ensemble.Mixing;
+using Mesh.Sampling;
 using Mesh.Simulation.Experts;
 
 namespace Mesh.Ensemble.Tests.Mixing;

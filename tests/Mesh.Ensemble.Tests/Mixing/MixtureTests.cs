@@ -1,6 +1,6 @@
 using CsCheck;
 using Mesh.Contracts.Steps;
-using Mesh.Ensemble.Mixing;
+using Mesh.Sampling;
 
 namespace Mesh.Ensemble.Tests.Mixing;
 

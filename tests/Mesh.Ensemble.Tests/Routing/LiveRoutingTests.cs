@@ -2,6 +2,7 @@ using Mesh.Contracts.Experts;
 using Mesh.Ensemble.Gating;
 using Mesh.Ensemble.Routing;
 using Mesh.Ensemble.TokenLoop;
+using Mesh.Sampling;
 using Mesh.Simulation.Experts;
 using Mesh.Simulation.Time;
 using Microsoft.Extensions.Logging.Abstractions;

@@ -3,8 +3,8 @@ using Mesh.Contracts.Steps;
 using Mesh.Contracts.Tokens;
 using Mesh.Ensemble.Experts;
 using Mesh.Ensemble.Mixing;
-using Mesh.Ensemble.Sampling;
 using Mesh.Ensemble.Tests.TokenLoop;
+using Mesh.Sampling;
 using Mesh.Simulation.Experts;
 
 namespace Mesh.Ensemble.Tests.Sampling;

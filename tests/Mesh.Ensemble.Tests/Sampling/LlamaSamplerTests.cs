@@ -2,8 +2,7 @@ using System.Text;
 using CsCheck;
 using Mesh.Contracts.Steps;
 using Mesh.Contracts.Tokens;
-using Mesh.Ensemble.Mixing;
-using Mesh.Ensemble.Sampling;
+using Mesh.Sampling;
 
 namespace Mesh.Ensemble.Tests.Sampling;
 

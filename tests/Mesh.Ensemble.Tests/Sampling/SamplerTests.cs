@@ -1,8 +1,7 @@
 using CsCheck;
 using Mesh.Contracts.Steps;
 using Mesh.Contracts.Tokens;
-using Mesh.Ensemble.Mixing;
-using Mesh.Ensemble.Sampling;
+using Mesh.Sampling;
 
 namespace Mesh.Ensemble.Tests.Sampling;
 

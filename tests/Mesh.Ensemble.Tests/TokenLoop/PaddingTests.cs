@@ -4,6 +4,7 @@ using Mesh.Ensemble.Gating;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Inference.Experts;
 using Mesh.Inference.Tokenizer;
+using Mesh.Sampling;
 using Mesh.Simulation.Experts;
 using Mesh.Testing;
 using Mesh.Testing.Models;

@@ -2,8 +2,8 @@ using Mesh.Contracts.Experts;
 using Mesh.Contracts.Tokens;
 using Mesh.Ensemble.Experts;
 using Mesh.Ensemble.Routing;
-using Mesh.Ensemble.Sampling;
 using Mesh.Ensemble.TokenLoop;
+using Mesh.Sampling;
 using Mesh.Simulation.Experts;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -1,7 +1,7 @@
 using Mesh.Contracts.Experts;
 using Mesh.Ensemble.Experts;
-using Mesh.Ensemble.Sampling;
 using Mesh.Ensemble.TokenLoop;
+using Mesh.Sampling;
 using Mesh.Simulation.Experts;
 using Mesh.Simulation.Time;
 using Microsoft.Extensions.Logging.Abstractions;

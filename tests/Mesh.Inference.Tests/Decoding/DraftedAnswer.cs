@@ -1,6 +1,6 @@
 using Mesh.Contracts.Steps;
-using Mesh.Inference.Decoding;
 using Mesh.Inference.Experts;
+using Mesh.Sampling;
 
 namespace Mesh.Inference.Tests.Decoding;
 
@@ -20,7 +20,6 @@ internal sealed record DraftedAnswer(int[] Tokens, int Drafts, int Accepted)
 
     public static async Task<DraftedAnswer> OfAsync(Session session, int[] prompt, int count, float temperature = 0)
     {
-        var noise = new StepRequest { DraftTemperature = temperature, DraftKey = Key };
         var (text, drafts, drafted, accepted) = (prompt.ToList(), Array.Empty<int>(), 0, 0);
         for (var from = 0; text.Count < prompt.Length + count; from = text.Count - 1)
         {
@@ -29,7 +28,7 @@ internal sealed record DraftedAnswer(int[] Tokens, int Drafts, int Accepted)
             Assert.Equal(StepStatus.Ok, reply.Status);
             for (var place = 0; ; place++, accepted++)
             {
-                text.Add(DraftChoice.Of(noise, reply.Distributions[place], text.Count));
+                text.Add(Draw(reply.Distributions[place], text.Count, temperature));
                 if (place == drafts.Length || text[^1] != drafts[place])
                     break;
             }
@@ -46,13 +45,20 @@ internal sealed record DraftedAnswer(int[] Tokens, int Drafts, int Accepted)
         await session.StepAsync(0, prompt);
         foreach (var (i, token) in Tokens.Index())
         {
-            var noise = new StepRequest { DraftTemperature = temperature, DraftKey = Key };
-            noise.Biases.Set(token, Rounding);
-            Assert.Equal(token, DraftChoice.Of(noise, session.Reply.Distributions[0], prompt.Length + i));
+            Assert.Equal(token, Draw(session.Reply.Distributions[0], prompt.Length + i, temperature, favoured: token));
             await session.StepAsync(prompt.Length + i, [token]);
         }
         session.Release();
     }
 
     public void AssertDrafted() => Assert.InRange(Accepted, Tokens.Length / 3, Drafts);
+
+    private static int Draw(SparseDistribution distribution, int position, float temperature, int? favoured = null)
+    {
+        var biases = favoured is { } token ? new Dictionary<int, float> { [token] = Rounding } : null;
+        var (sampler, mixture) = (new Sampler(new() { Temperature = temperature, LogitBias = biases }, [], seed: 0), new Mixture(1 << 16));
+        mixture.Mix([distribution], [1f], MixMode.Arithmetic);
+        sampler.Prepare(mixture);
+        return sampler.Draw(Key, position);
+    }
 }

@@ -1,6 +1,7 @@
 using Mesh.Contracts.Experts;
 using Mesh.Ensemble;
 using Mesh.Ensemble.TokenLoop;
+using Mesh.Sampling;
 using Mesh.Serving.Running;
 using Mesh.Simulation.Experts;
 

@@ -1,8 +1,8 @@
 using System.Net.Http.Json;
 using System.Text.Json;
 using Mesh.Contracts.Experts;
-using Mesh.Ensemble.Sampling;
 using Mesh.Inference.Tokenizer;
+using Mesh.Sampling;
 using Mesh.Testing.Models;
 
 namespace Router.Api.Tests.Serving;

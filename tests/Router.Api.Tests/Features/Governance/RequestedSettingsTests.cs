@@ -1,5 +1,6 @@
 using System.Net.Http.Json;
 using Mesh.Ensemble;
+using Mesh.Sampling;
 using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Router.Api.Features;

@@ -2,6 +2,7 @@ using Mesh.Contracts.Observations;
 using Mesh.Ensemble;
 using Mesh.Governance.Configurations;
 using Mesh.Governance.Operations;
+using Mesh.Sampling;
 using Mesh.Testing;
 using SelfPrompt.Agent.Findings;
 using SelfPrompt.Agent.Observing;

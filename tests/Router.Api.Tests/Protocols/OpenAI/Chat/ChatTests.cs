@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Mesh.Sampling;
 using Mesh.Templates;
 
 namespace Router.Api.Tests.Protocols.OpenAI.Chat;
@@ -223,7 +224,7 @@ public sealed class ChatTests
         Assert.Equal(new() { [7] = -100f }, request.Sampling.LogitBias!.ToDictionary());
         Assert.Equal(7, request.MaxTokens);
         Assert.True(request.Trace);
-        Assert.Equal((2, Mesh.Ensemble.GateKind.Uniform, Mesh.Ensemble.MixMode.Geometric), (request.Routing!.Current.Options.K, request.Routing.Current.Options.Gate, request.Routing.Current.Options.Mix));
+        Assert.Equal((2, Mesh.Ensemble.GateKind.Uniform, MixMode.Geometric), (request.Routing!.Current.Options.K, request.Routing.Current.Options.Gate, request.Routing.Current.Options.Mix));
     }
 
     [Theory]

@@ -1,4 +1,4 @@
-namespace Mesh.Ensemble.Sampling;
+namespace Mesh.Sampling;
 
 /// <summary>Mirostat (Basu and others, 2021) cuts the distribution so that the text keeps a mean surprisal.</summary>
 /// <param name="Version">1 or 2: the paper's first or second algorithm.</param>
@@ -13,21 +13,21 @@ internal sealed class Mirostat(MirostatOptions options)
     private const int Estimated = 100;
 
     /// <summary>The paper's mu: the greatest surprisal that is allowed, in bits.</summary>
-    private double _limit = 2.0 * options.Tau;
+    public double Limit { get; set; } = 2.0 * options.Tau;
 
     /// <summary>How many of the heaviest candidates may be drawn; at least 1.</summary>
     public int Kept(CandidateHeap candidates, int vocabularySize)
     {
         if (options.Version == 1)
             return Math.Clamp(int.CreateSaturating(ZipfCount(candidates, vocabularySize)), 1, candidates.Count);
-        var (kept, least) = (1, candidates.Mass * Math.Pow(2, -_limit));
+        var (kept, least) = (1, candidates.Mass * Math.Pow(2, -Limit));
         while (kept < candidates.Count && candidates.At(kept).Weight >= least)
             kept++;
         return kept;
     }
 
     /// <param name="probability">With which the newest token was drawn; above 0.</param>
-    public void Observe(double probability) => _limit -= options.Eta * (-Math.Log2(probability) - options.Tau);
+    public void Observe(double probability) => Limit -= options.Eta * (-Math.Log2(probability) - options.Tau);
 
     private double ZipfCount(CandidateHeap candidates, int vocabularySize)
     {
@@ -39,6 +39,6 @@ internal sealed class Mirostat(MirostatOptions options)
             squares += step * step;
         }
         var exponent = products / squares;
-        return Math.Pow((exponent - 1) * Math.Pow(2, _limit) / (1 - Math.Pow(vocabularySize, 1 - exponent)), 1 / exponent);
+        return Math.Pow((exponent - 1) * Math.Pow(2, Limit) / (1 - Math.Pow(vocabularySize, 1 - exponent)), 1 / exponent);
     }
 }

@@ -1,6 +1,6 @@
 using Mesh.Contracts.Tokens;
 
-namespace Mesh.Ensemble.Sampling;
+namespace Mesh.Sampling;
 
 /// <summary>
 /// DRY ("don't repeat yourself", Weidmann 2024): a token that would continue a repeated sequence of n tokens loses
@@ -24,6 +24,15 @@ internal sealed class DryPenalty(DryOptions options, IVocabulary? vocabulary)
     private readonly byte[] _ending = new byte[options.Breakers.Select(breaker => breaker.Length).DefaultIfEmpty().Max()];   // the text's last bytes
     private int[] _matches = [];
     private int _endingLength, _unbroken;
+
+    /// <summary>Forgets all but this text.</summary>
+    public void Restart(ReadOnlySpan<int> text)
+    {
+        _tokens.Clear();
+        _endingLength = _unbroken = 0;
+        foreach (var token in text[Math.Max(0, text.Length - options.Window)..])
+            Accept(token);
+    }
 
     /// <summary><paramref name="token"/> is now part of the text.</summary>
     public void Accept(int token)

@@ -1,4 +1,4 @@
-namespace Mesh.Ensemble.Sampling;
+namespace Mesh.Sampling;
 
 /// <summary>
 /// How one token is drawn from the mixture. Neutral values switch a step off. Order: penalties and biases on the mixture's log-probabilities, constraint,
@@ -62,6 +62,12 @@ public sealed record SamplingOptions
     public SamplingFields Unset { get; init; }
 
     internal bool Penalizes => PresencePenalty != 0f || FrequencyPenalty != 0f || RepetitionPenalty != 1f;
+
+    /// <summary>Whether the noise has a part in a draw.</summary>
+    public bool IsRandom() => Temperature > 0f || Xtc is not null || DynamicTemperature is not null;
+
+    /// <summary>Whether a draw depends on the tokens before it.</summary>
+    public bool LooksBack() => Penalizes || Dry is not null || Xtc is not null;
 }
 
 /// <summary>The <see cref="SamplingOptions"/> that a model's file or Modelfile can have defaults for.</summary>

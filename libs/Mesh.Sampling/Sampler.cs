@@ -2,9 +2,8 @@ using System.Buffers.Binary;
 using System.Security.Cryptography;
 using Mesh.Contracts.Steps;
 using Mesh.Contracts.Tokens;
-using Mesh.Ensemble.Mixing;
 
-namespace Mesh.Ensemble.Sampling;
+namespace Mesh.Sampling;
 
 /// <summary>
 /// Draws the tokens of one completion. Only tokens that at least one expert lists are drawn (renormalised): the evenly spread tail says how much mass the
@@ -32,14 +31,11 @@ public sealed class Sampler
     {
         (_options, _constraint) = (options, constraint);
         _seed = options.Seed is { } chosen ? (ulong)chosen : seed;
+        Coin = options.Xtc is null ? 0 : _seed;
         _raised = options.LogitBias is { } biases ? [.. biases.Where(bias => bias.Value > 0f).Select(bias => bias.Key)] : [];
         _mirostat = options.Mirostat is { } mirostat ? new(mirostat) : null;
-        if (options.Dry is { } dry)
-        {
-            _dry = new(dry, vocabulary);
-            foreach (var token in prompt[Math.Max(0, prompt.Length - dry.Window)..])
-                _dry.Accept(token);
-        }
+        _dry = options.Dry is { } dry ? new(dry, vocabulary) : null;
+        _dry?.Restart(prompt);
         if (!options.Penalizes)
             return;
         _penalties = new(options);
@@ -48,7 +44,19 @@ public sealed class Sampler
     }
 
     /// <summary>That of the options or, without one, the constructor's: another sampler with it draws the same.</summary>
-    internal ulong Seed => _seed;
+    public ulong Seed => _seed;
+
+    /// <summary>The key of XTC's coin, or 0 without XTC. It is the seed, so only those may know it who may know the noise.</summary>
+    public ulong Coin { get; init; }
+
+    public bool IsConstrained => _constraint is not null;
+
+    /// <summary>Mirostat's limit in bits; 0 without Mirostat.</summary>
+    public double MirostatLimit
+    {
+        get => _mirostat?.Limit ?? 0;
+        internal set => _mirostat?.Limit = value;
+    }
 
     /// <summary>Makes <paramref name="mixture"/> the distribution that the next calls are about.</summary>
     /// <exception cref="ConstraintException">No token is allowed.</exception>
@@ -120,6 +128,16 @@ public sealed class Sampler
             _mirostat.Observe(probability);
         (_accepted, _isPrepared) = (_accepted + 1, false);
         _constraint?.Accept(token);
+    }
+
+    /// <summary>Takes the newest tokens of the answer back. The constraint and Mirostat's limit stay as they are.</summary>
+    /// <param name="text">What remains, with the prompt.</param>
+    internal void TakeBack(int count, ReadOnlySpan<int> text)
+    {
+        for (var i = 0; i < count; i++)
+            _penalties?.TakeBack();
+        _dry?.Restart(text);
+        (_accepted, _isPrepared) = (_accepted - count, false);
     }
 
     private void Collect(Mixture mixture)
@@ -230,7 +248,7 @@ public sealed class Sampler
     /// <summary>A coin that depends only on the seed and the token's place in the answer.</summary>
     private bool TossCoin(float probability)
     {
-        var race = new TokenRace(_seed, _accepted);
+        var race = new TokenRace(Coin, _accepted);
         race.Enter(0, 1 - probability);
         race.Enter(1, probability);
         return race.Winner == 1;

@@ -1,4 +1,4 @@
-namespace Mesh.Ensemble.Sampling;
+namespace Mesh.Sampling;
 
 /// <summary>XTC ("exclude top choices", Weidmann 2024): of the tokens with at least the threshold's probability, only the least probable stays.</summary>
 /// <param name="Probability">Of doing so for a token; above 0 to 1.</param>

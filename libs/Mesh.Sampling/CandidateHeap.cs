@@ -1,4 +1,4 @@
-namespace Mesh.Ensemble.Sampling;
+namespace Mesh.Sampling;
 
 /// <summary>
 /// Tokens with weights, handed out in descending order of weight (ties: lower id first) as far as somebody looks: a draw usually needs a few of a

@@ -1,16 +1,26 @@
 using System.Runtime.Intrinsics;
 using Mesh.Contracts.Steps;
 
-namespace Mesh.Ensemble.Mixing;
+namespace Mesh.Sampling;
+
+public enum MixMode
+{
+    /// <summary><c>p = sum w_i p_i</c>.</summary>
+    Arithmetic,
+    /// <summary><c>p ~ exp(sum w_i log p_i)</c>, normalised.</summary>
+    Geometric,
+}
 
 /// <summary>
-/// Up to <see cref="EnsembleOptions.MaxK"/> sparse distributions mixed into one. Each expert's answer is normalised first, its tail mass spread evenly over the
+/// Up to <see cref="MaxAnswers"/> sparse distributions mixed into one. Each expert's answer is normalised first, its tail mass spread evenly over the
 /// tokens it does not list, so that the mixture gives an exact probability to every token of the vocabulary. Cost is proportional to the listed entries;
 /// nothing is allocated once the buffers have grown. Not safe for concurrent use.
 /// Listed tokens beyond the vocabulary are the padding of a larger relative: they are left out before the answer is normalised.
 /// </summary>
 public sealed class Mixture(int vocabularySize)
 {
+    public const int MaxAnswers = 16;
+
     /// <summary>Least tail mass: no token is impossible, or one expert could veto it in the geometric mix.</summary>
     public const float LeastTail = 1e-6f;
 
@@ -21,7 +31,7 @@ public sealed class Mixture(int vocabularySize)
     private readonly float[] _probabilities = new float[StepLimits.Entries];
 
     /// <summary>Of each answer: its share of the weights, the log of its mass, and the normalised log-probability of a token that it does not list.</summary>
-    private readonly (double Weight, double LogMass, double LogRest)[] _parts = new (double, double, double)[EnsembleOptions.MaxK];
+    private readonly (double Weight, double LogMass, double LogRest)[] _parts = new (double, double, double)[MaxAnswers];
     private double _logNormalizer;
 
     public int VocabularySize { get; private set; } = vocabularySize;
@@ -55,7 +65,7 @@ public sealed class Mixture(int vocabularySize)
         VocabularySize = size;
     }
 
-    /// <summary>Mixes <paramref name="answers"/>, which must have passed <see cref="AnswerCheck"/>.</summary>
+    /// <summary>Mixes <paramref name="answers"/>, which must be well formed.</summary>
     /// <param name="answers">At least one.</param>
     /// <param name="weights">As many, 0 or more, not all 0; they are normalised here.</param>
     /// <exception cref="ArgumentException">Counts that do not match, or weights that are no weights.</exception>
@@ -64,9 +74,9 @@ public sealed class Mixture(int vocabularySize)
         var total = 0.0;
         foreach (var weight in weights)
             total += weight >= 0f ? weight : double.NaN;
-        if (answers.Length is 0 or > EnsembleOptions.MaxK || answers.Length != weights.Length || !(total > 0) || !double.IsFinite(total))
+        if (answers.Length is 0 or > MaxAnswers || answers.Length != weights.Length || !(total > 0) || !double.IsFinite(total))
             throw new ArgumentException(
-                $"1 to {EnsembleOptions.MaxK} answers with as many weights of 0 or more are mixed, not {answers.Length} with {weights.Length} of sum {total}.");
+                $"1 to {MaxAnswers} answers with as many weights of 0 or more are mixed, not {answers.Length} with {weights.Length} of sum {total}.");
         Clear();
         var unlisted = 0.0;
         for (var i = 0; i < answers.Length; i++)

@@ -1,0 +1,131 @@
+using Mesh.Ensemble.TokenLoop;
+using Mesh.Sampling;
+using Mesh.Testing.Models;
+
+namespace Router.Api.Tests.Workers.Streaming;
+
+/// <summary>Who streams, what the cache keeps of it, and what drafts know of the sampling.</summary>
+public sealed class StreamTests
+{
+    private static readonly SamplingOptions Qwen = new() { Seed = 1, Temperature = 0.7f, TopK = 20, TopP = 0.8f, PresencePenalty = 1.5f };
+    private static readonly string Unix = WorkerHost.Spec("unix").ModelPath;
+
+    [Fact]
+    public async Task An_untrusted_machine_gets_no_noise_and_streams_only_greedy_answers()
+    {
+        await using var model = await StreamedModel.LoadAsync(Unix);
+        var sampled = await (AnswerOf(model, Qwen) with { IsOwn = false }).RunAsync();
+        var greedy = await (AnswerOf(model, Qwen with { Temperature = 0 }) with { IsOwn = false }).RunAsync();
+        Assert.Equal((false, 0), (sampled.HadKey, sampled.Ahead));
+        Assert.Equal((false, true, 0), (greedy.HadKey, greedy.Ahead > 0, greedy.Corrections));
+    }
+
+    [Fact]
+    public async Task Mixes_earlier_releases_and_uncoupled_drafts_keep_rounds()
+    {
+        await using var model = await StreamedModel.LoadAsync(Unix);
+        var answer = AnswerOf(model, Qwen);
+        Assert.InRange((await answer.RunAsync()).Ahead, 90, 99);
+        WatchedAnswer[] others =
+        [
+            answer with { IsMixed = true }, answer with { IsReleased = true }, answer with { Options = new() { CoupledDrafts = false } },
+        ];
+        foreach (var other in others)
+            Assert.True(await other.RunAsync() is { Ahead: 0, Tokens.Count: 100 });
+    }
+
+    [Fact]
+    public async Task A_wrong_token_is_corrected_and_many_end_the_stream()
+    {
+        await using var model = await StreamedModel.LoadAsync(Unix, "Deterministic=true");
+        var answer = AnswerOf(model, Qwen);
+        answer = answer with { Request = answer.Request with { NewConstraint = () => new EvenTokens(), WriteConstraint = () => [1, 2, 3] } };
+        var (streamed, plain) = (await answer.RunAsync(), await (answer with { Streams = false }).RunAsync());
+        Assert.Equal(plain.Tokens, streamed.Tokens);
+        Assert.InRange(streamed.Corrections, 1, 3 + 100 / 8);
+    }
+
+    [Fact]
+    public async Task A_text_that_slides_is_the_same_too()
+    {
+        await using var model = await StreamedModel.LoadAsync(Unix, "Deterministic=true", "MaxContext=64");
+        foreach (var sampling in new[] { Qwen, Qwen with { PresencePenalty = 0 } })
+        {
+            var answer = AnswerOf(model, sampling) with { Options = new() { Deterministic = true, SlideAnchor = 4 } };
+            var (streamed, plain) = (await answer.RunAsync(), await (answer with { Streams = false }).RunAsync());
+            Assert.Equal(plain.Tokens, streamed.Tokens);
+            Assert.Equal((100, 0, true), (streamed.Tokens.Count, streamed.Corrections, streamed.Ahead > 0));
+        }
+    }
+
+    /// <param name="stopAt">The reader leaves there, while the expert is ahead.</param>
+    [SkippableTheory, Trait("Tier", "Full")]
+    [InlineData("qwen3", 60), InlineData("gpt-oss", 60), InlineData("gemma4", 60), InlineData("gemma4", -1), InlineData("qwen35", -1)]
+    public async Task The_next_turn_finds_the_answer_in_the_cache(string family, int stopAt)
+    {
+        await using var model = await StreamedModel.LoadAsync(TodayModels.Path(family), "Threads=1");
+        var answer = AnswerOf(model, Qwen, promptTokens: 1200) with { StopAt = stopAt, PauseAt = stopAt };
+        var first = await answer.RunAsync();
+        int[] text = [.. answer.Request.Prompt.Span, .. first.Tokens.Select(token => token.Token)];
+        var second = await (answer with { Request = answer.Request with { Prompt = (int[])[.. text, 100, 101] } }).RunAsync();
+        Assert.InRange(first.Ahead, 50, 99);
+        Assert.InRange(second.Cached, text.Length - 1, text.Length + 1);
+    }
+
+    [SkippableFact, Trait("Tier", "Full")]
+    public async Task A_recurrent_model_that_ran_past_a_stop_goes_back_to_its_checkpoint()
+    {
+        await using var model = await StreamedModel.LoadAsync(TodayModels.Path("qwen35"), "Threads=1");
+        var answer = AnswerOf(model, Qwen, promptTokens: 600) with { StopAt = 30, PauseAt = 30 };
+        int[] text = [.. answer.Request.Prompt.Span, .. (await answer.RunAsync()).Tokens.Select(token => token.Token), 100, 101];
+        var next = answer with { Request = answer.Request with { Prompt = text, MaxTokens = 1, Sampling = new() { Temperature = 0 } } };
+        await using var fresh = await StreamedModel.LoadAsync(TodayModels.Path("qwen35"), "Threads=1");
+        var (cached, read) = (await next.RunAsync(), await (next with { Model = fresh }).RunAsync());
+        Assert.InRange(cached.Cached, 500, 600);
+        Assert.Equal(read.Tokens[0].LogProbability, cached.Tokens[0].LogProbability, 0.02);
+    }
+
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task Drafts_foresee_cut_offs_and_penalties(bool isMixed)
+    {
+        await using var model = await StreamedModel.LoadAsync(Unix, "Deterministic=true");
+        var (known, guessed) = await DraftAsync(AnswerOf(model, Qwen) with { IsMixed = isMixed });
+        Assert.InRange(known, Math.Max(70, guessed + 1), 100);
+    }
+
+    [SkippableTheory, InlineData("qwen35"), InlineData("gemma4"), Trait("Tier", "Full")]
+    public async Task So_do_those_of_a_head(string family)
+    {
+        await using var model = await StreamedModel.LoadAsync(TodayModels.WithHead(family), "Threads=1");
+        Assert.True(model.Expert.Card!.HasDraftHead);
+        var answer = AnswerOf(model, Qwen);
+        var (known, guessed) = await DraftAsync(answer with { Request = answer.Request with { MaxTokens = 400 } });
+        Assert.InRange(known, guessed * 3 / 2, 400);
+    }
+
+    /// <summary>The accepted drafts, and those of an expert that is told only the temperature and the key.</summary>
+    private static async Task<(int Known, int Guessed)> DraftAsync(WatchedAnswer answer)
+    {
+        answer = answer with { Streams = false, Options = new() { MinimumDeadline = TimeSpan.FromMinutes(1) } };
+        return ((await answer.RunAsync()).Accepted, (await (answer with { IsReleased = true }).RunAsync()).Accepted);
+    }
+
+    private static WatchedAnswer AnswerOf(StreamedModel model, SamplingOptions sampling, int promptTokens = 10) => new(model, new GenerationRequest
+    {
+        Prompt = new Random(1).GetItems<int>([.. Enumerable.Range(98, 24)], promptTokens),
+        EndTokens = model.Tokenizer.EndTokens,
+        MaxTokens = 100,
+        Sampling = sampling with { LogitBias = model.Tokenizer.EndTokens.ToDictionary(token => token, _ => float.NegativeInfinity) },
+    });
+
+    private sealed class EvenTokens : Mesh.Contracts.Tokens.ITokenConstraint
+    {
+        public bool Allows(int token) => token % 2 == 0;
+
+        public ReadOnlySpan<int> Propose() => [100];
+
+        public void Accept(int token)
+        {
+        }
+    }
+}
