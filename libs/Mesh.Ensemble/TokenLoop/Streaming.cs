@@ -10,7 +10,7 @@ namespace Mesh.Ensemble.TokenLoop;
 internal sealed class Streaming(SessionRouting routing, SessionText text, SharedSampling sampling, bool isPaced)
 {
     /// <summary>The credit lasts for two round trips and so many seconds: replies come in bursts, and a busy router may pause.</summary>
-    private const double Slack = 0.2;
+    private const double Slack = 0.3;
 
     private const int MinCredit = 4;
 
@@ -19,6 +19,9 @@ internal sealed class Streaming(SessionRouting routing, SessionText text, Shared
 
     /// <summary>Drafts come in runs, which a new stream would delay. So at most this many plain steps follow a draft that paid.</summary>
     private const int MaxPause = 16;
+
+    /// <summary>An edit breaks a lookup's match for so many tokens. The credit must keep running out meanwhile.</summary>
+    private const int EditPause = 3;
 
     private int _corrections, _pause;
     private bool _givesCredit;
@@ -50,7 +53,7 @@ internal sealed class Streaming(SessionRouting routing, SessionText text, Shared
     public bool Choose(bool wantsDrafts)
     {
         _givesCredit = !wantsDrafts && _pause == 0;
-        _pause = Math.Max(0, _pause - 1);
+        _pause = Math.Max(wantsDrafts && IsAhead ? EditPause : 0, _pause - 1);
         return !IsAhead;
     }
 

@@ -73,6 +73,16 @@ public sealed class RawTextRule : Rule
         }
         else
             frame.A = next is >= 0x20 or (byte)'\n' or (byte)'\t' ? Next(frame.A, next) : Dead;
+        if (frame.State > 0 && frame.A != Dead && !MayFinishCharacter(frame))
+            frame.A = Dead;
+    }
+
+    /// <summary>Half a character that the text may not have would leave no way to go on.</summary>
+    private bool MayFinishCharacter(in Frame frame)
+    {
+        var first = (int)frame.Value << 6 * frame.State;
+        var last = first + (1 << 6 * frame.State) - 1;
+        return _text is null ? frame.A < _most : _text.Nearest(frame.A, first, last, last < 0x800 ? 2 : last < 0x10000 ? 3 : 4) < Endless;
     }
 
     private int Next(int state, int character) =>

@@ -21,7 +21,7 @@ public static class LateStart
     public static bool NeedsGovernanceFirst(IConfiguration configuration) =>
         string.Equals(configuration["Mesh:Governance:OnLeaseLost"], "halt", StringComparison.OrdinalIgnoreCase);
 
-    /// <summary>Returns when the first services are up and quiet, or after <see cref="Limit"/>.</summary>
+    /// <summary>Returns when the first services are up and quiet. It waits at most <see cref="Limit"/> for each of the two.</summary>
     /// <param name="first">Waits until they are up, and returns the ids of their processes.</param>
     /// <exception cref="OperationCanceledException">The mesh stops.</exception>
     public static async Task WaitAsync(Func<CancellationToken, Task<int[]>> first, TimeProvider time, CancellationToken cancellationToken)
@@ -31,6 +31,8 @@ public static class LateStart
         try
         {
             var processes = await first(either.Token);
+            // After a slow start, the old limit would fall into the first answer.
+            limit.CancelAfter(Limit);
             for (var (before, used) = (TimeSpan.Zero, UsedBy(processes)); used - before > Sample * QuietShare; (before, used) = (used, UsedBy(processes)))
                 await Task.Delay(Sample, time, either.Token);
         }

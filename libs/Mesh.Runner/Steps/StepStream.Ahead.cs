@@ -8,7 +8,7 @@ public sealed partial class StepStream
     /// <summary>
     /// Replies within this time go out together. No reader notices that, and each burst wakes threads that take a core from the decode.
     /// </summary>
-    private static readonly TimeSpan Burst = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan Burst = TimeSpan.FromMilliseconds(75);
 
     /// <summary>Steps that wait for credit. Their sessions are idle to the expert.</summary>
     private readonly Dictionary<SessionId, StepSlot> _parked = [];

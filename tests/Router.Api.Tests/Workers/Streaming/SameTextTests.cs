@@ -7,11 +7,12 @@ using Mesh.Sampling;
 using Mesh.Templates;
 using Mesh.Testing;
 using Mesh.Testing.Models;
+using Xunit.Abstractions;
 
 namespace Router.Api.Tests.Workers.Streaming;
 
 /// <summary>Seeded answers of deterministic experts, once streamed and once in plain steps.</summary>
-public sealed class SameTextTests
+public sealed class SameTextTests(ITestOutputHelper output)
 {
     private const string Schema = """
         {"type":"object","properties":{"name":{"type":"string","maxLength":30},"n":{"type":"integer"}},"required":["name","n"]}
@@ -23,13 +24,14 @@ public sealed class SameTextTests
     [SkippableTheory, InlineData("qwen3"), InlineData("gemma4"), InlineData("gpt-oss"), InlineData("qwen35"), Trait("Tier", "Full")]
     public Task So_it_does_with_sliding_and_recurrent_layers(string family) => CompareAsync(TodayModels.Path(family), seeds: 40);
 
-    private static async Task CompareAsync(string path, int seeds)
+    private async Task CompareAsync(string path, int seeds)
     {
         await using var model = await StreamedModel.LoadAsync(path, "Deterministic=true", "Threads=1", "MaxContext=2048");
         var (steps, ahead) = (0, 0);
         for (var seed = 0; seed < seeds; seed++)
         {
             var answer = AnswerOf(model, new(seed));
+            output.WriteLine($"Seed {seed}: {answer.Request.Sampling}");
             var (streamed, plain) = (await answer.RunAsync(), await (answer with { Streams = false }).RunAsync());
             Assert.True(plain.Tokens.SequenceEqual(streamed.Tokens), $"Seed {seed} gives another text.");
             Assert.Equal((seed, 0, 0), (seed, streamed.Corrections, plain.Ahead));
