@@ -9,7 +9,8 @@ namespace Mesh.Bench.Distance;
 internal static class DistanceBench
 {
     public const string Help = """
-        An own machine with MESH_BENCH_MODEL joins mesh serve through a proxy that delays every packet. Then llama-server is asked through such a proxy.
+        An own machine with MESH_BENCH_MODEL joins mesh serve through a proxy that delays every packet.
+        Then llama-server is asked through such a proxy.
         Figures are medians of answers of 128 tokens. For the call of a tool, llama-server writes the same arguments under a schema.
         For the mix, a second machine joins with a renamed copy of the model. Both share this computer's cores, and llama-server runs the one model.
         rounds: 1 to 9, default 2.

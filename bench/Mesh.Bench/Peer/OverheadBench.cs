@@ -9,7 +9,8 @@ internal static class OverheadBench
     public const string Help = """
         mesh serve and llama-server run in turns, each alone and with its defaults. Figures are medians over the rounds.
         tokens: a model that costs next to nothing but has Qwen's vocabulary, so that only the server's own time shows, as on a fast GPU.
-        start: the first answer after a start and later ones, of MESH_BENCH_MODEL. users: answers of 56 tokens at once, of a Llama 1B with random weights.
+        start: the first answer after a start and later ones, of MESH_BENCH_MODEL.
+        users: answers of 56 tokens at once, of a Llama 1B with random weights.
         rounds: 1 to 9, default 3. part: tokens, start or users; default all. tokens and users need the shared folder beside the checkout.
         """;
 

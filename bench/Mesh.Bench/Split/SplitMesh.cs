@@ -69,7 +69,8 @@ internal sealed class SplitMesh(Server mesh) : IAsyncDisposable
     private static async Task<string?> TryInviteAsync(Server home, string name)
     {
         using var invite = Server.Start(
-            [Server.Mesh(0)[0], "invite", "--name", name, "--own", "--json", "--url", $"{home.Client.BaseAddress}"], new() { ["Mesh__Data"] = home.Data });
+            [Server.Mesh(0)[0], "invite", "--name", name, "--own", "--json", "--url", $"{home.Client.BaseAddress}"],
+            new() { ["Mesh__Data"] = home.Data });
         var said = await invite.StandardOutput.ReadToEndAsync();
         await invite.WaitForExitAsync();
         return invite.ExitCode == 0 ? JsonElement.Parse(said).GetProperty("token").GetString() : null;

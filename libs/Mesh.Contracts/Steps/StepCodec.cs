@@ -124,7 +124,7 @@ public static class StepCodec
         return Finish(ref source, in reader, out error);
     }
 
-    /// <summary>The step that stands in a transcript for one that the expert computed ahead. It has the turn of the step that began the stream.</summary>
+    /// <summary>A step that the expert computed ahead, as a transcript has it: with the turn of the step that began the stream.</summary>
     public static void WriteAhead(SessionId session, uint turn, int position, int token, IBufferWriter<byte> target)
     {
         var writer = new WireWriter(target.GetSpan(8 + 7 * Varint));

@@ -6,13 +6,10 @@ using Mesh.Ensemble.Tracing;
 namespace Mesh.Ensemble.TokenLoop;
 
 /// <summary>One completion under way, round by round: each yields one token, or several when drafts were accepted. Only cancellation comes from elsewhere.</summary>
-internal sealed class Generation : IDisposable
+internal sealed partial class Generation : IDisposable
 {
     /// <summary>Whoever is asked beside the voters has so many rounds before its answer counts, and is awaited if it may matter.</summary>
     private const int CatchUpRounds = 4;
-
-    /// <summary>How often the routing is looked at while nobody can be asked: it brings no signal.</summary>
-    private static readonly TimeSpan RoutingInterval = TimeSpan.FromMilliseconds(250);
 
     private readonly EnsembleTokenLoop _loop;
     private readonly GenerationRequest _request;
@@ -48,8 +45,8 @@ internal sealed class Generation : IDisposable
         var sampling = new SharedSampling(request, _routing, _text, _choice);
         var streaming = new Streaming(_routing, _text, sampling, isPaced: request.Pace is not null);
         _drafting = new(_routing, _text, streaming, isPaced: request.Pace is not null);
-        _asking = new(
-            _routing, _roster, _round, _text, evidence, _drafting, _choice, sampling, streaming, request.MaxTokens, request.Images.Count, request.Scope);
+        _asking = new(_routing, _roster, _round, _text, evidence, _drafting, _choice, sampling, streaming,
+            request.MaxTokens, request.Images.Count, request.Scope);
         _collecting = new(_routing, _roster, _round, evidence, new(_routing, _round, evidence), _selection, _asking, _signal, loop.Logger);
         _asking.ShowsProgress = request.OnProgress is not null;
         _outbox = new(request.Hold);
@@ -134,25 +131,6 @@ internal sealed class Generation : IDisposable
         Ask();
     }
 
-    /// <exception cref="NoExpertException">There are none, and none came back.</exception>
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
-    private async ValueTask CollectAsync()
-    {
-        while (!IsCollected())
-            await _signal.WaitAsync();
-    }
-
-    private async ValueTask CollectPromptAsync(Func<PromptProgress, CancellationToken, ValueTask> tell)
-    {
-        for (var told = -1; !IsCollected(); await _signal.WaitAsync())
-            if (PromptProgress.Of(_roster.Lanes, _text.Count, new(Now - _round.BegunAt)) is { } progress && progress.Processed > told)
-            {
-                told = progress.Processed;
-                await tell(progress, _cancellationToken);
-            }
-        await tell(new(_text.Count, Cached(), _text.Count, new(Now - _round.BegunAt)), _cancellationToken);
-    }
-
     public void Dispose()
     {
         _registration.Dispose();
@@ -225,51 +203,6 @@ internal sealed class Generation : IDisposable
         _collecting.Take(lane, now);
     }
 
-    /// <summary>Whether the round's answers are in, or as many of them as will be in time. If not, sets when to look again.</summary>
-    private bool IsCollected()
-    {
-        _cancellationToken.ThrowIfCancellationRequested();
-        var now = Now;
-        _roster.Follow();
-        _roster.Mend(now, isMidRound: true);
-        if (_collecting.IsOver(now) is not { } wake)
-            return true;
-        if (_collecting.IsStarving)
-        {
-            _roster.Widen();
-            _roster.Watch();
-            CheckChains(now);
-            var end = (_noneSince ??= now) + _routing.Options.NoExpertGrace.Ticks;
-            // Nobody has answered, so no token is under way: others may be allowed by now.
-            _routing.Follow(_text, _roster.Lanes);
-            // An attempt that began in time may still show that somebody is back. Later ones are not waited for, or there might always be one.
-            if (now >= end && _collecting.OldestAttempt >= end && !WaitsForLoading(_noneSince.Value))
-                throw NoExpert();
-            wake = Math.Min(wake, now < end ? Math.Min(end, now + RoutingInterval.Ticks) : now + RoutingInterval.Ticks);
-        }
-        Wake(wake);
-        return false;
-    }
-
-    /// <summary>While nobody answers. A chain that cannot be mended gets no grace, since only a person brings its machine back.</summary>
-    private void CheckChains(long now)
-    {
-        var (refusal, isAnyListed) = (default(string), false);
-        foreach (var lane in _roster.Lanes)
-        {
-            isAnyListed |= lane.Seat.Replicas.Length > 0;
-            if (!lane.Peer.Card.IsSplit)
-                continue;
-            // It was there while it kept the step waiting, so the grace begins anew.
-            if (lane.State == LaneState.Dropped && lane.Step.Elapsed > _routing.Options.NoExpertGrace && _noneSince < lane.Step.EndedAt)
-                _noneSince = lane.Step.EndedAt;
-            if (_loop.Pool.RefusalOf(lane.Peer.Replica) is { } reason)
-                refusal = $"The split model '{lane.Peer.Id}' cannot go on: {reason}";
-        }
-        if (refusal is not null && !isAnyListed && !WaitsForLoading(_noneSince ?? now))
-            throw new NoExpertException(_fault = refusal);
-    }
-
     /// <summary>Mixes the answers, draws, and tells those who watch.</summary>
     private void Choose()
     {
@@ -277,7 +210,7 @@ internal sealed class Generation : IDisposable
             _request.OnCached?.Invoke(Cached());
         Events.Clear();
         var now = Now;
-        var elapsed = TimeSpan.FromTicks(now - _round.BegunAt);
+        var elapsed = _roster.Lanes is [{ HasAnswered: true, Reply.WasAhead: true } lone] ? lone.Step.Elapsed : new(now - _round.BegunAt);
         _continuable = _choice.Run(_roster, _selection, _drafting, Events, elapsed);
         _isAsked = false;
         foreach (var token in Events)
@@ -307,15 +240,4 @@ internal sealed class Generation : IDisposable
                 least = Math.Min(least, lane.Reply.Cached);
         return least;
     }
-
-    /// <summary>A large model takes longer to load on another worker than the grace lasts.</summary>
-    private bool WaitsForLoading(long since) => Now - since < _routing.Options.TokenTimeout.Ticks && _routing.AwaitsLoad;
-
-    /// <summary>A timer takes 49 days at most, and waking early does no harm.</summary>
-    private void Wake(long at) => _timer.Change(
-        at == long.MaxValue ? Timeout.InfiniteTimeSpan : TimeSpan.FromTicks(Math.Clamp(at - Now, TimeSpan.TicksPerMillisecond, TimeSpan.TicksPerDay)), Timeout.InfiniteTimeSpan);
-
-    private NoExpertException NoExpert() => new(_fault = _request.Only is { } only
-        ? $"Expert '{only}' did not answer within {_routing.Options.NoExpertGrace.TotalSeconds:0.#} s."
-        : $"No expert answered within {_routing.Options.NoExpertGrace.TotalSeconds:0.#} s.");
 }

@@ -10,6 +10,7 @@ namespace Mesh.Ensemble.TokenLoop;
 internal sealed class Step
 {
     private const int None = 0, UnderWay = 1, Ended = 2, Abandoned = 3;
+    private const long MaxUnshared = 100 * TimeSpan.TicksPerMillisecond;
     private readonly Action _onCompleted, _goHome;
     private ConfiguredValueTaskAwaitable.ConfiguredValueTaskAwaiter _awaiter;
     private CancellationTokenSource _cancellation = new();
@@ -17,6 +18,7 @@ internal sealed class Step
     private Signal _signal = null!;
     private StepUnderWay _load;
     private int _state;
+    private long _unshared;
     private volatile Advance? _progress;
     private IReadOnlyList<PromptImage> _images = [];
     private (IExpertChannel Plain, ImageChannel WithImages)? _channel;
@@ -30,7 +32,10 @@ internal sealed class Step
     public Exception? Failure { get; private set; }
     public long StartedAt { get; private set; }
     public long EndedAt { get; private set; }
-    public TimeSpan Elapsed => TimeSpan.FromTicks(EndedAt - StartedAt);
+
+    /// <summary>The replies of one burst share the wait for the first, so that each shows the pace of the stream.</summary>
+    public TimeSpan Elapsed { get; private set; }
+
     public bool IsUnderWay => Volatile.Read(ref _state) == UnderWay;
 
     /// <summary>The replica's other sessions when the step was sent.</summary>
@@ -132,6 +137,11 @@ internal sealed class Step
     private void End(Exception? failure)
     {
         (Failure, EndedAt) = (failure, _time.GetElapsedTime(0).Ticks);
+        var isAhead = failure is null && Reply.WasAhead;
+        var waited = EndedAt - StartedAt + (isAhead ? _unshared : 0);
+        var computed = Reply.ComputeMicroseconds * TimeSpan.TicksPerMicrosecond;
+        _unshared = isAhead ? Math.Clamp(waited - computed, 0, MaxUnshared) : 0;
+        Elapsed = new(waited - _unshared);
         _load.Dispose();
         var signal = _signal;
         if (Interlocked.CompareExchange(ref _state, Ended, UnderWay) == Abandoned)

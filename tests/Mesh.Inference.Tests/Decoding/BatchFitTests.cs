@@ -21,7 +21,8 @@ public sealed class BatchFitTests
     }
 
     /// <summary>Every size is measured now and then, so some batches are filled and cut on any machine.</summary>
-    [SkippableTheory, InlineData("qwen3"), InlineData("gpt-oss"), InlineData("gemma4"), InlineData("qwen35"), InlineData("lfm2"), Trait("Tier", "Full")]
+    [SkippableTheory, Trait("Tier", "Full")]
+    [InlineData("qwen3"), InlineData("gpt-oss"), InlineData("gemma4"), InlineData("qwen35"), InlineData("lfm2")]
     public async Task Fillers_and_cuts_change_no_answer(string family)
     {
         await using var expert = await Session.LoadAsync(TodayModels.Path(family), new() { Threads = 1, BatchWindow = WindowPolicy.AllExpected });

@@ -16,7 +16,7 @@ using Router.Api.Workers;
 
 namespace Router.Api.Tests.Workers.Streaming;
 
-/// <summary>One answer of the token loop over real streams, and what went over them. Each run checks the signed heads and replays the records.</summary>
+/// <summary>One answer over real streams, and what went over them. Each run checks the signed heads and replays the records.</summary>
 internal sealed record WatchedAnswer(StreamedModel Model, GenerationRequest Request)
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
