@@ -85,29 +85,31 @@ public sealed class StreamTests
         Assert.Equal(read.Tokens[0].LogProbability, cached.Tokens[0].LogProbability, 0.02);
     }
 
-    [Theory, InlineData(false), InlineData(true)]
-    public async Task Drafts_foresee_cut_offs_and_penalties(bool isMixed)
+    /// <summary>Mixing two equal distributions changes their last bits, which may decide a tie.</summary>
+    [Theory, InlineData(false, 0), InlineData(true, 2)]
+    public async Task Drafts_foresee_cut_offs_and_penalties(bool isMixed, int maxWrong)
     {
         await using var model = await StreamedModel.LoadAsync(Unix, "Deterministic=true");
-        var (known, guessed) = await DraftAsync(AnswerOf(model, Qwen) with { IsMixed = isMixed });
-        Assert.InRange(known, Math.Max(70, guessed + 1), 100);
+        Assert.InRange(await WrongContinuationsAsync(AnswerOf(model, Qwen) with { IsMixed = isMixed }, tokens: 16), 0, maxWrong);
     }
 
+    /// <summary>A head only guesses, but it must go on from the token that is drawn.</summary>
     [SkippableTheory, InlineData("qwen35"), InlineData("gemma4"), Trait("Tier", "Full")]
     public async Task So_do_those_of_a_head(string family)
     {
         await using var model = await StreamedModel.LoadAsync(TodayModels.WithHead(family), "Threads=1");
         Assert.True(model.Expert.Card!.HasDraftHead);
-        var answer = AnswerOf(model, Qwen);
-        var (known, guessed) = await DraftAsync(answer with { Request = answer.Request with { MaxTokens = 400 } });
-        Assert.InRange(known, guessed + 1, 400);
+        Assert.Equal(0, await WrongContinuationsAsync(AnswerOf(model, Qwen), tokens: 1));
     }
 
-    /// <summary>The accepted drafts, and those of an expert that is told only the temperature and the key.</summary>
-    private static async Task<(int Known, int Guessed)> DraftAsync(WatchedAnswer answer)
+    /// <summary>Of the continuations behind right drafts, those whose first so many tokens are not the answer's.</summary>
+    private static async Task<int> WrongContinuationsAsync(WatchedAnswer answer, int tokens)
     {
-        answer = answer with { Streams = false, Options = new() { MinimumDeadline = TimeSpan.FromMinutes(1) } };
-        return ((await answer.RunAsync()).Accepted, (await (answer with { IsReleased = true }).RunAsync()).Accepted);
+        var seen = await (answer with { Streams = false, Options = new() { MinimumDeadline = TimeSpan.FromMinutes(1) } }).RunAsync();
+        int[] text = [.. answer.Request.Prompt.Span, .. seen.Tokens.Select(token => token.Token)];
+        var steps = seen.Continued.Where(step => text.AsSpan(step.Position).StartsWith(step.Tokens)).ToList();
+        Assert.True(steps.Count > 0 && seen.Accepted > 0, "Nothing was drafted.");
+        return steps.Count(step => !text.AsSpan(step.Position + step.Tokens.Length).StartsWith([.. step.Continuation.Take(tokens)]));
     }
 
     private static WatchedAnswer AnswerOf(StreamedModel model, SamplingOptions sampling, int promptTokens = 10) => new(model, new GenerationRequest

@@ -93,6 +93,9 @@ internal sealed record WatchedAnswer(StreamedModel Model, GenerationRequest Requ
 
         /// <summary>Whether a step told the noise.</summary>
         public bool HadKey;
+
+        /// <summary>Of each step with a continuation.</summary>
+        public ConcurrentQueue<(int Position, int[] Tokens, int[] Continuation)> Continued { get; } = [];
     }
 
     private sealed class Watch(WatchedAnswer answer, ExpertId replica, Seen seen) : IExpertChannel, ISessionRecords
@@ -123,6 +126,8 @@ internal sealed record WatchedAnswer(StreamedModel Model, GenerationRequest Requ
                 await _channel.DisposeAsync();
             await _channel.StepAsync(request, reply, cancellationToken);
             (seen.Ahead, _foreseen) = (seen.Ahead + (reply.WasAhead ? 1 : 0), reply.Credit > 0 ? reply.NextToken : null);
+            if (reply.ContinuationCount > 0)
+                seen.Continued.Enqueue((request.Position, request.Tokens.ToArray(), reply.Continuation.ToArray()));
             if (!Streams)
                 reply.ComputeMicroseconds = 0;
             // A tiny model would end its answer before the constraint is compiled.
