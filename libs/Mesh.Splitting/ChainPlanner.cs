@@ -67,6 +67,7 @@ internal sealed class ChainPlanner
             ReservedTokens = 0,
             BytesPerToken = 0,
             KeepsContinuation = false,
+            MaxCredit = 0,
             ProjectorRefusal = spec.ProjectorPath is null ? null : "A model that is split over several machines reads no images.",
         };
     }

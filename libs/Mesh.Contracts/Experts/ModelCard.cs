@@ -157,7 +157,7 @@ public sealed record ModelCard
 
     /// <summary>
     /// The most <see cref="Steps.StepRequest.Credit"/> that it takes. Above 0, its steps may also have a <see cref="Steps.StepSampling"/>.
-    /// It is 0 until it is loaded, if it is split, and from an earlier release, which would take both for a broken stream.
+    /// It is 0 if it is split, and from an earlier release, which would take both for a broken stream.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int MaxCredit { get; init; }

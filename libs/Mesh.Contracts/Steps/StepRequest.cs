@@ -122,6 +122,9 @@ public static class StepLimits
     /// <summary>Most tokens that an expert computes ahead of its router.</summary>
     public const int Credit = 256;
 
+    /// <summary>The same with sliding layers: they keep so many tokens before their window, to be able to take drafts back.</summary>
+    public const int SlidingCredit = 3 * Drafts;
+
     /// <summary>Highest temperature.</summary>
     public const float Temperature = 2f;
 

@@ -14,7 +14,7 @@ namespace Mesh.Inference.Decoding;
 internal sealed class Rewinder(DecodeContext context, CheckpointPlaces? places, BlockStore? store, Func<bool> mayWait)
 {
     /// <summary>The most that a step takes back: the last step's drafts and continuation, and the accepted drafts before them, which it may score again.</summary>
-    public const int DraftReach = 3 * StepLimits.Drafts + 2;
+    private const int DraftReach = 3 * StepLimits.Drafts + 2;
 
     /// <summary>Its cells end at this length. Until it is resumed it lists more tokens, so that its step can use their scores.</summary>
     private (Sequence? Sequence, int Length) _restored;

@@ -63,8 +63,6 @@ public sealed class LlamaExpert : IExpertChannel, IAsyncDisposable
                 PromptTokensPerSecond = speed.Prompt,
                 // An architecture that is newer than this code may have a state that its header does not show.
                 IsRecurrent = model.Card.IsRecurrent || model.Weights.IsRecurrent,
-                MaxCredit = plan.Header.Stage is not null || plan.Embeddings.OnlyEmbeds ? 0
-                    : model.Weights.Window > 0 && !plan.IsExact ? Rewinder.DraftReach - 1 : StepLimits.Credit,
             };
             if (plan.Header.Stage is { } stage)
                 Stage = new(stage, plan.Facts.Embedding, stage.IsLast ? CheckpointPlaces.Of(model.Weights) : new(_ => false, hasPreamble: false));

@@ -1,4 +1,5 @@
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Steps;
 using Mesh.Inference.Gguf;
 using Mesh.Inference.Native;
 using Mesh.Inference.Offloading;
@@ -73,6 +74,8 @@ internal sealed record ExpertPlan(ExpertSpec Spec, InferenceOptions Options, Mod
         ReportsProgress = true,
         TakesBiases = true,
         TakesScopes = true,
+        MaxCredit = Model.Header.Stage is not null || Model.Embeddings.OnlyEmbeds ? 0
+            : Model.Cache.Window > 0 && !Model.IsExact ? StepLimits.SlidingCredit : StepLimits.Credit,
         LacksPromptCache = Model.IsExact,
         Projector = Projector?.Card,
         ProjectorRefusal = Projector?.Refusal,
