@@ -1,5 +1,6 @@
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
+using Mesh.Ensemble.Experts;
 using Mesh.Ensemble.TokenLoop;
 
 namespace Mesh.Ensemble.Tests.TokenLoop;
@@ -10,7 +11,18 @@ public sealed class StepTests
     public void Replies_of_one_burst_share_its_wait_and_a_stall_still_shows()
     {
         var (step, channel) = (new Step(() => { }), new Streamed());
-        var peer = new Mesh.Ensemble.Experts.ExpertPeer(null!, channel);
+        var peer = new ExpertPeer(new()
+        {
+            Name = "a",
+            ModelPath = "a.gguf",
+            TokenizerFingerprint = "",
+            VocabularySize = 1,
+            ContextLength = 8,
+            Parameters = 1,
+            MemoryBytes = 1,
+            TokensPerSecond = 40,
+            PromptTokensPerSecond = 80,
+        }, channel);
         step.Reset(channel, new());
         Assert.Equal([25, 25, 25, 900, 25], ((int[])[75, 0, 0, 1000, 0]).Select(wait =>
         {
