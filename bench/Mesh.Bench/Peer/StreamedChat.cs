@@ -33,9 +33,11 @@ internal readonly record struct StreamedChat(double Seconds, int Tokens)
         })!;
         foreach (var (name, value) in fields.SelectMany(more => JsonNode.Parse(more)!.AsObject()))
             body[name] = value?.DeepClone();
-        using var content = new StringContent(body.ToJsonString(), Encoding.UTF8, "application/json");
+        using var request = new HttpRequestMessage(HttpMethod.Post, "/v1/chat/completions");
+        // llama-server may close a connection after a stream without saying so.
+        (request.Content, request.Headers.ConnectionClose) = (new StringContent(body.ToJsonString(), Encoding.UTF8, "application/json"), true);
         var clock = Stopwatch.StartNew();
-        using var response = await client.PostAsync("/v1/chat/completions", content);
+        using var response = await client.SendAsync(request);
         var (seconds, events) = (clock.Elapsed.TotalSeconds, await response.Content.ReadAsStringAsync());
         var usage = events.Split('\n').LastOrDefault(line => line.Contains("\"completion_tokens\"", StringComparison.Ordinal))
             ?? throw new HttpRequestException($"The answer has no usage: {events[^Math.Min(events.Length, 400)..]}");
