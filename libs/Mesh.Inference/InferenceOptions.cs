@@ -1,9 +1,13 @@
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Settings;
-using Mesh.Inference.Tokenizer;
+using Mesh.Contracts.Tokens;
 using Mesh.Inference.Windows;
+using Mesh.Templates;
 
 namespace Mesh.Inference;
+
+/// <summary>Compiles a <see cref="Contracts.Steps.StepSampling.Form"/>. The result makes a constraint at the answer's start.</summary>
+public delegate Func<ITokenConstraint?> FormCompiler(ITokenizer tokenizer, byte[] form);
 
 /// <summary>How experts are loaded and decoded. Section <c>Mesh:Inference</c>.</summary>
 public sealed record InferenceOptions

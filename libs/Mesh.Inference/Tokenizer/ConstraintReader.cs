@@ -6,9 +6,6 @@ using Microsoft.Extensions.Logging;
 
 namespace Mesh.Inference.Tokenizer;
 
-/// <summary>Compiles a <see cref="Contracts.Steps.StepSampling.Form"/>. The result makes a constraint at the answer's start.</summary>
-public delegate Func<ITokenConstraint?> FormCompiler(ITokenizer tokenizer, byte[] form);
-
 /// <summary>
 /// Makes the constraints of a loaded model on the thread pool. No task faults: without its result the expert only foresees the router's draws
 /// less well. Safe for concurrent use.
