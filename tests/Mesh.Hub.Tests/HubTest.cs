@@ -3,6 +3,7 @@ using Mesh.Hub.Names;
 using Mesh.Hub.Progress;
 using Mesh.Testing;
 using Mesh.Testing.Hub;
+using Mesh.Testing.Sidecars;
 
 namespace Mesh.Hub.Tests;
 
@@ -31,6 +32,9 @@ public abstract class HubTest : IAsyncLifetime, IDisposable
     }
 
     public async Task DisposeAsync() => await Hub.DisposeAsync();
+
+    /// <summary>It does not stop the hub, because its port could then go to the hub of another test.</summary>
+    protected void LoseHub() => Variables["HF_ENDPOINT"] = $"http://127.0.0.1:{Ports.Free(1)[0]}";
 
     public void Dispose()
     {

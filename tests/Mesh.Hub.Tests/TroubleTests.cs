@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
 using Mesh.Hub.Names;
 using Mesh.Testing.Hub;
-using Mesh.Testing.Sidecars;
 
 namespace Mesh.Hub.Tests;
 
@@ -140,8 +139,7 @@ public sealed class TroubleTests : HubTest
         AddModel();
         Hub.Add(Repository, "tiny-Q8_0.gguf", Size, seed: 2);
         await PullAsync(_name + ":Q8_0");
-        // The port of a hub that has stopped could go to that of another test.
-        Variables["HF_ENDPOINT"] = $"http://127.0.0.1:{Ports.Free(1)[0]}";
+        LoseHub();
         var refused = await RefusedAsync(_name + ":Q4_K_M", HubFault.Unreachable);
         Assert.Contains($"`mesh models pull {_name}:Q4_K_M` on another machine", refused.Message);
         Assert.Contains(Cache, refused.Message);

@@ -90,7 +90,7 @@ public sealed class UpdateTests : HubTest
     {
         var hash = Publish(Model, 1);
         await PullAsync(Name);
-        await Hub.DisposeAsync();
+        LoseHub();
         Assert.Contains("cannot be reached", (await UpdateAsync()).Unchecked);
         Assert.Equal(hash, Current);
     }
