@@ -1,5 +1,6 @@
 using Mesh.Governance.Configurations;
 using Mesh.Governance.Http.Genesis;
+using Mesh.Governance.Members;
 using Mesh.Ledger.Leases;
 using Mesh.Ledger.Signing;
 
@@ -15,6 +16,12 @@ public interface IMeshNode
 
     /// <summary>The trust root; null until there is one, and where people do not govern.</summary>
     GenesisDocument? Genesis => null;
+
+    /// <summary>The fleet whose key this process signs with, while the configuration lists that key. Null for a witness or a machine.</summary>
+    Fleet? Fleet => null;
+
+    /// <summary>Why this replica of a fleet may not serve, as a sentence. <see cref="MaySpeak"/> is then false. Null: it may, or it is no replica.</summary>
+    string? Refusal => null;
 
     /// <summary>Governance is enabled and there is a genesis.</summary>
     bool IsGoverned { get; }

@@ -9,7 +9,10 @@ namespace Mesh.Governance.Http.Certificates;
 public sealed record CertifiedName(string Mesh, string Name, bool IsMachine, string PublicKey)
 {
     private const string Organization = "2.5.4.10", Unit = "2.5.4.11", CommonName = "2.5.4.3", SerialNumber = "2.5.4.5";
-    private const string Machine = "machine", Node = "node";
+    private const string Machine = "machine", Node = "node", Replica = "fleet";
+
+    /// <summary>A replica of the fleet of this name. Releases without fleets read no such certificate.</summary>
+    public bool IsFleet { get; init; }
 
     public static CertifiedName Of(string mesh, VerifierKey key, bool isMachine) => new(mesh, key.Name, isMachine, Convert.ToHexStringLower(key.PublicKeyBytes));
 
@@ -21,7 +24,7 @@ public sealed record CertifiedName(string Mesh, string Name, bool IsMachine, str
         {
             var name = new X500DistinguishedNameBuilder();
             name.AddOrganizationName(Mesh);
-            name.AddOrganizationalUnitName(IsMachine ? Machine : Node);
+            name.AddOrganizationalUnitName(IsFleet ? Replica : IsMachine ? Machine : Node);
             name.AddCommonName(Name);
             name.Add(SerialNumber, PublicKey, System.Formats.Asn1.UniversalTagNumber.PrintableString);
             return name.Build();
@@ -35,7 +38,8 @@ public sealed record CertifiedName(string Mesh, string Name, bool IsMachine, str
         foreach (var part in certificate.SubjectName.EnumerateRelativeDistinguishedNames())
             if (part.HasMultipleElements || !parts.TryAdd(part.GetSingleElementType().Value!, part.GetSingleElementValue() ?? ""))
                 return null;
-        return parts.Count == 4 && parts.TryGetValue(Organization, out var mesh) && parts.TryGetValue(Unit, out var unit) && unit is Machine or Node
-            && parts.TryGetValue(CommonName, out var name) && parts.TryGetValue(SerialNumber, out var key) ? new(mesh, name, unit == Machine, key) : null;
+        return parts.Count == 4 && parts.TryGetValue(Organization, out var mesh) && parts.TryGetValue(Unit, out var unit) && unit is Machine or Node or Replica
+            && parts.TryGetValue(CommonName, out var name) && parts.TryGetValue(SerialNumber, out var key)
+            ? new(mesh, name, unit == Machine, key) { IsFleet = unit == Replica } : null;
     }
 }

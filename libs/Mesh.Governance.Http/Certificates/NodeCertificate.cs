@@ -53,9 +53,17 @@ public sealed class NodeCertificate : IDisposable
         return identity.Certificate!;
     }
 
-    /// <summary>Whether a node of this kind shows a certificate.</summary>
+    /// <summary>Whether a node or a fleet's replica of this kind shows a certificate.</summary>
     public bool IsOf(X509Certificate? shown, NodeKind kind) =>
-        !_node.IsGoverned || Read(shown) is { IsMachine: false } name && _node.Configuration?.Nodes.FirstOrDefault(n => name.IsOf(n.Verifier))?.Kind == kind;
+        !_node.IsGoverned || Read(shown) is { IsMachine: false } name
+        && (name.IsFleet ? FleetOf(name)?.Role : _node.Configuration?.Nodes.FirstOrDefault(n => name.IsOf(n.Verifier))?.Kind) == kind;
+
+    /// <summary>The replica of a fleet that shows a certificate, whether or not its key still holds.</summary>
+    public CertifiedName? ReplicaOf(X509Certificate? shown) => Read(shown) is { IsFleet: true } name ? name : null;
+
+    /// <summary>Null: the fleet was revoked, or that key was replaced.</summary>
+    public Fleet? FleetOf(CertifiedName replica) =>
+        _node.Configuration?.FindFleet(replica.Name) is { } fleet && fleet.Verifiers.Any(replica.IsOf) ? fleet : null;
 
     /// <summary>The machine that shows a certificate, whether or not it was revoked.</summary>
     public CertifiedName? MachineOf(X509Certificate? shown) => Read(shown) is { IsMachine: true } name ? name : null;

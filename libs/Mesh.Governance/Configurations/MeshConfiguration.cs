@@ -80,6 +80,9 @@ public sealed record MeshConfiguration
     [JsonRequired]
     public IReadOnlyList<MeshNode> Nodes { get; init; } = [];
 
+    /// <summary>Null: none. A revoked fleet is not listed.</summary>
+    public IReadOnlyList<Fleet>? Fleets { get; init; }
+
     /// <summary>
     /// Machines that joined, in that order; null: none. They come and go by entries of their own and make no new version.
     /// So a version is stored without them; only those of formats 3 and 4 list them.
@@ -92,6 +95,8 @@ public sealed record MeshConfiguration
     public WitnessPolicy Witnesses => new(Nodes.Select(n => n.Verifier), Quorum.Of(Nodes.Count, Policy.WitnessLiars));
 
     public Member? Find(string member) => Members.FirstOrDefault(m => m.Name == member);
+
+    public Fleet? FindFleet(string name) => Fleets?.FirstOrDefault(fleet => fleet.Name == name);
 
     public Machine? FindMachine(string name) => Machines is MachineRoster roster ? roster.Find(name) : Machines?.FirstOrDefault(m => m.Name == name);
 
@@ -143,7 +148,7 @@ public sealed record MeshConfiguration
 
     public bool Equals(MeshConfiguration? other) => other is not null &&
         (Mesh, Version, Routing, Canary, Policy, Security, Labels) == (other.Mesh, other.Version, other.Routing, other.Canary, other.Policy, other.Security, other.Labels) &&
-        Members.SequenceEqual(other.Members) && Nodes.SequenceEqual(other.Nodes) &&
+        Members.SequenceEqual(other.Members) && Nodes.SequenceEqual(other.Nodes) && (Fleets ?? []).SequenceEqual(other.Fleets ?? []) &&
         (ReferenceEquals(Machines, other.Machines) || (Machines ?? []).SequenceEqual(other.Machines ?? []))
         && (Pools?.ToArray() ?? []).SequenceEqual(other.Pools?.ToArray() ?? [])
         && Voted == other.Voted && Extensions?.Count == other.Extensions?.Count
