@@ -75,6 +75,7 @@ public sealed class LocalRouter : ILocalRouter
             ["Mesh:Models"] = "",
             ["Mesh:GrpcPort"] = null,
             ["Mesh:ApiKeysFile"] = "",
+            ["Mesh:Database"] = "",
             ["Mesh:OwnWorkers"] = "true",
             ["Mesh:Governance:Enabled"] = "false",
         };

@@ -22,6 +22,7 @@ internal static class NamedSettings
         new("Mesh__GrpcPort", "", "The router's gRPC port. AppHost picks a free one."),
         new("Mesh__ModelRoots", "", "Folders that workers may load from. Default: those of `Models`, `models` in the data folder, and files named to `mesh run` or `mesh pull`."),
         new("Mesh__Instance", "", "This node's name. AppHost sets it."),
+        new("Mesh__Database", "", "PostgreSQL that several routers share: `Host=HOST;Username=USER;Password=PASSWORD;Database=NAME`. Never logged."),
         new("Mesh__StreamAddress", "`127.0.0.1`", "Address on which a worker listens for routers."),
         new("Mesh__StreamPort", "`0`", "Its port. 0: a free one."),
         new("Mesh__StreamHost", "", "Host name that routers connect to. Default: that address, or the machine's name for `0.0.0.0`."),

@@ -18,6 +18,9 @@ public sealed class StoreServer : IAsyncDisposable
     /// <summary>On loopback.</summary>
     public int Port => _port;
 
+    /// <summary>Of PostgreSQL, for <c>Mesh__Database</c>.</summary>
+    public string ConnectionString => $"Host=127.0.0.1;Port={_port};Username=postgres;Database=postgres";
+
     /// <summary>A folder of component files that name this server.</summary>
     public string Components => Path.Combine(_folder, "components");
 
