@@ -52,9 +52,10 @@ internal sealed partial class NodeFormats : BackgroundService
         _changed.Writer.TryWrite(true);
     }
 
-    /// <exception cref="ActRefusedException">The change raises the format, and a node or machine is not known to read it.</exception>
+    /// <exception cref="ActRefusedException">The change raises the format, and a node, machine or fleet is not known to read it.</exception>
     public void RequireReadable(MeshConfiguration before, MeshConfiguration after)
     {
+        RequireFleetsRead(before, after);
         if (after.Format <= before.Format)
             return;
         string[] behind = [.. NamesIn(after).Where(name => !(Of(name) >= after.Format)).Select(name => Of(name) is null ? $"{name} (away)" : name)];
@@ -62,6 +63,19 @@ internal sealed partial class NodeFormats : BackgroundService
         if (behind.Length > 0)
             throw new ActRefusedException(ActCode.UpgradeNeeded, $"This change needs format {after.Format}. "
                 + $"Upgrade and start these first: {names}. `mesh revoke NAME` removes a machine that is gone.");
+    }
+
+    /// <summary>A fleet at zero reports nothing, so the format that people recorded counts.</summary>
+    private static void RequireFleetsRead(MeshConfiguration before, MeshConfiguration after)
+    {
+        var fleets = after.Fleets ?? [];
+        // It cannot be lowered, so a mistyped number would turn this check off for good.
+        if (fleets.FirstOrDefault(f => f.Format > DataFormat.Current && f.Format != before.FindFleet(f.Name)?.Format) is { } ahead)
+            throw new ActRefusedException(ActCode.UpgradeNeeded,
+                $"Governance knows formats up to {DataFormat.Current}. Upgrade it before you record format {ahead.Format} for the fleet '{ahead.Name}'.");
+        if (fleets.Where(f => f.Format < after.Format).Select(f => f.Name).ToArray() is [_, ..] behind)
+            throw new ActRefusedException(ActCode.UpgradeNeeded, $"This change needs format {after.Format}. "
+                + $"Upgrade these fleets first: {string.Join(", ", behind)}. Then record it with `mesh fleet format NAME {after.Format}`.");
     }
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)

@@ -47,7 +47,7 @@ public sealed record LockView(Domain Domain, string Proposal);
 /// <param name="Canary">The proposal that is tried.</param>
 public sealed record GovernanceStatus(
     string Mesh, string Log, long Version, LeaseState Lease, long LeaseRemainingMs, QuorumView Quorum, PhaseView? Phase, bool Halted, IReadOnlyList<HaltView> Halts, int OpenProposals,
-    string? Canary, IReadOnlyList<LockView> Locked, IReadOnlyList<NodeView> Nodes);
+    string? Canary, IReadOnlyList<LockView> Locked, IReadOnlyList<NodeView> Nodes, IReadOnlyList<Fleet>? Fleets = null);
 
 public sealed record MemberView(string Name, string Key, IReadOnlyList<Role> Roles);
 
@@ -83,7 +83,7 @@ internal static class StatusEndpoints
             await PhaseAsync(configuration, nodes, cancellationToken), node.IsHalted || state.IsHalted, HaltView.Of(state, node, halts),
             state.Unfinished.Count(h => state.Proposals[h].Status == ProposalStatus.Open), configuration.Canary?.Proposal,
             [.. state.Locked.Select(l => new LockView(l.Key, l.Value))],
-            [.. configuration.Nodes.Select(n => NodeView.Of(n, seen[n.Name], committed))]));
+            [.. configuration.Nodes.Select(n => NodeView.Of(n, seen[n.Name], committed))], configuration.Fleets));
     }
 
     private static async Task<PhaseView?> PhaseAsync(MeshConfiguration configuration, MeshNodes nodes, CancellationToken cancellationToken)

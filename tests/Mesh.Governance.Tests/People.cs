@@ -29,6 +29,8 @@ internal static class People
 
     public static MeshNode Node(string name, NodeKind kind) => new(name, Key(name).Verifier.As(KeyKind.Cosignature).Text, kind);
 
+    public static Fleet Fleet(string name, NodeKind role) => new(name, role, [Key(name).Verifier.Text], DataFormat.Fleets);
+
     public static SigningKey Key(string name, int generation = 0) =>
         SigningKey.FromSeed(name, System.Security.Cryptography.SHA256.HashData(System.Text.Encoding.UTF8.GetBytes($"{name}/{generation}")));
 }

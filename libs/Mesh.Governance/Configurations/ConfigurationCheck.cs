@@ -23,7 +23,9 @@ public static class ConfigurationCheck
 
     public const int MostMachines = 8192;
 
-    internal const string SharedKey = "Two members, nodes or machines have the same key.";
+    public const int MaxFleets = 32;
+
+    internal const string SharedKey = "Two members, nodes, fleets or machines have the same key.";
     private const int MaxExtensions = 64;
     private const double MostSeconds = 90 * 86_400.0;
 
@@ -38,6 +40,7 @@ public static class ConfigurationCheck
         CheckMembers(faults, configuration.Members);
         CheckNodes(faults, configuration.Nodes);
         CheckMachines(faults, configuration);
+        CheckFleets(faults, configuration);
         if (faults.Count == 0)
             faults.Unless(HasOwnKeys(configuration), SharedKey);
         CheckPolicy(faults, configuration.Policy);
@@ -74,7 +77,7 @@ public static class ConfigurationCheck
         return configuration.Pools?.Values.Contains(null) == true || configuration.Voted is { HasHoles: true }
             || configuration.Security is { } security && (security.RevokedKeys.Contains(null) || security.RateLimits.Any(l => l?.Name is null))
             || configuration.Labels?.Promotions.Any(p => p?.Hash is null || p.Purpose is null) == true
-            || Unchecked(configuration).Any(m => m?.Experts is null)
+            || Unchecked(configuration).Any(m => m?.Experts is null) || configuration.Fleets?.Any(f => f?.Keys is null || f.Keys.Contains(null)) == true
             || configuration.Members.Contains(null) || configuration.Nodes.Contains(null) || admitted.Any(e => e?.Adapters is null || e.Adapters.Contains(null));
     }
 
@@ -133,13 +136,34 @@ public static class ConfigurationCheck
         }
     }
 
+    private static void CheckFleets(Faults faults, MeshConfiguration configuration)
+    {
+        var fleets = configuration.Fleets ?? [];
+        faults.Unless(fleets.Count <= MaxFleets, $"A mesh can have at most {MaxFleets} fleets, not {fleets.Count}.");
+        foreach (var fleet in fleets)
+        {
+            var name = fleet.Name;
+            faults.Unless(Machine.IsName(name), $"A fleet's name must be {Machine.NameRule}");
+            faults.Unless(configuration.FindMachine(name) is null && configuration.Nodes.All(n => n.Name != name)
+                && ReferenceEquals(configuration.FindFleet(name), fleet), $"Another fleet, a node or a machine has the name '{name}'.");
+            faults.Unless(fleet.Role is NodeKind.Router or NodeKind.Worker, $"The role of the fleet '{name}' must be router or worker.");
+            faults.Unless(fleet.Keys.Count is > 0 and <= Fleet.MaxKeys, $"The fleet '{name}' must have one key, or two while a key is replaced.");
+            faults.Unless(fleet.Keys.All(key => IsKey(() => VerifierKey.Parse(key), name, KeyKind.Note)),
+                $"Each key of the fleet '{name}' must be a note verifier key with that name.");
+            faults.Unless(fleet.Format >= DataFormat.Fleets, $"The format of the fleet '{name}' must be at least {DataFormat.Fleets}.");
+        }
+    }
+
     /// <summary>The machines of a roster were checked one by one as they joined.</summary>
     private static IReadOnlyList<Machine> Unchecked(MeshConfiguration configuration) => configuration.Machines is null or MachineRoster ? [] : configuration.Machines;
 
     private static bool HasOwnKeys(MeshConfiguration configuration)
     {
         VerifierKey[] keys =
-            [.. configuration.Members.Select(m => m.Verifier), .. configuration.Nodes.Select(n => n.Verifier), .. Unchecked(configuration).Select(m => m.Verifier)];
+        [
+            .. configuration.Members.Select(m => m.Verifier), .. configuration.Nodes.Select(n => n.Verifier),
+            .. (configuration.Fleets ?? []).SelectMany(f => f.Verifiers), .. Unchecked(configuration).Select(m => m.Verifier),
+        ];
         return keys.DistinctBy(key => Convert.ToHexString(key.PublicKeyBytes)).Count() == keys.Length
             && !(configuration.Machines is MachineRoster roster && keys.Any(key => roster.HasKey(key.As(KeyKind.Note).Text)));
     }

@@ -6,6 +6,7 @@ using Mesh.Governance.Members;
 using Mesh.Governance.Tiers;
 using Mesh.Ledger.Checkpoints;
 using Mesh.Ledger.Quorums;
+using Mesh.Ledger.Signing;
 
 namespace Mesh.Governance.Configurations;
 
@@ -48,7 +49,7 @@ public sealed record MeshConfiguration
 
     /// <summary>The <see cref="DataFormat"/> that a node must report to run this version.</summary>
     [JsonIgnore]
-    public int Format => Voted is null && Extensions is null ? DataFormat.Unreported : DataFormat.TypedFields;
+    public int Format => Fleets is not null ? DataFormat.Fleets : Voted is null && Extensions is null ? DataFormat.Unreported : DataFormat.TypedFields;
 
     /// <summary>The promoted values. Some may have expired.</summary>
     [JsonIgnore]
@@ -80,7 +81,7 @@ public sealed record MeshConfiguration
     [JsonRequired]
     public IReadOnlyList<MeshNode> Nodes { get; init; } = [];
 
-    /// <summary>Null: none. A revoked fleet is not listed.</summary>
+    /// <summary>Null: there never was one. A revoked fleet is not listed, but the list stays, because the ledger keeps its format.</summary>
     public IReadOnlyList<Fleet>? Fleets { get; init; }
 
     /// <summary>
@@ -97,6 +98,11 @@ public sealed record MeshConfiguration
     public Member? Find(string member) => Members.FirstOrDefault(m => m.Name == member);
 
     public Fleet? FindFleet(string name) => Fleets?.FirstOrDefault(fleet => fleet.Name == name);
+
+    /// <summary>The note keys with which the node or the fleet of this name signs as a router. Empty: it is neither.</summary>
+    public IEnumerable<VerifierKey> RouterKeys(string name) => FindFleet(name) is { Role: NodeKind.Router } fleet
+        ? fleet.Verifiers
+        : Nodes.Where(n => n.Name == name && n.Kind == NodeKind.Router).Select(n => n.Verifier.As(KeyKind.Note));
 
     public Machine? FindMachine(string name) => Machines is MachineRoster roster ? roster.Find(name) : Machines?.FirstOrDefault(m => m.Name == name);
 

@@ -18,6 +18,9 @@ public sealed record BlastRadius(IReadOnlyList<string> Experts, double SessionsS
                 $"The model {voters.Ensemble ?? "mesh"}: all sessions at once; {change.After.Nodes.Count} nodes.{WarningOf(change)}");
         if (change.Operation is TuneModels or EndTrial)
             return OfSettings(change);
+        if (change.Operation is FleetOperation fleet)
+            return new([], fleet is RevokeFleet or RemoveFleetKey ? 1 : 0, change.After.Nodes.Count,
+                $"{FleetChanges.ReachOf(fleet)}; {change.After.Nodes.Count} nodes.{LegacyForm.WarningOf(change.Before, change.After)}");
         string[] experts = change.Operation switch
         {
             QuarantineExpert o => [o.Expert.Value],

@@ -74,6 +74,8 @@ public sealed record Change(Operation Operation, MeshConfiguration Before, MeshC
                 return LearningChanges.Apply(operation, before);
             case AddMember or RevokeMember or SetRoles or RotateKey or AdmitNode or RemoveNode:
                 return MemberChanges.Apply(operation, before);
+            case FleetOperation fleet:
+                return FleetChanges.Apply(fleet, before);
             case RevokeApiKey or RestoreApiKey or SetRateLimit:
                 return SecurityChanges.Apply(operation, before);
             case PromoteValue promotion:

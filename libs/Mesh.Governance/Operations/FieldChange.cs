@@ -43,7 +43,8 @@ public sealed record FieldChange(string Path, JsonElement? Before, JsonElement? 
         // A pool that only the other one names has no settings here, so that single settings are listed.
         var pools = (configuration.Pools?.Keys ?? []).Union(other.Pools?.Keys ?? [])
             .ToDictionary(family => family, family => configuration.Pools?.GetValueOrDefault(family) ?? new());
-        return JsonSerializer.SerializeToElement(configuration with { Version = 0, Pools = pools, Machines = null }, GovernanceJson.Default.MeshConfiguration);
+        var compared = configuration with { Version = 0, Pools = pools, Fleets = configuration.Fleets ?? [], Machines = null };
+        return JsonSerializer.SerializeToElement(compared, GovernanceJson.Default.MeshConfiguration);
     }
 
     private static void Compare(List<FieldChange> changes, string path, JsonElement? before, JsonElement? after, bool splitsLists = true)

@@ -49,6 +49,11 @@ public enum Domain
 [JsonDerivedType(typeof(RotateKey), "rotate_key")]
 [JsonDerivedType(typeof(AdmitNode), "admit_node")]
 [JsonDerivedType(typeof(RemoveNode), "remove_node")]
+[JsonDerivedType(typeof(AdmitFleet), "admit_fleet")]
+[JsonDerivedType(typeof(RevokeFleet), "revoke_fleet")]
+[JsonDerivedType(typeof(AddFleetKey), "add_fleet_key")]
+[JsonDerivedType(typeof(RemoveFleetKey), "remove_fleet_key")]
+[JsonDerivedType(typeof(SetFleetFormat), "set_fleet_format")]
 [JsonDerivedType(typeof(SetPolicy), "set_policy")]
 [JsonDerivedType(typeof(SetAlone), "set_alone")]
 [JsonDerivedType(typeof(RevokeApiKey), "revoke_api_key")]
@@ -178,6 +183,23 @@ public sealed record RotateKey(string Name, string Key) : Operation;
 public sealed record AdmitNode(MeshNode Node) : Operation;
 
 public sealed record RemoveNode(string Name) : Operation;
+
+/// <summary>An operation on one fleet. Format 24.</summary>
+public abstract record FleetOperation : Operation;
+
+public sealed record AdmitFleet(Fleet Fleet) : FleetOperation;
+
+/// <summary>Ends all replicas of a fleet.</summary>
+public sealed record RevokeFleet(string Name) : FleetOperation;
+
+/// <summary>Gives a fleet a second key. Both hold until one is removed.</summary>
+public sealed record AddFleetKey(string Name, string Key) : FleetOperation;
+
+/// <summary>Ends the replicas that sign with this key.</summary>
+public sealed record RemoveFleetKey(string Name, string Key) : FleetOperation;
+
+/// <summary>Records that all replicas of a fleet read a higher <see cref="DataFormat"/>. It cannot be lowered.</summary>
+public sealed record SetFleetFormat(string Name, int Format) : FleetOperation;
 
 public sealed record SetPolicy(TierPolicy Policy) : Operation;
 

@@ -42,6 +42,7 @@ internal static class EntryReading
             return false;
         var known = state.Governed;
         var keys = known.Members.Select(m => m.Verifier).Concat(known.Nodes.Select(n => n.Verifier.As(KeyKind.Note)))
+            .Concat((known.Fleets ?? []).SelectMany(f => f.Verifiers))
             .Concat((known.Machines ?? []).Select(m => m.Verifier)).Concat(state.Invitations.Values.Select(i => VerifierKey.Parse(i.Act.Key)));
         try
         {

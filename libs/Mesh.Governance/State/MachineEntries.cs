@@ -24,6 +24,7 @@ internal static class MachineEntries
         SignedAct.CheckNotAhead<Invitation>(act.Created, entry.Time / 1000.0);
         Require(act.Expires * 1000 > entry.Time, ActCode.Late, "This invitation has already expired.");
         Require(state.Governed.Nodes.All(n => n.Name != act.Machine), ActCode.Conflict, $"'{act.Machine}' is one of the mesh's own nodes. Give the machine another name.");
+        Require(state.Governed.FindFleet(act.Machine) is null, ActCode.Conflict, $"'{act.Machine}' is a fleet. Give the machine another name.");
         Require(state.Governed.FindMachine(act.Machine) is null, ActCode.Conflict, $"A machine named '{act.Machine}' already exists. Choose another name, or revoke it first.");
         var expired = state.Expiries.TakeWhile(i => i.Expires * 1000 <= entry.Time).ToArray();
         var valid = state.Invitations.RemoveRange(expired.Select(i => i.Hash));
@@ -78,8 +79,9 @@ internal static class MachineEntries
     {
         Require(roster.Count < ConfigurationCheck.MostMachines, ActCode.TooLarge, $"The limit of {ConfigurationCheck.MostMachines} machines is reached. Revoke one first.");
         Require(now.Nodes.All(n => n.Name != machine.Name), ActCode.Invalid, $"'{machine.Name}' is one of the mesh's own nodes. Ask for an invitation with another name.");
+        Require(now.FindFleet(machine.Name) is null, ActCode.Invalid, $"'{machine.Name}' is a fleet. Ask for an invitation with another name.");
         var key = machine.Verifier.PublicKeyBytes;
-        var others = now.Members.Select(m => m.Verifier).Concat(now.Nodes.Select(n => n.Verifier));
+        var others = now.Members.Select(m => m.Verifier).Concat(now.Nodes.Select(n => n.Verifier)).Concat((now.Fleets ?? []).SelectMany(f => f.Verifiers));
         Require(!roster.HasKey(machine.Key) && !others.Any(other => other.PublicKeyBytes.AsSpan().SequenceEqual(key)), ActCode.Invalid, ConfigurationCheck.SharedKey);
     }
 

@@ -40,6 +40,10 @@ public static class TierTable
         Member = Members with { Domain = Domain.None },
         Policy = new(Tier.DeployMajor, Domain.Policy, false, Role.Admin),
         Security = new(Tier.DeployMinor, Domain.Security, false, Role.Deployer, Role.Oncall),
+        // A key that got out must be gone in minutes, also while the members' domain is read-only.
+        FleetRevocation = Security with { Proposers = [Role.Deployer, Role.Oncall, Role.Admin] },
+        // It follows every rollout, and trusts nobody new.
+        FleetFormat = new(Tier.DeployMinor, Domain.None, false, Role.Admin),
         // Any member may have a correction to share. A canary would hardly meet the few questions that it is about.
         Memories = Security with { Proposers = [] },
         // It has no domain, or a rejected one could never be asked for again.
@@ -88,7 +92,9 @@ public static class TierTable
         QuarantineExpert => Quarantine,
         ReleaseExpert or AdmitExpert or RemoveExpert or SetReplicas or SetExamples => Experts,
         SetPhase => Phase,
-        AddMember or AdmitNode or RemoveNode => Members,
+        AddMember or AdmitNode or RemoveNode or AdmitFleet or AddFleetKey => Members,
+        RevokeFleet or RemoveFleetKey => FleetRevocation,
+        SetFleetFormat => FleetFormat,
         RevokeMember or SetRoles or RotateKey => Member,
         SetPolicy or SetAlone => Policy,
         RevokeApiKey or RestoreApiKey or SetRateLimit or PromoteValue => Security,

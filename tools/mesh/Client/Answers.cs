@@ -1,6 +1,8 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Mesh.Governance;
 using Mesh.Governance.Canaries;
+using Mesh.Governance.Members;
 using Mesh.Governance.Operations;
 using Mesh.Governance.Tiers;
 using Mesh.Platform.Catalog;
@@ -76,7 +78,7 @@ internal sealed record LockAnswer(string Domain, string Proposal);
 
 internal sealed record StatusAnswer(
     string Mesh, long Version, string Lease, QuorumAnswer Quorum, IReadOnlyList<NodeAnswer> Nodes, IReadOnlyList<HaltAnswer> Halts,
-    double? LeaseRemainingMs = null, PhaseAnswer? Phase = null, IReadOnlyList<LockAnswer>? Locked = null);
+    double? LeaseRemainingMs = null, PhaseAnswer? Phase = null, IReadOnlyList<LockAnswer>? Locked = null, IReadOnlyList<Fleet>? Fleets = null);
 
 /// <param name="History">Newest first.</param>
 internal sealed record HistoryAnswer(IReadOnlyList<VersionAnswer> History);
@@ -149,7 +151,8 @@ internal sealed record SuggestionsAnswer(IReadOnlyList<Suggestion> Models);
 internal sealed record ExpertsAnswer(IReadOnlyList<ExpertAnswer> Experts);
 
 /// <summary>Answers of the mesh; what this version does not know is passed over.</summary>
-[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower, RespectRequiredConstructorParameters = true, RespectNullableAnnotations = true)]
+[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower, RespectRequiredConstructorParameters = true, RespectNullableAnnotations = true,
+    Converters = [typeof(SnakeCaseEnum<NodeKind>)])]
 [JsonSerializable(typeof(ProposalAnswer))]
 [JsonSerializable(typeof(ProposalsAnswer))]
 [JsonSerializable(typeof(DryRunAnswer))]

@@ -24,11 +24,12 @@ internal static class InitVerb
         var members = new Option<string[]>("--member") { Description = "Member with public key and roles.", Required = true, HelpName = "name=vkey:role,role" };
         var nodes = new Option<string[]>("--node")
         { Description = "Node with public key and kind, or a running node's address.", Required = true, HelpName = "name=vkey:kind[@url]|url" };
+        var fleets = new Option<string[]>("--fleet") { Description = "Fleet with its role, and a public key from `mesh fleet key`.", HelpName = "router|worker=vkey" };
         var speakers = new Option<string[]>("--learning-member") { Description = "A router's member in training rounds. Default: local.", HelpName = "router=member" };
         var policy = new Option<string?>("--policy") { Description = "JSON file of policy overrides." };
         var output = new Option<string>("--out") { Description = "Folder for genesis.json and log.key.", Required = true };
         var command = new Verb("init", "Create a mesh's genesis and ledger key.", Example)
-        { name, members, nodes, speakers, policy, output };
+        { name, members, nodes, fleets, speakers, policy, output };
         command.Does(terminal, async (arguments, cancellationToken) =>
         {
             var configuration = new MeshConfiguration
@@ -38,6 +39,7 @@ internal static class InitVerb
                 Members = [.. arguments.GetValue(members)!.Select(Member)],
                 Nodes = (arguments.GetValue(speakers) ?? []).Aggregate<string, IReadOnlyList<MeshNode>>(
                     await RunningNodes.ReadAsync(terminal, arguments.GetValue(nodes)!, Node, cancellationToken), Speaking),
+                Fleets = arguments.GetValue(fleets) is [_, ..] given ? [.. given.Select(Fleet)] : null,
                 Policy = arguments.GetValue(policy) is { } file ? ProposePolicy.Read(file, new TierPolicy()) : new(),
             };
             string[] faults = [.. ConfigurationCheck.Faults(configuration), .. Gaps(configuration)];
@@ -71,6 +73,9 @@ internal static class InitVerb
 
     private static Member Member(string text) => Split(text) is var (name, key, rest) && Roles.TryParse(rest, out var roles)
         ? new(name, key, roles) : throw ToolException.Usage($"'{text}' is not a valid member: write name=vkey:role,role with roles of {Roles.All}.");
+
+    private static Fleet Fleet(string text) => text.Split('=', 2) is [var role, var key]
+        ? FleetVerb.Of(role, key) : throw ToolException.Usage("--fleet: write router=vkey or worker=vkey.");
 
     private static MeshNode[] Speaking(IReadOnlyList<MeshNode> nodes, string text) => text.Split('=') is [var router, var member] && nodes.Any(node => node.Name == router)
         ? [.. nodes.Select(node => node.Name == router ? node with { LearningMember = member } : node)]

@@ -119,7 +119,7 @@ internal sealed class ProposalFlow
     {
         "suggest" => "one approver decides",
         "sandbox_test" => "it runs at once, without live traffic",
-        "deploy_minor" when operation is ShareMemories or UnshareMemories or SetVoters or TuneModels => "approvers vote, then it takes effect",
+        "deploy_minor" when operation is ShareMemories or UnshareMemories or SetVoters or TuneModels or FleetOperation => "approvers vote, then it takes effect",
         "deploy_minor" => "approvers vote, then it is deployed, and rolled back automatically if results get worse",
         _ => "all other approvers must approve and the review period must pass; one rejection ends it",
     };

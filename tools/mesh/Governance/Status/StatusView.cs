@@ -1,3 +1,4 @@
+using Mesh.Governance.Members;
 using Mesh.Tool.Client;
 using Mesh.Tool.Governance.Proposals;
 using Mesh.Tool.Texts;
@@ -26,6 +27,8 @@ internal static class StatusView
             Tables.Row(grid, "behind",
                 $"{node.Name} has not read {node.UnreadEntries} of the entries and may accept revoked machines. If this lasts, check its log or upgrade it.");
         var parts = new List<IRenderable> { grid, Nodes(status, now) };
+        if (status.Fleets is [_, ..] fleets)
+            parts.Add(Fleets(fleets));
         if (pools.Count > 1)
             parts.Add(Pools(pools));
         if (open.Count > 0)
@@ -40,6 +43,14 @@ internal static class StatusView
         { Threshold: { } needed } => $"{phase.Current}, {phase.Experts} experts online, {needed} needed",
         _ => $"{phase.Current}",
     };
+
+    public static Table Fleets(IEnumerable<Fleet> fleets)
+    {
+        var table = Tables.Table("fleet", "role", "format", "keys");
+        foreach (var fleet in fleets)
+            table.AddRow(Tables.Cells(fleet.Name, fleet.Role.ToString().ToLowerInvariant(), $"{fleet.Format}", string.Join(' ', fleet.Keys)));
+        return table;
+    }
 
     private static Table Pools(IReadOnlyList<PoolAnswer> pools)
     {
