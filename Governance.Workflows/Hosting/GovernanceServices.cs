@@ -28,6 +28,7 @@ using Mesh.Governance;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Canaries;
 using Mesh.Governance.Http.Hosting;
+using Mesh.Governance.Http.Nodes;
 using Mesh.Governance.Members;
 using Mesh.Governance.Operations;
 using Mesh.Governance.State;
@@ -78,6 +79,7 @@ internal static class GovernanceServices
         services.AddSingleton<AuditRecorder>().AddSingleton<RulingRecorder>().AddSingleton<Gateways>().AddSingleton<MachineOffice>().AddSingleton<ProposalWorkflows>();
         services.AddSingleton(new LanSwitch(builder.Configuration)).AddSingleton<Knocks>().AddSingleton<PairingOffice>();
         services.AddSingleton<Resignations>().AddHostedService<LanRecorder>();
+        services.AddSingleton<FleetReplicas>().AddSingleton<IReplicaOffice, ReplicaOffice>();
         services.AddHostedService<Beginning>();
         services.AddSingleton<NodeFormats>().AddHostedService(provider => provider.GetRequiredService<NodeFormats>());
         services.AddSingleton<NewsDelivery>().AddSingleton<MeshSleep>().AddSingleton<Cosigning>().AddHostedService(provider => provider.GetRequiredService<Cosigning>());

@@ -9,7 +9,7 @@ using Mesh.Ledger.Signing;
 
 namespace Governance.Workflows.Machines;
 
-/// <summary>Lets machines in and puts them out: each is an entry of the ledger. It also signs certificates, of nodes and machines alike.</summary>
+/// <summary>Lets machines in and puts them out: each is an entry of the ledger. It also signs certificates, of nodes, fleets and machines alike.</summary>
 internal sealed class MachineOffice(GovernanceLedger ledger, IConfiguration configuration, TimeProvider time) : IDisposable
 {
     private readonly Lock _opening = new();
@@ -60,13 +60,15 @@ internal sealed class MachineOffice(GovernanceLedger ledger, IConfiguration conf
         var governed = (await ledger.RefreshAsync(cancellationToken)).Configuration!;
         var signed = SignedAct.Parse<CertificateOrder>(note).Of(governed);
         var (node, machine) = (governed.Nodes.FirstOrDefault(n => n.Name == signed.Act.Name), governed.FindMachine(signed.Act.Name));
-        if ((node?.Verifier ?? machine?.Verifier)?.As(KeyKind.Note) is not { } key)
-            throw new ActRefusedException(ActCode.NotFound, $"There is no machine '{signed.Act.Name}' in this mesh, or it was revoked.");
-        if (!signed.Note.IsSignedBy(key))
+        var fleet = node is null ? governed.FindFleet(signed.Act.Name) : null;
+        var keys = fleet?.Verifiers ?? [(node?.Verifier ?? machine?.Verifier)?.As(KeyKind.Note)
+            ?? throw new ActRefusedException(ActCode.NotFound, $"There is no machine '{signed.Act.Name}' in this mesh, or it was revoked.")];
+        if (keys.FirstOrDefault(signed.Note.IsSignedBy) is not { } key)
             throw new ActRefusedException(ActCode.WrongSignature, $"This request is not signed by '{signed.Act.Name}'.");
         try
         {
-            return Authority.Issue(CertifiedName.Of(governed.Mesh, key, isMachine: node is null), Convert.FromBase64String(signed.Act.TlsKey));
+            var name = CertifiedName.Of(governed.Mesh, key, isMachine: node is null && fleet is null) with { IsFleet = fleet is not null };
+            return Authority.Issue(name, Convert.FromBase64String(signed.Act.TlsKey));
         }
         catch (Exception fault) when (fault is CryptographicException or FormatException)
         {

@@ -19,18 +19,32 @@ internal static class EntryDelivery
         while (read >= 0 && read < size)
         {
             if (waiting.Count == 0)
-                waiting = await ledger.Log.ReadEntriesAsync(read, (int)Math.Min(LedgerPage.MostEntries, size - read), cancellationToken);
-            var bytes = 0;
-            byte[][] entries = [.. waiting.TakeWhile(entry => (bytes += entry.Length) <= LedgerPage.MostEntryBytes)];
-            var end = read + entries.Length;
-            var proof = end == size ? [] : await ledger.Log.ProveConsistencyAsync(end, size, cancellationToken);
-            if (await send(new(read, entries, [.. proof.Select(hash => hash.Base64)], head.ToString())) is not { } now || now <= read)
+                waiting = await ReadAsync(ledger, read, size, cancellationToken);
+            var page = await PageOfAsync(ledger, read, waiting, head, cancellationToken);
+            if (await send(page) is not { } now || now <= read)
                 return false;
             if (hasNews())
                 return true;
             // Another governance process may have been first.
-            (waiting, read) = (now == end ? [.. waiting.Skip(entries.Length)] : [], now);
+            (waiting, read) = (now == read + page.Entries.Count ? [.. waiting.Skip(page.Entries.Count)] : [], now);
         }
         return read >= size;
+    }
+
+    /// <summary>One page, for a replica that asks for it.</summary>
+    public static async Task<LedgerPage> PageAsync(GovernanceLedger ledger, long read, SignedCheckpoint head, CancellationToken cancellationToken) =>
+        await PageOfAsync(ledger, read, await ReadAsync(ledger, read, head.Checkpoint.Size, cancellationToken), head, cancellationToken);
+
+    private static async Task<IReadOnlyList<byte[]>> ReadAsync(GovernanceLedger ledger, long read, long size, CancellationToken cancellationToken) =>
+        await ledger.Log.ReadEntriesAsync(read, (int)Math.Min(LedgerPage.MostEntries, size - read), cancellationToken);
+
+    private static async Task<LedgerPage> PageOfAsync(
+        GovernanceLedger ledger, long read, IReadOnlyList<byte[]> waiting, SignedCheckpoint head, CancellationToken cancellationToken)
+    {
+        var bytes = 0;
+        byte[][] entries = [.. waiting.TakeWhile(entry => (bytes += entry.Length) <= LedgerPage.MostEntryBytes)];
+        var (end, size) = (read + entries.Length, head.Checkpoint.Size);
+        var proof = end == size ? [] : await ledger.Log.ProveConsistencyAsync(end, size, cancellationToken);
+        return new(read, entries, [.. proof.Select(hash => hash.Base64)], head.ToString());
     }
 }

@@ -19,10 +19,10 @@ internal sealed class MeshSleep(GovernanceLedger ledger, MeshNodes nodes, NewsDe
     private static readonly TimeSpan HeadTimeout = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// Only on one machine does a call surely end when its other side is gone. Joined machines need heads, and several routers learn of each other's work by polling.
+    /// Only on one machine does a call surely end when its other side is gone. Joined machines and fleets need heads, and several routers learn of each other's work by polling.
     /// </summary>
     public static bool IsPossible(MeshConfiguration configuration, Func<string, Uri?> urlOf) =>
-        configuration.Machines is not { Count: > 0 } && configuration.Nodes.Count(n => n.Kind == NodeKind.Router) <= 1
+        configuration.Machines is not { Count: > 0 } && configuration.Fleets is not { Count: > 0 } && configuration.Nodes.Count(n => n.Kind == NodeKind.Router) <= 1
         && configuration.Nodes.All(n => urlOf(n.Name) is { IsLoopback: true });
 
     /// <summary>Returns when a node wakes or an entry is appended, and at once unless the mesh is idle.</summary>

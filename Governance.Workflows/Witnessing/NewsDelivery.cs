@@ -94,7 +94,9 @@ internal sealed partial class NewsDelivery(
             _idle[to.Name] = round;
         // One after the other: each version is verified by the witnesses of the one before. So those that changed witnesses are needed, and the newest.
         var changes = ledger.View.Witnesses.Where(w => w.Index > 0 && w.Index < head.Checkpoint.Size).Select(w => (w.Version, w.Index));
-        foreach (var (version, index) in changes.Union(versions.TakeLast(1).Select(v => (v.Version, v.Index))).Where(c => c.Version > Math.Max(1, status.Configuration)))
+        // A witness hands them on to replicas, so it also gets those that it has not kept.
+        var has = Math.Max(1, Math.Min(status.Configuration, status.Proves ?? long.MaxValue));
+        foreach (var (version, index) in changes.Union(versions.TakeLast(1).Select(v => (v.Version, v.Index))).Where(c => c.Version > has))
         {
             var entry = await ledger.Log.ReadEntryAsync(index, cancellationToken) ?? throw new LedgerAwayException($"The entry {index} is missing.");
             var proof = await ledger.Log.ProveAsync(index, await HeadForAsync(index, head, cancellationToken), cancellationToken);

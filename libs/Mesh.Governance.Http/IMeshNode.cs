@@ -20,6 +20,9 @@ public interface IMeshNode
     /// <summary>The fleet whose key this process signs with, while the configuration lists that key. Null for a witness or a machine.</summary>
     Fleet? Fleet => null;
 
+    /// <summary>The key of <see cref="Fleet"/> that this replica signs with now. <see cref="Revision"/> goes up when it changes.</summary>
+    VerifierKey? FleetKey => null;
+
     /// <summary>Why this replica of a fleet may not serve, as a sentence. <see cref="MaySpeak"/> is then false. Null: it may, or it is no replica.</summary>
     string? Refusal => null;
 

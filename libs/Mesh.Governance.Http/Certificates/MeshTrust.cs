@@ -30,7 +30,7 @@ public sealed class MeshTrust(string mesh, string fingerprint)
         try
         {
             if (shown is not X509Certificate2 certificate || RootExtension.In(certificate) is null
-                || CertifiedName.Read(certificate) is not { IsMachine: false } name)
+                || CertifiedName.Read(certificate) is not { IsMachine: false, IsFleet: false } name)
                 return null;
             var trust = Of(certificate, name.Mesh);
             return trust.Read(certificate, certificate.NotAfter.ToUniversalTime() - MeshAuthority.Validity / 2) is null ? null : (name.Mesh, trust.Fingerprint);

@@ -36,8 +36,13 @@ public sealed class NodeCertificate : IDisposable
     public NodeCertificate(IMeshNode node, IConfiguration configuration, CertificateOffice office, TimeProvider clock)
     {
         (_node, _office, _clock) = (node, office, clock);
-        _identity = new(() => new(Path.Combine(Hosting.GovernanceOptions.DataFolder(configuration), "nodes", node.Name, "tls.pem")));
+        _identity = new(() => new(Hosting.FleetOptions.IsReplica(configuration) ? ""
+            : Path.Combine(Hosting.GovernanceOptions.DataFolder(configuration), "nodes", node.Name, "tls.pem")));
     }
+
+    /// <summary>Whether it has one that others accept now. A replica's is of a key that the configuration lists.</summary>
+    public bool IsHeld => _identity.Value.Certificate is { } held && held.NotAfter.ToUniversalTime() > _clock.GetUtcNow().UtcDateTime
+        && CertifiedName.Read(held) is { } name && name.Mesh == _node.Configuration?.Mesh && (!name.IsFleet || FleetOf(name) is not null);
 
     /// <exception cref="AuthenticationException">There is none: governance does not sign it now.</exception>
     public async Task<X509Certificate2> GetAsync(CancellationToken cancellationToken)
@@ -46,8 +51,10 @@ public sealed class NodeCertificate : IDisposable
             return _beforeGenesis.Value;
         var identity = _identity.Value;
         var now = _clock.GetUtcNow();
-        if (identity.Certificate is not { } held || held.NotAfter.ToUniversalTime() <= now.UtcDateTime || !IsOfNow(held))
+        if (identity.Certificate is not { } held || !IsHeld)
             await AskAsync(cancellationToken);
+        else if (_node.FleetKey is { } key && !CertifiedName.Read(held)!.IsOf(key))
+            await AskAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);   // both keys hold while one is replaced
         else if (now.UtcDateTime > held.NotAfter.ToUniversalTime() - MeshAuthority.Validity / 2 && _renewing.IsCompleted)
             _renewing = AskAsync(CancellationToken.None).ContinueWith(static _ => { }, TaskScheduler.Default);   // the old one still holds; the next call tries again
         return identity.Certificate!;
@@ -118,15 +125,19 @@ public sealed class NodeCertificate : IDisposable
     private CertifiedName? Read(X509Certificate? shown) =>
         _identity.Value.Certificate is { } own && _node.Configuration is { } configuration ? MeshTrust.Of(own, configuration.Mesh).Read(shown, _clock.GetUtcNow()) : null;
 
-    /// <summary>A folder may hold one of the mesh that was there before.</summary>
-    private bool IsOfNow(X509Certificate2 held) => CertifiedName.Read(held) is { } name && name.Mesh == _node.Configuration?.Mesh;
-
     private async Task AskAsync(CancellationToken cancellationToken)
     {
+        var before = _identity.Value.Certificate;
         await _asking.WaitAsync(cancellationToken);
         try
         {
-            if (_node.Configuration is not { } configuration || _node.Sign(_identity.Value.OrderOf(configuration.Mesh, _node.Name)) is not SignedNote order)
+            // Another caller was first.
+            if (!ReferenceEquals(before, _identity.Value.Certificate) && IsHeld)
+                return;
+            if (_node.Refusal is { } refusal)
+                throw new AuthenticationException(refusal);
+            if (_node.Configuration is not { } configuration
+                || _node.Sign(_identity.Value.OrderOf(configuration.Mesh, _node.Fleet?.Name ?? _node.Name)) is not SignedNote order)
                 throw new AuthenticationException("Certificates cannot be issued until this mesh is governed.");
             var (status, body) = await _office(order.ToString(), cancellationToken);
             if (status != HttpStatusCode.OK)

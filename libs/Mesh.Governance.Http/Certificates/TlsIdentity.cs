@@ -13,7 +13,7 @@ public sealed class TlsIdentity : IDisposable
     private readonly ECDsa _key;
     private volatile X509Certificate2? _certificate;
 
-    /// <param name="path">Of the file; one that cannot be read is replaced.</param>
+    /// <param name="path">Of the file; one that cannot be read is replaced. Empty: nothing is kept.</param>
     public TlsIdentity(string path)
     {
         _path = path;
@@ -47,7 +47,8 @@ public sealed class TlsIdentity : IDisposable
     {
         using var bare = X509CertificateLoader.LoadCertificate(issued);
         using var whole = bare.CopyWithPrivateKey(_key);
-        DurableFile.Write(_path, Encoding.ASCII.GetBytes($"{bare.ExportCertificatePem()}\n{_key.ExportPkcs8PrivateKeyPem()}\n"));
+        if (_path.Length > 0)
+            DurableFile.Write(_path, Encoding.ASCII.GetBytes($"{bare.ExportCertificatePem()}\n{_key.ExportPkcs8PrivateKeyPem()}\n"));
         _certificate = TlsCertificate.Of(whole);   // connections that use the old one keep it
     }
 

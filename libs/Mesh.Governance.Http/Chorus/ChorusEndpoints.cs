@@ -23,7 +23,7 @@ internal static class ChorusEndpoints
 {
     private const string SizeType = "text/x.tlog.size";
 
-    public static void MapChorus(this IEndpointRouteBuilder app)
+    public static void MapChorus(this IEndpointRouteBuilder app, bool isReplica)
     {
         var chorus = app.MapGroup("/chorus").AddEndpointFilter<RouteGroupBuilder, LamportFilter>().ExcludeFromDescription().AllowAnonymous();
         chorus.MapGet("/node", async (GovernedNode node, IServiceProvider services, CancellationToken cancellationToken) =>
@@ -36,12 +36,16 @@ internal static class ChorusEndpoints
             Taken(request, await node.TakeHaltAsync(await Bodies.ReadTextAsync(request, Bodies.MostNoteBytes, clock))));
         chorus.MapPost("/resume", async (HttpRequest request, GovernedNode node, TimeProvider clock) =>
             Taken(request, await node.TakeResumeAsync(await Bodies.ReadTextAsync(request, Bodies.MostNoteBytes, clock))));
+        chorus.MapPost("/contribution", ContributionEndpoint.AnswerAsync);
+        // A replica is no witness, and fetches its news itself.
+        if (isReplica)
+            return;
         chorus.MapPost("/add-checkpoint", AddCheckpointAsync);
         chorus.MapPost("/head", HeadAsync);
         chorus.MapPost("/sleep", SleepAsync);
         chorus.MapPost("/configuration", ConfigureAsync);
         chorus.MapPost("/entries", ReadAsync);
-        chorus.MapPost("/contribution", ContributionEndpoint.AnswerAsync);
+        chorus.MapPost("/follow", (HttpRequest request, FollowEndpoint follow) => follow.AnswerAsync(request));
     }
 
     private static async Task<ContentHttpResult> AddCheckpointAsync(HttpRequest request, GovernedNode node, TimeProvider clock)

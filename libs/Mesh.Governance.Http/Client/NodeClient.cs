@@ -88,6 +88,11 @@ public sealed class NodeClient(HttpClient http, TimeSpan deadline, TimeProvider 
     public Task<SignedContribution> ContributionAsync(Uri node, string note, CancellationToken cancellationToken) =>
         AskAsync(HttpMethod.Post, node, "contribution", Text(note), NodeJson.Default.SignedContribution, cancellationToken);
 
+    /// <summary>A replica's long poll. The answer is not verified yet.</summary>
+    /// <param name="note">A signed <see cref="ReplicaReport"/>.</param>
+    internal Task<SignedNews> FollowAsync(Uri node, string note, CancellationToken cancellationToken) =>
+        AskAsync(HttpMethod.Post, node, "follow", Text(note), FleetJson.Default.SignedNews, cancellationToken);
+
     private async Task<T> AskAsync<T>(HttpMethod method, Uri node, string path, HttpContent? content, JsonTypeInfo<T> type, CancellationToken cancellationToken)
     {
         var (status, body) = await SendAsync(method, node, path, content, cancellationToken);

@@ -27,7 +27,7 @@ internal sealed partial class GenesisWatch(GovernedNode node, IOptions<Governanc
             LogFileGone(_path, kept.Mesh);
             node.Begin(kept);
         }
-        else
+        else if (!node.IsReplica)
             LogUngoverned(options.Value.Development ? LogLevel.Information : LogLevel.Warning, node.Name, node.Status().Key, _path);
         await base.StartAsync(cancellationToken);
     }

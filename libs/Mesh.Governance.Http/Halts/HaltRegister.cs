@@ -51,6 +51,8 @@ internal sealed class HaltRegister
 
     public ActsSnapshot Acts => _known.Acts;
 
+    public WitnessOrders Orders => _known.Orders;
+
     /// <summary>Whether a halt is in force, or was ended: then there is nothing to verify.</summary>
     public bool IsKnown(SignedAct<HaltOrder> halt)
     {
@@ -87,9 +89,9 @@ internal sealed class HaltRegister
     }
 
     /// <summary>Ends halts; on disk when this returns, and not in force before. A halt that comes while it is written is in force at once.</summary>
-    /// <param name="resume">Verified, for these halts.</param>
+    /// <param name="resume">Verified, for these halts. Null: a majority of the witnesses told a replica that they ended.</param>
     /// <exception cref="IOException">It could not be written; all goes on being halted.</exception>
-    public void Resume(SignedAct<ResumeOrder> resume, IReadOnlyList<SignedAct<HaltOrder>> halts)
+    public void Resume(SignedAct<ResumeOrder>? resume, IReadOnlyList<SignedAct<HaltOrder>> halts)
     {
         lock (_writing)
         {
@@ -130,14 +132,20 @@ internal sealed class HaltRegister
 
         public ActsSnapshot Acts { get; } = new([.. halts.Select(h => h.Note.ToString())], resumes);
 
+        public WitnessOrders Orders => new(Acts, ended);
+
         /// <summary>Of the halts those that are still in force.</summary>
-        public Known Without(IReadOnlyList<SignedAct<HaltOrder>> named, SignedAct<ResumeOrder> resume)
+        public Known Without(IReadOnlyList<SignedAct<HaltOrder>> named, SignedAct<ResumeOrder>? resume)
         {
             var ends = halts.FindAll(h => named.Any(n => n.Hash == h.Hash));
-            return ends.Count == 0 ? this : new(halts.RemoveRange(ends), [.. resumes.Add(resume.Note.ToString()).TakeLast(Most)], ended.With(ends));
+            return ends.Count == 0 ? this
+                : new(halts.RemoveRange(ends), resume is null ? resumes : [.. resumes.Add(resume.Note.ToString()).TakeLast(Most)], ended.With(ends));
         }
     }
 }
+
+/// <summary>The halts of one witness, and what has ended others, as it tells a replica.</summary>
+internal sealed record WitnessOrders(ActsSnapshot Acts, EndedHalts Ended);
 
 /// <param name="Halts">Notes in force.</param>
 /// <param name="Resumes">The newest notes that ended others, to hand on.</param>

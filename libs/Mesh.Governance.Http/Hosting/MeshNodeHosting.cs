@@ -1,4 +1,6 @@
+using Mesh.Contracts.Settings;
 using Mesh.Governance.Http.Chorus;
+using Mesh.Governance.Http.Fleets;
 using Mesh.Governance.Http.Genesis;
 using Mesh.Governance.Http.Halts;
 using Mesh.Governance.Http.Nodes;
@@ -26,17 +28,25 @@ public static class MeshNodeHosting
         services.TryAddSingleton<NodeSleep>();
         services.AddOptions<GovernanceOptions>().BindConfiguration(GovernanceOptions.Section).ValidateOnStart();
         services.AddSingleton<IValidateOptions<GovernanceOptions>, ValidateGovernanceOptions>();
-        var name = configuration["Mesh:Instance"] is { Length: > 0 } instance ? instance : kind.ToString().ToLowerInvariant();
+        var isReplica = kind != NodeKind.Governance && FleetOptions.IsReplica(configuration);
+        var name = configuration["Mesh:Instance"] is { Length: > 0 } instance ? instance
+            : isReplica ? configuration["Mesh:Instance"] = Environment.MachineName : kind.ToString().ToLowerInvariant();
         if (!configuration.GetValue<bool>($"{GovernanceOptions.Section}:{nameof(GovernanceOptions.Enabled)}"))
         {
+            if (isReplica)
+                throw new SettingException("Mesh__Fleet__KeyFile needs Mesh__Governance__Enabled=true: only a governed mesh has fleets.");
             services.AddSingleton<IMeshNode>(new UngovernedNode(name));
             return;
         }
-        services.AddSingleton(_ => new NodeFiles(Path.Combine(GovernanceOptions.DataFolder(configuration), "nodes", name), name));
-        services.AddSingleton(provider => new GovernedNode(kind, provider.GetRequiredService<NodeFiles>(), provider.GetRequiredService<NodeSleep>(),
-            provider.GetRequiredService<IOptions<GovernanceOptions>>(), provider.GetRequiredService<TimeProvider>(), provider.GetRequiredService<ILogger<GovernedNode>>()));
+        if (isReplica)
+            AddReplica(services, name);
+        else
+            services.AddSingleton<FollowEndpoint>().AddSingleton(_ => new NodeFiles(Path.Combine(GovernanceOptions.DataFolder(configuration), "nodes", name), name));
+        services.AddSingleton(provider => new GovernedNode(kind, provider.GetService<NodeFiles>(), provider.GetRequiredService<NodeSleep>(),
+            provider.GetRequiredService<IOptions<GovernanceOptions>>(), provider.GetRequiredService<TimeProvider>(), provider.GetRequiredService<ILogger<GovernedNode>>(),
+            provider.GetService<ReplicaSetup>()));
         services.AddSingleton<IMeshNode>(provider => provider.GetRequiredService<GovernedNode>());
-        services.AddSingleton(provider => provider.GetRequiredService<NodeFiles>().Lamport);
+        services.AddSingleton(provider => provider.GetRequiredService<GovernedNode>().Lamport);
         services.AddSingleton<NodeMeter>();
         // A router must know the votes on its models before it gives its first order.
         services.Insert(kind == NodeKind.Router ? 0 : services.Count, ServiceDescriptor.Singleton<IHostedService, GenesisWatch>());
@@ -58,10 +68,23 @@ public static class MeshNodeHosting
     /// <summary>Maps <c>/chorus/...</c>, which authenticates itself and needs no API key, and the topic of halts. Call it after the service's own endpoints or before, as you like.</summary>
     public static void MapMeshNode(this IEndpointRouteBuilder app)
     {
-        if (app.ServiceProvider.GetService<GovernedNode>() is null)
+        if (app.ServiceProvider.GetService<GovernedNode>() is not { } node)
             return;
         _ = app.ServiceProvider.GetRequiredService<NodeMeter>();   // it counts from now on
-        app.MapChorus();
+        app.MapChorus(node.IsReplica);
         app.MapHaltTopic();
+    }
+
+    private static void AddReplica(IServiceCollection services, string name)
+    {
+        if (name.Length > ReplicaReport.MaxNameLength)
+            throw new SettingException($"Mesh__Instance must have at most {ReplicaReport.MaxNameLength} characters.");
+        services.AddOptions<FleetOptions>().BindConfiguration(FleetOptions.Section);
+        services.AddSingleton<WitnessCalls>().AddSingleton(provider => new ReplicaSetup(name, provider.GetRequiredService<WitnessCalls>().StoreAsync));
+        services.AddSingleton<ReplicaReadiness>().AddHostedService(provider => provider.GetRequiredService<ReplicaReadiness>());
+        services.AddHealthChecks().AddCheck<ReplicaReadiness>("fleet");
+        // These stop last, so that a halt still ends the answers of a replica that drains.
+        services.Insert(0, ServiceDescriptor.Singleton<IHostedService, WitnessFollower>());
+        services.Insert(0, ServiceDescriptor.Singleton<IHostedService, KeyFileWatch>());
     }
 }

@@ -21,6 +21,7 @@ internal sealed class MachineJournal
     private volatile bool _isUnsaved;
     private long _written, _length, _weight;
 
+    /// <param name="path">Empty: the journal is in memory only.</param>
     /// <param name="marker">An empty file that outlives the journal, and says that there was one.</param>
     public MachineJournal(string path, string marker)
     {
@@ -73,6 +74,8 @@ internal sealed class MachineJournal
     {
         var wasCurrent = _isCurrent;
         Take(tree, changes, isCurrent);
+        if (_path.Length == 0)
+            return;
         if (_length == 0 || (isCurrent && _weight > 2L * _read.Count + Slack))
             Save();
         else if (changes.Count > 0 || isCurrent != wasCurrent || tree.Size - _written >= MostUnwritten)

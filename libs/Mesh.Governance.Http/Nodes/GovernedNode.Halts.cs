@@ -6,25 +6,27 @@ namespace Mesh.Governance.Http.Nodes;
 
 internal sealed partial class GovernedNode
 {
-    public Task<Acknowledgement> HaltAsync(string note, CancellationToken cancellationToken) => Task.Run(() => Halt(note).Acknowledgement, cancellationToken);
+    public Task<Acknowledgement> HaltAsync(string note, CancellationToken cancellationToken) =>
+        Task.Run(async () => (await HaltAndStoreAsync(note)).Acknowledgement, cancellationToken);
 
-    public Task<Acknowledgement> ResumeAsync(string note, CancellationToken cancellationToken) => Task.Run(() => Resume(note).Acknowledgement, cancellationToken);
+    public Task<Acknowledgement> ResumeAsync(string note, CancellationToken cancellationToken) =>
+        Task.Run(async () => (await ResumeAndStoreAsync(note)).Acknowledgement, cancellationToken);
 
     /// <summary>As <see cref="HaltAsync"/>; also whether it was not known here.</summary>
-    public Task<(Acknowledgement Acknowledgement, bool IsNew)> TakeHaltAsync(string note) => Task.Run(() => Halt(note));
+    public Task<(Acknowledgement Acknowledgement, bool IsNew)> TakeHaltAsync(string note) => Task.Run(() => HaltAndStoreAsync(note));
 
     /// <inheritdoc cref="TakeHaltAsync"/>
-    public Task<(Acknowledgement Acknowledgement, bool IsNew)> TakeResumeAsync(string note) => Task.Run(() => Resume(note));
+    public Task<(Acknowledgement Acknowledgement, bool IsNew)> TakeResumeAsync(string note) => Task.Run(() => ResumeAndStoreAsync(note));
 
     /// <summary>
     /// In force first, then on disk, then acknowledged: a full disk does not keep a stream going. What strangers send is read and verified before any lock, so they hold up no halt.
     /// </summary>
     /// <exception cref="NodeRefusedException">It is no halt of this mesh's people, or it is in force and not on disk.</exception>
-    private (Acknowledgement Acknowledgement, bool IsNew) Halt(string note)
+    private async Task<(Acknowledgement Acknowledgement, bool IsNew)> HaltAndStoreAsync(string note)
     {
         RequireGenesis();
         var halt = Allowed(() => SignedAct.Parse<HaltOrder>(TextFile.Tidy(note)));
-        var isNew = !_halts.IsKnown(halt) && Allowed(() => Take(halt));
+        var isNew = !_halts.IsKnown(halt) && !(IsReplica && HasEnded(halt, out _)) && Allowed(() => Take(halt));
         if (isNew)
         {
             LogHalted(Name, halt.Hash);
@@ -33,6 +35,9 @@ internal sealed partial class GovernedNode
         // Whoever finds it in force may be here before streams were told by the one who put it in force.
         Tell(() => _signals.End(() => MaySpeak));
         Durably(_halts.Save);
+        // The witnesses are a replica's disk.
+        if (_replica is not null && Halts.Contains(halt.Hash))
+            await _replica.StoreAsync(RequireGenesis(), halt.Note.ToString(), true);
         return (Acknowledge(), isNew);
     }
 
@@ -51,7 +56,7 @@ internal sealed partial class GovernedNode
     }
 
     /// <summary>On disk first, then in force.</summary>
-    private (Acknowledgement Acknowledgement, bool IsNew) Resume(string note)
+    private async Task<(Acknowledgement Acknowledgement, bool IsNew)> ResumeAndStoreAsync(string note)
     {
         RequireGenesis();
         var resume = Allowed(() => SignedAct.Parse<ResumeOrder>(TextFile.Tidy(note)));
@@ -66,6 +71,8 @@ internal sealed partial class GovernedNode
                 Allowed(() => resume.Verify(requesters, configuration));
             }
             while (configuration != _configuration);
+            if (_replica is not null)
+                await _replica.StoreAsync(configuration, resume.Note.ToString(), false);
             Durably(() => _halts.Resume(resume, halts));
             LogResumed(Name, Halts.Count);
             Publish();

@@ -10,7 +10,7 @@ internal sealed partial class GovernedNode
     /// <summary>Of the home whose history this node follows.</summary>
     private HomeNumber? _home;
 
-    private string HomePath => Path.Combine(_files.Folder, HomeNumber.FileName);
+    private string HomePath => Path.Combine(_files!.Folder, HomeNumber.FileName);
 
     /// <summary>Takes a head or a configuration. A restored home's history replaces the known one, even if it is shorter.</summary>
     /// <param name="home">What TLS has proved of the sender. Null: the call came through no tunnel.</param>
@@ -37,7 +37,7 @@ internal sealed partial class GovernedNode
         lock (_configuring)
         {
             // In this order, so that it is done again after a crash.
-            Durably(() => File.Delete(_files.Configuration));
+            Durably(() => File.Delete(_files!.Configuration));
             Durably(() => home.Write(HomePath));
             _lease.Reset();
             _follower = new(_genesis!.LogKey, _genesis.Configuration.Witnesses, _lease);

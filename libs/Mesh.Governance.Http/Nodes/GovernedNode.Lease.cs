@@ -20,9 +20,7 @@ internal sealed partial class GovernedNode
     {
         while (true)
         {
-            (SignedCheckpoint? Head, Task Next) now;
-            lock (_changing)
-                now = (_head, (_nextHead ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task);
+            var now = WatchHead();
             if (now.Head?.ToString() is { } note && note != seen)
                 return note;
             await now.Next.WaitAsync(cancellationToken);

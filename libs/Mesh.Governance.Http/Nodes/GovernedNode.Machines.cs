@@ -17,7 +17,7 @@ internal sealed partial class GovernedNode
     private (long Size, long Heard, bool IsSaid) _awaited;
 
     /// <summary>The entries that it has read; null: it needs none. Governance has the ledger itself, and a joined machine is told nothing of others.</summary>
-    private long? EntriesRead => _kind != NodeKind.Governance && _configuration?.Nodes.Any(n => n.Name == Name) == true ? _journal!.Tree.Size : null;
+    private long? EntriesRead => (IsReplica ? _kind == NodeKind.Router && IsGoverned : _kind != NodeKind.Governance && IsWitness) ? _journal!.Tree.Size : null;
 
     /// <summary>Takes the next entries of the ledger; what they change of the machines is in force when this returns, even if the disk fails.</summary>
     /// <returns>False: they are not the next ones.</returns>
@@ -59,7 +59,7 @@ internal sealed partial class GovernedNode
         catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
         {
             if (!isSaid)
-                LogMachinesUnsaved(_files.Machines, fault.Message);
+                LogMachinesUnsaved(_files!.Machines, fault.Message);
         }
     }
 

@@ -9,7 +9,7 @@ namespace Mesh.Governance.Http.Nodes;
 internal sealed partial class GovernedNode
 {
     /// <summary>Under <see cref="OnLeaseLost.Halt"/> a lease that lapses ends all streams, so such a node keeps the mesh awake.</summary>
-    private bool MaySleep => _options.OnLeaseLost == OnLeaseLost.Readonly && !IsHalted && Lease == LeaseState.Held;
+    private bool MaySleep => !IsReplica && _options.OnLeaseLost == OnLeaseLost.Readonly && !IsHalted && Lease == LeaseState.Held;
 
     /// <summary>Sleeps until this node has work or the token ends. Returns at once if it is not idle.</summary>
     /// <param name="order">A signed <see cref="SleepOrder"/>. Repeating it gains nothing: the next head ends the sleep, and without heads there is no lease to begin one.</param>

@@ -21,7 +21,9 @@ namespace Mesh.Governance.Http.Nodes;
 internal sealed partial class GovernedNode : IMeshNode, IDisposable
 {
     private readonly NodeKind _kind;
-    private readonly NodeFiles _files;
+
+    /// <summary>Null in a replica of a fleet.</summary>
+    private readonly NodeFiles? _files;
     private readonly GovernanceOptions _options;
     private readonly TimeProvider _clock;
     private readonly ILogger _log;
@@ -37,16 +39,19 @@ internal sealed partial class GovernedNode : IMeshNode, IDisposable
     /// <summary>Held over a change in memory, and never over a verification, a write, or while others are told of it; taken after <see cref="_configuring"/>.</summary>
     private readonly Lock _changing = new();
     private volatile MeshConfiguration? _configuration;
+    private ConfigurationReceipt? _receipt;
     private GenesisDocument? _genesis;
     private HeadFollower? _follower;
     private volatile Witness? _witness;
     private bool _isSaidOutdated;
 
     /// <exception cref="InvalidDataException">Whether the node is halted is not known.</exception>
-    public GovernedNode(NodeKind kind, NodeFiles files, NodeSleep sleep, IOptions<GovernanceOptions> options, TimeProvider clock, ILogger<GovernedNode> log)
+    public GovernedNode(
+        NodeKind kind, NodeFiles? files, NodeSleep sleep, IOptions<GovernanceOptions> options, TimeProvider clock, ILogger<GovernedNode> log, ReplicaSetup? replica = null)
     {
         (_kind, _files, _sleep, _options, _clock, _log) = (kind, files, sleep, options.Value, clock, log);
-        _halts = new(files.Halts, content => files.Write(files.Halts, content));
+        (_replica, Name, Lamport) = (replica, replica?.Name ?? files!.Key.Name, files?.Lamport ?? new());
+        _halts = new(files?.Halts ?? "", content => files?.Write(files.Halts, content));
         _lease = new(_options.LeaseTime, _options.Skew, clock);
         _leaseTimer = clock.CreateTimer(_ => WatchLease(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         if (IsHalted)
@@ -54,11 +59,11 @@ internal sealed partial class GovernedNode : IMeshNode, IDisposable
         Publish();
     }
 
-    public string Name => _files.Key.Name;
+    public string Name { get; }
 
-    public LamportClock Lamport => _files.Lamport;
+    public LamportClock Lamport { get; }
 
-    public SignedNote? Sign(string text) => IsGoverned ? SignedNote.Sign(text, _files.Key) : null;
+    public SignedNote? Sign(string text) => IsGoverned && Key is { } key ? SignedNote.Sign(text, key) : null;
 
     public MeshConfiguration? Configuration => _configuration;
 
@@ -78,15 +83,17 @@ internal sealed partial class GovernedNode : IMeshNode, IDisposable
         _ => LeaseState.Asleep,
     };
 
-    public bool MayChange => !IsHalted && Lease is LeaseState.None or LeaseState.Held;
+    public bool MayChange => !IsHalted && Refusal is null && Lease is LeaseState.None or LeaseState.Held;
 
-    public bool MaySpeak => !IsHalted && (_options.OnLeaseLost == OnLeaseLost.Readonly || Lease != LeaseState.Lost);
+    public bool MaySpeak => !IsHalted && Refusal is null && (_options.OnLeaseLost == OnLeaseLost.Readonly || Lease != LeaseState.Lost);
 
     public CancellationToken Halted => _signals.Halted;
 
     public ActsSnapshot Acts => _halts.Acts;
 
     public long Revision => _signals.Revision;
+
+    private SigningKey? Key => _files?.Key ?? _standing.Key;
 
     public Task<long> WaitForChangeAsync(long after, CancellationToken cancellationToken) => _signals.WaitAsync(after, cancellationToken);
 
@@ -99,30 +106,21 @@ internal sealed partial class GovernedNode : IMeshNode, IDisposable
         {
             if (_genesis is not null)
                 return;
-            Keep(genesis);
-            _journal = new(_files.Machines, _files.LedgerRead);
-            if (_journal.Fault is { } fault)
-                LogMachinesLost(_files.Machines, fault);
-            var configuration = WithMachines(Path.Exists(_files.Configuration) ? Kept(genesis) : genesis.Configuration);
+            _journal = new("", "");
+            var configuration = _files is null ? genesis.Configuration : Open(_files, genesis);
+            configuration = WithMachines(configuration);
             _follower = new(genesis.LogKey, configuration.Witnesses, _lease);
-            try
-            {
-                _witness = new(_files.Key, [genesis.LogKey], _files.Witness, _clock);
-            }
-            catch (InvalidDataException lost)
-            {
-                LogWitnessLost(lost.Message);
-            }
             (_genesis, _configuration) = (genesis, configuration);
         }
-        LogGoverned(Name, genesis.Mesh, Configuration!.Version, _files.Key.Verifier.As(KeyKind.Cosignature).Text);
+        if (_files is not null)
+            LogGoverned(Name, genesis.Mesh, Configuration!.Version, _files.Key.Verifier.As(KeyKind.Cosignature).Text);
         WatchLease();
         Publish();
     }
 
     /// <summary>The genesis that governed it before it was started again; null for a new node.</summary>
     /// <exception cref="InvalidDataException">It is damaged.</exception>
-    public GenesisDocument? KeptGenesis() => GenesisFile.Read(_files.Genesis);
+    public GenesisDocument? KeptGenesis() => _files is null ? null : GenesisFile.Read(_files.Genesis);
 
     /// <summary>As a witness.</summary>
     /// <exception cref="NodeRefusedException">It cannot sign now.</exception>
@@ -173,6 +171,12 @@ internal sealed partial class GovernedNode : IMeshNode, IDisposable
     /// <exception cref="NodeRefusedException">The receipt does not prove it, or there is no disk for it.</exception>
     public bool Configure(ConfigurationReceipt receipt)
     {
+        // Governance sends earlier changes of witnesses again, for the replicas. The witnesses of now may not have signed those.
+        if (Chain is { } chain && chain.Version < _configuration!.Version && chain.Offer(receipt) && chain.Version <= _configuration.Version)
+        {
+            Publish();
+            return false;
+        }
         while (true)
         {
             var configuration = RequireGenesis();
@@ -183,7 +187,9 @@ internal sealed partial class GovernedNode : IMeshNode, IDisposable
             {
                 if (configuration.Version != _configuration!.Version)
                     continue;   // another one came first
-                Durably(() => _files.Write(_files.Configuration, receipt.ToJson()));
+                Durably(() => _files?.Write(_files.Configuration, receipt.ToJson()));
+                _chain?.Offer(receipt);
+                _receipt = receipt;
                 Lamport.Raise(proven.Lamport);
                 lock (_changing)
                     _configuration = WithMachines(proven.Configuration);
@@ -198,9 +204,13 @@ internal sealed partial class GovernedNode : IMeshNode, IDisposable
     }
 
     public NodeStatus Status(ICanaryReport? canary = null, IAppliedVersion? applied = null) => new(
-        Name, _files.Key.Verifier.As(KeyKind.Cosignature).Text, _kind, _configuration?.Mesh, Lease, IsGoverned ? (long)_lease.Remaining.TotalMilliseconds : 0,
+        Name, Key?.Verifier.As(IsReplica ? KeyKind.Note : KeyKind.Cosignature).Text ?? "", _kind, _configuration?.Mesh, Lease,
+        IsGoverned ? (long)_lease.Remaining.TotalMilliseconds : 0,
         _configuration?.Version ?? 0, IsHalted, Halts, Lamport.Now, IsGoverned ? _witness?.SizeOf(_genesis!.LogKey.Name) : 0, canary?.Report(), applied?.Applied,
-        EntriesRead, MaySleep && _sleep.IsIdle, DataFormat.Current);
+        EntriesRead, MaySleep && _sleep.IsIdle, DataFormat.Current)
+    {
+        Proves = Chain?.Version,
+    };
 
     public void Dispose() => _leaseTimer.Dispose();
 
@@ -239,35 +249,10 @@ internal sealed partial class GovernedNode : IMeshNode, IDisposable
 
     private static NodeRefusedException NotDurable(Exception fault) => new(503, NodeRefusedException.NotDurable, $"This node cannot write to its disk: {fault.Message}");
 
-    /// <summary>A node that people govern stays so: with a copy here, the file that it began with may be gone.</summary>
-    /// <exception cref="InvalidDataException">Another genesis governed this node.</exception>
-    private void Keep(GenesisDocument genesis)
-    {
-        if (GenesisFile.Read(_files.Genesis) is not { } kept)
-            GenesisFile.Write(_files.Genesis, genesis);
-        else if (!kept.IsSame(genesis))
-            throw new InvalidDataException($"This node is governed by the genesis of '{kept.Mesh}' in {_files.Genesis}, but was given that of '{genesis.Mesh}'. "
-                + $"Use the old one, or, if the mesh was recreated, remove the folder {_files.Folder} first.");
-    }
-
-    /// <summary>The version that it ran last. Its receipt was verified by the witnesses of the version before, which are not kept; that the log signed it is checked again.</summary>
-    private MeshConfiguration Kept(GenesisDocument genesis)
-    {
-        try
-        {
-            var kept = ConfigurationReceipt.Load(_files.Configuration).Verify(genesis, WitnessPolicy.None);
-            Lamport.Raise(kept.Lamport);
-            return kept.Configuration;
-        }
-        catch (Exception fault) when (fault is FormatException or UnprovenException)
-        {
-            throw new InvalidDataException($"{_files.Configuration} is damaged or belongs to another mesh. "
-                + $"Restore it, or remove it to run the genesis version until governance sends a newer one. {fault.Message}", fault);
-        }
-    }
-
     private void Publish()
     {
+        if (IsReplica)
+            ReviewStanding();
         Tell(() => _signals.Publish(() => MaySpeak));
         // Governance learns of a halt in its next round.
         if (IsHalted)

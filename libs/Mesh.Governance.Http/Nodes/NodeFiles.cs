@@ -56,6 +56,9 @@ internal sealed class NodeFiles : IDisposable
 
     public string Configuration => PathOf("configuration.json");
 
+    /// <summary>Only in a mesh with fleets.</summary>
+    public string WitnessChanges => PathOf("witness-changes.jsonl");
+
     public string Machines => PathOf("machines.jsonl");
 
     /// <summary>Exists once the node has read the whole ledger, and is never deleted: from then on no version's list of machines counts.</summary>

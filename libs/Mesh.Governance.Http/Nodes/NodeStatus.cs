@@ -23,6 +23,10 @@ public sealed record NodeStatus(
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] long? Entries = null,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Idle = false, int Format = 0)
 {
+    /// <summary>The version up to which it can prove the changes of witnesses to a replica; null in a mesh without fleets.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long? Proves { get; init; }
+
     /// <summary>The version that runs.</summary>
     [JsonIgnore]
     public long Runs => Applied ?? Configuration;

@@ -47,6 +47,7 @@ public sealed class StoppedNodes : IDisposable
         {
             File.Delete(node.Configuration);
             File.Delete(node.Machines);
+            File.Delete(node.WitnessChanges);
             DurableFile.FlushFolder(node.Folder);
             node.Witness.Create();
         }

@@ -21,7 +21,8 @@ internal static class ContributionEndpoint
     {
         var note = await Bodies.ReadTextAsync(request, Bodies.MostNoteBytes, clock);
         var configuration = node.Configuration ?? throw Conflict(SignedContribution.NotInPhase, "This node has no genesis yet.");
-        var asked = Verified(note, node.Name, configuration, clock.GetUtcNow().ToUnixTimeSeconds());
+        var router = node.Fleet?.Name ?? node.Name;
+        var asked = Verified(note, router, configuration, clock.GetUtcNow().ToUnixTimeSeconds());
         if (node.IsHalted)
             throw Conflict(ActCode.Halted, "The mesh is halted.");
         if (configuration.Routing.Phase != PhaseTable.Pooling)
@@ -29,7 +30,7 @@ internal static class ContributionEndpoint
         var pool = services.GetService<IContributor>()?.Contribute(configuration.Routing.Learning)
             ?? throw Conflict(SignedContribution.NotSharing, "This node does not share its sums.");
         var bytes = PoolFormat.Write(pool);
-        var statement = node.Sign(SignedAct.TextOf(new ContributionStatement(configuration.Mesh, node.Name, asked.Round, SignedContribution.HashOf(bytes))))!;
+        var statement = node.Sign(SignedAct.TextOf(new ContributionStatement(configuration.Mesh, router, asked.Round, SignedContribution.HashOf(bytes))))!;
         return TypedResults.Json(new(statement.ToString(), bytes), NodeJson.Default.SignedContribution);
     }
 

@@ -172,8 +172,8 @@ internal sealed partial class GatewayClient : IDisposable
     /// <summary>When it is valid is not asked: this machine's clock may be wrong. The configuration says which nodes there are.</summary>
     /// <returns>Null: it is no node of this mesh.</returns>
     public static string? NodeOf(MeshTrust trust, X509Certificate? shown) =>
-        shown is X509Certificate2 certificate && trust.Read(certificate, certificate.NotAfter.ToUniversalTime() - MeshAuthority.Validity / 2) is { IsMachine: false } node
-            ? node.Name : null;
+        shown is X509Certificate2 certificate && trust.Read(certificate, certificate.NotAfter.ToUniversalTime() - MeshAuthority.Validity / 2)
+            is { IsMachine: false, IsFleet: false } node ? node.Name : null;
 
     private bool IsGateway(MeshTrust trust, X509Certificate? shown)
     {

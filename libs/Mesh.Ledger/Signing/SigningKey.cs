@@ -30,12 +30,13 @@ public sealed class SigningKey : IDisposable
         new(name, Key.Import(SignatureAlgorithm.Ed25519, seed, KeyBlobFormat.RawPrivateKey, new() { ExportPolicy = KeyExportPolicies.AllowPlaintextExport }));
 
     /// <summary>The key in a file that <see cref="Save"/> wrote.</summary>
+    /// <param name="isMounted">A platform's secret. The platform chooses its mode, and the container keeps others out.</param>
     /// <exception cref="IOException">There is no such file.</exception>
     /// <exception cref="InvalidDataException">It holds no key, or others than its owner may read it.</exception>
-    public static SigningKey Load(string path)
+    public static SigningKey Load(string path, bool isMounted = false)
     {
         var line = TextFile.Read(path).Trim();
-        if (!OperatingSystem.IsWindows() && (File.GetUnixFileMode(path) & ~(UnixFileMode.UserRead | UnixFileMode.UserWrite)) != 0)
+        if (!isMounted && !OperatingSystem.IsWindows() && (File.GetUnixFileMode(path) & ~(UnixFileMode.UserRead | UnixFileMode.UserWrite)) != 0)
             throw new InvalidDataException($"{path}: this private key is accessible to other users. Set its mode to 0600.");
         var parts = line.StartsWith(Prefix, StringComparison.Ordinal) ? line[Prefix.Length..].Split('+', 3) : [];
         var bytes = new byte[1 + 32];
