@@ -46,10 +46,14 @@ spec:
         dapr.io/max-body-size: 16Mi
         dapr.io/enable-app-health-check: "true"
         dapr.io/app-health-check-path: /alive
+        # The sidecar outlives the 8 s in which answers move or finish.
+        dapr.io/block-shutdown-duration: 10s
         dapr.io/api-token-secret: dapr-api-token
         dapr.io/app-token-secret: app-api-token
         dapr.io/env-from-secret: REDIS_PASSWORD=redis:password
     spec:
+      # The program gives up after 30 s.
+      terminationGracePeriodSeconds: 40
       enableServiceLinks: false
       securityContext: { runAsNonRoot: true, runAsUser: 1654, runAsGroup: 1654, fsGroup: 1654, fsGroupChangePolicy: OnRootMismatch, seccompProfile: { type: RuntimeDefault } }
       containers:

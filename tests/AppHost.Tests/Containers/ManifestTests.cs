@@ -6,7 +6,7 @@ using Mesh.Testing.Sidecars;
 
 namespace AppHost.Tests.Containers;
 
-/// <summary>deploy/kubernetes, and then its overlay for GPUs, at a real API server, which has no nodes.</summary>
+/// <summary>deploy/kubernetes, and then its overlays for GPUs and for fleets, at a real API server, which has no nodes.</summary>
 [Trait("Tier", "Full")]
 public sealed class ManifestTests
 {
@@ -43,6 +43,9 @@ public sealed class ManifestTests
         var worker = Assert.Single(pod.All("containers"));
         Assert.Equal(("mesh-worker-gpu", "1"), (worker.Text("image"), $"{worker.At("resources.limits")!["nvidia.com/gpu"]}"));
         Assert.Equal("nvidia.com/gpu", Assert.Single(pod.All("tolerations")).Text("key"));
+        changes = await KubectlAsync("apply", "--namespace=mesh", "--validate=strict", "--warnings-as-errors", "-k", $"{manifests}-fleets-gpu");
+        Assert.Contains("deployment.apps/router configured", changes);
+        Assert.Contains("deployment.apps/gpu created", changes);
 
         async Task<string> KubectlAsync(params string[] words)
         {
