@@ -1,0 +1,106 @@
+"""deploy/kubernetes, with one router and two workers, and its way from the last release to fleets."""
+import secrets
+
+import deployment
+from deployment import FLEETS, HOME, WITNESSES, await_leases, await_models, expect_promoted, ledger_size, metric, read, resize, settle_all
+from node import expect, pods, restart
+from streams import Streams, expect_halted, receipt, steady, verify
+
+
+def deploy() -> None:
+    """the pods start, and get a genesis"""
+    deployment.deploy_fixed()
+
+
+def vote() -> None:
+    """a vote passes under streams"""
+    limit = 50_000 + secrets.randbelow(50_000)
+    with steady():
+        deployment.vote("propose", "rate-limit", str(limit))
+    expect(str(limit) in str(read("/governance/configuration")["security"]), "The configuration lacks the new limit.")
+
+
+def governance() -> None:
+    """governance restarts under streams, and keeps its ledger"""
+    size = ledger_size()
+    with steady():
+        restart("deployment/governance")
+        await_leases(list(WITNESSES))
+    expect(ledger_size() >= size, "The ledger has become shorter.")
+
+
+def halt_streams() -> None:
+    """Halts the mesh under streams. Each must end, and only by the halt."""
+    streams = Streams()
+    try:
+        streams.add(4)
+        streams.flow()
+        deployment.halt()
+        streams.join()
+    finally:
+        streams.stop()
+    expect(all("mesh_halted" in fault for fault in streams.faults), "Not only the halt ended answers:\n" + "\n".join(streams.faults))
+
+
+def halt() -> None:
+    """a halt ends the streams, outlives the router, and is lifted"""
+    halt_streams()
+    restart("deployment/router")
+    await_models()
+    expect_halted()
+    for worker in pods("worker"):
+        expect(metric("mesh_halted", worker.url) == 1, f"{worker.name} is not halted.")
+    deployment.resume()
+    receipt()
+
+
+def deploy_release() -> None:
+    """the last release gets a genesis, passes a vote and signs a receipt"""
+    deployment.deploy_fixed("released")
+    (HOME / "released-vote").write_text(deployment.vote("propose", "rate-limit", "60000", version="released"))
+    receipt().rename(HOME / "released-answer.json")
+    (HOME / "released-size").write_text(str(ledger_size()))
+
+
+def expect_old_ledger() -> None:
+    expect(ledger_size() >= int((HOME / "released-size").read_text()), "The ledger has become shorter.")
+    expect_promoted((HOME / "released-vote").read_text())
+    expect("60000" in str(read("/governance/configuration")["security"]), "The configuration lacks the release's vote.")
+    verify(HOME / "released-answer.json")
+
+
+def programs() -> None:
+    """today's programs take over its volumes"""
+    deployment.install("today", "kubernetes")
+    settle_all()
+    await_leases([*WITNESSES, "router"])
+    await_models()
+    expect_old_ledger()
+    receipt()
+
+
+def admit() -> None:
+    """votes admit both fleets"""
+    for fleet, (role, _) in FLEETS.items():
+        deployment.vote("fleet", "add", role, deployment.new_fleet_key(fleet))
+    deployment.publish_for_fleets()
+
+
+def switch() -> None:
+    """the fleets take over, and a vote removes the old router"""
+    deployment.install("today", "kubernetes-fleets")
+    settle_all()
+    await_leases(list(WITNESSES))
+    deployment.vote("propose", "node", "remove", "router")
+    resize(routers=2, workers=1)
+    await_models()
+    expect_old_ledger()
+    receipt()
+    # With the old router still counted, this would lose the quorum.
+    with steady():
+        restart("statefulset/worker")
+        receipt()
+
+
+FIXED = [deploy, vote, governance, halt]
+UPGRADE = {"deploy": deploy_release, "programs": programs, "admit": admit, "switch": switch}
