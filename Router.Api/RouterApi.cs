@@ -19,6 +19,7 @@ using Router.Api.Features.Memory.Routes;
 using Router.Api.Features.Owner;
 using Router.Api.Features.Requests;
 using Router.Api.Features.Requests.Observing;
+using Router.Api.Fleets;
 using Router.Api.Http;
 using Router.Api.Http.Errors;
 using Router.Api.Http.Json;
@@ -75,6 +76,7 @@ public static class RouterApi
         services.AddSingleton(CreateServer);
         services.AddSingleton<AnswerBuffers>().AddSingleton<RouterClock>().AddSingleton<SettingsReader>().AddSingleton<Responder>();
         services.AddAdmin();
+        builder.AddFleets();
         services.TryAddSingleton<IResponseStore, DaprResponseStore>();
         services.AddSingleton<ResponseHistory>();
         services.AddOllama();
@@ -89,6 +91,7 @@ public static class RouterApi
     {
         // They start counting now. The meter makes the pools, so a gate file that cannot be used ends the start, not the first request.
         _ = (app.Services.GetRequiredService<RouterClock>(), app.Services.GetRequiredService<RouterMeter>(), app.Services.GetRequiredService<AnswerBuffers>());
+        app.UseDraining();
         app.UseMiddleware<ReverseProxy>();
         app.Use(DoorRequests.StripPrefixAsync);
         app.UseRequestIds();
@@ -127,6 +130,7 @@ public static class RouterApi
         app.MapMachines();
         MapEndpoint.Map(app);
         WhyEndpoint.Map(app);
+        MeshDemand.Map(app);
         MachineNeeds.Map(app);
         app.MapAudits();
         app.MapSelect();

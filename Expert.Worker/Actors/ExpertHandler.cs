@@ -14,7 +14,8 @@ namespace Expert.Worker.Actors;
 /// <param name="machines">Null where no machine can dial in.</param>
 internal sealed class ExpertHandler(
     ExpertOwners.Owner owner, Func<ExpertSpec?, Task> store, ModelRunner experts, StreamAdmitter admit, WorkerIdentity identity, HaltCheck checkHalt,
-    IOptions<WorkerOptions> options, ExpertOwners owners, DownloadJobs downloads, TimeProvider time, MachineRelay? machines = null)
+    IOptions<WorkerOptions> options, ExpertOwners owners, DownloadJobs downloads, TimeProvider time, MachineRelay? machines = null,
+    FleetRelay? fleets = null)
 {
     private readonly StepBatch _steps = new(options.Value.StepTurn, options.Value.StepLinger, time);
     private readonly PendingWork _pending = new(options.Value.StepTurn, time);
@@ -27,7 +28,10 @@ internal sealed class ExpertHandler(
 
     private MachineRelay? Relay => _spec?.Source.Machine is null ? null : machines;
 
-    private IModelRunner Runner => Relay ?? (IModelRunner)experts;
+    /// <summary>The actors of a gateway's own type stand for replicas behind its tunnels. One that names no machine is on a fleet's worker.</summary>
+    private FleetRelay? Fleet => Relay is null && owner.ActorType == ExpertActorContract.MachineActorTypeOn(identity.Key) ? fleets : null;
+
+    private IModelRunner Runner => Relay ?? Fleet ?? (IModelRunner)experts;
 
     /// <summary>The first call brings up the replica. That call may bring another model: then the stored one is of an earlier start, and must not be fetched or refused.</summary>
     /// <param name="stored">What <paramref name="store"/> got last.</param>
@@ -50,7 +54,7 @@ internal sealed class ExpertHandler(
     public Task<StreamAdmission> AdmitAsync(string router) => SpeakAsync(() => Task.FromResult(admit(owner.Expert, router)));
 
     public Task<byte[]> StepAsync(byte[] batch) => SpeakAsync(() => _steps.RunAsync(
-        experts.Find(owner.Expert) ?? throw new InvalidOperationException("Only direct streams reach a joined machine."), batch));
+        experts.Find(owner.Expert) ?? throw new InvalidOperationException("Only direct streams reach a joined machine or a fleet."), batch));
 
     public Task ReleaseAsync(byte[] sessions)
     {
@@ -120,7 +124,8 @@ internal sealed class ExpertHandler(
         var status = await Runner.WantAsync(wanted, spec);
         if (wanted != Wanted.Unchanged || status.Model is null)
             _pending.Clear();
-        return identity.Stamp(status);
+        return Fleet is not null ? status with { StreamUrl = identity.StreamUrlOf(spec.Id) }
+            : identity.Stamp(status) with { IsParked = Relay is null && options.Value.OnlyFleets };
     }
 
     /// <summary>What was computed while the mesh was being halted is not told.</summary>
@@ -128,10 +133,10 @@ internal sealed class ExpertHandler(
     {
         checkHalt();
         // An actor that has just moved here loads its expert for an answer that is under way. Otherwise only the router decides that.
-        if (Relay is null)
+        if (Runner == experts)
             experts.Want(!_wasUnloaded && experts.Find(owner.Expert) is null ? Wanted.Loaded : Wanted.Unchanged, Known);
         else
-            Relay.Reach(Known);
+            Relay?.Reach(Known);
         var answer = await work();
         checkHalt();
         return answer;

@@ -34,26 +34,8 @@ internal sealed class LinkCalls(LocalRunner runner, EarlyLoad early, TimeProvide
 
     public async Task<RunnerReply> CallAsync(RunnerCall call, Action<Download> progress, CancellationToken token)
     {
-        try
-        {
-            if (call is RunnerCall.Want want)
-                await early.OnWantedAsync(want.Replica.Name, want.Wanted);
-            return call switch
-            {
-                RunnerCall.Profile => new(Profile: await runner.ProfileAsync(token)),
-                RunnerCall.Follow(var query) => new(News: await runner.FollowAsync(query, token)),
-                RunnerCall.Want(var replica, var wanted, var spec) => new(Status: await runner.WantAsync(replica, wanted, spec, token)),
-                RunnerCall.Embed(var replica, var texts) => new(Bytes: await runner.EmbedAsync(replica, texts, token)),
-                RunnerCall.Identify(var replica) => new(Hash: await runner.IdentifyAsync(replica, token)),
-                RunnerCall.Digest(var replica) => new(Hash: await runner.DigestAsync(replica, token)),
-                RunnerCall.Tokenizer(var replica, var offset) => new(Bytes: await runner.TokenizerAsync(replica, offset, token)),
-                RunnerCall.DownloadFiles(var order) => new(Report: await runner.DownloadAsync(order, progress, token)),
-                _ => new(Fault: "The runner has no such call."),
-            };
-        }
-        catch (ExpertUnreachableException fault)
-        {
-            return new(Fault: fault.Reason);
-        }
+        if (call is RunnerCall.Want want)
+            await early.OnWantedAsync(want.Replica.Name, want.Wanted);
+        return await runner.AnswerAsync(call, progress, token);
     }
 }

@@ -57,7 +57,6 @@ internal static partial class WorkerServices
             return ActivatorUtilities.CreateInstance<StageRunner>(services, identity.Name, (string line) => LogStage(logger, line), new WholeModels());
         });
         builder.AddSplitter();
-        builder.Services.Configure<HostOptions>(options => options.ShutdownTimeout = TimeSpan.FromSeconds(30));
         builder.Services.AddSingleton<SidecarHttp>().AddSingleton<ExpertOwners>().AddSingleton<OwnProfile>().AddSingleton<DownloadJobs>();
         if (runner is null)
             builder.Services.AddHostedService<Standby>().AddHostedService<Announcer>();
@@ -103,6 +102,7 @@ internal static partial class WorkerServices
         app.MapServerCalls();
         app.MapMeshNode();   // on the sidecar's port
         app.MapGateway();
+        app.MapFleetTunnels();
         app.MapKnocks();
     }
 

@@ -7,7 +7,7 @@ internal static class Waking
 {
     /// <summary>Probes, collectors, the sidecar and other nodes ask all the time, and need no lease. Nor does a reader of records.</summary>
     private static readonly string[] Unnoticed =
-        ["/health", "/alive", "/metrics", "/healthz", "/dapr", "/chorus", "/mesh/requests", "/mesh/why"];
+        ["/health", "/alive", "/metrics", "/healthz", "/dapr", "/chorus", "/mesh/requests", "/mesh/why", "/mesh/demand"];
 
     /// <summary>An open page reads these again and again. With <c>wake=false</c> it gets what is known, and the mesh may sleep.</summary>
     private static readonly string[] Watched =

@@ -92,7 +92,7 @@ internal sealed class ActorRunner(IActorCalls actors, MachineRoutes routes, Func
     private async Task<T> CallAsync<T>(Func<string, ReplicaId, Task<T>> call, CancellationToken cancellationToken)
     {
         var row = rowOf();
-        if (!row.IsJoined)
+        if (!row.IsRelayed)
             return await call(row.Host is { } worker ? ExpertActorContract.ActorTypeOn(worker) : ExpertActorContract.ActorType, row.Id);
         var gateway = routes.Of(row.Id) ?? throw new ExpertUnreachableException(row.Id.Name, "Its machine is away.");
         return await gateway.InTurnAsync(

@@ -67,7 +67,7 @@ internal static class ExpertServices
             : provider.GetRequiredService<ActorWorkers>());
         services.AddSingleton<IRunners>(provider => provider.GetRequiredService<IWorkers>());
         services.AddSingleton(provider => ActivatorUtilities.CreateInstance<ExpertTransport>(provider, () => Now(provider).Wanted.Specs.Count));
-        services.AddSingleton<IReplicaHost, WorkerReplicaHost>().AddSingleton<IReplicaHost, MachineReplicaHost>();
+        services.AddSingleton<IReplicaHost, WorkerReplicaHost>().AddSingleton<IReplicaHost, MachineReplicaHost>().AddHostedService<FleetFollower>();
 
         static ReplicaSnapshot Now(IServiceProvider provider) => provider.GetRequiredService<ReplicaTable>().Now;
     }

@@ -6,7 +6,7 @@ using Router.Api.Workers.Gateways;
 
 namespace Router.Api.Workers;
 
-/// <summary>Joined machines. A gateway that has the machine takes its orders, and reports each of its changes.</summary>
+/// <summary>Joined machines and the workers of fleets. A gateway that has one takes its orders, and reports each of its changes.</summary>
 internal sealed class MachineReplicaHost(
     IRunners runners, LiveGateways gateways, MachineRoutes routes, ExpertTransport transport, ITokenizerFiles tokenizers, IMeshNode node,
     StatusPoll poll)
@@ -19,6 +19,8 @@ internal sealed class MachineReplicaHost(
     }
 
     public override IReadOnlyList<WorkerProfile> Workers => [];
+
+    public override bool RunsFleets => true;
 
     public override bool Runs(ModelSource source) => source is { Kind: SourceKind.Machine, IsOnServer: false };
 
@@ -55,7 +57,7 @@ internal sealed class MachineReplicaHost(
             Id = replica.Id.Name,
             State = ExpertState.Unreachable,
             IsAway = true,
-            Reason = $"The machine '{machine}' is not connected to the mesh.",
+            Reason = replica.IsJoined ? $"The machine '{machine}' is not connected to the mesh." : "Its worker is not connected to the mesh.",
             Model = replica.Card,
             Memory = replica.Status.Memory,
         };

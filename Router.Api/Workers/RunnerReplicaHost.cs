@@ -15,6 +15,8 @@ internal abstract class RunnerReplicaHost(IRunners runners, ExpertTransport tran
 
     public bool IsSuspended => !node.MaySpeak;
 
+    public virtual bool RunsFleets => false;
+
     public abstract bool Runs(ModelSource source);
 
     public async Task<ExpertStatus> WantAsync(Replica replica, Wanted wanted, CancellationToken cancellationToken)
@@ -43,7 +45,7 @@ internal abstract class RunnerReplicaHost(IRunners runners, ExpertTransport tran
     {
         for (var revision = node.Revision; !node.MaySpeak;)
             revision = await node.WaitForChangeAsync(revision, cancellationToken);
-        return await transport.ConnectAsync(replica.Id, isRelayed: replica.IsJoined, cancellationToken);
+        return await transport.ConnectAsync(replica.Id, replica.IsRelayed, cancellationToken);
     }
 
     protected abstract Task GiveUpAsync(Replica replica, Wanted wanted, CancellationToken cancellationToken);

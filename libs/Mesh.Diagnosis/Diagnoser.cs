@@ -72,7 +72,7 @@ public static class Diagnoser
             return false;
         // A first load is unavoidable, so it hides no cause.
         var total = related.Select(job => job.Record)
-            .Sum(record => record.Seconds - (record.Replicas.Any(work => work.Load == LoadReason.First) ? record.LoadSeconds : 0));
+            .Sum(record => record.Seconds - (record.Replicas.Any(work => work.Load is LoadReason.First or LoadReason.NoWorker) ? record.LoadSeconds : 0));
         var isConstant = suspect.UsualShare is null && losses.Count >= MinRepeats && 2 * losses.Count >= related.Count;
         var isPainful = lost >= LargeSeconds && 2 * lost >= losses.Sum(loss => loss.Record.Seconds);
         return isConstant || isPainful || lost >= (suspect.UsualShare ?? MinShare) * total;

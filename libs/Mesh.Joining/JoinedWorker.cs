@@ -17,6 +17,7 @@ using Mesh.Runner;
 using Mesh.Runner.Http;
 using Mesh.Splitting;
 using Mesh.Splitting.StageHosting;
+using Mesh.Tunnels;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using ServiceDefaults;
@@ -158,16 +159,7 @@ public static class JoinedWorker
         builder.AddStages(services => ActivatorUtilities.CreateInstance<StageRunner>(
             services, machine, say, new WholeModels(AreKept: !evicts,
                 evicts ? token => ActivatorUtilities.CreateInstance<ReplicaEviction>(services).RunAsync(token) : null)));
-        builder.WebHost.ConfigureKestrel(kestrel =>
-        {
-            kestrel.AddServerHeader = false;
-            kestrel.Limits.Http2.InitialStreamWindowSize = 1 << 20;
-            kestrel.Limits.Http2.InitialConnectionWindowSize = 4 << 20;
-            kestrel.Limits.Http2.MaxStreamsPerConnection = 1000;
-            kestrel.Limits.MinResponseDataRate = null;
-            kestrel.Limits.MinRequestBodyDataRate = null;
-            kestrel.Listen(listener.EndPoint, listen => listen.Protocols = HttpProtocols.Http2);
-        });
+        builder.WebHost.ConfigureKestrel(listener.Listen);
         options.Hooks.Configure?.Invoke(builder);
         var app = builder.Build();
         app.UseRouting();

@@ -10,6 +10,7 @@ using Mesh.Platform.Paths;
 using Mesh.Runner;
 using Mesh.Runner.Experts;
 using Mesh.Runner.Http;
+using Mesh.Tunnels;
 using Microsoft.Extensions.Options;
 
 namespace Mesh.Joining;

@@ -1,4 +1,5 @@
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Records;
 using Mesh.Pools.Memory;
 using Mesh.Pools.Metering;
 
@@ -33,7 +34,9 @@ internal sealed class LoadWatch(IRequestMeter meter, ModelClaim claim, ReplicaLo
         {
             var replica = replicas.Best(member.Id) ?? member;
             var (isReady, (number, cause)) = (replica.State == ExpertState.Ready, residency.LoadOf(replica.Id));
-            if (isReady || !isLoaded)
+            if (claim.HasWaitedForWorker)
+                meter.OnNeeded(replica.Id, new(LoadReason.NoWorker));
+            else if (isReady || !isLoaded)
                 meter.OnNeeded(replica.Id, !isReady || member.State != ExpertState.Ready || number > loadsBefore ? cause : null);
         }
     }

@@ -13,7 +13,7 @@ namespace Mesh.Pools;
 /// <summary>Has the experts of one request loaded, and keeps them so until it is disposed. It waits for one replica of each; the others come along as they can.</summary>
 internal sealed class ModelClaim(
     ModelChoice choice, ModelChooser chooser, TimeSpan? keepAlive, ExpertDirectory experts, IPoolRules rules, Residency residency, LoadingWait wait,
-    Random random) : IDisposable
+    WorkerWait workers, Random random) : IDisposable
 {
     /// <summary>How often a request claims anew because another replica than the held one became ready first.</summary>
     private const int MaxClaims = 3;
@@ -65,7 +65,10 @@ internal sealed class ModelClaim(
     public bool IsLoading => IsAnyAwaited(Current());
 
     /// <inheritdoc cref="ModelLease.AwaitsReplica"/>
-    public bool AwaitsReplica => _hold is { } hold && (hold.IsWaiting || (hold.IsGranted && hold.Experts.Any(IsComing)));
+    public bool AwaitsReplica => _hold is { } hold && (hold.IsWaiting || (hold.IsGranted && hold.Experts.Any(IsComing)) || _replicas.IsAnyParked(Members));
+
+    /// <inheritdoc cref="WorkerWait.HasWaited"/>
+    public bool HasWaitedForWorker => workers.HasWaited;
 
     private ExpertId? Only => Choice.IsAlone ? Members[0].Id : null;
 
@@ -108,6 +111,7 @@ internal sealed class ModelClaim(
         List<ExpertStatus> current;
         do
         {
+            await workers.WaitAsync(Members, _replicas, Only, Choice.Pool.Queue, cancellationToken);
             isLoaded = await WaitForWorkerAsync(cancellationToken);
             if (isLoaded)
             {
@@ -116,7 +120,8 @@ internal sealed class ModelClaim(
             }
             current = Current();
         }
-        while (isLoaded && (HasLostWorker(current) || (++claims < MaxClaims && (ChangeLeader(null) || current.Exists(NeedsNewClaim)))));
+        while (isLoaded && (HasLostWorker(current) || _replicas.IsAnyParked(Members)
+            || (++claims < MaxClaims && (ChangeLeader(null) || current.Exists(NeedsNewClaim)))));
         (_relieved, _wanted) = ([.. Relieved().Except(current.Select(e => e.Id))], null);
         if (Only is { } only && (current.FirstOrDefault() ?? throw ApiErrors.ModelNotFound(only.Value)) is { State: not ExpertState.Ready } expert)
             throw ModelChooser.NotReady(expert);
@@ -178,6 +183,7 @@ internal sealed class ModelClaim(
         _hold?.Dispose();
         _ofJoined?.Dispose();
         _spares.Release();
+        workers.Dispose();
     }
 
     /// <summary>The table shows a load only a moment after its memory was granted.</summary>

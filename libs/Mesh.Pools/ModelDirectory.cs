@@ -1,47 +1,14 @@
 using System.Collections.Concurrent;
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Records;
 using Mesh.Contracts.Requests;
 using Mesh.Ensemble.Experts;
 using Mesh.Pools.Experts;
 using Mesh.Pools.Memory;
 using Mesh.Pools.Metering;
+using Mesh.Pools.Queueing;
 
 namespace Mesh.Pools;
-
-/// <summary>What a request does with its model.</summary>
-public enum ModelUse
-{
-    Write,
-    Embed,
-    /// <summary>As <see cref="Embed"/>, but an ensemble prefers its reranker.</summary>
-    Rank,
-    /// <summary>Only the tokenizer and the facts of the model are used, so it is not loaded.</summary>
-    Inspect,
-}
-
-/// <param name="Experts">Names of the only experts that may take part; null is all.</param>
-/// <param name="Waits">False: the request is refused while its model is being loaded.</param>
-/// <param name="KeepAlive">How long the model stays loaded after the request. Negative: until memory is short. Null: as its entry or its machine says.</param>
-public readonly record struct ModelNeeds(ModelUse Use, IReadOnlyList<string>? Experts = null, bool Waits = true, TimeSpan? KeepAlive = null)
-{
-    /// <summary>No untrusted machine may read the request.</summary>
-    public bool OwnMachines { get; init; }
-
-    /// <summary>If any of the model's experts sees, only such experts take part.</summary>
-    public bool HasImages { get; init; }
-
-    /// <summary>The request names token ids, so no expert of another family may take its images.</summary>
-    public bool KeepsFamily { get; init; }
-
-    /// <summary>The request chooses a gate, so every expert of the default family takes part.</summary>
-    public bool ChoosesGate { get; init; }
-
-    /// <inheritdoc cref="Demand.SpareOnly"/>
-    public bool SpareOnly { get; init; }
-
-    /// <summary>Null: the work is no request of its own, and leaves no record.</summary>
-    public IRequestMeter? Meter { get; init; }
-}
 
 /// <summary>All models that clients can name: the default ensemble, the ensembles of the catalogue, and each expert. Safe for concurrent use.</summary>
 /// <param name="loadTimeout">Longest wait for a model that is being loaded.</param>
@@ -63,6 +30,12 @@ public sealed class ModelDirectory(
 
     /// <summary>Set where another router has decided which expert embeds for <see cref="Mixture"/>. No other one may: its vectors would not fit.</summary>
     public Func<ExpertId?>? FixedEmbedder { get; init; }
+
+    /// <summary>The requests that hold or await a model.</summary>
+    public DemandCounter Demand { get; } = new(time);
+
+    /// <summary>Those of them whose model runs on workers.</summary>
+    public DemandCounter WorkerDemand { get; } = new(time);
 
     /// <inheritdoc cref="IPoolSource.All"/>
     public IReadOnlyList<ModelPool> Pools => pools.All;
@@ -86,7 +59,7 @@ public sealed class ModelDirectory(
         Describe(new ModelTarget(null, null)),
         .. experts.Ensembles.Where(_chooser.CanAnswer).Select(ensemble => Describe(new ModelTarget(null, ensemble))),
         .. experts.List().Where(expert => withUnlisted || !experts.IsUnlisted(expert.Id))
-            .Where(expert => !IsFurtherServer(expert.Id) && _chooser.Replicas.CanAnswer(expert.Id))
+            .Where(expert => !IsFurtherServer(expert.Id) && experts.Now.Find(new(expert.Id))?.FleetWorker is null && _chooser.Replicas.CanAnswer(expert.Id))
             .Select(expert => Describe(new ModelTarget(expert, null))),
     ];
 
@@ -177,6 +150,20 @@ public sealed class ModelDirectory(
     /// <exception cref="ApiException">Not found: no model has that name. Invalid: it cannot do that. Unavailable: it cannot now.</exception>
     public async ValueTask<ModelLease> LeaseAsync(string? model, ModelNeeds needs, CancellationToken cancellationToken)
     {
+        var workers = new WorkerWait(needs, _loading, Demand, WorkerDemand);
+        try
+        {
+            return await LeaseAsync(model, needs, workers, cancellationToken);
+        }
+        catch
+        {
+            workers.Dispose();
+            throw;
+        }
+    }
+
+    private async ValueTask<ModelLease> LeaseAsync(string? model, ModelNeeds needs, WorkerWait workers, CancellationToken cancellationToken)
+    {
         needs.Meter?.Begin(model ?? Mixture, needs.KeepAlive);
         using var loading = needs.Meter.Measure(RequestPhase.Load);
         var loadsBefore = residency.Loads;
@@ -187,11 +174,14 @@ public sealed class ModelDirectory(
         // A file that has just been replaced may have another tokenizer and template.
         if (await experts.FollowFilesAsync(choice.Members.Select(member => member.Id), cancellationToken))
             choice = await ChooseAsync(chooser, model ?? Mixture, needs, cancellationToken);
+        // Only the new worker knows how much memory there is, and so which members fit together.
+        if (await AwaitWorkerAsync(choice, chooser, needs, workers, cancellationToken))
+            choice = await ChooseAsync(chooser, model ?? Mixture, needs, cancellationToken);
         if (needs.HasImages && chooser.ForImages(choice, needs.KeepsFamily) is { } seeing)
             (chooser, choice) = seeing;
         if (choice.Tag is { } tag && needs.Use != ModelUse.Inspect)
             _lastTags[choice.Members[0].Id] = tag.Names[0];
-        var claim = new ModelClaim(choice, chooser, needs.KeepAlive, experts, rules, residency, _loading, Random) { SpareOnly = needs.SpareOnly };
+        var claim = new ModelClaim(choice, chooser, needs.KeepAlive, experts, rules, residency, _loading, workers, Random) { SpareOnly = needs.SpareOnly };
         var watch = needs is { Meter: { } meter, Use: not ModelUse.Inspect }
             ? new LoadWatch(meter, claim, chooser.Replicas, residency, loadsBefore)
             : null;
@@ -217,6 +207,23 @@ public sealed class ModelDirectory(
         {
             watch?.Report(isLoaded: false);
             claim.Dispose();
+            throw;
+        }
+    }
+
+    /// <inheritdoc cref="WorkerWait.WaitAsync"/>
+    private async ValueTask<bool> AwaitWorkerAsync(
+        ModelChoice choice, ModelChooser chooser, ModelNeeds needs, WorkerWait workers, CancellationToken cancellationToken)
+    {
+        if (choice.Members.Any(member => experts.Now.Find(new(member.Id)) is { Source.RunsOnWorker: true }))
+            workers.OnNeedsWorker();
+        try
+        {
+            return await workers.WaitAsync(choice.Members, chooser.Replicas, choice.IsAlone ? choice.Members[0].Id : null, choice.Pool.Queue, cancellationToken);
+        }
+        catch when (workers.HasWaited)
+        {
+            needs.Meter?.OnNeeded(choice.Members[0].Id, new(LoadReason.NoWorker));
             throw;
         }
     }

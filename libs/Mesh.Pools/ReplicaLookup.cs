@@ -24,13 +24,22 @@ internal sealed class ReplicaLookup(ExpertDirectory experts, IPoolSource pools, 
         var all = experts.Now.Groups.ServingReplicasOf(name);
         var onlyVoted = CanVotedAnswer(name);
         for (var i = 0; i < all.Count; i++)
-            if (Allowed(all[(from + i) % all.Count]) is { } status && (!onlyVoted || IsOnVotedMachine(status.Id)) && !GivesWay(status, all))
+            if (Allowed(all[(from + i) % all.Count]) is { } status && (!onlyVoted || IsOnVotedMachine(status.Id)) && !GivesWay(status, all) && !IsPassedOver(status, all))
                 yield return status;
     }
 
     /// <summary>Those that get no new request for the name, because a vote names other machines and one of these can answer.</summary>
     public IEnumerable<ExpertId> Relieved(ExpertId name) =>
         CanVotedAnswer(name) ? experts.Now.Groups.ServingReplicasOf(name).Where(replica => !IsOnVotedMachine(replica)) : [];
+
+    /// <summary>Whether one of them can answer only when a fleet has a worker.</summary>
+    public bool IsAnyParked(IReadOnlyList<ExpertStatus> members)
+    {
+        for (var i = 0; i < members.Count; i++)
+            if (Best(members[i].Id) is { IsParked: true, State: ExpertState.Unloaded })
+                return true;
+        return false;
+    }
 
     /// <summary>The one that answers soonest: one that is ready, else one that can be loaded, else any that may. Null: none may.</summary>
     public ExpertStatus? Best(ExpertId name)
@@ -47,7 +56,7 @@ internal sealed class ReplicaLookup(ExpertDirectory experts, IPoolSource pools, 
     /// <summary>The expert in the state of its best replica, with its own card. Null: no replica may answer.</summary>
     public ExpertStatus? Member(ExpertId name) => Best(name) switch
     {
-        { } other when other.Id != name => other with { Id = name, Model = experts.Find(name)?.Model is { IsSplit: false } own ? own : other.Model },
+        { } other when other.Id != name => other with { Id = name, Model = experts.Find(name) is { IsParked: false, Model: { IsSplit: false } own } ? own : other.Model },
         var first => first,
     };
 
@@ -76,12 +85,18 @@ internal sealed class ReplicaLookup(ExpertDirectory experts, IPoolSource pools, 
     /// <summary>Whether it answers at once or after a load.</summary>
     public bool IsAvailable(ExpertStatus replica) =>
         replica.State == ExpertState.Ready
-        || (replica is { State: ExpertState.Unloaded, IsHost: false } && experts.Now.Find(new(replica.Id)) is not { Obstacle: Obstacle.NoWorker })
+        || (replica is { State: ExpertState.Unloaded, IsHost: false } && experts.Now.Find(new(replica.Id)) is not { Obstacle: Obstacle.NoWorker, IsParked: false })
         || experts.IsLoading(replica.Id);
 
     private ExpertStatus? Allowed(ExpertId replica) => !(ownMachines && experts.IsUntrusted(replica))
         && !experts.IsOffline(replica) && rules.MayAnswer(PoolOf(replica), replica) && experts.Find(replica) is { } status
         && (projector is null || projector == status.Model?.Projector?.Id) ? status : null;
+
+    /// <summary>A parked replica stands for its expert only while no other can answer, and no fleet has said why it cannot.</summary>
+    private bool IsPassedOver(ExpertStatus replica, IReadOnlyList<ExpertId> all) => replica.IsParked
+        ? all.Any(other => experts.Now.Find(new(other)) is { IsParked: false, IsUnsettled: false } row && Allowed(other) is { } status
+            && (row.FleetWorker is not null || IsAvailable(status)))
+        : experts.Now.Find(new(replica.Id)) is { IsUnsettled: true };
 
     private bool IsOnVotedMachine(ExpertId replica) => experts.Now.Find(new(replica)) is { IsOnVotedMachine: true };
 

@@ -3,6 +3,7 @@ using Mesh.Inference.Windows;
 using Mesh.Platform.Catalog;
 using Mesh.Platform.Paths;
 using Mesh.Runner.Experts;
+using Mesh.Tunnels;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
 
@@ -11,6 +12,9 @@ namespace Mesh.Runner.Http;
 /// <summary>What a runner is made of.</summary>
 public static partial class RunnerServices
 {
+    /// <summary>What a host gets to stop, after its answers have had their time.</summary>
+    private static readonly TimeSpan UnloadTime = TimeSpan.FromSeconds(20);
+
     /// <summary>For each of its hosts: a worker, the child of <c>mesh serve</c>, and a machine that joins.</summary>
     /// <param name="startPhases">The experiment behind <c>Mesh:Phases</c>, which a library may not name. Null: it is left out.</param>
     public static void AddRunner(this IHostApplicationBuilder builder, Func<IConfiguration, IPhases>? startPhases)
@@ -27,7 +31,9 @@ public static partial class RunnerServices
             ? Path.GetFullPath(Path.Combine(data, "hashes"), builder.Environment.ContentRootPath) : null));
         builder.Services.AddSingleton<ModelIdentities>().AddSingleton<Downloads>().AddHostedService<PromptCacheExpiry>();
         builder.Services.AddSingleton(services => ActivatorUtilities.CreateInstance<HubModels>(services, Console.Out));
-        builder.Services.AddSingleton(services => new MemoryBudget(services.GetRequiredService<IOptions<WorkerOptions>>().Value.MemoryBudget));
+        builder.Services.AddSingleton(services => new MemoryBudget(BudgetOf(services.GetRequiredService<IOptions<WorkerOptions>>().Value)));
+        builder.Services.AddOptions<HostOptions>().Configure<IOptions<WorkerOptions>>((host, worker) =>
+            host.ShutdownTimeout = TimeSpan.FromTicks(Math.Max(host.ShutdownTimeout.Ticks, (worker.Value.DrainTimeout + UnloadTime).Ticks)));
         builder.Services.TryAddSingleton(TimeProvider.System);
         builder.Services.AddSingleton<ModelRunner>().AddHostedService(services => services.GetRequiredService<ModelRunner>());
     }
@@ -36,6 +42,9 @@ public static partial class RunnerServices
     /// <param name="address">Tells this runner from the router's others. Null: it is the only one.</param>
     public static void AddLocalRunner(this IHostApplicationBuilder builder, Uri? address) => builder.Services
         .AddSingleton(new WorkerIdentity(builder.Configuration, () => address)).AddSingleton<OwnProfile>().AddSingleton<LocalRunner>();
+
+    /// <summary>A worker that loads nothing must not refuse a model for its size. Whether it fits is for the fleets' workers to say.</summary>
+    private static long BudgetOf(WorkerOptions options) => options.OnlyFleets ? MachineStatus.MostBytes : options.MemoryBudget;
 
     private static ModelRoots Roots(IHostApplicationBuilder builder, ILogger logger)
     {

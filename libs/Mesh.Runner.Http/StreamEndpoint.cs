@@ -41,7 +41,8 @@ public static class StreamEndpoint
             return Results.Problem(router, statusCode: StatusCodes.Status401Unauthorized);
         var find = context.RequestServices.GetService<ExpertFinder>() ?? experts.Find;
         var (expert, machine) = (find(id), context.RequestServices.GetService<MachineRelay>()?.Find(id));
-        if (expert is null && machine is null)
+        var fleet = expert is null && machine is null ? context.RequestServices.GetService<FleetRelay>()?.Find(id) : null;
+        if (expert is null && machine is null && fleet is null)
             return Results.Problem($"Expert '{id}' is not on this worker.", statusCode: StatusCodes.Status404NotFound);
         var lease = context.RequestServices.GetService<OnDemandLease>();   // on a joined machine, where each step asks for it
         var halted = lease is null ? node.Halted : default;   // read before it is asked whether the mesh may speak
@@ -59,13 +60,13 @@ public static class StreamEndpoint
         using var cut = halted.UnsafeRegister(static context => ((HttpContext)context!).Abort(), context);
         try
         {
-            if (machine is not null)
+            if (expert is null || machine is not null)
             {
-                await machine.StreamAsync(context, end.Token);
+                await (machine?.StreamAsync(context, end.Token) ?? Relay.SendAsync(context, fleet!, $"/experts/{id}/stream", null, end.Token));
                 return Results.Empty;
             }
             var idleBeats = int.TryParse(context.Request.Headers[StreamContract.IdleBeatsHeader], out var beats) ? beats : 1;
-            var steps = new StepStream(expert!, time, signs ? sender => new SessionHeads(id, node, sender) : null, idleBeats,
+            var steps = new StepStream(expert, time, signs ? sender => new SessionHeads(id, node, sender) : null, idleBeats,
                 context.Request.Headers.ContainsKey(StreamContract.NoticesHeader));
             using var leased = lease is null ? null : new LeasedInput(context.Request.Body, lease, steps.IsBusy, () =>
             {

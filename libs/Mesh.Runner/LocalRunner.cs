@@ -10,7 +10,7 @@ namespace Mesh.Runner;
 /// <summary>Throws while the mesh is halted or this node has lost its lease.</summary>
 public delegate void HaltCheck();
 
-/// <summary>This process's runner, for the one router on its computer. It touches only the replicas that this router has named.</summary>
+/// <summary>This process's runner, for the router on its computer or the gateways that it dials. It touches only the replicas that they have named.</summary>
 /// <param name="checkHalt">Null: the router runs in this process, and keeps the halts.</param>
 public sealed class LocalRunner(
     ModelRunner runner, OwnProfile profile, WorkerIdentity identity, HubModels hub, Downloads downloads, TimeProvider time,
@@ -60,6 +60,30 @@ public sealed class LocalRunner(
             checkHalt?.Invoke();
             return downloads.RunAsync(order, progress, cancellationToken);
         }, cancellationToken);
+
+    /// <summary>Makes a call that has come over a link or a tunnel. A failure is in the reply.</summary>
+    public async Task<RunnerReply> AnswerAsync(RunnerCall call, Action<Download> progress, CancellationToken token)
+    {
+        try
+        {
+            return call switch
+            {
+                RunnerCall.Profile => new(Profile: await ProfileAsync(token)),
+                RunnerCall.Follow(var query) => new(News: await FollowAsync(query, token)),
+                RunnerCall.Want(var replica, var wanted, var spec) => new(Status: await WantAsync(replica, wanted, spec, token)),
+                RunnerCall.Embed(var replica, var texts) => new(Bytes: await EmbedAsync(replica, texts, token)),
+                RunnerCall.Identify(var replica) => new(Hash: await IdentifyAsync(replica, token)),
+                RunnerCall.Digest(var replica) => new(Hash: await DigestAsync(replica, token)),
+                RunnerCall.Tokenizer(var replica, var offset) => new(Bytes: await TokenizerAsync(replica, offset, token)),
+                RunnerCall.DownloadFiles(var order) => new(Report: await DownloadAsync(order, progress, token)),
+                _ => new(Fault: "The runner has no such call."),
+            };
+        }
+        catch (ExpertUnreachableException fault)
+        {
+            return new(Fault: fault.Reason);
+        }
+    }
 
     /// <summary>The frames go through memory. Nothing is signed, since the router and the runner are one node.</summary>
     public Task<OpenedStream> OpenStepsAsync(StreamRequest request, CancellationToken cancellationToken)

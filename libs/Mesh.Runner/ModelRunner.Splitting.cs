@@ -10,7 +10,7 @@ public sealed partial class ModelRunner
     private static bool IsTooLarge(Exception fault) => fault is ExpertRefusedException { IsTooLarge: true } or ModelLoadException { NeededBytes: > 0 };
 
     /// <summary>Only a worker splits. A joined machine reaches no other machine.</summary>
-    private bool MaySplit(ExpertSpec spec) => splitter is not null && loader.Options is not null && spec.Stages != 1;
+    private bool MaySplit(ExpertSpec spec) => splitter is not null && !options.Value.OnlyFleets && loader.Options is not null && spec.Stages != 1;
 
     /// <returns>Null: it is to be split.</returns>
     private async Task<ModelCard?> InspectWholeAsync(HostedExpert expert, ExpertSpec spec, long most)

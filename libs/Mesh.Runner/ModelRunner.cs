@@ -38,6 +38,8 @@ public sealed partial class ModelRunner(
     /// <summary>As <see cref="WantAsync"/>, without the wait, for a replica that stays on this runner.</summary>
     public HostedExpert Want(Wanted wanted, ExpertSpec spec)
     {
+        if (wanted == Wanted.Loaded && options.Value.OnlyFleets)
+            wanted = Wanted.Inspected;
         lock (_gate)
         {
             if (Find(spec.Id) is not { } expert || expert.Spec != spec)

@@ -27,7 +27,7 @@ public sealed partial class Standby(
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        if (options.Value is not { Standby: true, HostsExperts: true } || Catalogue() is not { Count: > 0 } catalogue)
+        if (options.Value is not { Standby: true, HostsExperts: true, OnlyFleets: false } || Catalogue() is not { Count: > 0 } catalogue)
             return;
         await hardware.Found.WaitAsync(stoppingToken);
         while (true)

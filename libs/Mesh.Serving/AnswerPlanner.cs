@@ -36,6 +36,7 @@ internal sealed class AnswerPlanner(ModelDirectory models, IRoutingFilter[] filt
             Meter = meter,
             OwnMachines = settings.Ensemble is { OwnMachines: true },
             SpareOnly = settings.SpareOnly,
+            IsBackground = settings is { Kind: RequestKind.Background, IsCheck: false },
             ChoosesGate = settings.Ensemble is { } own && (own.GateHash ?? own.Settings["gate"]) is not null,
             HasImages = images is not null && request.Input.Images.Any(),
             KeepsFamily = settings is { StopTokens.Count: > 0 } or { Sampling.LogitBias.Count: > 0 } || request.Input is AnswerInput.Chat { Before.Parts.Count: > 0 },

@@ -27,6 +27,14 @@ public sealed class MachineFeed
         }
     }
 
+    /// <summary>For a name that does not come back. A reader that has not seen it go never will.</summary>
+    public void ForgetIfGone(string machine)
+    {
+        lock (_gate)
+            if (_byName.GetValueOrDefault(machine) is { Value.IsConnected: false } gone && _byName.Remove(machine))
+                _changes.Remove(gone);
+    }
+
     /// <summary>Completes when there is a change behind this position.</summary>
     public Task After(long position)
     {

@@ -2,20 +2,13 @@ using System.Net;
 using System.Security.Cryptography;
 using System.Text.Json;
 using Mesh.Contracts.Experts;
-using Mesh.Contracts.Timing;
 using Mesh.Governance.Members;
-using Mesh.Platform.Network;
 
 namespace Mesh.Tunnels;
 
-/// <summary>
-/// The connection that a machine has dialled, used the other way round: here is the client and there the server. HTTP/2 over it carries the streams of its experts and what governance says.
-/// </summary>
-public sealed class MachineTunnel : IDisposable
+/// <summary>The connection that a machine has dialled. It carries the streams of its experts and what governance says.</summary>
+public sealed class MachineTunnel : Tunnel
 {
-    /// <summary>The protocol after the upgrade: HTTP/2, with the machine as the server.</summary>
-    public const string Protocol = "mesh";
-
     /// <summary>Between two questions for news: at least, and for a machine that cannot wait for them.</summary>
     private static readonly TimeSpan MinPause = TimeSpan.FromMilliseconds(100), PollPause = TimeSpan.FromSeconds(1);
 
@@ -23,8 +16,6 @@ public sealed class MachineTunnel : IDisposable
     private static readonly TimeSpan Margin = TimeSpan.FromSeconds(2);
 
     private const int MostAnswerBytes = 1 << 20;
-    private readonly CancellationTokenSource _end = new();
-    private readonly TimeProvider _time;
     private readonly ITunnelHost _host;
     private volatile IReadOnlyList<ExpertStatus> _experts = [];
     private volatile IReadOnlyList<string> _gateways = [];
@@ -39,24 +30,9 @@ public sealed class MachineTunnel : IDisposable
     private readonly SemaphoreSlim _asking = new(1);
 
     internal MachineTunnel(Machine machine, Stream stream, ITunnelHost host, TimeProvider time)
-    {
-        (Machine, _host, _time, Ended, Lease) = (machine, host, time, _end.Token, new(this, host, time));
-        Stream? only = stream;
-        var handler = HttpHandlers.Direct();
-        // One connection is all there is; when it has ended the machine dials again.
-        handler.ConnectCallback = (_, _) => Interlocked.Exchange(ref only, null) is { } first ? ValueTask.FromResult(first)
-            : throw new IOException($"The connection of the machine '{machine.Name}' has ended.");
-        handler.PooledConnectionIdleTimeout = Timeout.InfiniteTimeSpan;
-        handler.InitialHttp2StreamWindowSize = 1 << 20;
-        handler.ActivityHeadersPropagator = null;
-        Client = new(handler);
-    }
+        : base($"the machine '{machine.Name}'", stream, MostAnswerBytes, time) => (Machine, _host, Lease) = (machine, host, new(this, host, time));
 
     public Machine Machine { get; private set; }
-
-    public HttpMessageInvoker Client { get; }
-
-    public CancellationToken Ended { get; }
 
     public TunnelLease Lease { get; }
 
@@ -74,26 +50,6 @@ public sealed class MachineTunnel : IDisposable
 
     /// <summary>Stands for a list of experts as the machine sent it.</summary>
     public static string TagOf(ReadOnlySpan<byte> experts) => Convert.ToHexStringLower(SHA256.HashData(experts).AsSpan(0, 8));
-
-    /// <summary>A request to the machine.</summary>
-    public static HttpRequestMessage Request(HttpMethod method, string path) =>
-        new(method, $"http://machine{path}") { Version = HttpVersion.Version20, VersionPolicy = HttpVersionPolicy.RequestVersionExact };
-
-    /// <summary>One question and its whole answer. The machine is somebody else's, so both the wait and the size are bounded.</summary>
-    /// <param name="body">Null: it is a GET.</param>
-    /// <exception cref="HttpRequestException">It refuses, or answers more than 1 MiB.</exception>
-    /// <exception cref="OperationCanceledException">It does not answer in time, or the tunnel has ended.</exception>
-    public async Task<byte[]> AskAsync(string path, byte[]? body, TimeSpan patience, CancellationToken cancellationToken)
-    {
-        using var deadline = new Deadline(patience, _time, cancellationToken, Ended);
-        deadline.Token.ThrowIfCancellationRequested();
-        using var request = Request(body is null ? HttpMethod.Get : HttpMethod.Post, path);
-        request.Content = body is null ? null : new ByteArrayContent(body);
-        using var response = await Client.SendAsync(request, deadline.Token);
-        response.EnsureSuccessStatusCode();
-        await response.Content.LoadIntoBufferAsync(MostAnswerBytes, deadline.Token);
-        return await response.Content.ReadAsByteArrayAsync(deadline.Token);
-    }
 
     /// <summary>When it completes, <see cref="Experts"/> shows what came of the order. A machine that does not take it is cut off, and dials again.</summary>
     public async Task OrderAsync(ExpertId expert, MachineOrder order)
@@ -141,15 +97,6 @@ public sealed class MachineTunnel : IDisposable
         return reason;
     }
 
-    /// <summary>Also after its end, for whoever still has it; so the source is left to the garbage collector.</summary>
-    public void Close() => _end.Cancel();
-
-    public void Dispose()
-    {
-        Close();
-        Client.Dispose();
-    }
-
     private async Task FollowAsync()
     {
         while (true)
@@ -158,7 +105,7 @@ public sealed class MachineTunnel : IDisposable
             var told = _experts;
             var pause = _isOfEarlierRelease && !told.Any(e => e.State is ExpertState.Loading or ExpertState.Draining) ? PollPause : MinPause;
             do
-                await Task.Delay(pause, _time, Ended);
+                await Task.Delay(pause, Time, Ended);
             while (!_isOfEarlierRelease && !await HasNewsAsync() && _gateways.SequenceEqual(_host.Gateways));
         }
     }

@@ -16,10 +16,10 @@ public static class Relay
     /// <param name="onSent">Is called before each part of the request's body goes to the machine.</param>
     /// <exception cref="HttpRequestException">The machine is not reached.</exception>
     public static async Task SendAsync(
-        HttpContext context, MachineTunnel tunnel, string path, Action<ReadOnlySpan<byte>>? onSent, CancellationToken cancellationToken)
+        HttpContext context, Tunnel tunnel, string path, Action<ReadOnlySpan<byte>>? onSent, CancellationToken cancellationToken)
     {
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, tunnel.Ended);
-        using var request = MachineTunnel.Request(new(context.Request.Method), path);
+        using var request = Tunnel.Request(new(context.Request.Method), path);
         if (!HttpMethods.IsGet(context.Request.Method))
             request.Content = new Body(context.Request.Body, onSent, either.Token);
         foreach (var name in Handed)

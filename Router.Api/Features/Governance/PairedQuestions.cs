@@ -60,6 +60,7 @@ internal sealed class PairedQuestions(PoolGovernance governance)
         Settings = plan.Settings with
         {
             Kind = RequestKind.Background,
+            IsCheck = true,
             Sampling = plan.Settings.Sampling with { Temperature = 0, Seed = 0 },
             MaxTokens = Math.Min(plan.MaxTokens, MaxAnswerTokens),
             Choices = 1,

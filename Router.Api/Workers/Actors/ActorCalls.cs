@@ -24,6 +24,8 @@ internal interface IActorCalls
 /// <summary>Through this router's sidecar.</summary>
 internal sealed class DaprActorCalls(IOptions<RegistryOptions> options, TimeProvider time, IConfiguration configuration) : IActorCalls, IDisposable
 {
+    private const int MaxProxies = 16384;
+
     // Own handler: retries and time-outs of ordinary clients would repeat turns of an actor.
     private readonly SocketsHttpHandler _handler = HttpHandlers.Proxied(TimeSpan.FromSeconds(2));
     private readonly ConcurrentDictionary<ReplicaId, ActorProxy> _proxies = [];
@@ -60,6 +62,9 @@ internal sealed class DaprActorCalls(IOptions<RegistryOptions> options, TimeProv
     {
         if (_proxies.TryGetValue(id, out var proxy) && proxy.ActorType == type)
             return proxy;
+        // The replicas of a fleet have new names with every worker.
+        if (_proxies.Count >= MaxProxies)
+            _proxies.Clear();
         var factory = _factory ??= new ActorProxyFactory(
             new ActorProxyOptions { HttpEndpoint = SidecarHttp.EndpointOf(configuration), DaprApiToken = configuration["DAPR_API_TOKEN"] }, _handler);
         return _proxies[id] = factory.Create(new ActorId(id.Name.Value), type);

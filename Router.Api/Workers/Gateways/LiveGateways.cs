@@ -41,6 +41,17 @@ internal sealed class LiveGateways(IActorCalls actors, IOptions<RegistryOptions>
         }
     }
 
+    /// <summary>The workers of fleets at the gateways that answer.</summary>
+    public FleetWorker[] FleetWorkers()
+    {
+        lock (_gate)
+        {
+            _running ??= Task.Run(RunAsync);
+            var names = _gateways.Values.Where(entry => !entry.Gateway.IsDown).SelectMany(entry => entry.Gateway.Machines.Keys);
+            return [.. names.Distinct().Select(FleetWorker.Parse).OfType<FleetWorker>()];
+        }
+    }
+
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync();

@@ -34,7 +34,8 @@ public sealed record ModelRates(string Model, double Wait, double? Read, double?
         var all = TimedRequest.Of(earlier);
         var shares = SharesOf(all);
         // The trial leaves first loads out. If they counted here, any change would seem to gain.
-        return [.. all.Where(one => Baseline.IsAnswered(one.Record) && !one.WaitedFor(LoadReason.First)).GroupBy(one => one.Record.Model)
+        return [.. all.Where(one => Baseline.IsAnswered(one.Record) && !one.WaitedFor(LoadReason.First) && !one.WaitedFor(LoadReason.NoWorker))
+            .GroupBy(one => one.Record.Model)
             .Select(model => Of(model, all, shares))];
     }
 

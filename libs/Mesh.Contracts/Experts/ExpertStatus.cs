@@ -157,6 +157,10 @@ public sealed record ExpertStatus
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool CacheInRam { get; init; }
 
+    /// <summary>Its worker only inspects models. The expert answers through its replicas on fleets.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsParked { get; init; }
+
     /// <summary>Its joined machine is connected to no gateway.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsAway { get; init; }

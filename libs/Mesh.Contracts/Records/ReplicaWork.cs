@@ -38,6 +38,9 @@ public enum LoadReason
 
     /// <summary>Its keep-alive had run out.</summary>
     Expired,
+
+    /// <summary>No worker of a fleet was running.</summary>
+    NoWorker,
 }
 
 /// <param name="GpuLayers">Of <paramref name="Layers"/>, those that are wholly on a GPU.</param>

@@ -23,7 +23,7 @@ internal static class PromptCauses
     [
         .. Lost(jobs, MissReason.Evicted, "are pushed out of the cache by others",
             "Give the prompt cache more of the disk with Mesh__Inference__PromptCacheBytes."),
-        .. Lost(jobs.Where(job => job.Record.Replicas.All(work => work.Load is null or LoadReason.First)), MissReason.Unloaded,
+        .. Lost(jobs.Where(job => job.Record.Replicas.All(work => work.Load is null or LoadReason.First or LoadReason.NoWorker)), MissReason.Unloaded,
             "lose their cache when it is unloaded", "Keep the prompt cache on disk, and give it room with Mesh__Inference__PromptCacheBytes."),
         .. Lost(jobs, MissReason.OtherMachine, "move to machines that lack their cache",
             "Give these machines the same Mesh__Inference__CacheType and a fast link. Only own machines share their caches."),

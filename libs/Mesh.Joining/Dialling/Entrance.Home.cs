@@ -1,6 +1,7 @@
 using System.Security.Cryptography.X509Certificates;
 using Mesh.Contracts.Experts;
 using Mesh.Governance.Http.Certificates;
+using Mesh.Tunnels;
 
 namespace Mesh.Joining.Dialling;
 

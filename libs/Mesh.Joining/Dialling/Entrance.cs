@@ -9,6 +9,7 @@ using Mesh.Governance.Acts;
 using Mesh.Governance.Http.Certificates;
 using Mesh.Governance.Http.Joining;
 using Mesh.Ledger.Signing;
+using Mesh.Tunnels;
 
 namespace Mesh.Joining.Dialling;
 

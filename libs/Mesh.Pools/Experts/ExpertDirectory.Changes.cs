@@ -158,6 +158,15 @@ public sealed partial class ExpertDirectory
             await ApplyAsync(_layers with { Servers = lists });
     }
 
+    /// <summary>Gives each of these workers a row for every expert, and removes the rows of those that have left.</summary>
+    public async Task SetFleetWorkersAsync(IReadOnlyList<FleetWorker> workers, CancellationToken cancellationToken)
+    {
+        if (_layers.FleetWorkers.SequenceEqual(workers))
+            return;
+        using var turn = await TakeTurnAsync(cancellationToken);
+        await ApplyAsync(_layers with { FleetWorkers = workers });
+    }
+
     /// <summary>A file that is still being written is read when that has ended. Another computer's clock may have dated it.</summary>
     private bool IsSettled(DateTimeOffset modified) => (time.GetUtcNow() - modified).Duration() >= SettleTime;
 
@@ -214,6 +223,7 @@ public sealed partial class ExpertDirectory
             Offline = WithModels([.. layers.Stored.Offline]),
             ListedServers = [.. wanted.Where(layers.Servers.Has).Select(spec => spec.Id)],
             Admitted = layers.Governed.Admitted,
+            FleetWorkers = layers.FleetWorkers,
             Bundled = bundled,
             Withheld = layers.Governed.Withheld,
             Awaited = [.. awaited],

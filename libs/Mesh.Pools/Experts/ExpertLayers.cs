@@ -15,6 +15,9 @@ internal sealed record ExpertLayers
 
     public ServerLists Servers { get; init; } = ServerLists.None;
 
+    /// <summary>Each has a replica of every expert that runs on workers.</summary>
+    public IReadOnlyList<FleetWorker> FleetWorkers { get; init; } = [];
+
     /// <summary>All that shall be there, in order; whoever replaces another takes its place. Further replicas follow their expert.</summary>
     public List<ExpertSpec> Wanted
     {
@@ -27,7 +30,9 @@ internal sealed record ExpertLayers
                 wanted.Add(spec);
                 // Only the first replica may be split: two chains would compete for the same machines.
                 for (var i = 1; i < spec.Replicas && spec.Source.Kind != SourceKind.Server; i++)
-                    wanted.Add(spec with { Id = FreeName(spec.Id, names ??= Names(own.Keys)), ReplicaOf = spec.Id, Replicas = 1, Stages = 1, GivenName = null, Aliases = [] });
+                    wanted.Add(Further(spec, FreeName(spec.Id, names ??= Names(own.Keys))));
+                if (spec.Source.RunsOnWorker)
+                    wanted.AddRange(FleetWorkers.Select(worker => Further(spec, worker.ReplicaOf(spec.Id))).Where(one => !own.ContainsKey(one.Id)));
             }
             var ids = wanted.Select(spec => spec.Id).ToHashSet();
             wanted.AddRange(Governed.Joined.Select(j => j.Spec).Where(spec => !removed.Contains(spec.Id) && ids.Add(spec.Id)));
@@ -67,6 +72,9 @@ internal sealed record ExpertLayers
 
     /// <summary>A vote has admitted the expert or given it examples, so examples that are set by hand have no effect.</summary>
     public bool HasVotedExamples(ExpertId id) => Governed.Admitted.Any(spec => spec.Id == id) || Governed.Examples.Any(voted => voted.Id == id);
+
+    private static ExpertSpec Further(ExpertSpec spec, ExpertId name) =>
+        spec with { Id = name, ReplicaOf = spec.Id, Replicas = 1, Stages = 1, GivenName = null, Aliases = [] };
 
     private int ReplicasOf(ExpertSpec spec) => Governed.Models.ReplicasOf(spec.Id) ?? Governed.Replicas.GetValueOrDefault(spec.Id, spec.Replicas);
 

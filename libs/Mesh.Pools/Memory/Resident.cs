@@ -238,7 +238,7 @@ public sealed class Resident : IDisposable
     internal void Take(ExpertStatus status)
     {
         if (status is { Model: not null, State: not ExpertState.Unreachable })
-            (Facts, IsBarred) = (status.Memory is null ? null : status, IsSurplus);
+            (Facts, IsBarred) = (status.Memory is null ? null : status, IsSurplus || status.IsParked);
         var isLoaded = status is { Model: not null, ReplicaState: ReplicaState.Loading or ReplicaState.Ready };
         LacksMemory &= !isLoaded;
         IsAtWorker = isLoaded || status.State == ExpertState.Draining;

@@ -9,7 +9,7 @@ namespace Mesh.Pools.Replicas;
 /// </remarks>
 public interface IReplicaHost
 {
-    /// <summary>The replicas of the machine with this name have news. Null: <see cref="Workers"/> has changed.</summary>
+    /// <summary>The replicas of the machine or the fleet's worker with this name have news. Null: <see cref="Workers"/> has changed.</summary>
     event Action<string?>? Changed;
 
     /// <summary>The workers that the table may choose from. One without <see cref="WorkerProfile.Hardware"/> takes no replicas now.</summary>
@@ -19,6 +19,9 @@ public interface IReplicaHost
     bool IsSuspended { get; }
 
     bool Runs(ModelSource source);
+
+    /// <summary>It has the rows with a <see cref="Replica.FleetWorker"/>, whatever their source.</summary>
+    bool RunsFleets => false;
 
     /// <returns>Its newest status. One of <see cref="ExpertState.Unreachable"/> ends its connection, while a call that fails need not.</returns>
     Task<ExpertStatus> WantAsync(Replica replica, Wanted wanted, CancellationToken cancellationToken);

@@ -29,6 +29,15 @@ public sealed record Replica(ExpertSpec Spec)
     /// <summary>The first of <see cref="Hosts"/>, which gets the orders.</summary>
     public string? Host => Hosts.IsEmpty ? null : Hosts[0];
 
+    /// <summary>Set where it is on a worker of a fleet. It comes and goes with that worker, whose name is its <see cref="Host"/>.</summary>
+    public FleetWorker? FleetWorker { get; internal init; }
+
+    /// <summary>It is reached through a gateway's tunnel.</summary>
+    public bool IsRelayed => IsJoined || FleetWorker is not null;
+
+    /// <inheritdoc cref="ExpertStatus.IsParked"/>
+    public bool IsParked => Observed.IsParked;
+
     /// <summary>What <see cref="Residency"/> has decided.</summary>
     public WantedState Wanted { get; internal init; }
 
@@ -65,7 +74,7 @@ public sealed record Replica(ExpertSpec Spec)
         ReplicaState.Inspecting => !IsJoined,
         ReplicaState.Inspected => Wanted == WantedState.Loaded && !IsDisplaced,
         ReplicaState.Loading or ReplicaState.Connecting => true,
-        ReplicaState.Away => !IsJoined && !IsOnServer && !IsOverdue && (!WasReady || (IsCold && Wanted == WantedState.Loaded)),
+        ReplicaState.Away => !IsRelayed && !IsOnServer && !IsOverdue && (!WasReady || (IsCold && Wanted == WantedState.Loaded)),
         _ => false,
     };
 
@@ -81,12 +90,17 @@ public sealed record Replica(ExpertSpec Spec)
             Observed with { State = ExpertState.Loading, Progress = 0, Reason = "It waits for memory that other models are still using." },
         (ReplicaState.Inspected, WantedState.Loaded, _) => Observed with { State = ExpertState.Loading, Progress = 0 },
         (ReplicaState.Inspected, _, _) when IsRelieved => Observed with { Reason = "A vote has moved it to another machine." },
+        (ReplicaState.Inspected, _, _) when IsParked => Observed with { Reason = "It runs on the workers of a fleet.", Worker = null, Memory = null },
         (ReplicaState.Inspected, _, Obstacle.NoWorker) =>
             Observed with { Reason = "It needs another worker: each replica of an expert runs on a different one.", Worker = null, Memory = null },
         (ReplicaState.Inspected, _, Obstacle.NoMemory) => Observed with { Reason = "It needs more free memory: a further replica never unloads another expert." },
         (ReplicaState.Inspected, _, _) when WholeCopy == WholeCopy.Available => Observed with { Reason = "It is not split while another replica holds it whole." },
         _ => Observed,
     };
+
+    /// <summary>Its fleet's worker has not read the model yet, is stopping, or is gone. Requests do not count on it.</summary>
+    internal bool IsUnsettled => FleetWorker is not null
+        && (State is ReplicaState.Inspecting or ReplicaState.Downloading or ReplicaState.Away || Observed.State == ExpertState.Draining);
 
     /// <summary>The last report, or what the router has found out since: that it is unreachable, or cannot be used.</summary>
     internal ExpertStatus Observed { get; init; } = new() { Id = Spec.Id, State = ExpertState.Loading };

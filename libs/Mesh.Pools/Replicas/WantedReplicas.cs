@@ -34,6 +34,9 @@ public sealed record WantedReplicas(IReadOnlyList<ExpertSpec> Specs)
     /// <summary>The example questions that people gave. They go over those of a card.</summary>
     public IReadOnlyDictionary<ExpertId, ExampleQuestions> Examples { get; init; } = new Dictionary<ExpertId, ExampleQuestions>();
 
+    /// <summary>The replicas that <see cref="FleetWorker.ReplicaOf"/> names stay on these workers.</summary>
+    public IReadOnlyList<FleetWorker> FleetWorkers { get; init; } = [];
+
     /// <summary>Replicas on untrusted machines.</summary>
     public ImmutableHashSet<ExpertId> Untrusted { get; init; } = [];
 

@@ -7,11 +7,11 @@ namespace Mesh.Pools.Table;
 
 /// <summary>
 /// Gives a row the worker that <see cref="WorkerChoice"/> or <see cref="ReplicaSpread"/> names. Where any worker will do, the row names none. It leaves a joined
-/// machine's replica and an audit's reference where they are.
+/// machine's replica, a fleet's and an audit's reference where they are.
 /// </summary>
 internal sealed class HostChoice(OrderRunner orders, Residency residency, Rows rows, TimeProvider time)
 {
-    public static bool IsMovable(Replica row) => row is { Source.Kind: SourceKind.File or SourceKind.Hub, IsReference: false };
+    public static bool IsMovable(Replica row) => row is { Source.Kind: SourceKind.File or SourceKind.Hub, IsReference: false, FleetWorker: null };
 
     /// <summary>For a row without a connection.</summary>
     public Replica Choose(Replica row)

@@ -45,7 +45,7 @@ internal sealed class Lifecycle(OrderRunner orders, HostChoice hosts, Moves move
         row = row with
         {
             HasNews = false,
-            Retries = row is { HasNews: true, IsJoined: true, State: not ReplicaState.Away } ? 0 : row.Retries,
+            Retries = row is { HasNews: true, IsRelayed: true, State: not ReplicaState.Away } ? 0 : row.Retries,
             IsCold = row.IsCold || row is { Wanted: WantedState.Unloading, IsJoined: false },
         };
         if (row.Connection is { } connection)
@@ -92,7 +92,7 @@ internal sealed class Lifecycle(OrderRunner orders, HostChoice hosts, Moves move
         row = Observe(row, report);
         if (row.State == ReplicaState.Refused && before.Report?.State != ExpertState.Refused && !row.IsReference && !report.IsHost)
             log.LogRefused(row.Id, report.Reason);
-        if (report.IsAway && !before.Observed.IsAway && row is { Card: not null, Spec.ListedBy: null })
+        if (report.IsAway && !before.Observed.IsAway && row is { Card: not null, Spec.ListedBy: null, FleetWorker: null })
             log.LogAway(row.Id);
         return (row.State, row.Wanted) switch
         {

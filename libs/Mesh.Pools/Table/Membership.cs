@@ -75,6 +75,9 @@ internal sealed class Membership(Rows rows, HostChoice hosts, Residency residenc
         var row = new Replica(spec) { HeardAt = time.GetTimestamp() };
         var (isOwn, isAwaited) = (row.IsJoined ? !wanted.Untrusted.Contains(spec.Id) : options.OwnWorkers, wanted.Awaited.Contains(spec.Id));
         residency.Add(spec.Id, spec.KeepAlive, spec.ReplicaOf);
+        if (spec.ReplicaOf is { } expert && wanted.FleetWorkers.Where(one => one.Tag == FleetWorker.TagIn(spec.Id)).ToList() is [var worker]
+            && worker.ReplicaOf(expert) == spec.Id)
+            return row.On(worker.Name) with { FleetWorker = worker, Standing = new() { IsOwn = true } };
         return row with { Standing = standings?.StandingOf(row.Id, isOwn) ?? new() { IsOwn = isOwn }, IsAwaited = isAwaited, IsCold = isAwaited };
     }
 

@@ -26,7 +26,7 @@ internal sealed class OrderRunner(
     private readonly ConcurrentDictionary<Order, (CancellationTokenSource Stop, Task Ended)> _running = [];
     private readonly List<Action> _due = [];
 
-    public IReplicaHost HostOf(Replica row) => hosts.First(host => host.Runs(row.Source));
+    public IReplicaHost HostOf(Replica row) => hosts.First(host => row.FleetWorker is null ? host.Runs(row.Source) : host.RunsFleets);
 
     public bool Post(TableEvent happened) => post(happened);
 

@@ -144,7 +144,7 @@ public sealed class ReplicaTable
             case HostChanged changed:
                 Change(_rows.On(changed.Machine), row => _lifecycle.On(row with { History = row.History with { IsChoiceCurrent = false } }, new News(row.Id)));
                 // A gateway may report a new machine before it has rows.
-                if (changed.Machine is not null && !_rows.On(changed.Machine).Any(row => row.IsUntrusted))
+                if (changed.Machine is not null && FleetWorker.Parse(changed.Machine) is null && !_rows.On(changed.Machine).Any(row => row.IsUntrusted))
                     Change(_rows.Own, _lifecycle.OnMachineChanged);
                 break;
             case Connected late when _rows.Find(late.Id)?.Order != late.Order:
@@ -225,6 +225,8 @@ public sealed class ReplicaTable
     /// <summary>The default ensemble, what it embeds with, and what people have just asked for.</summary>
     private bool IsPreloaded(Replica row, ReplicaGroups groups, ExpertFamilies families) => row is { Card: { } card, Preload: not Preload.Done }
         && (_options.Preloads || row.Preload == Preload.Requested)
+        // A fleet's worker is started for requests, whose models must not wait for others.
+        && (row.FleetWorker is null || (card.EmbeddingsOnly && families.Of(row.Id.Name) == families.All[0]))
         && (row.Spec.Tuning?.Machines is null || row.IsOnVotedMachine)
         && !(card.IsSplit && row.Observed.Model is null) && !families.Unlisted.Contains(row.Id.Name)
         && (row.Preload == Preload.Requested

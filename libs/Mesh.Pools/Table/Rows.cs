@@ -43,7 +43,7 @@ internal sealed class Rows
     {
         (_all, Wanted, NeedsSorting) = ([.. rows], wanted, true);
         _index = _all.Index().ToDictionary(row => row.Item.Id.Name, row => row.Index);
-        _byMachine = _all.ToLookup(row => row.Source.Machine, row => row.Id);
+        _byMachine = _all.ToLookup(row => row.Source.Machine ?? row.FleetWorker?.Name, row => row.Id);
     }
 
     private static (ReplicaState, bool, bool, bool, bool, object?, ModelCard?, object?, string?, bool) SortedBy(Replica row) =>

@@ -35,7 +35,7 @@ public sealed class WorkerOptions : IValidatableObject
     [TimeRange("00:00:01", "00:10:00")]
     public TimeSpan TicketLifetime { get; set; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>Time for answers to move to another replica, or to finish, at shutdown.</summary>
+    /// <summary>Time for answers to move to another replica, or to finish, at shutdown. In a fleet: 5 min.</summary>
     [TimeRange("00:00:00", "00:05:00")]
     public TimeSpan DrainTimeout { get; set; } = TimeSpan.FromSeconds(8);
 
@@ -54,6 +54,9 @@ public sealed class WorkerOptions : IValidatableObject
 
     /// <summary>Place experts on this worker. AppHost turns it off for <c>worker-2</c> when experts share a large file.</summary>
     public bool HostsExperts { get; set; } = true;
+
+    /// <summary>Only list, download and inspect models here. Fleets load them, and requests wait for their first worker.</summary>
+    public bool OnlyFleets { get; set; }
 
     /// <summary>Null: none is set, or it is not valid.</summary>
     internal TimeSpan? ParseKeepAlive() => KeepAlive?.Trim() is not { } text ? null

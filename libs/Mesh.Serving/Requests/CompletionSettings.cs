@@ -39,6 +39,9 @@ public sealed record CompletionSettings
     /// <summary>Background work that is refused where it would push a model or a conversation out of memory.</summary>
     public bool SpareOnly { get; init; }
 
+    /// <summary>Background work that a decision waits for, as a canary's. It counts as demand.</summary>
+    public bool IsCheck { get; init; }
+
     public bool Stream { get; init; }
     public bool IncludeUsage { get; init; }
 

@@ -11,6 +11,7 @@ using Mesh.Joining.Dialling;
 using Mesh.Ledger.Signing;
 using Mesh.Testing;
 using Mesh.Testing.Sidecars;
+using Mesh.Tunnels;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Hosting.Server;

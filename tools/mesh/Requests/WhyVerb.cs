@@ -57,6 +57,7 @@ internal static class WhyVerb
             LoadReason.First => " for the model's first load",
             LoadReason.Evicted => " after an eviction",
             LoadReason.Expired => " after its keep-alive",
+            LoadReason.NoWorker => " for a worker to start",
             _ => "",
         };
         var note = Note(record) is { Length: > 0 } words ? $" ({words})" : "";

@@ -17,7 +17,8 @@ const misses = {
   other_machine: "cache on another machine", off: "cache off", no_cache: "no cache",
 };
 
-export const notesOf = record => [outcomes[record.outcome], record.error, misses[record.cache_miss?.reason]];
+export const notesOf = record => [outcomes[record.outcome], record.error, misses[record.cache_miss?.reason],
+  record.replicas.some(work => work.load === "no_worker") ? "waited for a worker" : undefined];
 
 export const machinesOf = record => [...new Set(record.replicas.flatMap(work =>
   (work.stages ?? [work]).map(({ machine }) => machine === work.machine ? work.host_name ?? machine : machine)))].join(", ");

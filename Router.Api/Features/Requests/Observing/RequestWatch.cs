@@ -22,7 +22,7 @@ internal sealed class RequestWatch(RequestDelegate next, RecentAccess access)
     }
 
     private static bool ReadsRecords(HttpContext context) =>
-        context is { Request.Path.Value: "/mesh/requests" or "/mesh/why", Response.StatusCode: StatusCodes.Status200OK };
+        context is { Request.Path.Value: "/mesh/requests" or "/mesh/why" or "/mesh/demand", Response.StatusCode: StatusCodes.Status200OK };
 
     private static string? KindOf(ApiException error) => error switch
     {

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Threading.Channels;
 using Mesh.Joining.Dialling;
+using Mesh.Tunnels;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Http.Features;

@@ -2,17 +2,18 @@ using System.Net;
 using System.Threading.Channels;
 using Mesh.Governance.Http.Certificates;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
 
-namespace Mesh.Joining.Dialling;
+namespace Mesh.Tunnels;
 
 /// <summary>Where connections come from that this machine has dialled itself. No port is open.</summary>
-internal sealed class DialledEndPoint : EndPoint
+public sealed class DialledEndPoint : EndPoint
 {
     public override string ToString() => "the gateways";
 }
 
 /// <summary>Has Kestrel serve connections that were dialled as if they had been accepted.</summary>
-internal sealed class DialledListener(TimeProvider? time = null) : IConnectionListenerFactory, IConnectionListenerFactorySelector, IConnectionListener
+public sealed class DialledListener(TimeProvider? time = null) : IConnectionListenerFactory, IConnectionListenerFactorySelector, IConnectionListener
 {
     private readonly Channel<ConnectionContext> _dialled = Channel.CreateUnbounded<ConnectionContext>();
     private readonly TimeProvider _time = time ?? TimeProvider.System;
@@ -23,6 +24,18 @@ internal sealed class DialledListener(TimeProvider? time = null) : IConnectionLi
 
     /// <summary>How long it has had a connection without a break. Null: it has none.</summary>
     public TimeSpan? ConnectedFor => Volatile.Read(ref _open) > 0 ? _time.GetElapsedTime(Volatile.Read(ref _since)) : null;
+
+    /// <summary>Has the server speak HTTP/2 on the dialled connections. Their streams rest between answers.</summary>
+    public void Listen(KestrelServerOptions kestrel)
+    {
+        kestrel.AddServerHeader = false;
+        kestrel.Limits.Http2.InitialStreamWindowSize = 1 << 20;
+        kestrel.Limits.Http2.InitialConnectionWindowSize = 4 << 20;
+        kestrel.Limits.Http2.MaxStreamsPerConnection = 1000;
+        kestrel.Limits.MinResponseDataRate = null;
+        kestrel.Limits.MinRequestBodyDataRate = null;
+        kestrel.Listen(EndPoint, listen => listen.Protocols = HttpProtocols.Http2);
+    }
 
     public bool CanBind(EndPoint endpoint) => endpoint is DialledEndPoint;
 

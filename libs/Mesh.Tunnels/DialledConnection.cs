@@ -3,10 +3,10 @@ using System.IO.Pipelines;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http.Features;
 
-namespace Mesh.Joining.Dialling;
+namespace Mesh.Tunnels;
 
 /// <summary>A connection to a gateway, and a feature of its requests. It ends when the gateway's next question is overdue: TCP would take minutes to find a dead line.</summary>
-internal sealed class DialledConnection : ConnectionContext, IDuplexPipe
+public sealed class DialledConnection : ConnectionContext, IDuplexPipe
 {
     /// <summary>Unless the gateway says when it will ask again.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
