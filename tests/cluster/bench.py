@@ -91,7 +91,7 @@ def traces() -> dict[str, int]:
         "Redis keys": redis("dbsize"),
         "Redis consumer groups": redis("eval", CONSUMER_GROUPS, "0"),
         **{f"rows of {name}": int(sql(f"SELECT count(*) FROM {name}")[0]) for name in tables},
-        "listed replicas": len(read("/mesh/experts?replicas=true")["experts"]),
+        "listed replicas": len(read("/mesh/experts")["experts"]),
         "listed machines": read("/mesh/machines")["total"],
     }
 

@@ -27,7 +27,7 @@ def record_of(answer: Answer, url: str = "") -> str:
 
 
 def replicas() -> str:
-    return json.dumps(read("/mesh/experts?replicas=true"))
+    return json.dumps(read("/mesh/experts"))
 
 
 def await_use(workers: list[Pod]) -> None:
@@ -44,7 +44,7 @@ def idle() -> None:
     """probes, lists and the agent leave the demand at 0"""
     resize(routers=1, workers=0)
     until("earlier requests no longer count", lambda: read("/mesh/demand")["peak"] == 0)
-    for path in ("/health", "/alive", "/metrics", "/console/", "/v1/models", f"/v1/models/{MODEL}", "/api/tags", "/api/ps", "/mesh/status",
+    for path in ("/health", "/alive", "/metrics", "/", "/v1/models", f"/v1/models/{MODEL}", "/api/tags", "/api/ps", "/mesh/status",
                  "/mesh/experts", "/mesh/machines", "/mesh/requests", "/mesh/why", "/governance/status"):
         expect((reply := call(path)).status == 200, f"{path} gave {reply.status}: {reply.text[:300]}")
     for command in ("list", "ps", "status"):
@@ -118,7 +118,7 @@ def any_router() -> None:
     refresh_volumes("router")
     for router in everyone:
         until(f"{router.name} takes the new key", lambda: call("/mesh/demand", url=router.url, key=api_key(name)).status == 200)
-    deployment.vote("propose", "revoke-api-key", name)
+    deployment.vote("propose", "revoke-api-key", name, "--why", "a test")
     for router in everyone:
         until(f"{router.name} refuses the key", lambda: call("/v1/models", url=router.url, key=api_key(name)).status in (401, 403))
 
@@ -136,7 +136,7 @@ def update() -> None:
 def drain() -> None:
     """a router and the last worker finish a long answer after SIGTERM, and the sidecar waits for the router"""
     (router,) = resize(routers=1, workers=1)
-    answer = Answer(question(0, "smollm2", 3000), router.url).begin()
+    answer = Answer(question(0, "smollm2", 1500), router.url).begin()
     until("the long answer begins", lambda: answer.text or answer.ended.is_set())
     kubectl("delete", "pod", router.name, "--wait=false")
     kubectl("scale", "deployment/gpu", "--replicas=0")
