@@ -13,8 +13,6 @@ from streams import MODEL, SUM, Answer, Streams, difference, expect_halted, ques
 
 # In place of keda.yaml's 8, so that two cores can carry the streams that ask for three workers.
 TARGET, MAX_WORKERS = 2, 3
-# How a request's record says that it waited for the first worker.
-WAITED_FOR_WORKER = re.compile(r'"[a-z_]*(worker|fleet)[a-z_]*": (true|[1-9]|0\.\d*[1-9])|"(no_worker|[a-z_]*fleet)[a-z_]*"[,}]')
 
 
 def scale_as_keda(expected: int) -> None:
@@ -30,9 +28,15 @@ def replicas() -> str:
     return json.dumps(read("/mesh/experts"))
 
 
+def names_of(worker: Pod) -> re.Pattern[str]:
+    """Finds its name, or the tag that it has logged for its replicas."""
+    return re.compile("|".join([worker.name, *re.findall(r"replicas end in \.([0-9a-f]{8})", kubectl("logs", worker.name))]))
+
+
 def await_use(workers: list[Pod]) -> None:
     for worker in workers:
-        until(f"{worker.name} has answered", lambda: worker.name in json.dumps(read(f"/mesh/requests?model={MODEL}&limit=30")["requests"]))
+        names = names_of(worker)
+        until(f"{worker.name} has answered", lambda: names.search(json.dumps(read(f"/mesh/requests?model={MODEL}&limit=30")["requests"])))
 
 
 def deploy() -> None:
@@ -63,14 +67,15 @@ def workers() -> None:
     first = Answer(question(0)).begin()
     scale_as_keda(1)
     expect(not (fault := difference(first.whole(), references()[0])), fault)
-    expect(WAITED_FOR_WORKER.search(record := record_of(first)), f"The record does not name the wait for a worker: {record}")
+    expect('"no_worker"' in (record := record_of(first)), f"The record does not name the wait for a worker: {record}")
     with steady(TARGET) as streams:
         streams.add((MAX_WORKERS - 1) * TARGET)
         scale_as_keda(MAX_WORKERS)
-        await_use(started := pods("gpu"))
-        expect(all(worker.name in replicas() for worker in started), f"/mesh/experts lacks a worker: {replicas()}")
+        await_use(pods("gpu"))
+        started = [names_of(worker) for worker in pods("gpu")]
+        expect(all(names.search(replicas()) for names in started), f"/mesh/experts lacks a worker: {replicas()}")
     scale_as_keda(0)
-    until("the workers are no longer listed", lambda: not any(worker.name in replicas() for worker in started))
+    until("the workers are no longer listed", lambda: not any(names.search(replicas()) for names in started))
 
 
 def at_zero() -> None:
@@ -257,11 +262,12 @@ def expect_shut_out(worker: Pod, fleet: str, streams: Streams) -> None:
 
     print(f"          /health: {until(f'{worker.name} says why it is not ready', reason)}")
     until("its pod is not ready", lambda: not pods(fleet)[0].is_ready)
-    until("it is not listed", lambda: worker.name not in replicas())
+    names = names_of(worker)
+    until("it is not listed", lambda: not names.search(replicas()))
     known = len(streams.answers)
     streams.flow()
     for answer in streams.answers[known:]:
-        expect(worker.name not in record_of(answer.whole()), f"{worker.name} got the prompt of {answer.id}.")
+        expect(not names.search(record_of(answer.whole())), f"{worker.name} got the prompt of {answer.id}.")
 
 
 def revoke() -> None:
