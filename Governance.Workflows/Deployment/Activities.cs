@@ -135,11 +135,13 @@ internal sealed class EffectActivity(GovernanceLedger ledger, MeshNodes nodes, T
         {
             var seen = await nodes.StatusesAsync(CancellationToken.None);
             var behind = seen.Where(n => n.Status is null || n.Status.Runs < version).Select(n => n.Name).ToArray();
-            if (behind.Length == 0 || time.GetElapsedTime(started) > Patience)
+            string[] all = [.. behind, .. nodes.Replicas(replica => replica.Runs < version)];
+            if (all.Length == 0 || time.GetElapsedTime(started) > Patience)
             {
-                var summary = behind.Length == 0 ? $"All {seen.Count} nodes run version {version}." : $"Version {version} runs on {seen.Count - behind.Length} of {seen.Count} nodes; not on {string.Join(", ", behind)}.";
+                var summary = all.Length == 0 ? $"All {seen.Count} nodes run version {version}."
+                    : $"Version {version} runs on {seen.Count - behind.Length} of {seen.Count} nodes; not on {string.Join(", ", all)}.";
                 await ledger.AppendAsync(EntryTypes.Report, EntryIds.Report(hash, EntryIds.EffectStep), new(summary, Proposal: hash), GovernanceJson.Default.ReportBody, CancellationToken.None);
-                return behind.Length == 0;
+                return all.Length == 0;
             }
             await Task.Delay(Pause, time);
         }

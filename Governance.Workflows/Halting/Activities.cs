@@ -45,8 +45,9 @@ internal sealed class HaltEffectActivity(GovernanceLedger ledger, MeshNodes node
         {
             var state = ledger.State;
             var seen = await nodes.StatusesAsync(CancellationToken.None);
-            var going = seen.Where(n => n.Status?.Halted != true).Select(n => n.Name).ToArray();
-            var behind = seen.Where(n => n.Status is null || n.Status.Runs < state.Configuration!.Version).Select(n => n.Name).ToArray();
+            var going = seen.Where(n => n.Status?.Halted != true).Select(n => n.Name).Concat(nodes.Replicas(replica => !replica.Halted)).ToArray();
+            var behind = seen.Where(n => n.Status is null || n.Status.Runs < state.Configuration!.Version).Select(n => n.Name)
+                .Concat(nodes.Replicas(replica => replica.Runs < state.Configuration!.Version)).ToArray();
             var isOver = !state.Halts.ContainsKey(halt);
             if (isOver || (going.Length == 0 && behind.Length == 0) || time.GetElapsedTime(started) > Patience)
             {

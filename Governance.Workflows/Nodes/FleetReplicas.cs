@@ -48,10 +48,12 @@ internal sealed class FleetReplicas(TimeProvider time)
     }
 
     /// <summary>Those that were heard lately, by name. One that was restarted counts once.</summary>
-    public IReadOnlyList<ReplicaReport> Of(string fleet)
+    /// <param name="within">Null: <see cref="Validity"/>.</param>
+    public IReadOnlyList<ReplicaReport> Of(string fleet, TimeSpan? within = null)
     {
         lock (_gate)
-            return [.. Live(fleet).Select(heard => heard.Report).OrderBy(report => report.Replica, StringComparer.Ordinal)];
+            return [.. Live(fleet).Where(heard => !(time.GetElapsedTime(heard.At) >= within)).Select(heard => heard.Report)
+                .OrderBy(report => report.Replica, StringComparer.Ordinal)];
     }
 
     /// <summary>The sum over a fleet's replicas; null: none has measured this proposal.</summary>

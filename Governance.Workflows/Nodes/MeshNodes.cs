@@ -1,5 +1,4 @@
 using System.Text.Json;
-using System.Text.Json.Nodes;
 using Governance.Workflows.Ledger;
 using Governance.Workflows.Settings;
 using Mesh.Governance.Canaries;
@@ -23,13 +22,14 @@ public sealed record NodeAnswer(string Name, NodeStatus? Status);
 internal sealed record BroadcastResult(IReadOnlyList<Acknowledgement> Acknowledged, IReadOnlyList<string> Unreached);
 
 /// <summary>The nodes of this mesh, all asked at once: one that does not answer holds up nobody else.</summary>
-internal sealed class MeshNodes(GovernanceLedger ledger, Gateways gateways, IHttpClientFactory clients, IOptions<GovernanceOptions> governance, IOptions<ServiceOptions> options, TimeProvider time, LamportClock? lamport = null)
+internal sealed class MeshNodes(
+    GovernanceLedger ledger, Gateways gateways, IHttpClientFactory clients, IOptions<GovernanceOptions> governance, IOptions<ServiceOptions> options, TimeProvider time,
+    LamportClock? lamport = null, FleetReplicas? replicas = null)
 {
     public const string Client = "nodes";
 
     /// <summary>The client for what routers answer to callers with an API key.</summary>
     public const string Routers = "routers";
-    private static readonly JsonSerializerOptions SnakeCase = new() { PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower, RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true };
     private readonly IReadOnlyDictionary<string, Uri> _urls = governance.Value.Urls();
 
     /// <summary>The governed ones; none before genesis.</summary>
@@ -40,29 +40,33 @@ internal sealed class MeshNodes(GovernanceLedger ledger, Gateways gateways, IHtt
 
     public Uri? UrlOf(string name) => _urls.GetValueOrDefault(name) ?? (Known.FirstOrDefault(n => n.Name == name)?.Url is { } url && Uri.TryCreate(url, UriKind.Absolute, out var uri) ? uri : null);
 
-    public Uri? Router => Known.Where(n => n.Kind == NodeKind.Router).Select(n => UrlOf(n.Name)).FirstOrDefault(u => u is not null);
+    public Uri? Router => RouterNames.Select(UrlOf).FirstOrDefault(u => u is not null);
+
+    private IReadOnlyList<Fleet> Fleets => ledger.Opened.IsCompletedSuccessfully ? ledger.State.Configuration!.Fleets ?? [] : [];
+
+    private IEnumerable<string> RouterNames => ledger.Opened.IsCompletedSuccessfully ? ledger.State.Configuration!.Routers.Select(router => router.Name) : [];
 
     public async Task<IReadOnlyList<NodeAnswer>> StatusesAsync(CancellationToken cancellationToken) =>
         await Task.WhenAll(Known.Select(async n => new NodeAnswer(n.Name, await StatusAsync(n.Name, cancellationToken))));
 
     public Task<NodeStatus?> StatusAsync(string name, CancellationToken cancellationToken) => TryAsync(name, (client, url) => client.StatusAsync(url, cancellationToken), cancellationToken);
 
-    /// <summary>What each governed router measured of a proposal that is tried.</summary>
+    /// <summary>What each governed router, and each router fleet that reports, measured of a proposal that is tried.</summary>
     public async Task<IReadOnlyList<RouterReport>> CanariesAsync(string proposal, CancellationToken cancellationToken) =>
-        await Task.WhenAll(Known.Where(n => n.Kind == NodeKind.Router).Select(async n => new RouterReport(n.Name, Read((await StatusAsync(n.Name, cancellationToken))?.Canary, proposal))));
+    [
+        .. await Task.WhenAll(Known.Where(n => n.Kind == NodeKind.Router).Select(async n => new RouterReport(n.Name,
+            FleetReplicas.CanaryIn((await StatusAsync(n.Name, cancellationToken))?.Canary) is { } report && report.Proposal == proposal ? report : null))),
+        .. Fleets.Select(f => new RouterReport(f.Name, replicas?.CanaryOf(f.Name, proposal), IsFleet: true)).Where(fleet => fleet.Report is not null),
+    ];
 
-    /// <summary>Null when it is about another proposal, or cannot be read.</summary>
-    private static CanaryReport? Read(JsonNode? told, string proposal)
-    {
-        try
-        {
-            return told?.Deserialize<CanaryReport>(SnakeCase) is { Run: not null } report && report.Proposal == proposal ? report : null;
-        }
-        catch (JsonException)
-        {
-            return null;
-        }
-    }
+    /// <summary>The replicas of which something is not yet so, for a report. One that has been silent for a lease time has left.</summary>
+    public string[] Replicas(Func<ReplicaReport, bool> isBehind) =>
+    [
+        .. from fleet in Fleets
+           let count = replicas?.Of(fleet.Name, governance.Value.LeaseTime).Count(isBehind)
+           where count > 0
+           select $"{count} {(count == 1 ? "replica" : "replicas")} of {fleet.Name}",
+    ];
 
     /// <summary>The most experts of a pool that could answer at a router, loaded or not; null: no router answers.</summary>
     /// <param name="family">Null: the default pool.</param>
@@ -117,7 +121,7 @@ internal sealed class MeshNodes(GovernanceLedger ledger, Gateways gateways, IHtt
 
     /// <param name="read">Gets the answer to <c>GET /mesh/status</c>.</param>
     private Task<T?[]> AskRoutersAsync<T>(Func<JsonElement, T> read, CancellationToken cancellationToken) =>
-        Task.WhenAll(Known.Where(n => n.Kind == NodeKind.Router).Select(n => TryAsync(n.Name, async (_, url) =>
+        Task.WhenAll(RouterNames.Select(name => TryAsync(name, async (_, url) =>
         {
             using var deadline = new CancellationTokenSource(options.Value.NodeTimeout, time);
             using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
@@ -126,7 +130,8 @@ internal sealed class MeshNodes(GovernanceLedger ledger, Gateways gateways, IHtt
 
     private async Task<BroadcastResult> TellAllAsync(IReadOnlyCollection<string>? names, Func<NodeClient, Uri, Task<Acknowledgement>> call, CancellationToken cancellationToken)
     {
-        names ??= [.. Known.Select(n => n.Name).Union(_urls.Keys)];
+        // A fleet's address leads to any one replica, or to none. All of them hear it from the witnesses.
+        names ??= [.. Known.Select(n => n.Name).Union(_urls.Keys).Except(Fleets.Select(fleet => fleet.Name))];
         var answers = await Task.WhenAll(names.Select(async name => (name, answer: await TryAsync(name, call, cancellationToken))));
         return new([.. answers.Select(a => a.answer).OfType<Acknowledgement>()], [.. answers.Where(a => a.answer is null).Select(a => a.name)]);
     }

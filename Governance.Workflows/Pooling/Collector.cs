@@ -4,7 +4,6 @@ using Mesh.Governance.Configurations;
 using Mesh.Governance.Http;
 using Mesh.Governance.Http.Client;
 using Mesh.Governance.Http.Pooling;
-using Mesh.Governance.Members;
 using Mesh.Learning.Pooling;
 using Mesh.Learning.Regression;
 
@@ -18,12 +17,12 @@ internal sealed class Collector(MeshNodes nodes, IMeshNode node, IHttpClientFact
 
     public async Task<(Pool Pool, IReadOnlyList<Absence> LeftOut)> CollectAsync(string round, MeshConfiguration configuration, CancellationToken cancellationToken)
     {
-        var members = configuration.Nodes.Where(n => n.Kind == NodeKind.Router).GroupBy(n => n.SpeaksFor);
+        var members = configuration.Routers.GroupBy(n => n.SpeaksFor);
         var answers = await Task.WhenAll(members.Select(async routers =>
         {
             if (configuration.Routing.Learning?.HasExpelled(routers.Key) == true)
                 return new Answer(routers.Key, null, "expelled");
-            var all = await Task.WhenAll(routers.Select(router => AskAsync(router, round, configuration, cancellationToken)));
+            var all = await Task.WhenAll(routers.Select(router => AskAsync((router.Name, router.SpeaksFor), round, configuration, cancellationToken)));
             return all.FirstOrDefault(answer => answer.Sums is not null, all[0]);
         }));
         var (pool, leftOut) = (Pool.Empty, answers.Where(a => a.Sums is null).Select(a => new Absence(a.Member, a.Why)).ToList());
@@ -37,7 +36,7 @@ internal sealed class Collector(MeshNodes nodes, IMeshNode node, IHttpClientFact
     }
 
     /// <summary>The reasons go into the ledger, so they are governance's own words and never a router's.</summary>
-    private async Task<Answer> AskAsync(MeshNode router, string round, MeshConfiguration configuration, CancellationToken cancellationToken)
+    private async Task<Answer> AskAsync((string Name, string SpeaksFor) router, string round, MeshConfiguration configuration, CancellationToken cancellationToken)
     {
         if (nodes.UrlOf(router.Name) is not { } url)
             return new(router.SpeaksFor, null, "its router has no address");
@@ -45,7 +44,7 @@ internal sealed class Collector(MeshNodes nodes, IMeshNode node, IHttpClientFact
         {
             var request = node.Sign(SignedAct.TextOf(new ContributionRequest(configuration.Mesh, node.Name, router.Name, round, time.GetUtcNow().ToUnixTimeSeconds())))!;
             var answer = await new NodeClient(clients.CreateClient(MeshNodes.Client), Patience, time).ContributionAsync(url, request.ToString(), cancellationToken);
-            var sums = answer.Verify(router, round, configuration);
+            var sums = answer.Verify(router.Name, router.SpeaksFor, round, configuration);
             return sums.Experts.IsEmpty ? new(router.SpeaksFor, null, "too little feedback") : new(router.SpeaksFor, sums, "");
         }
         catch (Exception fault) when (fault is InvalidDataException or NodeRefusedException or HttpRequestException or TimeoutException or IOException)

@@ -3,7 +3,6 @@ using Governance.Workflows.Proposals;
 using Governance.Workflows.Settings;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Http;
-using Mesh.Governance.Members;
 using Mesh.Governance.Operations;
 using Mesh.Governance.Phases;
 using Mesh.Governance.State;
@@ -23,7 +22,7 @@ internal sealed partial class RoundSchedule(
     public static Proposal? Due(GovernanceState state, string governance, long now, TimeSpan interval)
     {
         var (configuration, seconds) = (state.Configuration!, (long)interval.TotalSeconds);
-        var members = configuration.Nodes.Where(n => n.Kind == NodeKind.Router).Select(n => n.SpeaksFor).Distinct()
+        var members = configuration.Routers.Select(n => n.SpeaksFor).Distinct()
             .Count(m => configuration.Routing.Learning?.HasExpelled(m) != true);
         if (seconds == 0 || configuration.Routing.Phase != PhaseTable.Pooling || members < 2 || state.IsHalted)
             return null;

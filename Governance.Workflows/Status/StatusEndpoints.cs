@@ -38,6 +38,11 @@ public sealed record NodeView(string Name, NodeKind Kind, bool Reachable, long? 
             node.Kind == NodeKind.Governance ? null : Math.Max(0, committed - (status.Entries ?? 0)));
 }
 
+/// <summary>A fleet's replica that has reported lately.</summary>
+/// <param name="Configuration">The version that it runs.</param>
+/// <param name="Format">The highest data format that it reads.</param>
+public sealed record ReplicaView(string Fleet, string Name, long Configuration, bool Halted, int Format);
+
 /// <param name="Proposal">The rejected one.</param>
 public sealed record LockView(Domain Domain, string Proposal);
 
@@ -47,7 +52,8 @@ public sealed record LockView(Domain Domain, string Proposal);
 /// <param name="Canary">The proposal that is tried.</param>
 public sealed record GovernanceStatus(
     string Mesh, string Log, long Version, LeaseState Lease, long LeaseRemainingMs, QuorumView Quorum, PhaseView? Phase, bool Halted, IReadOnlyList<HaltView> Halts, int OpenProposals,
-    string? Canary, IReadOnlyList<LockView> Locked, IReadOnlyList<NodeView> Nodes, IReadOnlyList<Fleet>? Fleets = null);
+    string? Canary, IReadOnlyList<LockView> Locked, IReadOnlyList<NodeView> Nodes, IReadOnlyList<Fleet>? Fleets = null,
+    IReadOnlyList<ReplicaView>? Replicas = null);
 
 public sealed record MemberView(string Name, string Key, IReadOnlyList<Role> Roles);
 
@@ -71,7 +77,8 @@ internal static class StatusEndpoints
         group.MapPost("classify", Classify).WithSummary("Returns the tier of a free text, which is always the highest. Advisory only.").Refuses();
     }
 
-    private static async Task<Ok<GovernanceStatus>> StatusAsync(GovernanceLedger ledger, Cosigning cosigning, MeshNodes nodes, HaltOffice halts, IMeshNode node, CancellationToken cancellationToken)
+    private static async Task<Ok<GovernanceStatus>> StatusAsync(
+        GovernanceLedger ledger, Cosigning cosigning, MeshNodes nodes, FleetReplicas replicas, HaltOffice halts, IMeshNode node, CancellationToken cancellationToken)
     {
         var state = await ledger.RefreshAsync(cancellationToken);
         var (configuration, committed) = (state.Configuration!, ledger.Committed);
@@ -83,7 +90,8 @@ internal static class StatusEndpoints
             await PhaseAsync(configuration, nodes, cancellationToken), node.IsHalted || state.IsHalted, HaltView.Of(state, node, halts),
             state.Unfinished.Count(h => state.Proposals[h].Status == ProposalStatus.Open), configuration.Canary?.Proposal,
             [.. state.Locked.Select(l => new LockView(l.Key, l.Value))],
-            [.. configuration.Nodes.Select(n => NodeView.Of(n, seen[n.Name], committed))], configuration.Fleets));
+            [.. configuration.Nodes.Select(n => NodeView.Of(n, seen[n.Name], committed))], configuration.Fleets,
+            configuration.Fleets?.SelectMany(f => replicas.Of(f.Name).Select(r => new ReplicaView(f.Name, r.Replica, r.Runs, r.Halted, r.Format))).ToArray()));
     }
 
     private static async Task<PhaseView?> PhaseAsync(MeshConfiguration configuration, MeshNodes nodes, CancellationToken cancellationToken)

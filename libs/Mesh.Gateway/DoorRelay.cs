@@ -85,6 +85,6 @@ internal sealed class DoorRelay : IDisposable
         }
     }
 
-    private IEnumerable<Uri> Routers() => _node.Configuration!.Nodes.Where(node => node.Kind == NodeKind.Router)
+    private IEnumerable<Uri> Routers() => _node.Configuration!.Routers
         .Select(node => _urls.GetValueOrDefault(node.Name) ?? (Uri.TryCreate(node.Url, UriKind.Absolute, out var url) ? url : null)).OfType<Uri>();
 }

@@ -8,6 +8,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Logging;
 
 namespace Mesh.Governance.Http.Tests;
@@ -22,6 +23,9 @@ internal sealed class NodeHost : IAsyncDisposable
 
     /// <summary>For every wait of a test.</summary>
     public static CancellationToken Soon => new CancellationTokenSource(TimeSpan.FromMinutes(1)).Token;
+
+    /// <summary>What <c>/health</c> would say.</summary>
+    public async Task<HealthReportEntry> HealthAsync() => (await Services.GetRequiredService<HealthCheckService>().CheckHealthAsync(Soon)).Entries["fleet"];
 
     public IMeshNode Node => _app.Services.GetRequiredService<IMeshNode>();
 

@@ -7,10 +7,17 @@ namespace Router.Api.Http.Errors;
 /// <summary>Turns every failure, and every answer without a body, into an error object.</summary>
 internal sealed partial class ErrorHandling(RequestDelegate next, IMeshNode node, ILogger<ErrorHandling> log)
 {
+    /// <summary>What a replica that may not serve still answers. People need governance to admit its key, and a halt must never be turned away.</summary>
+    private static readonly string[] AlwaysServed = ["/health", "/alive", "/healthz", "/metrics", "/dapr", "/chorus", "/governance", "/ledger"];
+
     public async Task InvokeAsync(HttpContext context)
     {
         try
         {
+            // gRPC has errors of its own, and checks the node itself.
+            if (node.Refusal is { } refusal && !AlwaysServed.Any(path => context.Request.Path.StartsWithSegments(path))
+                && context.Request.ContentType?.StartsWith("application/grpc", StringComparison.OrdinalIgnoreCase) != true)
+                throw Refused(refusal);
             await next(context);
             if (!context.Response.HasStarted && context.Response is { StatusCode: >= 400, ContentLength: null, ContentType: null })
                 await ErrorBody.SendAsync(context, Describe(context));
@@ -28,6 +35,8 @@ internal sealed partial class ErrorHandling(RequestDelegate next, IMeshNode node
     private ApiException Translate(HttpContext context, Exception e)
     {
         var known = e as ApiException;
+        if (node.Refusal is { } refusal && (e is OperationCanceledException || known?.Code is ApiErrors.NoneReady or ApiErrors.MeshHalted))
+            return Refused(refusal);
         // A halted mesh connects no experts, so after a restart none is known: that is not the reason.
         if (!node.MaySpeak && (e is OperationCanceledException || known?.Code == ApiErrors.NoneReady))
             return ApiErrors.Halted();
@@ -43,6 +52,8 @@ internal sealed partial class ErrorHandling(RequestDelegate next, IMeshNode node
         LogDefect(e, context.Request.Method, context.Request.Path);
         return ApiErrors.Internal();
     }
+
+    private static ApiException Refused(string refusal) => new(ErrorKind.Unavailable, refusal, code: "replica_not_ready") { RetryAfter = TimeSpan.FromSeconds(1) };
 
     private static ApiException Describe(HttpContext context)
     {

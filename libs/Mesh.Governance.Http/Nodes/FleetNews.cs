@@ -25,6 +25,10 @@ public sealed record ReplicaReport(string Mesh, string Replica, string Run, long
     /// <summary>The version that its service has applied; null where nothing has to be.</summary>
     public long? Applied { get; init; }
 
+    /// <summary>The version that runs.</summary>
+    [JsonIgnore]
+    public long Runs => Applied ?? Configuration;
+
     public bool Halted { get; init; }
 
     /// <summary>The highest data format that it reads.</summary>

@@ -17,11 +17,12 @@ public sealed record SignedContribution(string Note, byte[] Bytes)
 
     /// <summary>The sums, if this router signed them for this round and they are of the member that people admitted it for.</summary>
     /// <exception cref="InvalidDataException">They are not. The message is a few words without a full stop, and quotes nothing that the router sent.</exception>
-    public Sums Verify(MeshNode router, string round, MeshConfiguration configuration)
+    /// <param name="router">The name of a node or a fleet.</param>
+    public Sums Verify(string router, string member, string round, MeshConfiguration configuration)
     {
-        if (!IsSigned(new(configuration.Mesh, router.Name, round, HashOf(Bytes)), configuration))
+        if (!IsSigned(new(configuration.Mesh, router, round, HashOf(Bytes)), configuration))
             throw new InvalidDataException("its router did not sign for this round");
-        return PoolFormat.Read(Bytes).Members is { Count: 1 } members && members.TryGetValue(router.SpeaksFor, out var sums)
+        return PoolFormat.Read(Bytes).Members is { Count: 1 } members && members.TryGetValue(member, out var sums)
             ? sums
             : throw new InvalidDataException("its router represents another member");
     }
@@ -33,7 +34,8 @@ public sealed record SignedContribution(string Note, byte[] Bytes)
         try
         {
             var signed = SignedAct.Parse<ContributionStatement>(Note);
-            return signed.Act == expected && signed.SignedByNode(expected.Router, NodeKind.Router, configuration) is not null;
+            return signed.Act == expected && (signed.SignedByNode(expected.Router, NodeKind.Router, configuration) is not null
+                || (configuration.FindFleet(expected.Router) is { Role: NodeKind.Router } fleet && fleet.Verifiers.Any(signed.Note.IsSignedBy)));
         }
         catch (ActRefusedException)
         {

@@ -1,7 +1,8 @@
 namespace Mesh.Governance.Canaries;
 
 /// <summary>What one governed router said at a look at a canary; null: it did not answer, or nothing of this proposal.</summary>
-public sealed record RouterReport(string Router, CanaryReport? Report);
+/// <param name="IsFleet">A sum over replicas. It shrinks when governance forgets those that have left, and that fails nothing.</param>
+public sealed record RouterReport(string Router, CanaryReport? Report, bool IsFleet = false);
 
 /// <summary>What a router had counted when it was last heard.</summary>
 /// <param name="Run">Which start of its process counted.</param>
@@ -19,7 +20,7 @@ public sealed class RouterReports(IReadOnlyList<RouterReport> routers, IReadOnly
     /// <summary>For the next look; whoever is silent now stays known as it was.</summary>
     public IReadOnlyList<Sighting> Sightings { get; } =
     [
-        .. routers.Where(r => r.Report is not null).Select(r => new Sighting(r.Router, r.Report!.Run ?? "", r.Report.Control.Sessions, r.Report.Candidate.Sessions)),
+        .. routers.Where(r => r is { Report: not null, IsFleet: false }).Select(r => new Sighting(r.Router, r.Report!.Run ?? "", r.Report.Control.Sessions, r.Report.Candidate.Sessions)),
         .. earlier.Where(e => routers.Any(r => r.Router == e.Router && r.Report is null)),
     ];
 

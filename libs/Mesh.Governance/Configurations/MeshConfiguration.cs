@@ -95,6 +95,12 @@ public sealed record MeshConfiguration
     [JsonIgnore]
     public WitnessPolicy Witnesses => new(Nodes.Select(n => n.Verifier), Quorum.Of(Nodes.Count, Policy.WitnessLiars));
 
+    /// <summary>The router nodes and then the router fleets, each with the member of the pool that it speaks for. A fleet has an address only in the settings.</summary>
+    [JsonIgnore]
+    public IEnumerable<(string Name, string? Url, string SpeaksFor)> Routers =>
+        Nodes.Where(n => n.Kind == NodeKind.Router).Select(n => (n.Name, n.Url, n.SpeaksFor))
+            .Concat((Fleets ?? []).Where(f => f.Role == NodeKind.Router).Select(f => (f.Name, (string?)null, Learning.Pooling.Pool.DefaultMember)));
+
     public Member? Find(string member) => Members.FirstOrDefault(m => m.Name == member);
 
     public Fleet? FindFleet(string name) => Fleets?.FirstOrDefault(fleet => fleet.Name == name);

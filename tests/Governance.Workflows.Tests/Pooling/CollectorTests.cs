@@ -76,13 +76,13 @@ public sealed class CollectorTests : IClassFixture<PoolingMesh>
     public async Task An_answer_counts_for_its_router_its_round_and_its_bytes_alone()
     {
         var (answer, nodes) = (await AskAsync("governance", "a", 0), _mesh.Configuration.Nodes);
-        Assert.Equal(Of("a").Total, answer.Verify(nodes[1], Round, _mesh.Configuration));
+        Assert.Equal(Of("a").Total, answer.Verify(nodes[1].Name, nodes[1].SpeaksFor, Round, _mesh.Configuration));
         var other = PoolFormat.Write(Of("a", isFlipped: true));
         var forged = _mesh.Nodes["b"].Node.Sign(SignedAct.TextOf(new ContributionStatement("lab", "a", Round, Convert.ToHexStringLower(SHA256.HashData(other)))))!;
-        Assert.Throws<InvalidDataException>(() => answer.Verify(nodes[2], Round, _mesh.Configuration));
+        Assert.Throws<InvalidDataException>(() => answer.Verify(nodes[2].Name, nodes[2].SpeaksFor, Round, _mesh.Configuration));
         Assert.Throws<InvalidDataException>(() => answer.Verify(nodes[1], new('b', 64), _mesh.Configuration));
-        Assert.Throws<InvalidDataException>(() => (answer with { Bytes = other }).Verify(nodes[1], Round, _mesh.Configuration));
-        Assert.Throws<InvalidDataException>(() => new SignedContribution(forged.ToString(), other).Verify(nodes[1], Round, _mesh.Configuration));
+        Assert.Throws<InvalidDataException>(() => (answer with { Bytes = other }).Verify(nodes[1].Name, nodes[1].SpeaksFor, Round, _mesh.Configuration));
+        Assert.Throws<InvalidDataException>(() => new SignedContribution(forged.ToString(), other).Verify(nodes[1].Name, nodes[1].SpeaksFor, Round, _mesh.Configuration));
     }
 
     [Fact]

@@ -46,6 +46,13 @@ internal sealed class IdleMesh : IAsyncDisposable, IHttpClientFactory, IRequired
 
     public Cosigning Cosigning { get; private set; } = null!;
 
+    public FleetReplicas Replicas { get; private set; } = null!;
+
+    public MeshNodes Calling { get; private set; } = null!;
+
+    /// <summary>Of the data folder.</summary>
+    public IConfiguration Settings => _apps["governance"].Configuration;
+
     /// <summary>The last part of the path of each call that a node got.</summary>
     public ConcurrentQueue<string> Calls { get; } = [];
 
@@ -54,15 +61,18 @@ internal sealed class IdleMesh : IAsyncDisposable, IHttpClientFactory, IRequired
     public IEnumerable<IMeshNode> Nodes => _apps.Keys.Select(Node);
 
     /// <param name="workerOnLeaseLost">The worker's setting.</param>
-    public static async Task<IdleMesh> StartAsync(OnLeaseLost workerOnLeaseLost = OnLeaseLost.Readonly)
+    public static async Task<IdleMesh> StartAsync(OnLeaseLost workerOnLeaseLost = OnLeaseLost.Readonly, Fleet? fleet = null)
     {
         var mesh = new IdleMesh();
+        mesh.Replicas = new(mesh.Time);
         mesh.Configuration = new()
         {
             Mesh = "lab",
             Version = 1,
             Members = [new("ada", mesh.Ada.Verifier.Text, [Role.Admin])],
             Nodes = [.. new[] { NodeKind.Governance, NodeKind.Router, NodeKind.Worker }.Zip(Ports.Free(3), mesh.Describe)],
+            Fleets = fleet is null ? null : [fleet],
+            Voted = fleet is null ? null : new(),
         };
         var folder = Directory.CreateDirectory(Path.Combine(mesh._data.Path, "governance")).FullName;
         GenesisFile.Write(Path.Combine(folder, "genesis.json"), new("lab", mesh._log.Verifier.Text, mesh.Configuration));
@@ -73,6 +83,22 @@ internal sealed class IdleMesh : IAsyncDisposable, IHttpClientFactory, IRequired
     }
 
     public IMeshNode Node(string name) => _apps[name].Services.GetRequiredService<IMeshNode>();
+
+    /// <summary>A router of the fleet. It is stopped with the nodes.</summary>
+    public async Task<IServiceProvider> StartReplicaAsync(string name, SigningKey key, Action<IServiceCollection> add)
+    {
+        var file = Path.Combine(_data.Path, $"{name}.key");
+        key.Save(file);
+        var builder = WebApplication.CreateSlimBuilder();
+        builder.Logging.ClearProviders();
+        builder.WebHost.UseUrls("http://127.0.0.1:0");
+        builder.Configuration.AddInMemoryCollection(
+            [new("Mesh:Data", _data.Path), new("Mesh:Governance:Enabled", "true"), new("Mesh:Instance", name), new("Mesh:Fleet:KeyFile", file)]);
+        add(builder.Services.AddSingleton<TimeProvider>(Time));
+        builder.AddMeshNode(NodeKind.Router);
+        await (_apps[name] = builder.Build()).StartAsync();
+        return _apps[name].Services;
+    }
 
     public NodeSleep Sleep(string name) => _apps[name].Services.GetRequiredService<NodeSleep>();
 
@@ -132,6 +158,8 @@ internal sealed class IdleMesh : IAsyncDisposable, IHttpClientFactory, IRequired
         builder.WebHost.UseUrls(node.Url!);
         builder.Configuration.AddInMemoryCollection([new("Mesh:Data", _data.Path), new("Mesh:Governance:Enabled", "true"), new("Mesh:Governance:OnLeaseLost", $"{onLeaseLost}")]);
         builder.Services.AddSingleton<TimeProvider>(Time);
+        if (node.Kind == NodeKind.Governance)
+            builder.Services.AddSingleton<IReplicaOffice>(_ => new ReplicaOffice(Ledger, Replicas, Time, NullLogger<ReplicaOffice>.Instance));
         builder.AddMeshNode(node.Kind);
         var app = _apps[node.Name] = builder.Build();
         app.Use((context, next) =>
@@ -151,7 +179,7 @@ internal sealed class IdleMesh : IAsyncDisposable, IHttpClientFactory, IRequired
         Ledger = new(options, Time, new());
         Ledger.Open(log);
         var gateways = new Gateways(Ledger, Sleep("governance"));
-        var nodes = new MeshNodes(Ledger, gateways, this, governance, options, Time);
+        var nodes = Calling = new MeshNodes(Ledger, gateways, this, governance, options, Time, replicas: Replicas);
         var formats = new NodeFormats(Ledger, _apps["governance"].Configuration, Time, NullLogger<NodeFormats>.Instance);
         var news = new NewsDelivery(Ledger, nodes, gateways, formats, node, store, Time, NullLogger<NewsDelivery>.Instance);
         Cosigning = new(Ledger, nodes, news, new(Ledger, nodes, news, this, node, Time), store, new(), governance, Time, NullLogger<Cosigning>.Instance);

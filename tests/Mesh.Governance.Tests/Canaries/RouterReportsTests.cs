@@ -60,6 +60,13 @@ public sealed class RouterReportsTests
         Assert.Equal(Verdict.Pass, new RouterReports([Said("router-1", 3)], first.Sightings).Judge(1, isLast: false).Verdict);
     }
 
+    [Fact]
+    public void A_fleet_whose_counts_go_back_fails_nothing()
+    {
+        var first = new RouterReports([Said("routers", 3) with { IsFleet = true }], []);
+        Assert.Equal(Verdict.Pass, new RouterReports([Said("routers", 2, "another") with { IsFleet = true }], first.Sightings).Judge(1, isLast: false).Verdict);
+    }
+
     private static RouterReport Said(string router, int sessions, string run = "a") => new(router, Report(run, sessions));
 
     private static CanaryReport Report(string run, int sessions) => new("p", Arm(sessions), Arm(sessions), run);

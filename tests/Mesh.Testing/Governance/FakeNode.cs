@@ -62,7 +62,10 @@ public sealed class FakeNode : IMeshNode
 
     public bool MayChange => !IsHalted && _lease != LeaseState.Lost;
 
-    public bool MaySpeak => !IsHalted && !(NeedsLease && _lease == LeaseState.Lost);
+    /// <summary>Makes it a replica that may not serve.</summary>
+    public string? Refusal { get; set; }
+
+    public bool MaySpeak => !IsHalted && Refusal is null && !(NeedsLease && _lease == LeaseState.Lost);
 
     public CancellationToken Halted
     {

@@ -78,7 +78,10 @@ internal sealed record LockAnswer(string Domain, string Proposal);
 
 internal sealed record StatusAnswer(
     string Mesh, long Version, string Lease, QuorumAnswer Quorum, IReadOnlyList<NodeAnswer> Nodes, IReadOnlyList<HaltAnswer> Halts,
-    double? LeaseRemainingMs = null, PhaseAnswer? Phase = null, IReadOnlyList<LockAnswer>? Locked = null, IReadOnlyList<Fleet>? Fleets = null);
+    double? LeaseRemainingMs = null, PhaseAnswer? Phase = null, IReadOnlyList<LockAnswer>? Locked = null, IReadOnlyList<Fleet>? Fleets = null,
+    IReadOnlyList<FleetReplicaAnswer>? Replicas = null);
+
+internal sealed record FleetReplicaAnswer(string Fleet, string Name, long Configuration, bool Halted, int Format);
 
 /// <param name="History">Newest first.</param>
 internal sealed record HistoryAnswer(IReadOnlyList<VersionAnswer> History);

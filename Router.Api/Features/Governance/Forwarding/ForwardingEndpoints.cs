@@ -55,8 +55,9 @@ internal static class ForwardingEndpoints
         catch (ApiException away) when (!context.Response.HasStarted)
         {
             var (reached, unreached) = await telling;
+            // A replica is halted all the same, and its refusal says so.
             if (taken is null && reached.Count == 0)
-                throw refusal!.Status >= 500 ? away : new HttpException(refusal.Status, refusal.Message, code: refusal.Code);
+                throw refusal!.Status >= 500 && !IsReplicaAlone(refusal) ? away : new HttpException(refusal.Status, refusal.Message, code: refusal.Code);
             context.Response.StatusCode = StatusCodes.Status200OK;
             await context.SendJsonAsync(json =>
             {
@@ -79,6 +80,8 @@ internal static class ForwardingEndpoints
                 }
             });
         }
+
+        bool IsReplicaAlone(NodeRefusedException refused) => refused.IsOwnTrouble && (node.Fleet is not null || node.Refusal is not null);
     }
 
     /// <summary>The note, and the body as if it had not been read.</summary>

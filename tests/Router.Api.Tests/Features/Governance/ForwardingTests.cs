@@ -187,6 +187,27 @@ public sealed class ForwardingTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_replica_that_may_not_serve_says_why_and_still_leads_to_governance()
+    {
+        await using var router = await StartAsync();
+        router.Node.Refusal = "The key was revoked.";
+        var error = await RouterHost.ErrorAsync(await router.Client.PostAsJsonAsync("/v1/completions", new { model = "mesh", prompt = "Hi" }), 503);
+        Assert.Equal(("replica_not_ready", "The key was revoked."), (error.GetProperty("code").GetString(), error.GetProperty("message").GetString()));
+        Assert.Equal(HttpStatusCode.OK, (await router.Client.GetAsync("/alive")).StatusCode);
+        Assert.Equal(HttpStatusCode.OK, (await router.Client.GetAsync("/governance/status")).StatusCode);
+    }
+
+    [Fact]
+    public async Task A_replica_does_not_confirm_a_halt_that_nobody_has_stored()
+    {
+        await _governance.StopAsync();
+        await using var router = await StartAsync();
+        (router.Node.Refusal, router.Node.HasDisk) = ("It is starting.", false);
+        var error = await RouterHost.ErrorAsync(await router.Client.PostAsync("/governance/halt", new StringContent("stop")), 503);
+        Assert.Equal(("not_durable", true), (error.GetProperty("code").GetString(), router.Node.IsHalted));
+    }
+
+    [Fact]
     public async Task Other_nodes_are_told_of_a_halt_by_the_router_itself()
     {
         await using var router = await StartAsync($"--Mesh:Governance:NodeUrls=worker-1={_governance.Urls.First()};worker-2=http://127.0.0.1:1");

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Text.Json;
 using Mesh.Tool.Client;
 
 namespace Mesh.Tool.Governance.Status;
@@ -13,7 +14,7 @@ internal static class StatusVerb
         command.Does(terminal, async (arguments, cancellationToken) =>
         {
             using var client = mesh.Open(arguments);
-            var (raw, open) = (await client.GetAsync("governance/status", cancellationToken), await client.GetAsync("governance/proposals?status=open", cancellationToken));
+            var (raw, open) = (await StatusAsync(client, cancellationToken), await client.GetAsync("governance/proposals?status=open", cancellationToken));
             if (mesh.IsJson(arguments))
                 terminal.Print($$"""{"status":{{raw.GetRawText()}},"open":{{open.GetProperty("proposals").GetRawText()}}}""");
             else
@@ -23,5 +24,32 @@ internal static class StatusVerb
             return ExitCode.Ok;
         });
         return command;
+    }
+
+    /// <summary>While governance is down, the router still knows whether it is halted.</summary>
+    private static async Task<JsonElement> StatusAsync(GovernanceClient client, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await client.GetAsync("governance/status", cancellationToken);
+        }
+        catch (ToolException away) when (away.Reason == "governance_unavailable")
+        {
+            if (await RouterAsync(client, cancellationToken) is not { } router)
+                throw;
+            throw new ToolException(away.Code, $"{away.Message} The router is {(router.Halted ? "halted" : "not halted")}.") { Reason = away.Reason };
+        }
+    }
+
+    private static async Task<RouterGovernanceAnswer?> RouterAsync(GovernanceClient client, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return (await client.GetAsync("mesh/status", AnswerJson.Default.RouterStatusAnswer, cancellationToken)).Governance;
+        }
+        catch (ToolException)
+        {
+            return null;
+        }
     }
 }

@@ -29,6 +29,8 @@ internal static class StatusView
         var parts = new List<IRenderable> { grid, Nodes(status, now) };
         if (status.Fleets is [_, ..] fleets)
             parts.Add(Fleets(fleets));
+        if (status.Replicas is [_, ..] replicas)
+            parts.Add(Replicas(replicas));
         if (pools.Count > 1)
             parts.Add(Pools(pools));
         if (open.Count > 0)
@@ -49,6 +51,15 @@ internal static class StatusView
         var table = Tables.Table("fleet", "role", "format", "keys");
         foreach (var fleet in fleets)
             table.AddRow(Tables.Cells(fleet.Name, fleet.Role.ToString().ToLowerInvariant(), $"{fleet.Format}", string.Join(' ', fleet.Keys)));
+        return table;
+    }
+
+    /// <summary>One row for those that are alike, since a fleet may have hundreds.</summary>
+    private static Table Replicas(IReadOnlyList<FleetReplicaAnswer> replicas)
+    {
+        var table = Tables.Table("fleet", "replicas", "configuration", "reads format", "halted");
+        foreach (var (alike, count) in replicas.CountBy(replica => replica with { Name = "" }))
+            table.AddRow(Tables.Cells(alike.Fleet, $"{count}", $"{alike.Configuration}", $"{alike.Format}", alike.Halted ? "YES" : "no"));
         return table;
     }
 
