@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Configurations;
-using Mesh.Governance.Members;
 using Mesh.Learning.Pooling;
 using Mesh.Learning.Regression;
 
@@ -34,8 +33,7 @@ public sealed record SignedContribution(string Note, byte[] Bytes)
         try
         {
             var signed = SignedAct.Parse<ContributionStatement>(Note);
-            return signed.Act == expected && (signed.SignedByNode(expected.Router, NodeKind.Router, configuration) is not null
-                || (configuration.FindFleet(expected.Router) is { Role: NodeKind.Router } fleet && fleet.Verifiers.Any(signed.Note.IsSignedBy)));
+            return signed.Act == expected && configuration.RouterKeys(expected.Router).Any(signed.Note.IsSignedBy);
         }
         catch (ActRefusedException)
         {

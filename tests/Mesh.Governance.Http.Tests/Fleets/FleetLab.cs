@@ -55,12 +55,11 @@ internal sealed class FleetLab : IAsyncDisposable
     /// <summary>One that ran before gets another port, which only later replicas know.</summary>
     public async Task StartWitnessAsync(string name) => _urls[name] = (_hosts[name] = await NodeHost.StartAsync(Data, name)).Url;
 
-    public async Task<NodeHost> StartReplicaAsync(string name = "pod-1", Action<IServiceCollection>? services = null, params string[] settings) =>
-        _hosts[name] = await NodeHost.StartAsync(Data, name, services: services, settings:
-        [
-            $"Mesh:Fleet:KeyFile={KeyFile}", $"Mesh:Governance:NodeUrls={string.Join(';', _urls.Where(u => _hosts.ContainsKey(u.Key)).Select(u => $"{u.Key}={u.Value}"))}",
-            .. settings,
-        ]);
+    public async Task<NodeHost> StartReplicaAsync(string name = "pod-1", Action<IServiceCollection>? services = null, string? urls = null)
+    {
+        urls ??= string.Join(';', _urls.Where(url => _hosts.ContainsKey(url.Key)).Select(url => $"{url.Key}={url.Value}"));
+        return _hosts[name] = await NodeHost.StartAsync(Data, name, services: services, settings: [$"Mesh:Fleet:KeyFile={KeyFile}", $"Mesh:Governance:NodeUrls={urls}"]);
+    }
 
     public async Task<NodeHost> JoinAsync(string name = "pod-1")
     {

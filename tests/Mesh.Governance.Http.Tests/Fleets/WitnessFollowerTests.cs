@@ -16,6 +16,7 @@ public sealed class WitnessFollowerTests
     public async Task Replicas_share_a_folder_sign_as_their_fleet_and_leave_nothing_behind()
     {
         await using var lab = await FleetLab.StartAsync();
+        await lab.SendHeadAsync();
         var before = Directory.GetFileSystemEntries(lab.Data.Path, "*", SearchOption.AllDirectories);
         var (one, two) = (await lab.JoinAsync("pod-1"), await lab.JoinAsync("pod-2"));
         Assert.Equal(("pod-1", "pod-2", "routers"), (one.Node.Name, two.Node.Name, one.Node.Fleet!.Name));
@@ -43,7 +44,7 @@ public sealed class WitnessFollowerTests
     {
         await using var lab = await FleetLab.StartAsync();
         await lab.VoteAsync(c => c);
-        var replica = await lab.StartReplicaAsync(settings: $"Mesh:Governance:NodeUrls=w1={lab["w1"].Url};w2={lab["w1"].Url}");
+        var replica = await lab.StartReplicaAsync(urls: $"w1={lab["w1"].Url};w2={lab["w1"].Url}");
         await lab.SendHeadAsync();
         await replica.Node.WaitForHeadAsync(null, Soon);
         Assert.False(replica.Node.MaySpeak);

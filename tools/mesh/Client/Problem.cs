@@ -45,10 +45,10 @@ internal static class Problem
         if (status is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden && code is null or "invalid_api_key" && !(status == HttpStatusCode.Forbidden && isOllamas))
             return new(ExitCode.Refused, $"{url} requires an API key: set --api-key or MESH_API_KEY. {detail}".TrimEnd());
         // The router does answer, and says why the model cannot.
-        if ((code is ApiErrors.NoneReady or "mesh_unreachable" || (isOllamas && (int)status >= 500)) && detail is not null)
+        if ((code is ApiErrors.NoneReady or "mesh_unreachable" or "replica_not_ready" || (isOllamas && (int)status >= 500)) && detail is not null)
             return new(ExitCode.Unreachable, detail);
         if ((int)status >= 500)
-            return new(ExitCode.Unreachable, $"{char.ToUpperInvariant(service[0])}{service[1..]} does not answer at {url}: {detail ?? $"status {(int)status}"}");
+            return new(ExitCode.Unreachable, $"{char.ToUpperInvariant(service[0])}{service[1..]} does not answer at {url}: {detail ?? $"status {(int)status}"}") { Reason = code };
         if (status == HttpStatusCode.NotFound && code != "request_not_found" && (code is null || service != Governance))
             return new(ExitCode.Unreachable,
                 $"There is no {service} at {url}. {(service == Governance ? "Is Mesh:Governance enabled there?" : "Is it a router of this version?")}");
