@@ -80,7 +80,7 @@ public sealed class CollectorTests : IClassFixture<PoolingMesh>
         var other = PoolFormat.Write(Of("a", isFlipped: true));
         var forged = _mesh.Nodes["b"].Node.Sign(SignedAct.TextOf(new ContributionStatement("lab", "a", Round, Convert.ToHexStringLower(SHA256.HashData(other)))))!;
         Assert.Throws<InvalidDataException>(() => answer.Verify(nodes[2].Name, nodes[2].SpeaksFor, Round, _mesh.Configuration));
-        Assert.Throws<InvalidDataException>(() => answer.Verify(nodes[1], new('b', 64), _mesh.Configuration));
+        Assert.Throws<InvalidDataException>(() => answer.Verify(nodes[1].Name, nodes[1].SpeaksFor, new('b', 64), _mesh.Configuration));
         Assert.Throws<InvalidDataException>(() => (answer with { Bytes = other }).Verify(nodes[1].Name, nodes[1].SpeaksFor, Round, _mesh.Configuration));
         Assert.Throws<InvalidDataException>(() => new SignedContribution(forged.ToString(), other).Verify(nodes[1].Name, nodes[1].SpeaksFor, Round, _mesh.Configuration));
     }
