@@ -40,7 +40,6 @@ using Router.Api.Protocols.Reading;
 using Router.Api.Protocols.Reading.Images;
 using Router.Api.Protocols.Writing;
 using Router.Api.Settings;
-using Router.Api.State;
 using Router.Api.Workers;
 
 namespace Router.Api;
@@ -55,7 +54,7 @@ public static class RouterApi
         services.TryAddSingleton(TimeProvider.System);
         services.AddOptions<RouterOptions>().BindConfiguration(RouterOptions.Section).ValidateOnStart();
         services.AddSingleton<IValidateOptions<RouterOptions>, ValidateRouterOptions>();
-        SharedDatabase.AddTo(builder);
+        builder.AddSharedState();
         services.AddPools();
         services.TryAddSingleton<MeshVia>();
         builder.AddGovernance();

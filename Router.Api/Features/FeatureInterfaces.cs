@@ -27,6 +27,13 @@ internal interface IRatingFile
     string FilePath { get; }
 }
 
+/// <summary>The ratings of all routers, where they share a database.</summary>
+internal interface ISharedRatings
+{
+    /// <summary>Lines as in <see cref="IRatingFile"/>, the newest first.</summary>
+    Task<List<string>> ReadNewestAsync(int count, int maxBytes, CancellationToken cancellationToken);
+}
+
 /// <summary>Bars values from later requests.</summary>
 internal interface IValueQuarantine
 {
@@ -45,6 +52,13 @@ internal interface IKnownLabels
 
     /// <summary>Whether the answer with this id is external or quarantined.</summary>
     bool IsTainted(string completion);
+
+    /// <summary>Fetches what other routers have told, if the request has an answer that this router has not heard of.</summary>
+    /// <returns>False: it has such an answer, and the database is down.</returns>
+    ValueTask<bool> CatchUpAsync(IReadOnlyList<RequestPart> parts, CancellationToken cancellationToken);
+
+    /// <summary>The same for the answer with this id.</summary>
+    ValueTask<bool> CatchUpAsync(string completion, CancellationToken cancellationToken);
 }
 
 /// <summary>Takes the corrections that come with ratings.</summary>

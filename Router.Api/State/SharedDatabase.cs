@@ -14,11 +14,12 @@ internal sealed partial class SharedDatabase(string connectionString, TimeProvid
 {
     public const string Setting = "Mesh:Database";
 
-    private const int MaxConnections = 8, MaxRouters = 1000;
+    private const int MaxConnections = 8, MaxSearches = 2, MaxRouters = 1000;
 
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(10), RetryInterval = TimeSpan.FromSeconds(2);
 
     private readonly DbDataSource _source = SourceOf(connectionString);
+    private readonly SemaphoreSlim _searches = new(MaxSearches);
 
     /// <summary>Not the instance's name, which a restarted pod keeps.</summary>
     private readonly string _router = $"{Guid.NewGuid():n}";
@@ -37,9 +38,64 @@ internal sealed partial class SharedDatabase(string connectionString, TimeProvid
     }
 
     /// <summary>Lends a connection whose schema is up to date. The token that <paramref name="use"/> gets has the deadline.</summary>
-    public async Task<T> UseAsync<T>(Func<DbConnection, CancellationToken, Task<T>> use, CancellationToken cancellationToken)
+    public Task<T> UseAsync<T>(Func<DbConnection, CancellationToken, Task<T>> use, CancellationToken cancellationToken) =>
+        UseAsync(use, CallTimeout, cancellationToken);
+
+    /// <summary>For searches that a user starts. Few run at once, so that they leave connections for what answers need.</summary>
+    public async Task<T> SearchAsync<T>(Func<Task<T>> search, CancellationToken cancellationToken)
     {
-        using var deadline = new Deadline(CallTimeout, time, cancellationToken);
+        if (!await _searches.WaitAsync(CallTimeout, cancellationToken))
+            throw new StateStoreException("The database of Mesh__Database is too busy.");
+        try
+        {
+            return await search();
+        }
+        finally
+        {
+            _searches.Release();
+        }
+    }
+
+    /// <summary>For code that also runs on SQLite, and so blocks. It gets its own thread, or a database that hangs would stall answers.</summary>
+    public Task<T> RunAsync<T>(Func<Sql, T> run, CancellationToken cancellationToken) => RunAsync(run, CallTimeout, cancellationToken);
+
+    /// <inheritdoc cref="RunAsync{T}(Func{Sql, T}, CancellationToken)"/>
+    public Task<T> RunAsync<T>(Func<Sql, T> run, TimeSpan timeout, CancellationToken cancellationToken) => UseAsync(
+        (connection, token) => Task.Factory.StartNew(() => run(new(connection, token)), token, TaskCreationOptions.LongRunning, TaskScheduler.Default),
+        timeout, cancellationToken);
+
+    /// <summary>Replaces this process's note on a topic, and deletes all expired notes. Only the database's clock counts.</summary>
+    /// <returns>The other routers' notes on that topic. A router that has stopped keeps its note until that expires.</returns>
+    public Task<IReadOnlyList<string>> ExchangeAsync(string topic, string json, TimeSpan lifetime, CancellationToken cancellationToken) =>
+        ExchangeAsync(topic, json, lifetime, MaxRouters, cancellationToken);
+
+    /// <summary>An exchange that reads nothing.</summary>
+    public Task PublishAsync(string topic, string json, TimeSpan lifetime, CancellationToken cancellationToken) =>
+        ExchangeAsync(topic, json, lifetime, 0, cancellationToken);
+
+    public override void Dispose()
+    {
+        base.Dispose();
+        _source.Dispose();
+    }
+
+    /// <summary>Migrates, and opens a connection before the first request needs it.</summary>
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        while (!_isMigrated)
+            try
+            {
+                await UseAsync((_, _) => Task.FromResult(0), stoppingToken);
+            }
+            catch (StateStoreException)
+            {
+                await Task.Delay(RetryInterval, time, stoppingToken);
+            }
+    }
+
+    private async Task<T> UseAsync<T>(Func<DbConnection, CancellationToken, Task<T>> use, TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        using var deadline = new Deadline(timeout, time, cancellationToken);
         try
         {
             await using var connection = await _source.OpenConnectionAsync(deadline.Token);
@@ -64,49 +120,14 @@ internal sealed partial class SharedDatabase(string connectionString, TimeProvid
         }
     }
 
-    /// <summary>Replaces this process's note on a topic, and deletes all expired notes. Only the database's clock counts.</summary>
-    /// <returns>The other routers' notes on that topic. A router that has stopped keeps its note until that expires.</returns>
-    public Task<IReadOnlyList<string>> ExchangeAsync(string topic, string json, TimeSpan lifetime, CancellationToken cancellationToken) =>
-        UseAsync<IReadOnlyList<string>>(async (connection, token) =>
-        {
-            await using var command = connection.CreateCommand();
-            // Skipping locked rows keeps two routers that delete at once from a deadlock.
-            command.CommandText = $"""
-                INSERT INTO router_notes VALUES (@topic, @router, @note, now() + @lifetime)
-                ON CONFLICT (topic, router) DO UPDATE SET note = excluded.note, expires = excluded.expires;
-                DELETE FROM router_notes WHERE (topic, router) IN
-                    (SELECT topic, router FROM router_notes WHERE expires <= now() FOR UPDATE SKIP LOCKED);
-                SELECT note FROM router_notes WHERE topic = @topic AND router <> @router AND expires > now()
-                ORDER BY expires DESC LIMIT {MaxRouters}
-                """;
-            command.Parameters.AddRange(
-                new NpgsqlParameter[] { new("topic", topic), new("router", _router), new("note", json), new("lifetime", lifetime) });
-            await using var rows = await command.ExecuteReaderAsync(token);
-            var notes = new List<string>();
-            while (await rows.ReadAsync(token))
-                notes.Add(rows.GetString(0));
-            return notes;
-        }, cancellationToken);
-
-    public override void Dispose()
-    {
-        base.Dispose();
-        _source.Dispose();
-    }
-
-    /// <summary>Migrates, and opens a connection before the first request needs it.</summary>
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
-    {
-        while (!_isMigrated)
-            try
-            {
-                await UseAsync((_, _) => Task.FromResult(0), stoppingToken);
-            }
-            catch (StateStoreException)
-            {
-                await Task.Delay(RetryInterval, time, stoppingToken);
-            }
-    }
+    /// <summary>Skipping locked rows keeps two routers that delete at once from a deadlock.</summary>
+    private async Task<IReadOnlyList<string>> ExchangeAsync(string topic, string json, TimeSpan lifetime, int max, CancellationToken cancellationToken) =>
+        await UseAsync((connection, token) => new Sql(connection).QueryAsync($"""
+            INSERT INTO router_notes VALUES ({topic}, {_router}, {json}, now() + {lifetime})
+            ON CONFLICT (topic, router) DO UPDATE SET note = excluded.note, expires = excluded.expires;
+            DELETE FROM router_notes WHERE (topic, router) IN (SELECT topic, router FROM router_notes WHERE expires <= now() FOR UPDATE SKIP LOCKED);
+            SELECT note FROM router_notes WHERE topic = {topic} AND router <> {_router} AND expires > now() ORDER BY expires DESC LIMIT {max}
+            """, row => row.GetString(0), token), cancellationToken);
 
     private static NpgsqlDataSource SourceOf(string connectionString)
     {

@@ -5,6 +5,29 @@ namespace Router.Api.State;
 /// <summary>The tables of the <see cref="SharedDatabase"/>.</summary>
 internal static class SharedSchema
 {
+    /// <summary>
+    /// Also the first migration of a lone router's SQLite file.
+    /// Times are .NET's ticks in UTC, a day is its <see cref="DateOnly.DayNumber"/>, and a model is in upper case.
+    /// </summary>
+    public const string Requests = """
+        CREATE TABLE requests (
+            number BIGINT PRIMARY KEY, id TEXT NOT NULL, request_id TEXT, owner TEXT NOT NULL, key_name TEXT, model TEXT NOT NULL,
+            background BOOLEAN NOT NULL, arrived BIGINT NOT NULL, ended BIGINT, seconds DOUBLE PRECISION NOT NULL,
+            bytes INTEGER NOT NULL, record TEXT NOT NULL, counts TEXT);
+        CREATE INDEX requests_by_id ON requests (id);
+        CREATE INDEX requests_by_request_id ON requests (request_id);
+        CREATE INDEX requests_by_owner ON requests (owner, background, number);
+        CREATE INDEX requests_by_arrival ON requests (arrived);
+        CREATE INDEX requests_by_kind ON requests (background, number, bytes, seconds, ended, key_name, model);
+        CREATE TABLE request_machines (
+            number BIGINT NOT NULL REFERENCES requests ON DELETE CASCADE, machine TEXT NOT NULL, PRIMARY KEY (number, machine));
+        CREATE TABLE request_days (
+            day INTEGER NOT NULL, owner TEXT NOT NULL, key_name TEXT, door BOOLEAN NOT NULL, requests BIGINT NOT NULL,
+            prompt BIGINT NOT NULL, cached BIGINT NOT NULL, completion BIGINT NOT NULL, PRIMARY KEY (day, owner));
+        CREATE TABLE request_counter (number BIGINT NOT NULL);
+        INSERT INTO request_counter VALUES (0)
+        """;
+
     /// <summary>"mesh" in ASCII.</summary>
     private const long LockKey = 0x6D657368;
 
@@ -15,13 +38,22 @@ internal static class SharedSchema
         CREATE UNLOGGED TABLE router_notes (
             topic TEXT NOT NULL, router TEXT NOT NULL, note TEXT NOT NULL, expires TIMESTAMPTZ NOT NULL, PRIMARY KEY (topic, router))
         """,
+        Requests,
+        """
+        CREATE TABLE request_imports (hash TEXT PRIMARY KEY);
+        CREATE TABLE router_journal (number BIGINT GENERATED ALWAYS AS IDENTITY PRIMARY KEY, topic TEXT NOT NULL, entry TEXT NOT NULL);
+        CREATE INDEX router_journal_by_topic ON router_journal (topic, number);
+        CREATE TABLE ratings (
+            number BIGINT GENERATED ALWAYS AS IDENTITY PRIMARY KEY, hash TEXT NOT NULL UNIQUE, person TEXT NOT NULL, key_fingerprint TEXT,
+            answer TEXT NOT NULL, rated BIGINT NOT NULL, bytes INTEGER NOT NULL, line TEXT NOT NULL)
+        """,
     ];
 
     /// <summary>All or nothing. Routers that start together take turns.</summary>
     public static async Task MigrateAsync(DbConnection connection, CancellationToken cancellationToken)
     {
         await using var transaction = await connection.BeginTransactionAsync(cancellationToken);
-        await RunAsync($"SELECT pg_advisory_xact_lock({LockKey})");
+        await RunAsync($"SET LOCAL idle_in_transaction_session_timeout = '20s'; SELECT pg_advisory_xact_lock({LockKey})");
         await RunAsync("CREATE TABLE IF NOT EXISTS mesh_migrations (version INTEGER PRIMARY KEY)");
         var version = (int)(await RunAsync("SELECT COALESCE(MAX(version), 0) FROM mesh_migrations"))!;
         for (; version < Migrations.Length; version++)

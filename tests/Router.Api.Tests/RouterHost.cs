@@ -167,6 +167,8 @@ internal sealed partial class RouterHost : IAsyncDisposable
         builder.Services.AddKeyedSingleton<IStateStore, MemoryLearningStore>(IStateStore.Learning);
         builder.Services.AddSingleton<ISwarmUnits>(services => new LocalSwarm(services.GetRequiredService<IOptions<SwarmOptions>>().Value));
         builder.Services.AddKeyedSingleton<IStateStore, FakeMemoryStore>(IStateStore.Memories);
+        if (SharedDatabase.IsSet(builder.Configuration))
+            builder.Services.AddKeyedSingleton<IStateStore, MemoryLearningStore>(IStateStore.Access);
         builder.AddRouterApi();
         builder.Services.AddSingleton<IMeshNode>(new FakeNode());
         configure?.Invoke(builder);

@@ -1,5 +1,6 @@
 using Mesh.Contracts.Labels;
 using Mesh.Serving.Requests;
+using Router.Api.State;
 
 namespace Router.Api.Features.Labels;
 
@@ -23,17 +24,37 @@ internal sealed class AnswerLabels : IValueQuarantine, IKnownLabels
     /// <summary>Shorter answers are given to many questions: one of them says nothing of the others.</summary>
     private const int Telling = 64;
 
+    private static readonly JournalTopic Labelled = new("labels", MostAnswers), Blocked = new("blocked", MostQuarantined);
+
     private readonly Lock _gate = new();
     private readonly BoundedMap<IReadOnlyList<string>> _answers = new(MostAnswers);
     private readonly BoundedMap<Label> _labels = new(MostAnswers);
     private readonly BoundedMap<string> _quarantined = new(MostQuarantined);
     private readonly LabelJournal _journal;
+    private readonly SharedJournal? _shared;
 
-    public AnswerLabels(LabelJournal journal)
+    /// <summary>The keys of all routers' answers. Only with <see cref="_shared"/>.</summary>
+    private readonly BoundedMap<bool> _heard = new(MostAnswers);
+
+    /// <param name="shared">Takes the place of the file, whose records are moved there.</param>
+    public AnswerLabels(LabelJournal journal, SharedJournal? shared = null)
     {
-        _journal = journal;
-        foreach (var record in journal.Read())
+        (_journal, _shared) = (journal, shared);
+        var records = journal.Read();
+        foreach (var record in records)
             Apply(record);
+        if (shared is null)
+            return;
+        shared.Follow<LabelRecord>(Labelled, Apply);
+        shared.Follow<LabelRecord>(Blocked, Apply);
+        LabelRecord[] moved =
+        [
+            .. records.Where(record => record.Label != Label.Quarantined).TakeLast(MostAnswers),
+            .. records.Where(record => record.Label == Label.Quarantined)
+                .DistinctBy(record => (record.Completion, string.Concat(record.Keys))).TakeLast(MostQuarantined),
+        ];
+        foreach (var (i, record) in moved.Index())
+            Share(record, i == moved.Length - 1 ? journal.Delete : null);
     }
 
     /// <summary>What an answer is remembered by: its hash, for a short one together with that of what it answers.</summary>
@@ -65,6 +86,29 @@ internal sealed class AnswerLabels : IValueQuarantine, IKnownLabels
             return _quarantined.Values.TryGetValue(key, out var reason) ? new(Label.Quarantined, reason) : _labels.Values.TryGetValue(key, out var label) ? new(label) : null;
     }
 
+    /// <summary>Of an answer that <see cref="Find"/> does not know. While the database is down, it may be another router's external one.</summary>
+    public Label OfUnknown(string key) => _shared is { IsCurrent: false } && !HasHeard(key) ? Label.External : Label.Derived;
+
+    public async ValueTask<bool> CatchUpAsync(IReadOnlyList<RequestPart> parts, CancellationToken cancellationToken)
+    {
+        if (_shared is null)
+            return true;
+        var (before, isKnown) = (default(string), true);
+        foreach (var part in parts)
+            if (part.Source != PartSource.Answer)
+                before = part.Hash;
+            else
+                isKnown = isKnown && HasHeard(KeyOf(part.Hash, part.Length, before));
+        // A router that has just started does not know the blocked texts yet.
+        return (isKnown && _shared.IsCurrent) || await _shared.CatchUpAsync(cancellationToken) || isKnown;
+    }
+
+    public async ValueTask<bool> CatchUpAsync(string completion, CancellationToken cancellationToken) =>
+        Of(completion) is not null || await CatchUpAsync(cancellationToken);
+
+    /// <summary>Fetches all that other routers have told. False: the database is down.</summary>
+    public ValueTask<bool> CatchUpAsync(CancellationToken cancellationToken) => _shared?.CatchUpAsync(cancellationToken) ?? new(true);
+
     /// <summary>The worst of a completion's answers; null: it is not remembered.</summary>
     public KnownLabel? Of(string completion)
     {
@@ -85,13 +129,28 @@ internal sealed class AnswerLabels : IValueQuarantine, IKnownLabels
     private void Record(LabelRecord record)
     {
         Apply(record);
-        _journal.Append(record, () => _quarantined.Values.Select(q => new LabelRecord(null, [q.Key], Label.Quarantined, q.Value)));
+        if (_shared is not null)
+            Share(record);
+        else
+            _journal.Append(record, () => _quarantined.Values.Select(q => new LabelRecord(null, [q.Key], Label.Quarantined, q.Value)));
+    }
+
+    private void Share(LabelRecord record, Action? onWritten = null) =>
+        _shared!.Add(record.Label == Label.Quarantined ? Blocked : Labelled, record, isUrgent: record.Label > Label.Derived, onWritten);
+
+    private bool HasHeard(string key)
+    {
+        lock (_gate)
+            return _heard.Values.ContainsKey(key);
     }
 
     private void Apply(LabelRecord record)
     {
+        using var scope = _gate.EnterScope();
         if (record.Completion is { } completion)
             _answers.Set(completion, record.Keys);
+        foreach (var key in _shared is null ? [] : record.Keys)
+            _heard.Set(key, true);
         foreach (var key in record.Keys)
             if (record.Label == Label.Quarantined)
                 _quarantined.Set(key, record.Reason ?? "");

@@ -26,6 +26,7 @@ internal static class LabelEndpoint
             var list = new JsonFields(document.RootElement).Array("completions", MostCompletions) ?? throw ApiErrors.Missing("completions");
             ids = [.. list.EnumerateArray().Select((id, i) => JsonFields.TextOf(id, $"completions[{i}]")).Where(id => id.Length <= MostId).Distinct()];
         }
+        await answers.CatchUpAsync(context.RequestAborted);
         await context.SendJsonAsync(json =>
         {
             json.WriteStartObject();

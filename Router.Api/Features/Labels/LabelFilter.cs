@@ -3,11 +3,13 @@ using Mesh.Governance.Http;
 using Mesh.Serving;
 using Mesh.Serving.Answers;
 using Mesh.Serving.Requests;
+using Router.Api.State;
 
 namespace Router.Api.Features.Labels;
 
 /// <summary>Joins the labels of a request's parts, refuses what is quarantined, and has the answer labelled and remembered.</summary>
-internal sealed class LabelFilter(AnswerLabels answers, OverrideDesk overrides, IMeshNode node, TimeProvider time) : IAnswerFilter
+internal sealed class LabelFilter(AnswerLabels answers, OverrideDesk overrides, IMeshNode node, TimeProvider time, SharedJournal? shared = null)
+    : IAnswerFilter
 {
     /// <exception cref="QuarantinedException">A part is quarantined, and the request names no override that allows it.</exception>
     public async Task RunAsync(AnswerRun run, IAnswerSink sink, AnswerStep next, CancellationToken cancellationToken)
@@ -20,7 +22,7 @@ internal sealed class LabelFilter(AnswerLabels answers, OverrideDesk overrides, 
             if (run.Plan.Settings.Kind == RequestKind.User)
                 run.AddObserver(new Remembering(answers, new(run.Plan.Settings), label, before));
         }
-        await next(run, sink, cancellationToken);
+        await next(run, shared is null ? sink : new SettlingSink(sink, shared), cancellationToken);
     }
 
     /// <returns>With the label, the last value of the request that is no answer.</returns>
@@ -67,11 +69,13 @@ internal sealed class LabelFilter(AnswerLabels answers, OverrideDesk overrides, 
         {
             PartSource.People => new(Label.Trusted),
             PartSource.Outside => new(Label.External),
-            _ => answers.Find(AnswerLabels.KeyOf(part.Hash, part.Length, before)) ?? new(Label.Derived),
+            _ => OfAnswer(AnswerLabels.KeyOf(part.Hash, part.Length, before)),
         };
         var label = known.Label.Join(part.Named);
         return label == Label.External && IsPromoted(part.Hash, purpose) ? new(Label.Derived) : known with { Label = label };
     }
+
+    private KnownLabel OfAnswer(string key) => answers.Find(key) ?? new(answers.OfUnknown(key));
 
     private bool IsPromoted(string hash, string? purpose) =>
         purpose is not null && node.Configuration?.Labels?.IsPromoted(hash, purpose, time.GetUtcNow().ToUnixTimeSeconds()) == true;
@@ -86,6 +90,19 @@ internal sealed class LabelFilter(AnswerLabels answers, OverrideDesk overrides, 
             : quarantined.Count > 1 ? $"The request has {quarantined.Count} blocked texts, and an override allows only one. Remove the others."
             : $"Remove it, or create an override and send its id as 'mesh.override': mesh override {hash} --reason '...'";
         throw new QuarantinedException(hash, $"The request contains the blocked text {hash}. {reason} {way}");
+    }
+
+    /// <summary>The next turn may come at once through another router, which must find an external or private answer's marks.</summary>
+    private sealed class SettlingSink(IAnswerSink sink, SharedJournal shared) : IAnswerSink
+    {
+        public ValueTask WriteAsync(AnswerEvent next, CancellationToken cancellationToken) =>
+            next is AnswerEvent.Finished ? FinishAsync(next, cancellationToken) : sink.WriteAsync(next, cancellationToken);
+
+        private async ValueTask FinishAsync(AnswerEvent finished, CancellationToken cancellationToken)
+        {
+            await shared.SettleAsync(cancellationToken);
+            await sink.WriteAsync(finished, cancellationToken);
+        }
     }
 
     /// <summary>Remembers an answer by its hashes: clients send answers back, and their labels have to be known then.</summary>

@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Mesh.Contracts.Labels;
 using Mesh.Governance;
+using Mesh.Platform.Files;
 
 namespace Router.Api.Features.Labels;
 
@@ -60,6 +61,14 @@ internal sealed partial class LabelJournal(IConfiguration configuration, ILogger
             LogFault(fault.Message);   // it is remembered as long as this router runs
         }
     }
+
+    /// <summary>Once its records are kept elsewhere.</summary>
+    public void Delete() => BestEffort.Try(() =>
+    {
+        File.Delete(Old(_path!));
+        File.Delete(_path!);
+        return _path;
+    });
 
     private static string Old(string path) => Path.ChangeExtension(path, ".old.jsonl");
 

@@ -21,6 +21,7 @@ internal static class LearningServices
         services.TryAddKeyedSingleton<IStateStore>(IStateStore.Learning, (provider, _) =>
             DaprState.ForFeedback(provider, $"learning-{provider.GetRequiredService<IOptions<LearningOptions>>().Value.Member}."));
         services.AddSingleton<FeedbackStore>().AddSingleton<IRatingFile>(provider => provider.GetRequiredService<FeedbackStore>());
+        services.TryAddSingleton<IFeedbackStore>(provider => provider.GetRequiredService<FeedbackStore>());
         services.AddSingleton<LessonBook>().AddSingleton<DecisionLog>().AddSingleton<Regressions>().AddSingleton<IRatings, RatedVotes>();
         services.AddSingleton<Learners>().AddSingleton<Guide>().AddSingleton<Teacher>().AddSingleton<LearningReports>();
         services.AddOptions<SharingOptions>().BindConfiguration(SharingOptions.Section).ValidateDataAnnotations().ValidateOnStart();

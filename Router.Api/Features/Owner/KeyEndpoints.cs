@@ -5,6 +5,7 @@ using Router.Api.Http;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
 using Router.Api.Http.Security;
+using Router.Api.State;
 
 namespace Router.Api.Features.Owner;
 
@@ -28,8 +29,9 @@ internal static class KeyEndpoints
         [.. keys.Store.List().Select(key => new KeyView(key.Name, ApiKeyFile.NameOf(key.Role ?? ApiKeyRole.Admin), IsRevoked(node, key.Name)))],
         keys.Store.FilePath, keys.Required ? "everywhere" : keys.AreInUse ? "network" : "nowhere");
 
-    private static async Task<NewKey> AddAsync(HttpContext context, ApiKeys keys, IMeshNode node)
+    private static async Task<NewKey> AddAsync(HttpContext context, ApiKeys keys, IMeshNode node, IConfiguration settings)
     {
+        RequireLoneRouter(settings);
         var (name, role) = await RequestBody.ReadAsync(context,
             body => (body.RequiredText("name", 64), body.OneOf("role", ("user", ApiKeyRole.User), ("admin", ApiKeyRole.Admin))));
         if (IsRevoked(node, name))
@@ -41,14 +43,22 @@ internal static class KeyEndpoints
         return new(name, key);
     }
 
-    private static IResult Revoke(ApiKeys keys, string? name)
+    private static IResult Revoke(ApiKeys keys, IConfiguration settings, string? name)
     {
+        RequireLoneRouter(settings);
         if (keys.Required && keys.Store.List().All(key => key.Name == name))
             throw Conflict("last_key", "The mesh cannot start without any key. Create another one first.");
         if (!keys.Store.Revoke(name ?? ""))
             throw ApiErrors.NotFound("There is no key with that name.", "name", "key_not_found");
         keys.Reload();
         return Results.NoContent();
+    }
+
+    private static void RequireLoneRouter(IConfiguration settings)
+    {
+        if (SharedDatabase.IsSet(settings))
+            throw Conflict("keys_not_shared", "Each router reads its own copy of the keys, so a change here would reach only one. "
+                + "Change the file with `mesh api-keys`, and give it to all routers, as in their Secret. A vote can also revoke a key.");
     }
 
     private static async ValueTask<object?> ExplainAsync(EndpointFilterInvocationContext context, EndpointFilterDelegate next)

@@ -31,7 +31,7 @@ internal static class SessionEndpoints
         app.MapGet(OwnerSessions.Path, Tell).Describe(Tag, "Says whether the mesh has an owner, and whether that is the caller.");
         app.MapPost(OwnerSessions.SessionPath, SignInAsync).Accepts<SignInRequest>("application/json")
             .Describe(Tag, "Trades a link of `mesh open` for a session, once. Only the console on localhost may ask.", 403);
-        app.MapDelete(OwnerSessions.SessionPath, SignOut).AddEndpointFilter(OwnerSessions.RequireAsync)
+        app.MapDelete(OwnerSessions.SessionPath, SignOutAsync).AddEndpointFilter(OwnerSessions.RequireAsync)
             .Produces(StatusCodes.Status204NoContent).Describe(Tag, "Ends the owner's session.", 403);
         app.MapPost($"{OwnerSessions.Path}/signatures", SignAsync).AddEndpointFilter(OwnerSessions.RequireAsync)
             .Accepts<SignatureRequest>("application/json").Describe(Tag, "Signs an act as a development member. Needs the owner's session.", 403);
@@ -54,11 +54,11 @@ internal static class SessionEndpoints
     }
 
     private static async Task<OwnerSession> SignInAsync(HttpContext context, OwnerSessions sessions) =>
-        new(sessions.SignIn(context, await RequestBody.ReadAsync(context, body => body.RequiredText("link", 512))));
+        new(await sessions.SignInAsync(context, await RequestBody.ReadAsync(context, body => body.RequiredText("link", 512))));
 
-    private static IResult SignOut(HttpContext context, OwnerSessions sessions)
+    private static async Task<IResult> SignOutAsync(HttpContext context, OwnerSessions sessions)
     {
-        sessions.SignOut(context);
+        await sessions.SignOutAsync(context);
         return Results.NoContent();
     }
 

@@ -1,5 +1,6 @@
 using Mesh.Contracts.Observations;
 using Microsoft.AspNetCore.Http.HttpResults;
+using Microsoft.AspNetCore.Mvc;
 using Router.Api.Features.Requests.Observing;
 using Router.Api.Http.OpenApi;
 using Router.Api.Http.Security;
@@ -18,11 +19,17 @@ internal static class ObservationEndpoint
 
     private static async Task<JsonHttpResult<RouterObservations>> ReadAsync(
         ObservedPeriod period, RequestLog log, RecentAccess access, UnsureAnswers unsure, IRatingFile ratings,
-        CancellationToken cancellationToken)
+        [FromServices] SharedAccess? allAccess, [FromServices] ISharedRatings? allRatings, CancellationToken cancellationToken)
     {
-        var feedback = await FeedbackTail.ReadAsync(ratings.FilePath, unsure.KeepsTexts, cancellationToken);
-        var (from, counts) = await log.ReadCountsAsync(period.From, cancellationToken);
-        var ((traffic, experts), (refused, keys), now) = (TrafficSums.Of(counts), access.Read(), period.Now);
+        var feedback = await (allRatings is null
+            ? FeedbackTail.ReadAsync(ratings.FilePath, unsure.KeepsTexts, cancellationToken)
+            : FeedbackTail.ReadAsync(allRatings, unsure.KeepsTexts, cancellationToken));
+        // Other routers have counted before this one started.
+        var (from, counts) = await log.ReadCountsAsync(allAccess is null ? period.From : period.Now - period.Length, cancellationToken);
+        if (allAccess is not null && counts is [])
+            from = period.From;
+        var (refused, keys) = allAccess is null ? access.Read() : await allAccess.ReadAsync(cancellationToken);
+        var ((traffic, experts), now) = (TrafficSums.Of(counts), period.Now);
         return TypedResults.Json(
             new(period.Run, from, now, traffic, experts, unsure.Read(), [.. feedback.Where(f => f.At >= now - period.Length)], refused, keys),
             ObservationJson.Default.RouterObservations);

@@ -2,6 +2,7 @@ using Mesh.Contracts.Records;
 using Mesh.Governance.Http;
 using Mesh.Governance.Http.Hosting;
 using Microsoft.AspNetCore.Http.HttpResults;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Router.Api.Features.Requests.Storage;
 using Router.Api.Http;
 using Router.Api.Http.OpenApi;
@@ -14,13 +15,16 @@ internal static class RequestEndpoint
 {
     private const int DefaultLimit = 100, MaxLimit = 1000;
 
-    public static void AddRequests(this IServiceCollection services) => services
-        .AddSingleton(provider => new RequestLog(
+    public static void AddRequests(this IServiceCollection services)
+    {
+        services.TryAddSingleton<IRequestStore>(provider => new RequestFile(
             Path.Combine(
                 GovernanceOptions.DataFolder(provider.GetRequiredService<IConfiguration>()), "requests",
                 provider.GetRequiredService<IMeshNode>().Name),
-            provider.GetRequiredService<TimeProvider>(), provider.GetRequiredService<ILogger<RequestLog>>()))
-        .AddSingleton<RequestRecorder>().AddSingleton<IAnswerRecorder>(provider => provider.GetRequiredService<RequestRecorder>());
+            provider.GetRequiredService<TimeProvider>(), provider.GetRequiredService<ILogger<RequestFile>>()));
+        services.AddSingleton<RequestLog>()
+            .AddSingleton<RequestRecorder>().AddSingleton<IAnswerRecorder>(provider => provider.GetRequiredService<RequestRecorder>());
+    }
 
     public static void MapRequests(this IEndpointRouteBuilder app) => app.MapGet("/mesh/requests", ListAsync)
         .WithNumbers("limit", "offset", "after")

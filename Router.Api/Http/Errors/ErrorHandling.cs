@@ -1,5 +1,6 @@
 using Mesh.Contracts.Requests;
 using Mesh.Governance.Http;
+using Router.Api.State;
 using ServiceDefaults;
 
 namespace Router.Api.Http.Errors;
@@ -42,6 +43,8 @@ internal sealed partial class ErrorHandling(RequestDelegate next, IMeshNode node
             return ApiErrors.Halted();
         if (known is not null)
             return known;
+        if (e is StateStoreException)
+            return new(ErrorKind.Unavailable, $"{e.Message} Please try again later.", code: "state_unavailable") { RetryAfter = TimeSpan.FromSeconds(5) };
         if (e is BadHttpRequestException bad)
             return bad.StatusCode switch
             {

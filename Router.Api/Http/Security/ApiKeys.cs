@@ -4,6 +4,7 @@ using Mesh.Governance.Http.Hosting;
 using Mesh.Platform.Files;
 using Mesh.Platform.Keys;
 using Mesh.Platform.Network;
+using Router.Api.State;
 
 namespace Router.Api.Http.Security;
 
@@ -20,7 +21,6 @@ internal sealed partial class ApiKeys
     private readonly IMeshNode _node;
     private readonly TimeProvider _time;
     private readonly ILogger<ApiKeys> _log;
-    private readonly HashSet<string> _first = [];
     private volatile Snapshot _snapshot = new([], default, 0);
 
     /// <exception cref="SettingException">The file cannot be read, is malformed or holds no key.</exception>
@@ -40,7 +40,8 @@ internal sealed partial class ApiKeys
             throw new SettingException($"Mesh__ApiKeysFile: {fault.Message}", fault);
         }
         var note = Path.Combine(GovernanceOptions.DataFolder(configuration), "nodes", node.Name, "first-keys");
-        _first = FirstKeys.ReadOrNote(note, _snapshot.Keys.Values);
+        NotedFirst = FirstKeys.ReadOrNote(note, _snapshot.Keys.Values);
+        First = SharedDatabase.IsSet(configuration) ? [] : NotedFirst;
     }
 
     /// <summary>True when all callers must show a key, also those on localhost.</summary>
@@ -51,6 +52,12 @@ internal sealed partial class ApiKeys
 
     /// <summary>The file in use, or else the one that <c>--host</c> would use.</summary>
     public ApiKeyFile Store { get; }
+
+    /// <summary>The <see cref="FirstKeys"/> of this router's folder.</summary>
+    public HashSet<string> NotedFirst { get; } = [];
+
+    /// <summary>Those that count. Among several routers, none until <see cref="SharedFirstKeys"/> has read them.</summary>
+    public HashSet<string> First { private get; set; } = [];
 
     /// <summary>Applies a change to <see cref="Store"/> at once.</summary>
     public void Reload() => _snapshot = Load(Store.FilePath);
@@ -63,7 +70,7 @@ internal sealed partial class ApiKeys
         return Current().Keys.TryGetValue(ApiKeyFile.HashOf(key), out var known) && _node.Configuration?.Security?.IsRevoked(known.Name) != true ? known : null;
     }
 
-    public Caller CallerOf(ApiKey key) => Caller.IdOf(key) is var id && _first.Contains(id) ? new(id) : new(id) { IsLaterKey = true };
+    public Caller CallerOf(ApiKey key) => Caller.IdOf(key) is var id && First.Contains(id) ? new(id) : new(id) { IsLaterKey = true };
 
     private Snapshot Current()
     {

@@ -17,9 +17,14 @@ internal sealed class Authentication(
 
     private readonly SidecarToken _sidecar = new(configuration);
 
-    public Task InvokeAsync(HttpContext context)
+    public async Task InvokeAsync(HttpContext context)
     {
-        owners.Identify(context);
+        await owners.IdentifyAsync(context);
+        await CheckAsync(context);
+    }
+
+    private Task CheckAsync(HttpContext context)
+    {
         if (NetworkListener.Accepted(context))
         {
             NetworkListener.CheckRoute(context);
@@ -54,11 +59,10 @@ internal sealed class Authentication(
         {
             // Keys are 256 random bits, which nobody guesses: the right one never waits for others who share its address.
             var address = context.Connection.RemoteIpAddress;
-            if (wrong.WaitOf(address) is { } wait)
+            if (wrong.TryCount(address) is { } wait)
                 throw ApiErrors.Busy(
                     $"Too many wrong API keys came from this address. The limit is {options.Value.WrongKeysPerMinute} a minute (Mesh__Router__WrongKeysPerMinute). "
                     + "Please try again later.", wait);
-            wrong.OnWrong(address);
             throw HttpErrors.Unauthorized("Incorrect API key provided.", WrongKey);
         }
         context.Items.TryAdd(typeof(Caller), keys.CallerOf(known));

@@ -1,6 +1,8 @@
 using Mesh.Governance.Http;
 using Mesh.Governance.Http.Hosting;
 using Mesh.Ledger.Signing;
+using Mesh.Platform.Keys;
+using Router.Api.State;
 
 namespace Router.Api.Http.Security;
 
@@ -8,7 +10,9 @@ namespace Router.Api.Http.Security;
 /// The browsers that <c>mesh open</c> has signed in to a development mesh.
 /// The secret comes in a header, because a browser would send a cookie to every port of localhost, and for other pages too.
 /// </summary>
-internal sealed class OwnerSessions(IConfiguration settings, IMeshNode node, TimeProvider time)
+/// <param name="shared">Where several routers keep the sessions. A link works only at the router in whose folder it was made.</param>
+internal sealed class OwnerSessions(
+    IConfiguration settings, IMeshNode node, TimeProvider time, [FromKeyedServices(IStateStore.Access)] IStateStore? shared = null)
 {
     /// <summary>In a request, the session's secret. In its response, whether that was accepted.</summary>
     public const string Header = "x-mesh-owner";
@@ -33,12 +37,12 @@ internal sealed class OwnerSessions(IConfiguration settings, IMeshNode node, Tim
     public SigningKey? LoadAdmin() => node.Genesis is { IsDevelopment: true } ? DevelopmentAdmin.LoadKey(settings, node.Configuration) : null;
 
     /// <summary>Takes the secret out of the request, so that nothing passes it on. With a wrong one, the request is an ordinary one.</summary>
-    public void Identify(HttpContext context)
+    public async ValueTask IdentifyAsync(HttpContext context)
     {
         if (!context.Request.Headers.Remove(Header, out var secret))
             return;
         using var admin = LocalPage.Sent(context) ? LoadAdmin() : null;
-        if (admin is not null && _sessions.IsValid(secret.ToString(), admin.Verifier))
+        if (admin is not null && await IsValidAsync(secret.ToString(), admin.Verifier, context.RequestAborted))
             context.Items[typeof(OwnerSessions)] = secret.ToString();
         context.Response.OnStarting(() =>
         {
@@ -49,7 +53,7 @@ internal sealed class OwnerSessions(IConfiguration settings, IMeshNode node, Tim
     }
 
     /// <returns>The secret of a new session, which replaces the request's own.</returns>
-    public string SignIn(HttpContext context, string link)
+    public async Task<string> SignInAsync(HttpContext context, string link)
     {
         if (!LocalPage.Sent(context))
             throw Forbidden("not_local", "This link works only at localhost, without a proxy. From elsewhere, forward the port with SSH.");
@@ -58,16 +62,33 @@ internal sealed class OwnerSessions(IConfiguration settings, IMeshNode node, Tim
         {
             if (admin is null || !_links.IsValid(link, admin.Verifier) || !_links.Remove(link))
                 throw Forbidden("invalid_link", "This link was already used, or it has expired. Run `mesh open` for a new one.");
-            SignOut(context);
-            return _sessions.Add(admin);
         }
+        await SignOutAsync(context);
+        if (shared is null)
+            lock (_gate)
+                return _sessions.Add(admin);
+        var (secret, note) = _sessions.Create(admin);
+        await PutAsync(secret, note, context.RequestAborted);
+        return secret;
     }
 
-    public void SignOut(HttpContext context)
+    public async Task SignOutAsync(HttpContext context)
     {
-        if (context.Items[typeof(OwnerSessions)] is string secret)
-            _sessions.Remove(secret);
+        if (context.Items[typeof(OwnerSessions)] is string secret && !_sessions.Remove(secret) && shared is not null)
+            await PutAsync(secret, "", context.RequestAborted);
     }
+
+    private static string KeyOf(string secret) => $"owner-session-{ApiKeyFile.HashOf(secret)}";
+
+    private async Task<bool> IsValidAsync(string secret, VerifierKey admin, CancellationToken cancellationToken) => _sessions.IsValid(secret, admin)
+        || (shared is not null && (await shared.ReadAsync<Session>(KeyOf(secret), cancellationToken)).Value is { Note: [_, ..] note }
+            && _sessions.IsValid(secret, note, admin));
+
+    private Task PutAsync(string secret, string note, CancellationToken cancellationToken) =>
+        shared!.PutAsync<Session>([new(KeyOf(secret), new(note))], OwnerSecrets.SessionLifetime, cancellationToken);
 
     private static HttpException Forbidden(string code, string message) => new(StatusCodes.Status403Forbidden, message, code);
+
+    /// <param name="Note">Signed by the admin, as in a session's file. Empty after the sign-out.</param>
+    private sealed record Session(string Note);
 }

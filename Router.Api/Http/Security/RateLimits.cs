@@ -22,13 +22,14 @@ internal sealed class RateLimits : IDisposable
 
     private readonly IOptions<RouterOptions> _options;
     private readonly IMeshNode _node;
+    private readonly SharedCounts? _shared;
 
     /// <summary>Made with the first request that has a limit: its timer wakes the router ten times a second.</summary>
     private readonly Lazy<PartitionedRateLimiter<HttpContext>> _limiter;
 
-    public RateLimits(IOptions<RouterOptions> options, IMeshNode node)
+    public RateLimits(IOptions<RouterOptions> options, IMeshNode node, SharedCounts? shared = null)
     {
-        (_options, _node) = (options, node);
+        (_options, _node, _shared) = (options, node, shared);
         _limiter = new(() => PartitionedRateLimiter.Create<HttpContext, (string Caller, int PerMinute)>(context =>
             PerMinute(context) is > 0 and var perMinute
                 // Another limit is another partition: it holds from the next request on, and counts anew.
@@ -46,16 +47,18 @@ internal sealed class RateLimits : IDisposable
     /// <summary>Answers one too many with 429.</summary>
     public Task InvokeAsync(HttpContext context, RequestDelegate next) => IsLimited(context.Request.Path) && PerMinute(context) > 0 ? LimitAsync(context, next) : next(context);
 
-    private async Task LimitAsync(HttpContext context, RequestDelegate next)
+    private Task LimitAsync(HttpContext context, RequestDelegate next) => TryCount(context) is not { } wait ? next(context)
+        : ErrorBody.SendAsync(context, ApiErrors.Busy(
+            $"Rate limit reached: {PerMinute(context)} requests per minute ({(Voted(context) is null ? "Mesh__Router__RequestsPerMinute" : "set by a vote")}). "
+            + "Please try again later.", wait));
+
+    /// <returns>Null if the request is admitted, else how long its caller should wait.</returns>
+    private TimeSpan? TryCount(HttpContext context)
     {
+        if (_shared is not null)
+            return PerMinute(context) is > 0 and var limit ? _shared.Requests.TryAdd($"{limit} {Caller(context)}", limit) : null;
         using var lease = _limiter.Value.AttemptAcquire(context);
-        if (lease.IsAcquired)
-            await next(context);
-        else
-            await ErrorBody.SendAsync(context, ApiErrors.Busy(
-                $"Rate limit reached: {PerMinute(context)} requests per minute ({(Voted(context) is null ? "Mesh__Router__RequestsPerMinute" : "set by a vote")}). "
-                + "Please try again later.",
-                lease.TryGetMetadata(MetadataName.RetryAfter, out var wait) ? wait : Window / 12));
+        return lease.IsAcquired ? null : lease.TryGetMetadata(MetadataName.RetryAfter, out var wait) ? wait : Window / 12;
     }
 
     /// <summary>What people decided, else the router's own; 0: no limit.</summary>

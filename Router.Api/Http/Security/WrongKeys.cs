@@ -8,7 +8,7 @@ namespace Router.Api.Http.Security;
 /// <summary>
 /// Counts the wrong keys of each address, so that nobody guesses on and on: beyond <see cref="RouterOptions.WrongKeysPerMinute"/> an address is told to wait until its minute is over. Bounded: whoever has more addresses than are kept lets the oldest ones go.
 /// </summary>
-internal sealed class WrongKeys(IOptions<RouterOptions> options, TimeProvider time)
+internal sealed class WrongKeys(IOptions<RouterOptions> options, TimeProvider time, SharedCounts? shared = null)
 {
     private const int MostAddresses = 10_000;
     private static readonly TimeSpan Window = TimeSpan.FromMinutes(1);
@@ -16,6 +16,18 @@ internal sealed class WrongKeys(IOptions<RouterOptions> options, TimeProvider ti
     private readonly Lock _gate = new();
     private readonly Dictionary<IPAddress, (long Since, int Count)> _counts = [];
     private readonly Queue<(IPAddress Address, long Since)> _oldest = new();
+
+    /// <summary>Counts a wrong key, unless its address has reached the limit.</summary>
+    /// <returns>Null if it was counted, else how long the address has to wait.</returns>
+    public TimeSpan? TryCount(IPAddress? address)
+    {
+        if (shared is not null)
+            return options.Value.WrongKeysPerMinute is > 0 and var limit ? shared.WrongKeys.TryAdd($"{Caller(address)}", limit) : null;
+        if (WaitOf(address) is { } wait)
+            return wait;
+        OnWrong(address);
+        return null;
+    }
 
     /// <summary>How long the address has to wait before it shows another wrong key; null: not at all.</summary>
     public TimeSpan? WaitOf(IPAddress? address)

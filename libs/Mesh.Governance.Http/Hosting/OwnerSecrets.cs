@@ -37,10 +37,17 @@ public sealed class OwnerSecrets
     {
         foreach (var old in Directory.CreateDirectory(_folder).GetFiles().OrderByDescending(file => file.LastWriteTimeUtc).Skip(MaxCount - 1))
             old.Delete();
+        var (secret, note) = Create(admin);
+        DurableFile.Write(FileOf(secret), Encoding.UTF8.GetBytes(note));
+        return secret;
+    }
+
+    /// <summary>A secret and the signed note that proves it, for a caller with another store.</summary>
+    public (string Secret, string Note) Create(SigningKey admin)
+    {
         var secret = $"mesh-owner-{RandomNumberGenerator.GetHexString(64, lowercase: true)}";
         var text = $"{_header}\n{ApiKeyFile.HashOf(secret)}\n{(_time.GetUtcNow() + _lifetime).ToUnixTimeSeconds()}\n";
-        DurableFile.Write(FileOf(secret), Encoding.UTF8.GetBytes(SignedNote.Sign(text, admin).ToString()));
-        return secret;
+        return (secret, SignedNote.Sign(text, admin).ToString());
     }
 
     /// <summary>False if it is unknown, expired, damaged or signed by another key.</summary>
@@ -50,12 +57,25 @@ public sealed class OwnerSecrets
             return false;
         try
         {
-            var note = SignedNote.Parse(TextFile.Read(FileOf(secret), MaxFileBytes));
+            return IsValid(secret, TextFile.Read(FileOf(secret), MaxFileBytes), admin);
+        }
+        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException or InvalidDataException)
+        {
+            return false;
+        }
+    }
+
+    /// <param name="signed">The note of <see cref="Create"/>.</param>
+    public bool IsValid(string secret, string signed, VerifierKey admin)
+    {
+        try
+        {
+            var note = SignedNote.Parse(signed);
             return note.Text.Split('\n') is [var header, var hash, var end, ""] && header == _header && hash == ApiKeyFile.HashOf(secret)
                 && long.TryParse(end, CultureInfo.InvariantCulture, out var expires) && _time.GetUtcNow().ToUnixTimeSeconds() < expires
                 && note.IsSignedBy(admin);
         }
-        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException or InvalidDataException or FormatException)
+        catch (Exception fault) when (fault is InvalidDataException or FormatException)
         {
             return false;
         }

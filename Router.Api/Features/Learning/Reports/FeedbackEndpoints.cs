@@ -7,6 +7,7 @@ using Router.Api.Http;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
 using Router.Api.Http.Security;
+using Router.Api.State;
 
 namespace Router.Api.Features.Learning.Reports;
 
@@ -25,7 +26,8 @@ internal static class FeedbackEndpoints
             .Describe("Mesh", $"Stores a rating of an answer and learns from it. The header {Teacher.Header} says whether it was used for learning.");
 
     private static async Task KeepAsync(
-        HttpContext context, FeedbackStore store, IRatingListener canary, Teacher teacher, HomeAnswers atHome, ICorrections corrections, TimeProvider time)
+        HttpContext context, IFeedbackStore store, IRatingListener canary, Teacher teacher, HomeAnswers atHome, ICorrections corrections,
+        IKnownLabels labels, TimeProvider time)
     {
         var line = new ArrayBufferWriter<byte>();
         var caller = Caller.Of(context);
@@ -39,12 +41,16 @@ internal static class FeedbackEndpoints
             implied = kind switch { "accepted" => true, "edited" => false, _ => null };
             var corrects = body.Has("correction");
             up = body.OneOf("vote", ("up", true), ("down", false)) ?? implied ?? (corrects ? false : throw ApiErrors.Missing("vote"));
+            completion = body.RequiredText("completion_id", 64);
+            // Another router may know that its texts are private, or must stay on own machines.
+            if (!await labels.CatchUpAsync(completion, context.RequestAborted))
+                throw new StateStoreException("The database of Mesh__Database is unavailable.");
             using var json = Writers.Create(line);
             json.WriteStartObject();
             json.WriteString("at", time.GetUtcNow());
             json.WriteString("vote", up ? "up" : "down");
             json.WriteString("kind", kind);
-            json.WriteString("completion_id", completion = body.RequiredText("completion_id", 64));
+            json.WriteString("completion_id", completion);
             json.WriteString("model", body.Text("model", 256));
             // Admins read the file, and deleting a memory does not change it.
             var isPrivate = corrects || corrections.MayRepeatMemory(caller, completion);

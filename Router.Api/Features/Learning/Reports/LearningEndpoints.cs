@@ -50,7 +50,7 @@ internal static class LearningEndpoints
         }
     }
 
-    private static async Task ExportTextsAsync(HttpContext context, FeedbackStore file)
+    private static async Task ExportTextsAsync(HttpContext context, IFeedbackStore file)
     {
         var choice = FeedbackChoice.Read(context, FeedbackChoice.CallerOf(context));
         context.Response.ContentType = "application/x-ndjson";
@@ -58,7 +58,7 @@ internal static class LearningEndpoints
             await context.Response.WriteAsync(line + "\n", context.RequestAborted);
     }
 
-    private static async Task<JsonHttpResult<Forgotten>> ForgetAsync(HttpContext context, Teacher teacher, FeedbackStore file)
+    private static async Task<JsonHttpResult<Forgotten>> ForgetAsync(HttpContext context, Teacher teacher, IFeedbackStore file)
     {
         var choice = FeedbackChoice.Read(context, FeedbackChoice.CallerOf(context));
         try

@@ -9,11 +9,25 @@ namespace Router.Api.Features.Learning.Storage;
 /// <summary>Who rated which answer, and when. The members mean the same as in <see cref="Lesson"/>.</summary>
 internal readonly record struct Rating(string Person, string? KeyFingerprint, string Answer, DateTimeOffset At);
 
+/// <summary>What people thought of answers, each as one line of JSON.</summary>
+internal interface IFeedbackStore
+{
+    /// <summary>The line is durable when this returns.</summary>
+    /// <exception cref="ApiException">507: the store has reached its limit.</exception>
+    Task AppendAsync(ReadOnlyMemory<byte> line, CancellationToken cancellationToken);
+
+    /// <summary>Oldest first.</summary>
+    IAsyncEnumerable<string> ReadAsync(Func<Rating, bool> isMeant, CancellationToken cancellationToken);
+
+    /// <returns>How many there were.</returns>
+    Task<int> RemoveAsync(Func<Rating, bool> isMeant, CancellationToken cancellationToken);
+}
+
 /// <summary>What people thought of answers: one JSON object a line in <c>feedback.jsonl</c> under <c>Mesh:Data</c>. Lines go only when people take them back.</summary>
-internal sealed class FeedbackStore(IConfiguration configuration) : IRatingFile, IDisposable
+internal sealed class FeedbackStore(IConfiguration configuration) : IFeedbackStore, IRatingFile, IDisposable
 {
     public const string KeyFingerprint = "key_fingerprint";
-    private const long MaxFileBytes = 1L << 30;
+    public const long MaxFileBytes = 1L << 30;
 
     private readonly SemaphoreSlim _turn = new(1, 1);
 
@@ -98,15 +112,18 @@ internal sealed class FeedbackStore(IConfiguration configuration) : IRatingFile,
     }
 
     /// <summary>Null for what is no line of feedback.</summary>
-    private static bool? Holds(string line, Func<Rating, bool> isMeant)
+    private static bool? Holds(string line, Func<Rating, bool> isMeant) => RatingOf(line) is { } rating ? isMeant(rating) : null;
+
+    /// <inheritdoc cref="Holds"/>
+    public static Rating? RatingOf(string line)
     {
         try
         {
             using var document = JsonDocument.Parse(line);
             var root = document.RootElement;
-            return isMeant(new(
+            return new(
                 root.GetProperty("key").GetString() ?? Lesson.Anybody, root.TryGetProperty(KeyFingerprint, out var key) ? key.GetString() : null,
-                root.GetProperty("completion_id").GetString()!, root.GetProperty("at").GetDateTimeOffset()));
+                root.GetProperty("completion_id").GetString() ?? "", root.GetProperty("at").GetDateTimeOffset());
         }
         catch (Exception fault) when (fault is JsonException or KeyNotFoundException or InvalidOperationException or FormatException)
         {

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using Mesh.Serving.Requests;
 using Router.Api.Features.Memory.Storage;
 using Router.Api.Http.Security;
+using Router.Api.State;
 
 namespace Router.Api.Features.Memory.Recall;
 
@@ -11,24 +12,35 @@ namespace Router.Api.Features.Memory.Recall;
 internal sealed record Placement(AskedQuestion Question, StoredMemory[] Memories, string? Key);
 
 /// <summary>
-/// Gives each question of a conversation the memories that it had before, so the prompt cache holds. It keeps only hashes and ids, in RAM. Safe for concurrent use.
+/// Gives each question of a conversation the memories that it had before, so the prompt cache holds. It keeps only hashes and ids, which routers share. Safe for concurrent use.
 /// </summary>
-internal sealed class KeptMemories(MemoryFollower follower, MemoryFinder finder)
+internal sealed class KeptMemories
 {
     private const int MaxRecorded = 65_536, MaxKept = 32;
 
     /// <summary>So many of the last questions are searched if this router has not seen them: after a restart, or where the client has shortened the history.</summary>
     private const int MaxSearched = 5;
 
+    private static readonly JournalTopic Topic = new("placements", MaxRecorded / 4);
+
+    private readonly MemoryFollower _follower;
+    private readonly MemoryFinder _finder;
+    private readonly SharedJournal? _shared;
     private readonly Lock _gate = new();
     private readonly BoundedMap<string[]> _ids = new(MaxRecorded);
+
+    public KeptMemories(MemoryFollower follower, MemoryFinder finder, SharedJournal? shared = null)
+    {
+        (_follower, _finder, _shared) = (follower, finder, shared);
+        shared?.Follow<Dictionary<string, string[]>>(Topic, Apply);
+    }
 
     /// <summary>The last questions, and the earlier ones that have memories, in their order. They get none if the store cannot confirm them.</summary>
     public async ValueTask<List<Placement>> PlaceAsync(Caller caller, AnswerInput input, AskedQuestion? asked, CancellationToken cancellationToken)
     {
-        var isConfirmed = await follower.ConfirmAsync(caller, cancellationToken);
+        var isConfirmed = await _follower.ConfirmAsync(caller, cancellationToken);
         if (input is not AnswerInput.Chat chat)
-            return isConfirmed && asked is not null ? [new(asked, await finder.FindAsync(caller, asked, cancellationToken), null)] : [];
+            return isConfirmed && asked is not null ? [new(asked, await _finder.FindAsync(caller, asked, cancellationToken), null)] : [];
         var (placements, keys) = (new List<Placement>(), KeysOf(caller, chat));
         foreach (var (i, (position, key)) in keys.Index())
         {
@@ -43,20 +55,31 @@ internal sealed class KeptMemories(MemoryFollower follower, MemoryFinder finder)
             var isDue = placements.Count < MaxKept && (ids is null ? i >= keys.Count - MaxSearched : ids.Length > 0);
             if ((isAsked ? asked : isDue ? AskedQuestion.At(chat.Turns, position) : null) is not { } question)
                 continue;
-            var kept = finder.Find(caller, ids ?? []);
+            var kept = _finder.Find(caller, ids ?? []);
             var isSettled = !isAsked || (kept.Length > 0 && kept.Length == ids!.Length && chat.Turns.Skip(position).Any(turn => turn.Role == "tool"));
-            placements.Add(new(question, ids is not null && isSettled ? kept : await finder.FindAsync(caller, question, cancellationToken), key));
+            placements.Add(new(question, ids is not null && isSettled ? kept : await _finder.FindAsync(caller, question, cancellationToken), key));
         }
         return placements;
     }
 
     /// <summary>Notes what a model has read.</summary>
-    public void Record(IEnumerable<Placement> placements)
+    /// <param name="isShared">Other routers are told, so that they build the same prompt.</param>
+    public void Record(IEnumerable<Placement> placements, bool isShared)
+    {
+        var changed = new Dictionary<string, string[]>();
+        foreach (var (_, memories, key) in placements)
+            if (key is not null && memories.Select(memory => memory.Id).ToArray() is var ids && IdsOf(key)?.SequenceEqual(ids) != true)
+                changed[key] = ids;
+        Apply(changed);
+        if (isShared && changed.Count > 0)
+            _shared?.Add(Topic, changed, isUrgent: false);
+    }
+
+    private void Apply(Dictionary<string, string[]> placed)
     {
         lock (_gate)
-            foreach (var (_, memories, key) in placements)
-                if (key is not null)
-                    _ids.Set(key, [.. memories.Select(memory => memory.Id)]);
+            foreach (var (key, ids) in placed)
+                _ids.Set(key, ids);
     }
 
     private string[]? IdsOf(string key)

@@ -12,8 +12,8 @@ namespace Router.Api.Features.Memory.Recall;
 
 /// <summary>Offers the caller's memories with a request, and names those that the planner has put into the prompt.</summary>
 internal sealed class RecallingServer(
-    ModelServer server, KeptMemories kept, MemoryTable table, RecentAnswers recent, IHttpContextAccessor http, IAnswerRecorder recorder)
-    : IAnswerServer
+    ModelServer server, KeptMemories kept, MemoryTable table, RecentAnswers recent, IHttpContextAccessor http, IAnswerRecorder recorder,
+    IKnownLabels labels) : IAnswerServer
 {
     public Task AnswerAsync(AnswerRequest request, IAnswerSink sink, CancellationToken cancellationToken) =>
         recorder.RecordAsync(http.HttpContext, request, meter => RecallAsync(request, meter, sink, cancellationToken));
@@ -22,6 +22,7 @@ internal sealed class RecallingServer(
     {
         var context = http.HttpContext!;
         var isOff = MemoryHeaders.TurnOff(context.Request) || request.Settings.SkipsMemory;
+        var isHistoryKnown = await labels.CatchUpAsync(request.Parts, cancellationToken);
         // Another mesh asks for all its users with one key.
         if (request.Settings.Kind != RequestKind.User || OtherMeshes.Sent(context.Request))
         {
@@ -32,7 +33,7 @@ internal sealed class RecallingServer(
         var placements = isOff || !AskedQuestion.AllowsMemories(request) || (question is null && request.Input is not AnswerInput.Chat) ? []
             : await kept.PlaceAsync(caller, request.Input, question, cancellationToken);
         Placement[] all = [.. placements.Where(one => one.Memories.Length > 0)], earlier = Array.FindAll(all, one => one.Question != question);
-        var (isPrivate, staysHome) = recent.HistoryOf(caller, request);
+        var (isPrivate, staysHome) = isHistoryKnown ? recent.HistoryOf(caller, request) : (true, true);
         (isPrivate, staysHome) = (isPrivate || earlier.Length > 0, staysHome || StaysHome(earlier));
         // A turn without a memory has the owner too, so that it shares its history with the private turns around it.
         if (isPrivate || all.Length > 0 || table.MayHaveAnyFor(caller))
@@ -45,8 +46,9 @@ internal sealed class RecallingServer(
         await server.AnswerAsync(offer, new NamingSink(sink, completion =>
         {
             var used = completion.Request.Added is { } added ? choices[added.Selection] : [];
-            recent.Add(caller, completion.Id, question, isPrivate || used.Length > 0, [.. earlier.Union(used)]);
-            kept.Record(placements.Select(one => used.Contains(one) ? one : one with { Memories = [] }));
+            var hasOwner = completion.Request.CacheOwner != 0;
+            recent.Add(caller, completion.Id, question, isPrivate || used.Length > 0, [.. earlier.Union(used)], hasOwner);
+            kept.Record(placements.Select(one => used.Contains(one) ? one : one with { Memories = [] }), hasOwner);
             return NoteOf(Array.Find(used, one => one.Question == question)?.Memories ?? []);
         }), cancellationToken, meter);
     }

@@ -3,6 +3,7 @@ using Mesh.Memory.Subjects;
 using Mesh.Serving.Requests;
 using Router.Api.Features.Memory.Storage;
 using Router.Api.Http.Security;
+using Router.Api.State;
 
 namespace Router.Api.Features.Memory.Recall;
 
@@ -11,27 +12,36 @@ namespace Router.Api.Features.Memory.Recall;
 /// <param name="Used">The id of the first memory that its question got.</param>
 internal sealed record RecentAnswer(string Owner, StandaloneQuestion? Question, bool IsPrivate, string? Used);
 
-/// <summary>What this router answered lately. Nothing of it is stored. Safe for concurrent use.</summary>
+/// <summary>What was answered lately. Routers share it, but a question's text stays in the RAM of the one that answered. Safe for concurrent use.</summary>
 internal sealed class RecentAnswers
 {
     private const int MaxAnswers = 8192;
 
+    private static readonly JournalTopic Topic = new("private", MaxAnswers);
+
+    private readonly SharedJournal? _shared;
     private readonly Lock _gate = new();
     private readonly BoundedMap<RecentAnswer> _answers = new(MaxAnswers);
 
     /// <summary>By owner and hash, the questions that got memories, and whether untrusted machines may read those.</summary>
     private readonly BoundedMap<bool> _recalled = new(MaxAnswers);
 
+    public RecentAnswers(SharedJournal? shared = null)
+    {
+        _shared = shared;
+        shared?.Follow<Mark>(Topic, mark => Apply(mark, null));
+    }
+
     /// <param name="used">Each has memories.</param>
-    public void Add(Caller caller, string id, AskedQuestion? question, bool isPrivate, Placement[] used)
+    /// <param name="mayHaveMemories">Of other callers, an unknown answer counts as public, so routers need not tell each other.</param>
+    public void Add(Caller caller, string id, AskedQuestion? question, bool isPrivate, Placement[] used, bool mayHaveMemories)
     {
         var standalone = question?.Standalone is { Typed.Length: <= MemoryLimits.MaxQuestion, Text.Length: <= MemoryLimits.MaxQuestion } fits ? fits : null;
-        lock (_gate)
-        {
-            _answers.Set(id, new(caller.Id, standalone, isPrivate, Array.Find(used, one => one.Question == question)?.Memories[0].Id));
-            foreach (var (asked, memories, _) in used)
-                _recalled.Set(caller.Id + ValueHash.Of(asked.Text), memories.All(memory => memory.UntrustedMachines));
-        }
+        var mark = new Mark(id, caller.Id, isPrivate, Array.Find(used, one => one.Question == question)?.Memories[0].Id,
+            [.. used.Select(one => new Recalled(ValueHash.Of(one.Question.Text), one.Memories.All(memory => memory.UntrustedMachines)))]);
+        Apply(mark, standalone);
+        if (isPrivate || mayHaveMemories)
+            _shared?.Add(Topic, mark, isUrgent: isPrivate);
     }
 
     /// <summary>Another caller's answer is as unknown as one that was never given.</summary>
@@ -53,4 +63,19 @@ internal sealed class RecentAnswers
             return (allowed.Length > 0, allowed.Contains(false));
         }
     }
+
+    private void Apply(Mark mark, StandaloneQuestion? question)
+    {
+        lock (_gate)
+        {
+            // This router's own marks come back without their question.
+            _answers.Set(mark.Id, new(mark.Owner, question ?? _answers.Values.GetValueOrDefault(mark.Id)?.Question, mark.IsPrivate, mark.Used));
+            foreach (var (hash, isAllowed) in mark.Questions)
+                _recalled.Set(mark.Owner + hash, isAllowed);
+        }
+    }
+
+    private sealed record Mark(string Id, string Owner, bool IsPrivate, string? Used, Recalled[] Questions);
+
+    private sealed record Recalled(string Hash, bool UntrustedMachines);
 }

@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json;
 using Mesh.Contracts.Observations;
 using Router.Api.Http;
@@ -38,6 +39,12 @@ internal static class FeedbackTail
         }
         return lines;
     }
+
+    public static async Task<IReadOnlyList<ObservedFeedback>> ReadAsync(ISharedRatings ratings, bool withTexts, CancellationToken cancellationToken) =>
+    [
+        .. (await ratings.ReadNewestAsync(RouterObservations.MostFeedback, MostBytes, cancellationToken))
+            .Select(line => Parse(Encoding.UTF8.GetBytes(line), withTexts)).OfType<ObservedFeedback>(),
+    ];
 
     private static ObservedFeedback? Parse(ReadOnlyMemory<byte> line, bool withTexts)
     {

@@ -12,6 +12,9 @@ internal static class Format19
     /// <summary>With this as its totals, an older release leaves the folder alone.</summary>
     private static ReadOnlySpan<byte> Migrated => """{"version":2}"""u8;
 
+    public static bool IsIn(string folder) => Directory.EnumerateFiles(folder, "*.jsonl").Any()
+        || (new FileInfo(Path.Combine(folder, "days.json")) is { Exists: true } days && days.Length != Migrated.Length);
+
     /// <summary>Skips what is damaged. After a crash it can be repeated, because only a table that never had a record is filled.</summary>
     public static void MoveTo(RequestTable table, string folder)
     {

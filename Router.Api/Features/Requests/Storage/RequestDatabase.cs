@@ -1,14 +1,16 @@
 using System.Data.Common;
+using System.Security.Cryptography;
 using System.Text.Json;
 using Mesh.Platform.Files;
 using Microsoft.Data.Sqlite;
+using Router.Api.State;
 
 namespace Router.Api.Features.Requests.Storage;
 
 /// <summary>One router's SQLite file. While that fails, a small table in RAM stands in, and is copied to it later. For one thread.</summary>
 internal sealed partial class RequestDatabase(string folder, TimeProvider time, ILogger log) : IDisposable
 {
-    private const int MaxRecords = 20_000, MaxInMemory = 2000, Corrupt = 11, NotADatabase = 26;
+    private const int MaxInMemory = 2000, Corrupt = 11, NotADatabase = 26;
 
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(30);
 
@@ -38,6 +40,26 @@ internal sealed partial class RequestDatabase(string folder, TimeProvider time, 
         return use(_memory!);
     }
 
+    /// <summary>Hands over all that the folder has, also in format 19, and then deletes the file.</summary>
+    /// <param name="take">Also gets a hash of it all. If it throws, nothing is deleted.</param>
+    /// <returns>False: there was nothing, or it cannot be read, and stays.</returns>
+    public bool MoveOut(Action<List<StoredRequest>, StoredDays, string> take)
+    {
+        if (!File.Exists(_path) && !Format19.IsIn(folder))
+            return false;
+        var (requests, totals) = Use(table => table.ReadAll());
+        if (_file is null)
+            return false;
+        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        hash.AppendData(JsonSerializer.SerializeToUtf8Bytes(totals, StoredJson.Default.StoredDays));
+        foreach (var request in requests)
+            hash.AppendData(JsonSerializer.SerializeToUtf8Bytes(request, StoredJson.Default.StoredRequest));
+        take(requests, totals, Convert.ToHexStringLower(hash.GetCurrentHash()));
+        _file.Dispose();
+        File.Delete(_path);
+        return true;
+    }
+
     public void Dispose()
     {
         _failedAt = null;
@@ -55,7 +77,7 @@ internal sealed partial class RequestDatabase(string folder, TimeProvider time, 
         if (File.GetLastWriteTimeUtc(_path + ".damaged") < time.GetUtcNow() - RequestTable.MaxAge)
             File.Delete(_path + ".damaged");
         var sql = Connect(Create(_path));
-        _file = new(sql, MaxRecords, time);
+        _file = new(sql, RequestTable.MaxRecords, time);
         // With an exclusive lock, the write-ahead log needs no shared memory, which a network share lacks.
         sql.Run($"PRAGMA locking_mode = EXCLUSIVE; PRAGMA secure_delete = ON; PRAGMA temp_store = MEMORY");
         sql.Run($"PRAGMA journal_mode = WAL; PRAGMA journal_size_limit = 0; PRAGMA synchronous = FULL");
@@ -65,7 +87,8 @@ internal sealed partial class RequestDatabase(string folder, TimeProvider time, 
         sql.Run($"PRAGMA synchronous = NORMAL");
         if (_file.ReadLast() is var last && _memory is null && last < _last)
             _file.Add([], new(_last, null));
-        _memory?.CopyTo(_file);
+        if (_memory?.ReadAll() is var (requests, totals))
+            _file.Add(requests, totals);
         _memory?.Dispose();
         (_memory, _failedAt, LastBeforeStart) = (null, null, LastBeforeStart ?? last);
         return _file;

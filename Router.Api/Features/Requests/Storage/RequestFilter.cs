@@ -10,7 +10,12 @@ internal sealed record RequestFilter(
     DateTimeOffset? Since = null, DateTimeOffset? Until = null, long? After = null, bool WithBackground = true,
     string? Owner = null, string? Key = null, string[]? Models = null, string? Machine = null, string? Id = null)
 {
+    /// <summary>PostgreSQL refuses a row that is too long for its index.</summary>
+    private const int MaxModel = 512;
+
     public FormattableString Where => Conditions().Aggregate((all, next) => $"{all} AND ({next})");
+
+    public static string ColumnOf(string model) => model[..Math.Min(model.Length, MaxModel)].ToUpperInvariant();
 
     private IEnumerable<FormattableString> Conditions()
     {
@@ -28,7 +33,7 @@ internal sealed record RequestFilter(
         if (Key is { Length: > 0 })
             yield return $"key_name = {Key}";
         if (Models is not (null or [] or [null or ""]))
-            yield return $"model IN ({Models.Select(model => model?.ToUpperInvariant())})";
+            yield return $"model IN ({Models.Select(model => model is null ? null : ColumnOf(model))})";
         if (Machine is { Length: > 0 })
             yield return $"number IN (SELECT number FROM request_machines WHERE machine = {Machine})";
         var number = long.TryParse(Id, NumberStyles.None, CultureInfo.InvariantCulture, out var digits) ? digits : 0;

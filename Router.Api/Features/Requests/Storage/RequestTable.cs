@@ -1,21 +1,28 @@
 using System.Data.Common;
 using System.Text.Json;
 using Mesh.Contracts.Records;
+using Router.Api.State;
 
 namespace Router.Api.Features.Requests.Storage;
 
-/// <summary>The records, and what each caller has used on each day. Its SQL must also run on PostgreSQL. For one thread.</summary>
+/// <summary>The records, and what each caller has used on each day. Its SQL runs on SQLite and PostgreSQL. For one thread.</summary>
 /// <param name="maxRecords">Of users. Background work has a tenth of that for itself, so it pushes no user's record out.</param>
 internal sealed class RequestTable(Sql sql, int maxRecords, TimeProvider time) : IDisposable
 {
     public static readonly TimeSpan MaxAge = TimeSpan.FromDays(30);
 
-    private const int MaxDays = 366, MaxDayRows = 20_000, MaxMeanBytes = 2100;
+    public const int MaxRecords = 20_000;
 
     /// <summary>Checking the size reads a whole index, so it waits for this much new JSON.</summary>
-    private const int TrimBytes = 64 << 10;
+    public const int TrimBytes = 64 << 10;
 
-    private long _untrimmed = TrimBytes;
+    private const int MaxDays = 366, MaxDayRows = 20_000, MaxMeanBytes = 2100;
+
+    /// <summary>Of one statement. Each statement is a round trip to PostgreSQL, but SQLite binds many parameters slowly.</summary>
+    private const int MaxRows = 16;
+
+    /// <summary>Bytes that were added since the size was checked.</summary>
+    public long Untrimmed { get; set; } = TrimBytes;
 
     /// <summary>The highest number that was ever given.</summary>
     public long ReadLast() => sql.Number($"SELECT number FROM request_counter");
@@ -24,27 +31,29 @@ internal sealed class RequestTable(Sql sql, int maxRecords, TimeProvider time) :
     /// <param name="totals">They are added too, and the records that they include are not counted again.</param>
     public void Add(IEnumerable<StoredRequest> requests, StoredDays? totals = null) => sql.InTransaction(() =>
     {
-        var last = ReadLast();
-        foreach (var (owner, use) in totals?.Days ?? [])
-            AddDay(owner, use);
+        var (last, numbered, days) = (ReadLast(), new List<StoredRequest>(), new List<OwnedDay>(totals?.Days ?? []));
         foreach (var (owner, record, counts) in requests)
         {
             last = Math.Max(last + 1, record.Number);
-            Insert(owner, record with { Number = last }, counts);
+            numbered.Add(new(owner, record with { Number = last }, counts));
             if (record.Background || record.Number <= totals?.Through)
                 continue;
             var wasRead = record is { CompletionTokens: > 0 } or { Outcome: RequestOutcome.Finished or RequestOutcome.Length };
             var (prompt, cached) = wasRead ? (record.PromptTokens, record.CachedTokens) : (0, 0);
-            AddDay(owner, new(DayOf(record.At), record.Key, 1, prompt, cached, record.CompletionTokens) { Door = record.Door });
+            days.Add(new(owner, new(DayOf(record.At), record.Key, 1, prompt, cached, record.CompletionTokens) { Door = record.Door }));
         }
+        Insert(numbered);
+        AddDays(days);
         sql.Run($"UPDATE request_counter SET number = {Math.Max(last, totals?.Through ?? 0)}");
     });
 
-    public void CopyTo(RequestTable other) => other.Add(
+    public (List<StoredRequest> Requests, StoredDays Totals) ReadAll() => (
         sql.Query($"SELECT owner, record, counts FROM requests ORDER BY number",
             row => new StoredRequest(row.GetString(0), RecordOf(row), row.IsDBNull(2) ? null : CountsOf(row.GetString(2)))),
         new(ReadLast(), sql.Query($"SELECT day, key_name, door, requests, prompt, cached, completion, owner FROM request_days",
             row => new OwnedDay(row.GetString(7), UseOf(row)))));
+
+    public bool Has(StoredRequest request) => Count(new(request.Record.At, request.Record.At, Owner: request.Owner, Id: request.Record.Id)) > 0;
 
     /// <summary>Deletes what is too old or too much.</summary>
     public void Trim()
@@ -52,7 +61,7 @@ internal sealed class RequestTable(Sql sql, int maxRecords, TimeProvider time) :
         var now = time.GetUtcNow();
         sql.Run($"DELETE FROM requests WHERE arrived < {(now - MaxAge).UtcTicks}");
         sql.Run($"DELETE FROM request_days WHERE day <= {DayOf(now).DayNumber - MaxDays}");
-        if (_untrimmed < TrimBytes)
+        if (Untrimmed < TrimBytes)
             return;
         foreach (var (isBackground, max) in new[] { (false, maxRecords), (true, maxRecords / 10) })
             sql.Run($"""
@@ -65,7 +74,7 @@ internal sealed class RequestTable(Sql sql, int maxRecords, TimeProvider time) :
             DELETE FROM request_days WHERE (day, owner) <=
                 (SELECT day, owner FROM request_days ORDER BY day DESC, owner DESC LIMIT 1 OFFSET {MaxDayRows})
             """);
-        _untrimmed = 0;
+        Untrimmed = 0;
     }
 
     public int Count(RequestFilter filter) => (int)sql.Number($"SELECT COUNT(*) FROM requests WHERE {filter.Where}");
@@ -104,29 +113,48 @@ internal sealed class RequestTable(Sql sql, int maxRecords, TimeProvider time) :
         new(DateOnly.FromDayNumber(row.GetInt32(0)), row[1] as string, row.GetInt64(3), row.GetInt64(4), row.GetInt64(5), row.GetInt64(6))
         { Door = row.GetBoolean(2) };
 
-    private void Insert(string owner, RequestRecord record, TokenCounts? counts)
+    private static IEnumerable<FormattableString> MachinesOf(RequestRecord record) => record.Replicas
+        .SelectMany<ReplicaWork, string?>(work => [work.Machine, work.HostName, .. work.Stages?.Select(stage => stage.Machine) ?? []])
+        .OfType<string>().Distinct().Select<string, FormattableString>(machine => $"({record.Number}, {machine})");
+
+    private void Insert(List<StoredRequest> requests)
     {
+        foreach (var rows in requests.Select(RowOf).Chunk(MaxRows))
+            sql.Run($"""
+                INSERT INTO requests (number, id, request_id, owner, key_name, model, background, arrived, ended, seconds, bytes, record, counts)
+                VALUES {rows}
+                """);
+        foreach (var rows in requests.SelectMany(one => MachinesOf(one.Record)).Chunk(MaxRows))
+            sql.Run($"INSERT INTO request_machines (number, machine) VALUES {rows}");
+    }
+
+    private FormattableString RowOf(StoredRequest request)
+    {
+        var (owner, record, counts) = request;
         var json = JsonSerializer.Serialize(record, StoredJson.Default.RequestRecord);
         var countsJson = counts is null ? null : JsonSerializer.Serialize(counts, StoredJson.Default.TokenCounts);
         var bytes = json.Length + (countsJson?.Length ?? 0);
-        sql.Run($"""
-            INSERT INTO requests (number, id, request_id, owner, key_name, model, background, arrived, ended, seconds, bytes, record, counts)
-            VALUES ({record.Number}, {record.Id}, {record.RequestId}, {owner}, {record.Key}, {record.Model.ToUpperInvariant()},
+        Untrimmed += bytes;
+        return $"""
+            ({record.Number}, {record.Id}, {record.RequestId}, {owner}, {record.Key}, {RequestFilter.ColumnOf(record.Model)},
                 {record.Background}, {record.At.UtcTicks}, {counts?.Ended.UtcTicks}, {record.Seconds}, {bytes}, {json}, {countsJson})
-            """);
-        var machines = record.Replicas.SelectMany<ReplicaWork, string?>(
-            work => [work.Machine, work.HostName, .. work.Stages?.Select(stage => stage.Machine) ?? []]);
-        foreach (var machine in machines.OfType<string>().Distinct())
-            sql.Run($"INSERT INTO request_machines (number, machine) VALUES ({record.Number}, {machine})");
-        _untrimmed += bytes;
+            """;
     }
 
-    private void AddDay(string owner, DayUse use) => sql.Run($"""
-        INSERT INTO request_days AS kept (day, owner, key_name, door, requests, prompt, cached, completion) VALUES (
-            {use.Day.DayNumber}, {owner}, {use.Key}, {use.Door}, {use.Requests}, {use.PromptTokens}, {use.CachedTokens}, {use.CompletionTokens})
-        ON CONFLICT (day, owner) DO UPDATE SET requests = kept.requests + excluded.requests, prompt = kept.prompt + excluded.prompt,
-            cached = kept.cached + excluded.cached, completion = kept.completion + excluded.completion
-        """);
+    /// <summary>PostgreSQL changes a row only once in a statement, so each day is summed first.</summary>
+    private void AddDays(List<OwnedDay> days)
+    {
+        var sums = days.GroupBy(day => (day.Use.Day, day.Owner), day => day.Use, (key, uses) => (FormattableString)$"""
+            ({key.Day.DayNumber}, {key.Owner}, {uses.First().Key}, {uses.First().Door}, {uses.Sum(use => use.Requests)},
+                {uses.Sum(use => use.PromptTokens)}, {uses.Sum(use => use.CachedTokens)}, {uses.Sum(use => use.CompletionTokens)})
+            """);
+        foreach (var rows in sums.Chunk(MaxRows))
+            sql.Run($"""
+                INSERT INTO request_days AS kept (day, owner, key_name, door, requests, prompt, cached, completion) VALUES {rows}
+                ON CONFLICT (day, owner) DO UPDATE SET requests = kept.requests + excluded.requests, prompt = kept.prompt + excluded.prompt,
+                    cached = kept.cached + excluded.cached, completion = kept.completion + excluded.completion
+                """);
+    }
 
     private DateOnly DayOf(DateTimeOffset moment) => DateOnly.FromDateTime(TimeZoneInfo.ConvertTime(moment, time.LocalTimeZone).DateTime);
 }

@@ -8,8 +8,10 @@ using Mesh.Ledger.Signing;
 using Mesh.Platform.Keys;
 using Mesh.Testing;
 using Mesh.Testing.Governance;
+using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Router.Api.Http.Security;
+using Router.Api.State;
 
 namespace Router.Api.Tests.Features.Owner;
 
@@ -21,7 +23,7 @@ public sealed class OwnedRouter : IAsyncLifetime, IDisposable
     private readonly TemporaryFolder _data = new();
 
     public string Data => _data.Path;
-    public SigningKey Ada { get; } = SigningKey.Create("ada");
+    public SigningKey Ada { get; init; } = SigningKey.Create("ada");
     public ApiKeyFile Keys => new(Path.Combine(Data, "api-keys"));
     public string AdminKey { get; private set; } = "";
     public string UserKey { get; private set; } = "";
@@ -29,6 +31,9 @@ public sealed class OwnedRouter : IAsyncLifetime, IDisposable
 
     /// <summary>The genesis was made by people, though it has the same names and its keys are in the same place.</summary>
     public bool HasOwnGenesis { get; init; }
+
+    /// <summary>What it shares with other routers.</summary>
+    internal (string Database, IStateStore Store)? Shared { get; init; }
 
     public async Task InitializeAsync()
     {
@@ -43,8 +48,15 @@ public sealed class OwnedRouter : IAsyncLifetime, IDisposable
             Policy = new() { GovernedRegistration = false, CanarySessions = HasOwnGenesis ? 30 : 6, CanarySeconds = 120 },
         };
         var node = new FakeNode { Genesis = new("dev", "", mesh), Configuration = mesh };
-        Router = await RouterHost.StartAsync(new ScriptedLoop(), app => app.Services.AddSingleton<IMeshNode>(node), $"--Mesh:Data={Data}",
+        Router = await RouterHost.StartAsync(new ScriptedLoop(), Configure, $"--Mesh:Data={Data}", $"--Mesh:Database={Shared?.Database}",
             "--Mesh:Governance:Development=true", $"--Mesh:ApiKeysFile={Keys.FilePath}", $"--Mesh:Router:AllowedOrigins:0={AllowedOrigin}");
+
+        void Configure(WebApplicationBuilder app)
+        {
+            app.Services.AddSingleton<IMeshNode>(node);
+            if (Shared is var (_, store))
+                app.Services.AddKeyedSingleton(IStateStore.Access, store);
+        }
     }
 
     public string NewLink() => OwnerSecrets.Links(Data, TimeProvider.System).Add(Ada);

@@ -1,33 +1,38 @@
 using System.Text.Json;
 using Mesh.Contracts.Records;
-using Mesh.Testing;
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.Logging.Testing;
-using Microsoft.Extensions.Time.Testing;
 using Router.Api.Features.Requests;
 using Router.Api.Features.Requests.Storage;
+using Router.Api.State;
 
 namespace Router.Api.Tests.Features.Requests;
 
-public sealed class RequestLogTests : IDisposable
+public sealed class RequestLogTests : RequestLogContract
 {
-    private readonly TemporaryFolder _data = new();
-    private readonly FakeTimeProvider _time = new();
-    private readonly FakeLogger<RequestLog> _warnings = new();
-    private RequestLog _log;
+    private readonly FakeLogger<RequestFile> _warnings = new();
+    private RequestFile _file;
 
-    public RequestLogTests() => _log = Open();
-
-    private string Folder => Path.Combine(_data.Path, "router");
+    public RequestLogTests() => Log = new(_file = Open());
 
     private string Database => Path.Combine(Folder, "requests.db");
 
     private string[] Segments => Directory.GetFiles(Folder, "*.jsonl");
 
-    public void Dispose()
+    public override void Dispose()
     {
-        _log.Dispose();
-        _data.Dispose();
+        _file.Dispose();
+        base.Dispose();
+    }
+
+    [Fact]
+    public async Task An_expired_record_leaves_nothing_in_the_file()
+    {
+        await AddAsync(3);
+        Time.Advance(TimeSpan.FromDays(31));
+        Assert.Empty(await AllAsync());
+        Restart();
+        Assert.DoesNotContain("prompt_tokens", await File.ReadAllTextAsync(Database));
     }
 
     [Theory, InlineData(0), InlineData(1), InlineData(2)]
@@ -41,12 +46,12 @@ public sealed class RequestLogTests : IDisposable
             CopyFormat19(step == 1 ? "*" : "users.*");
         }
         var expected = await File.ReadAllTextAsync(Path.Combine(Format19Folder, "..", "format-19.json"));
-        var list = await _log.ListAsync(new(), RequestOrder.Oldest, 100, 0, default);
+        var list = await Log.ListAsync(new(), RequestOrder.Oldest, 100, 0, default);
         Assert.Equal(expected, JsonSerializer.Serialize(list, RecordJson.Default.RequestList));
         Assert.Empty(Segments);
         Assert.Equal("""{"version":2}""", await File.ReadAllTextAsync(Path.Combine(Folder, "days.json")));
-        Assert.Empty((await _log.ReadCountsAsync(default, default)).Counts);
-        Assert.Equal(2, (await _log.ListAsync(new(Owner: "ann", Machine: "tower", Models: ["Mesh", "x"]), default, 1, 0, default)).Total);
+        Assert.Empty((await Log.ReadCountsAsync(default, default)).Counts);
+        Assert.Equal(2, (await Log.ListAsync(new(Owner: "ann", Machine: "tower", Models: ["Mesh", "x"]), default, 1, 0, default)).Total);
     }
 
     [Theory, InlineData(null), InlineData(""), InlineData("[1]"), InlineData("""{"days":[null]}""")]
@@ -60,36 +65,10 @@ public sealed class RequestLogTests : IDisposable
         await AddAsync(1);
         Restart();
         Assert.Equal([3, 4, 5, 6, 7], (await AllAsync()).Select(record => record.Number));
-        Assert.Equal("ann", (await _log.FindAsync("7", default))!.Owner);
+        Assert.Equal("ann", (await Log.FindAsync("7", default))!.Owner);
         Assert.Equal(days is null ? 60 : 40, (await DaysAsync()).Sum(day => day.PromptTokens));
         foreach (var file in Directory.GetFiles(Folder))
             Assert.True(OperatingSystem.IsWindows() || File.GetUnixFileMode(file) == (UnixFileMode.UserRead | UnixFileMode.UserWrite));
-    }
-
-    [Fact]
-    public async Task Records_go_after_a_month_and_days_after_a_year()
-    {
-        await AddAsync(3);
-        _time.Advance(TimeSpan.FromDays(31));
-        Assert.Empty(await AllAsync());
-        Restart();
-        Assert.DoesNotContain("prompt_tokens", await File.ReadAllTextAsync(Database));
-        await AddAsync(1);
-        Assert.Equal(4, Assert.Single(await AllAsync()).Number);
-        Assert.Equal([1, 3], (await DaysAsync()).Select(day => day.Requests));
-        _time.Advance(TimeSpan.FromDays(340));
-        Assert.Single(await DaysAsync());
-    }
-
-    [Fact, Trait("Tier", "Full")]
-    public async Task Their_number_is_bounded_and_background_work_pushes_out_only_its_own()
-    {
-        for (var i = 0; i < 8; i++)
-            await AddAsync(3000, isBackground: i == 7);
-        Assert.Equal((await AllAsync())[0].At, (await _log.ReadCountsAsync(default, default)).From);
-        Restart();
-        Assert.Equal([20_000, 2000], (await AllAsync()).CountBy(record => record.Background).Select(count => count.Value));
-        Assert.Equal(21_000, Assert.Single(await DaysAsync()).Requests);
     }
 
     [Fact]
@@ -108,17 +87,18 @@ public sealed class RequestLogTests : IDisposable
     [Fact]
     public async Task A_second_router_keeps_its_records_in_memory_until_the_first_has_gone()
     {
-        using (var other = Open())
+        using (var file = Open())
         {
-            other.Add(new("ben", new("first", _time.GetUtcNow(), "mesh")));
+            var other = new RequestLog(file);
+            other.Add(new("ben", new("first", Time.GetUtcNow(), "mesh")));
             await other.FindAsync("first", default);
             await AddAsync(1);
             Assert.Single(await AllAsync());
             Assert.Null(await other.FindAsync("id", default));
         }
-        _time.Advance(TimeSpan.FromMinutes(1));
+        Time.Advance(TimeSpan.FromMinutes(1));
         Assert.Equal([(1, "first"), (2, "id")], (await AllAsync()).Select(record => (record.Number, record.Id)));
-        Assert.Single((await _log.ReadCountsAsync(default, default)).Counts);
+        Assert.Single((await Log.ReadCountsAsync(default, default)).Counts);
     }
 
     [Fact]
@@ -143,7 +123,7 @@ public sealed class RequestLogTests : IDisposable
         await AddAsync(2);
         Assert.Equal([3, 4], (await AllAsync()).Select(record => record.Number));
         Change($"DROP TRIGGER fails", restarts: false);
-        _time.Advance(TimeSpan.FromMinutes(1));
+        Time.Advance(TimeSpan.FromMinutes(1));
         Assert.Equal([1, 2, 3, 4], (await AllAsync()).Select(record => record.Number));
         Assert.Equal(4, Assert.Single(await DaysAsync()).Requests);
     }
@@ -163,14 +143,6 @@ public sealed class RequestLogTests : IDisposable
     }
 
     [Fact]
-    public async Task Large_records_are_bounded_by_their_bytes()
-    {
-        for (var i = 0; i < 6; i++)
-            _log.Add(new("", new("id", _time.GetUtcNow(), "mesh") { Background = true, Error = new('x', 1_000_000) }));
-        Assert.Equal([3, 4, 5, 6], (await AllAsync()).Select(record => record.Number));
-    }
-
-    [Fact]
     public void A_router_without_requests_opens_nothing()
     {
         Restart();
@@ -183,23 +155,19 @@ public sealed class RequestLogTests : IDisposable
         await AddAsync(1);
         Restart();
         await AddAsync(2);
-        _time.Advance(TimeSpan.FromHours(2));
+        Time.Advance(TimeSpan.FromHours(2));
         await AddAsync(4);
-        Assert.Equal(6, (await _log.ReadCountsAsync(default, default)).Counts.Count);
-        Assert.Equal(4, (await _log.ReadCountsAsync(_time.GetUtcNow().AddHours(-1), default)).Counts.Count);
+        Assert.Equal(6, (await Log.ReadCountsAsync(default, default)).Counts.Count);
+        Assert.Equal(4, (await Log.ReadCountsAsync(Time.GetUtcNow().AddHours(-1), default)).Counts.Count);
     }
 
-    private RequestLog Open() => new(Folder, _time, _warnings);
-
-    /// <summary>The code of 1a78f4b4 wrote these files, and <c>format-19.json</c> is what it read from them.</summary>
-    private static string Format19Folder => Path.Combine(Checkout.Root, "tests/Router.Api.Tests/Features/Requests/format-19");
-
-    private void CopyFormat19(string pattern)
+    private protected override Task RestartAsync()
     {
-        _time.SetUtcNow(new(2027, 1, 2, 12, 0, 0, default));
-        foreach (var file in Directory.GetFiles(Format19Folder, pattern))
-            File.Copy(file, Path.Combine(Directory.CreateDirectory(Folder).FullName, Path.GetFileName(file)), overwrite: true);
+        Restart();
+        return Task.CompletedTask;
     }
+
+    private RequestFile Open() => new(Folder, Time, _warnings);
 
     private void Change(FormattableString change, bool restarts = true)
     {
@@ -210,21 +178,9 @@ public sealed class RequestLogTests : IDisposable
         new Sql(connection).Run(change);
     }
 
-    private async Task<IReadOnlyList<DayUse>> DaysAsync() => (await _log.ListAsync(new(), default, 1, 0, default)).Days;
-
     private void Restart()
     {
-        _log.Dispose();
-        _log = Open();
-    }
-
-    private async Task<IReadOnlyList<RequestRecord>> AllAsync() => await _log.ReadAsync(default, DateTimeOffset.MaxValue, default);
-
-    private async Task AddAsync(int count, bool isBackground = false)
-    {
-        var now = _time.GetUtcNow();
-        for (var i = 0; i < count; i++)
-            _log.Add(new("ann", new("id", now, "mesh") { PromptTokens = 10, Background = isBackground }, new(now, now, 1, [], [], [])));
-        await DaysAsync();
+        _file.Dispose();
+        Log = new(_file = Open());
     }
 }
