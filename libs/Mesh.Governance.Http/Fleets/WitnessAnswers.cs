@@ -60,7 +60,9 @@ internal sealed class WitnessAnswers(GovernedNode node)
         if (news.Listed)
         {
             _answers[name] = (news.Configuration, news.Orders ?? _answers.GetValueOrDefault(name).Orders);
-            _unlistedAt = news.Configuration >= _unlistedAt ? 0 : _unlistedAt;
+            // A poll that began before a revocation is still answered, and brings that very revocation.
+            if (news.Configuration >= _unlistedAt && (node.IsKeyListed || news.Configuration > configuration.Version))
+                _unlistedAt = 0;
         }
         else if (news.Configuration >= configuration.Version)
         {

@@ -38,7 +38,9 @@ internal sealed partial class GovernedNode
                 + $"Use the old one, or, if the mesh was recreated, remove the folder {files.Folder} first.");
     }
 
-    /// <summary>The version that it ran last. Its receipt was verified by the witnesses of the version before, which are not kept; that the log signed it is checked again.</summary>
+    /// <summary>
+    /// The version that it ran last. Its receipt was verified by the witnesses of the version before, which are not kept; that the log signed it is checked again.
+    /// </summary>
     private MeshConfiguration Kept(NodeFiles files, GenesisDocument genesis)
     {
         try

@@ -31,6 +31,9 @@ internal sealed partial class GovernedNode
 
     public string? Refusal => _standing.Refusal;
 
+    /// <summary>By this replica's own configuration, which may be behind.</summary>
+    public bool IsKeyListed => FleetOf(_standing.Key) is not null;
+
     /// <summary>Whether a router has read the ledger once, so that it knows the joined machines.</summary>
     public bool KnowsMachines => EntriesRead is null || _journal!.Machines is not null;
 

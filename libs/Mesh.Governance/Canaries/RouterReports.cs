@@ -20,7 +20,8 @@ public sealed class RouterReports(IReadOnlyList<RouterReport> routers, IReadOnly
     /// <summary>For the next look; whoever is silent now stays known as it was.</summary>
     public IReadOnlyList<Sighting> Sightings { get; } =
     [
-        .. routers.Where(r => r is { Report: not null, IsFleet: false }).Select(r => new Sighting(r.Router, r.Report!.Run ?? "", r.Report.Control.Sessions, r.Report.Candidate.Sessions)),
+        .. routers.Where(r => r is { Report: not null, IsFleet: false })
+            .Select(r => new Sighting(r.Router, r.Report!.Run ?? "", r.Report.Control.Sessions, r.Report.Candidate.Sessions)),
         .. earlier.Where(e => routers.Any(r => r.Router == e.Router && r.Report is null)),
     ];
 
