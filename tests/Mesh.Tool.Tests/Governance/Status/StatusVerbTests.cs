@@ -78,6 +78,14 @@ public sealed class StatusVerbTests : ServedTests
     }
 
     [Fact]
+    public async Task While_governance_is_down_the_router_says_whether_it_is_halted()
+    {
+        Server.Instead = request => request.Path == "/mesh/status" ? Results.Json(new { governance = new { lease = "lost", halted = true } })
+            : Results.Json(new { error = new { message = "Governance does not answer.", code = "governance_unavailable" } }, statusCode: 503);
+        Assert.Contains("The router is halted.", await FaultAsync(ExitCode.Unreachable));
+    }
+
+    [Fact]
     public async Task Without_an_address_the_mesh_of_the_data_folder_is_asked()
     {
         Cli.Variables.Remove("MESH_URL");
