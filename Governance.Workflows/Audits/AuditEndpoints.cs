@@ -25,12 +25,21 @@ internal static class AuditEndpoints
     {
         var group = app.MapGroup("/governance/audits").WithTags("Audits");
         group.MapPost("", RecordAsync).AcceptsNote().WithSummary("Records an audit report signed by a router. Returns once it is committed.").Refuses();
+        group.MapPost("replicas", RecordReplicaAsync).AcceptsNote()
+            .WithSummary("Records the report of a router fleet's replica, in one entry with others. Returns once it is committed.").Refuses();
+        group.MapPost("seed", SeedAsync).AcceptsNote().WithSummary("Gives a router fleet's replica the fleet's secret audit seed.").Refuses();
         group.MapGet("", ListAsync).WithSummary("Lists each router's last report and lost seeds, the experts that failed audits, and the latest rulings on disputes.").Refuses();
         group.MapPost("rulings", RuleAsync).AcceptsNote().WithSummary("Records a ruling on a dispute. Requires the role approver, oncall or admin.").Refuses();
     }
 
     private static async Task<Ok<AuditReport>> RecordAsync(HttpRequest request, AuditRecorder recorder, CancellationToken cancellationToken) =>
         TypedResults.Ok(await recorder.RecordAsync(await Notes.ReadAsync(request), cancellationToken));
+
+    private static async Task<Ok<BatchPlace>> RecordReplicaAsync(HttpRequest request, AuditRecorder recorder, CancellationToken cancellationToken) =>
+        TypedResults.Ok(await recorder.RecordReplicaAsync(await Notes.ReadAsync(request), cancellationToken));
+
+    private static async Task<Ok<FleetSeed>> SeedAsync(HttpRequest request, FleetAudits fleets, CancellationToken cancellationToken) =>
+        TypedResults.Ok(await fleets.SeedAsync(await Notes.ReadAsync(request), cancellationToken));
 
     private static async Task<Ok<RecordedRuling>> RuleAsync(HttpRequest request, RulingRecorder recorder, CancellationToken cancellationToken) =>
         TypedResults.Ok(await recorder.RecordAsync(await Notes.ReadAsync(request), cancellationToken));

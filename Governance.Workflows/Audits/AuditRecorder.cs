@@ -12,7 +12,7 @@ using Mesh.Governance.State;
 namespace Governance.Workflows.Audits;
 
 /// <summary>Writes routers' reports of audits into the ledger, and has experts quarantined that were found wrong.</summary>
-internal sealed partial class AuditRecorder(GovernanceLedger ledger, ProposalOffice proposals, IMeshNode node, ILogger<AuditRecorder> log)
+internal sealed partial class AuditRecorder(GovernanceLedger ledger, FleetAudits fleets, ProposalOffice proposals, IMeshNode node, ILogger<AuditRecorder> log)
 {
     private const long Deadline = 86_400;   // seconds; it needs no votes
 
@@ -21,12 +21,26 @@ internal sealed partial class AuditRecorder(GovernanceLedger ledger, ProposalOff
     {
         var act = SignedAct.Parse<AuditReport>(note).Act;
         await ledger.AppendAsync(EntryTypes.Audits, EntryIds.Audits(act), new(note), GovernanceJson.Default.NoteBody, cancellationToken);
+        await QuarantineAllAsync(act, cancellationToken);
+        return act;
+    }
+
+    /// <inheritdoc cref="FleetAudits.RecordAsync"/>
+    public async Task<BatchPlace> RecordReplicaAsync(string note, CancellationToken cancellationToken)
+    {
+        var place = await fleets.RecordAsync(note, cancellationToken);
+        // All replicas of a batch then make the same proposal, which is one entry.
+        await QuarantineAllAsync(ledger.State.Audits[SignedAct.Parse<ReplicaAudits>(note).Act.Router], cancellationToken);
+        return place;
+    }
+
+    private async Task QuarantineAllAsync(AuditReport act, CancellationToken cancellationToken)
+    {
         // Those of earlier reports too: this process may have died between a report and what follows from it.
         var state = ledger.State;
         foreach (var (expert, entry) in state.Breaches)
             if (!state.Configuration!.Routing.Experts.Quarantined.Contains(ExpertId.Parse(expert)))
                 await QuarantineAsync(ExpertId.Parse(expert), entry, act.Created / 1000, cancellationToken);
-        return act;
     }
 
     private async Task QuarantineAsync(ExpertId expert, string entry, long created, CancellationToken cancellationToken)

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Governance.Workflows.Audits;
 using Governance.Workflows.Ledger;
 using Mesh.Contracts.Settings;
 using Mesh.Contracts.Texts;
@@ -17,7 +18,7 @@ namespace Governance.Workflows.Genesis;
 /// <summary>Opens the ledger: reads or makes the genesis, reads the log, and sees that entry 0 and the genesis file say the same.</summary>
 internal sealed partial class Beginning(
     GovernanceLedger ledger, DevelopmentGenesis development, StoreCheck check, ILedgerStore store, IOptions<GovernanceOptions> options, IConfiguration configuration, IHostApplicationLifetime life,
-    ServiceOutput output, TimeProvider time, ILogger<Beginning> log) : BackgroundService
+    FleetSeeds seeds, ServiceOutput output, TimeProvider time, ILogger<Beginning> log) : BackgroundService
 {
     private const string LogKey = "log.key";
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
@@ -31,6 +32,7 @@ internal sealed partial class Beginning(
             var key = SigningKey.Load(Path.Combine(Path.GetDirectoryName(path)!, LogKey));
             if (key.Verifier.Text != genesis.Log)
                 throw new InvalidDataException($"log.key beside {path} is not the key of this mesh's log.");
+            seeds.Open(key);
             ledger.Open(await OpenAsync(genesis, key, stoppingToken));
             LogOpen(genesis.Mesh, ledger.Log.Size, ledger.State.Configuration!.Version);
         }

@@ -1,4 +1,5 @@
 using Mesh.Governance.Configurations;
+using Mesh.Governance.Http.Configurations;
 using Mesh.Governance.Http.Genesis;
 using Mesh.Governance.Members;
 using Mesh.Ledger.Leases;
@@ -16,6 +17,9 @@ public interface IMeshNode
 
     /// <summary>The trust root; null until there is one, and where people do not govern.</summary>
     GenesisDocument? Genesis => null;
+
+    /// <summary>At a router: the committed versions that lead from the genesis to <see cref="Configuration"/>, oldest first. Receipts carry them.</summary>
+    IReadOnlyList<ConfigurationReceipt> Versions => [];
 
     /// <summary>The fleet whose key this process signs with, while the configuration lists that key. Null for a witness or a machine.</summary>
     Fleet? Fleet => null;

@@ -25,7 +25,8 @@ public sealed record ExpertAudits(int Sessions, int Passed, AuditTest Test, [pro
 
 /// <summary>
 /// The audits of all replicas, by their own names, and the secret seed that says which sessions come next. They are kept over restarts in an
-/// <see cref="AuditFile"/>. A breach, its end and a seed are saved at once, all else within <see cref="SaveDelay"/>. Safe for concurrent use.
+/// <see cref="AuditFile"/>. A breach, its end and a seed are saved at once, all else within <see cref="SaveDelay"/>.
+/// A replica of a fleet saves none of that: it never comes back under its name. Safe for concurrent use.
 /// </summary>
 internal sealed partial class AuditBook : IReplicaStandings, IDisposable
 {
@@ -39,6 +40,8 @@ internal sealed partial class AuditBook : IReplicaStandings, IDisposable
     private readonly FieldprintOptions _options;
     private readonly string _path;
     private readonly ILogger _log;
+    private readonly TimeProvider _time;
+    private volatile LentSeed? _fleetSeed;
     private ImmutableSortedDictionary<string, ExpertAudits> _experts;
     private DrawSeed _seed;
     private DrawSeed? _next;
@@ -47,7 +50,7 @@ internal sealed partial class AuditBook : IReplicaStandings, IDisposable
 
     public AuditBook(IConfiguration configuration, IMeshNode node, IOptions<FieldprintOptions> options, TimeProvider time, ILogger<AuditBook> log)
     {
-        (_options, _log) = (options.Value, log);
+        (_options, _log, _time, IsOfFleet) = (options.Value, log, time, FleetOptions.IsReplica(configuration));
         _path = Path.Combine(GovernanceOptions.DataFolder(configuration), "nodes", node.Name, "audits.json");
         var file = AuditFile.Read(_path, time.GetUtcNow(), out var fault);
         (_experts, _seed, _next) = (file.Experts.ToImmutableSortedDictionary(), file.Seed, file.Next);
@@ -58,8 +61,14 @@ internal sealed partial class AuditBook : IReplicaStandings, IDisposable
             SetAside(fault);
     }
 
-    /// <summary>Says which sessions are audited.</summary>
-    public AuditDraw Draw { get; private set; }
+    /// <summary>Says which sessions are audited. Without its fleet's seed a replica draws with its own, so that audits go on.</summary>
+    public AuditDraw Draw { get => FleetDraw ?? field; private set; }
+
+    public bool IsOfFleet { get; }
+
+    public bool HasFleetSeed => FleetDraw is not null;
+
+    private AuditDraw? FleetDraw => _fleetSeed is { } seed && _time.GetElapsedTime(seed.Asked) < seed.Lasts ? seed.Draw : null;
 
     public IReadOnlyDictionary<string, ExpertAudits> Experts => _experts;
 
@@ -164,6 +173,9 @@ internal sealed partial class AuditBook : IReplicaStandings, IDisposable
         Save(always: true);
     }
 
+    /// <param name="asked">The timestamp from which it lasts. Afterwards it may be public.</param>
+    public void UseFleetSeed(AuditDraw draw, long asked, TimeSpan lasts) => _fleetSeed = new(draw, asked, lasts);
+
     public void Dispose()
     {
         _save.Dispose();
@@ -195,6 +207,8 @@ internal sealed partial class AuditBook : IReplicaStandings, IDisposable
     /// <param name="always">False: only if an entry has changed.</param>
     private void Save(bool always = false)
     {
+        if (IsOfFleet)
+            return;
         lock (_saving)
         {
             AuditFile file;
@@ -234,6 +248,8 @@ internal sealed partial class AuditBook : IReplicaStandings, IDisposable
         }
         Save(always: true);
     }
+
+    private sealed record LentSeed(AuditDraw Draw, long Asked, TimeSpan Lasts);
 
     [LoggerMessage(LogLevel.Warning, "{File} is damaged, so this router takes a new audit seed. The old file is kept with the ending .damaged. {Reason}")]
     private partial void LogDamaged(string file, string reason);

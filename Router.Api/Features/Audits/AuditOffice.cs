@@ -58,7 +58,7 @@ internal sealed partial class AuditOffice(IOptions<RegistryOptions> registry, Au
     /// <param name="note">What the worker has signed.</param>
     public void OnSigned(ExpertId expert, SessionHead head, string note, IReadOnlyList<Exchange>? steps)
     {
-        var workers = MachineOf(expert) is { } machine ? [machine.Verifier] : node.Configuration?.Nodes.Where(n => n.Kind == NodeKind.Worker).Select(n => n.Verifier.As(KeyKind.Note)) ?? [];
+        var workers = MachineOf(expert) is { } machine ? [machine.Verifier] : WorkerKeys();
         if (!head.IsIn(note, workers, out var signer) || (node.IsGoverned && signer is null))
         {
             meter.OnHead(expert, "wrong");
@@ -77,6 +77,10 @@ internal sealed partial class AuditOffice(IOptions<RegistryOptions> registry, Au
         meter.OnHead(expert, "missing");
         Audit(new(expert, session, null, steps ?? []));
     }
+
+    private IEnumerable<VerifierKey> WorkerKeys() => node.Configuration is not { } mesh ? []
+        : mesh.Nodes.Where(n => n.Kind == NodeKind.Worker).Select(n => n.Verifier.As(KeyKind.Note))
+            .Concat((mesh.Fleets ?? []).Where(f => f.Role == NodeKind.Worker).SelectMany(f => f.Verifiers));
 
     /// <summary>Null: it is on a worker.</summary>
     private Machine? MachineOf(ExpertId expert) =>

@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Http;
+using Mesh.Governance.Http.Receipts;
 using Mesh.Governance.State;
 using Mesh.Ledger.Tree;
 using Microsoft.Extensions.Options;
@@ -15,7 +16,8 @@ namespace Router.Api.Features.Audits;
 /// <param name="Entry">The id of the report's entry.</param>
 /// <param name="Index">Of the note in the report's tree.</param>
 /// <param name="Path">From it up to the root, in base64.</param>
-internal sealed record ReportedNote(string Entry, long Index, IReadOnlyList<string> Path);
+/// <param name="Batch">Where the entry has that report; null: the report is the entry.</param>
+internal sealed record ReportedNote(string Entry, long Index, IReadOnlyList<string> Path, BatchPart? Batch);
 
 /// <summary>
 /// Tells the ledger what workers signed, which seed says who is audited, and what audits have shown: once a minute where there is news, at once after a breach.
@@ -32,7 +34,7 @@ internal sealed partial class AuditReporter(AuditBook book, IMeshNode node, Mesh
     /// <summary>Reports about seeds in a row: a reveal and the next commitment. More would mean that two processes are this router.</summary>
     private const int MaxSeedReports = 2;
 
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(20), StopLimit = TimeSpan.FromSeconds(3), RetryDelay = TimeSpan.FromSeconds(1);
     private static readonly string Address = $"{MeshApp.Governance.Address}/governance/audits";
     private readonly Lock _gate = new();
     private readonly List<Hash> _heads = [];
@@ -40,6 +42,7 @@ internal sealed partial class AuditReporter(AuditBook book, IMeshNode node, Mesh
     private readonly UntoldFindings _findings = new();
     private readonly SemaphoreSlim _urgent = new(0, 1);
     private readonly SeedTurns _turns = new(book);
+    private readonly FleetReports _fleet = new(book, node, apps, time);
     private long _created;
 
     /// <param name="note">What a worker has signed.</param>
@@ -89,12 +92,57 @@ internal sealed partial class AuditReporter(AuditBook book, IMeshNode node, Mesh
     {
         for (var revision = node.Revision; !node.IsGoverned;)
             revision = await node.WaitForChangeAsync(revision, stoppingToken);
+        if (book.IsOfFleet)
+            await ReportAsReplicaAsync(stoppingToken);
         // The seed is committed to as soon as it can be, unless nobody is audited.
         for (var isFirst = !registry.Value.OwnWorkers; ; isFirst = false)
         {
-            var isTold = (!isFirst && !HasNews) || await TryReportAsync(stoppingToken);
-            await _urgent.WaitAsync(isTold ? options.Value.ReportInterval : TimeSpan.FromSeconds(1), stoppingToken);
+            var isTold = (!isFirst && !HasNews) || await TryAsync(() => ReportAsNodeAsync(stoppingToken), stoppingToken);
+            await _urgent.WaitAsync(isTold ? options.Value.ReportInterval : RetryDelay, stoppingToken);
         }
+    }
+
+    /// <summary>A replica's news would end with it.</summary>
+    public override async Task StopAsync(CancellationToken cancellationToken)
+    {
+        await base.StopAsync(cancellationToken);
+        if (!book.IsOfFleet || !HasNews || cancellationToken.IsCancellationRequested)
+            return;
+        using var deadline = new CancellationTokenSource(StopLimit, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
+        await TryAsync(() => ReportToFleetAsync(isLast: true, either.Token), CancellationToken.None);
+    }
+
+    /// <summary>A start tells the ledger nothing. All replicas report at the same time by their clocks, so that they share an entry.</summary>
+    private async Task ReportAsReplicaAsync(CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            var isTold = !HasNews || await TryAsync(() => ReportToFleetAsync(isLast: false, cancellationToken), cancellationToken);
+            if (isTold && (!registry.Value.OwnWorkers || node.Configuration!.Machines?.Any(machine => !machine.Own) == true))
+                await TryAsync(RenewSeedAsync, cancellationToken);
+            var interval = options.Value.ReportInterval.Ticks;
+            await _urgent.WaitAsync(isTold ? TimeSpan.FromTicks(interval - time.GetUtcNow().UtcTicks % interval) : RetryDelay, cancellationToken);
+        }
+
+        async Task<bool> RenewSeedAsync()
+        {
+            await _fleet.RenewSeedAsync(cancellationToken);
+            return true;
+        }
+    }
+
+    private async Task<bool> ReportToFleetAsync(bool isLast, CancellationToken cancellationToken)
+    {
+        Hash[] heads;
+        AuditFinding[] findings;
+        bool isUrgent;
+        lock (_gate)
+            (heads, findings, isUrgent) = ([.. _heads], _findings.Next(), isLast || _waiting.Count > 0 || _findings.HasBreach);
+        if (await _fleet.SendAsync(heads, findings, isUrgent, cancellationToken) is not var (entry, batch))
+            return false;
+        OnTold(heads, findings, entry, batch);
+        return true;
     }
 
     private bool HasNews
@@ -106,20 +154,25 @@ internal sealed partial class AuditReporter(AuditBook book, IMeshNode node, Mesh
         }
     }
 
-    private async Task<bool> TryReportAsync(CancellationToken cancellationToken)
+    private async Task<bool> ReportAsNodeAsync(CancellationToken cancellationToken)
+    {
+        for (var seedReports = 0; ; seedReports++)
+        {
+            var (draw, seed, first) = _turns.Next(await AskSeedsAsync(cancellationToken), time.GetUtcNow());
+            if (first is null)
+                return await ReportAnswersAsync(draw, seed, cancellationToken);
+            if (seedReports == MaxSeedReports || !await SendAsync(first.ToReport(node.Configuration!.Mesh, node.Name, NextCreated(), draw), cancellationToken))
+                return false;
+            if (first.Event == SeedEvent.Lost)
+                LogSeedLost(node.Name);
+        }
+    }
+
+    private async Task<bool> TryAsync(Func<Task<bool>> tell, CancellationToken cancellationToken)
     {
         try
         {
-            for (var seedReports = 0; ; seedReports++)
-            {
-                var (draw, seed, first) = _turns.Next(await AskSeedsAsync(cancellationToken), time.GetUtcNow());
-                if (first is null)
-                    return await ReportAnswersAsync(draw, seed, cancellationToken);
-                if (seedReports == MaxSeedReports || !await SendAsync(first.ToReport(node.Configuration!.Mesh, node.Name, NextCreated(), draw), cancellationToken))
-                    return false;
-                if (first.Event == SeedEvent.Lost)
-                    LogSeedLost(node.Name);
-            }
+            return await tell();
         }
         catch (Exception fault) when (!cancellationToken.IsCancellationRequested && fault is HttpRequestException or OperationCanceledException or JsonException)
         {
@@ -151,25 +204,31 @@ internal sealed partial class AuditReporter(AuditBook book, IMeshNode node, Mesh
         if (!await SendAsync(act, cancellationToken))
             return false;
         book.OnTold(draw);
+        OnTold(heads, findings, EntryIds.Audits(act), null);
+        return true;
+    }
+
+    private void OnTold(Hash[] heads, AuditFinding[] findings, string entry, BatchPart? batch)
+    {
         lock (_gate)
         {
-            Answer(heads, EntryIds.Audits(act));
+            Answer(heads, entry, batch);
             _heads.RemoveRange(0, heads.Length);
             _findings.OnTold(findings);
             if (_findings.HasBreach)
                 Hurry();
         }
-        return true;
     }
 
     /// <summary>Tells whoever waits where the ledger has their note. To be called under the lock.</summary>
-    private void Answer(Hash[] heads, string entry)
+    private void Answer(Hash[] heads, string entry, BatchPart? batch)
     {
         foreach (var (index, told) in _waiting.ToArray())
         {
             _waiting.Remove(index);
             if (index < heads.Length)
-                told.SetResult(new(entry, index, [.. MerkleTree.InclusionPath(index, heads.Length).Select(part => MerkleTree.Root(heads.AsSpan((int)part.Start..(int)part.End)).Base64)]));
+                told.SetResult(new(entry, index, [.. MerkleTree.InclusionPath(index, heads.Length)
+                    .Select(part => MerkleTree.Root(heads.AsSpan((int)part.Start..(int)part.End)).Base64)], batch));
             else
                 _waiting[index - heads.Length] = told;
         }

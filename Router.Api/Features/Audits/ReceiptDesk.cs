@@ -27,26 +27,35 @@ internal sealed class ReceiptDesk(IMeshNode node, AuditReporter reporter, MeshAp
             return null;
         AnswerMachine[] machines = [.. AnswerParts.MachinesOf(weights), .. await answerParts.StagesOfAsync(weights.Keys, began, cancellationToken)];
         var parts = await answerParts.OfAsync(weights, cancellationToken);
-        using var deadline = new CancellationTokenSource(Patience, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
-        var act = new AnswerStatement(
-            configuration.Mesh, node.Name, completion.Id, completion.Created, label, texts, parts, Spans: SpansOf(completion), Images: images is [] ? null : images);
+        var act = new AnswerStatement(configuration.Mesh, node.Fleet?.Name ?? node.Name, completion.Id, completion.Created, label, texts, parts,
+            Spans: SpansOf(completion), Images: images is [] ? null : images);
         // Without joined machines and replicas the list says nothing new, and earlier releases cannot read it.
         if (configuration.Machines is not null || weights.Keys.Any(peer => peer.Card.IsSplit) || machines.Any(one => one.Untrusted || one.Replica != one.Expert))
             act = act.With(machines);
         if (node.Sign(SignedAct.TextOf(act))?.ToString() is not { } note)
             return null;
+        // Taken now, because a later version may no longer list the key that has signed.
+        var versions = node.Versions;
+        var receipt = new AnswerReceipt(AnswerReceipt.Newest, note, await RecordAsync(note, cancellationToken));
+        return node.Genesis is { } genesis ? receipt.With(versions, genesis) : receipt;
+    }
+
+    /// <summary>Null: the ledger did not take it in time.</summary>
+    private async Task<LedgerPart?> RecordAsync(string note, CancellationToken cancellationToken)
+    {
+        using var deadline = new CancellationTokenSource(Patience, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
         try
         {
             var told = await reporter.ReportAsync(note).WaitAsync(either.Token);
             var proof = await ReadAsync($"ledger/proof/{told.Entry}", either.Token);
             var index = proof.Split('\n').First(line => line.StartsWith("index ", StringComparison.Ordinal))["index ".Length..];
             using var entry = JsonDocument.Parse(await ReadAsync($"ledger/entry/{index}", either.Token));
-            return new(AnswerReceipt.Newest, note, new(told.Index, told.Path, entry.RootElement.Clone(), proof));
+            return new(told.Index, told.Path, entry.RootElement.Clone(), proof, told.Batch);
         }
         catch (Exception fault) when (!cancellationToken.IsCancellationRequested && fault is HttpRequestException or OperationCanceledException or JsonException or InvalidOperationException)
         {
-            return new(AnswerReceipt.Newest, note);
+            return null;
         }
     }
 

@@ -13,14 +13,16 @@ namespace Mesh.Governance.Http.Configurations;
 /// </summary>
 internal sealed class WitnessChain
 {
-    private const int MaxChanges = 256, MaxFileBytes = 64 << 20;
+    public const int MaxChanges = 256;
+    private const int MaxFileBytes = 64 << 20;
     private readonly Lock _gate = new();
     private readonly GenesisDocument _genesis;
-    private readonly string _path;
+    private readonly string? _path;
     private ImmutableList<(long Version, ConfigurationReceipt Receipt)> _changes = [];
     private (MeshConfiguration Configuration, ConfigurationReceipt? Receipt) _last;
 
-    public WitnessChain(GenesisDocument genesis, string path)
+    /// <param name="path">Null: it is kept in memory only.</param>
+    public WitnessChain(GenesisDocument genesis, string? path)
     {
         (_genesis, _path, _last) = (genesis, path, (genesis.Configuration, null));
         try
@@ -62,7 +64,7 @@ internal sealed class WitnessChain
                 return false;
             try
             {
-                if (_changes != before)
+                if (_path is not null && _changes != before)
                     DurableFile.Write(_path, [.. _changes.SelectMany(link => link.Receipt.ToJson().Append((byte)'\n'))]);
             }
             catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)

@@ -1,4 +1,5 @@
 using Mesh.Governance.Http.Configurations;
+using Mesh.Governance.Http.Genesis;
 using Mesh.Governance.Http.Halts;
 using Mesh.Ledger.Checkpoints;
 
@@ -16,14 +17,16 @@ internal sealed partial class GovernedNode
     {
         get
         {
-            if (Volatile.Read(ref _chain) is { } known)
-                return known;
             if (_configuration?.Fleets is not { Count: > 0 } || !IsWitness)
                 return null;
+            if (Volatile.Read(ref _chain) is { } known)
+                return known;
             lock (_configuring)
-                return _chain ??= OpenChain(_files!);
+                return _chain ??= OpenChain(_genesis!);
         }
     }
+
+    public IReadOnlyList<ConfigurationReceipt> Versions => [.. Volatile.Read(ref _chain)?.After(1) ?? []];
 
     public WitnessOrders Orders => _halts.Orders;
 
@@ -34,9 +37,9 @@ internal sealed partial class GovernedNode
             return (_head, (_nextHead ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task);
     }
 
-    private WitnessChain OpenChain(NodeFiles files)
+    private WitnessChain OpenChain(GenesisDocument genesis)
     {
-        var chain = new WitnessChain(_genesis!, files.WitnessChanges);
+        var chain = new WitnessChain(genesis, _files?.WitnessChanges);
         if (_receipt is { } newest)
             chain.Offer(newest);
         return chain;

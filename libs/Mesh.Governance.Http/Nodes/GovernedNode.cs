@@ -110,6 +110,8 @@ internal sealed partial class GovernedNode : IMeshNode, IDisposable
             var configuration = _files is null ? genesis.Configuration : Open(_files, genesis);
             configuration = WithMachines(configuration);
             _follower = new(genesis.LogKey, configuration.Witnesses, _lease);
+            if (_kind == NodeKind.Router)
+                _chain = OpenChain(genesis);
             (_genesis, _configuration) = (genesis, configuration);
         }
         if (_files is not null)

@@ -6,7 +6,7 @@ using Mesh.Contracts.Labels;
 namespace Mesh.Governance.Acts;
 
 /// <summary>What a router says an answer was made of. It signs that where a request asks for a receipt.</summary>
-/// <param name="Router">The node's name.</param>
+/// <param name="Router">The name of the node, or of the replica's fleet.</param>
 /// <param name="Answer">The completion's id.</param>
 /// <param name="Created">Unix time in seconds.</param>
 /// <param name="Label">Where the answer's text comes from.</param>

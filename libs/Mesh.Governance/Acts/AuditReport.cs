@@ -4,14 +4,19 @@ using Mesh.Contracts.Experts;
 namespace Mesh.Governance.Acts;
 
 /// <summary>What a router tells of the answers that it got since its last report. It is signed by the router and changes nothing but for a breach, which a quarantine may follow from.</summary>
-/// <param name="Router">The node's name.</param>
+/// <param name="Router">The name of the node or the fleet.</param>
 /// <param name="Created">Unix time in milliseconds; every report of a router has a later one.</param>
 /// <param name="Heads">How many notes it is about: what workers signed at the end of sessions, and what the router signed of answers.</param>
 /// <param name="Root">Root of the Merkle tree (RFC 6962) over those notes, 64 lower hex digits.</param>
 /// <param name="Draw">SHA-256 of the secret seed that says from now on which sessions are audited.</param>
 /// <param name="Findings">What audits have shown, at most <see cref="MostFindings"/>.</param>
 /// <param name="Seed">The seed that held until now, 64 lower hex digits: whoever has it can check who was audited.</param>
-public sealed record AuditReport(string Mesh, string Router, long Created, int Heads, string Root, string Draw, IReadOnlyList<AuditFinding> Findings, string? Seed = null) : IAct<AuditReport>
+/// <param name="Governance">
+/// Of a fleet's report: the governance node that signs it. Its notes are then <see cref="ReplicaAudits"/>s, whose findings it sums up. Format 24.
+/// </param>
+public sealed record AuditReport(
+    string Mesh, string Router, long Created, int Heads, string Root, string Draw, IReadOnlyList<AuditFinding> Findings, string? Seed = null,
+    string? Governance = null) : IAct<AuditReport>
 {
     public const int MostFindings = 64;
 
@@ -32,7 +37,8 @@ public sealed record AuditReport(string Mesh, string Router, long Created, int H
     }
 
     public bool Equals(AuditReport? other) => other is not null &&
-        (Mesh, Router, Created, Heads, Root, Draw, Seed) == (other.Mesh, other.Router, other.Created, other.Heads, other.Root, other.Draw, other.Seed) && Findings.SequenceEqual(other.Findings);
+        (Mesh, Router, Created, Heads, Root, Draw, Seed) == (other.Mesh, other.Router, other.Created, other.Heads, other.Root, other.Draw, other.Seed)
+        && Governance == other.Governance && Findings.SequenceEqual(other.Findings);
 
     public override int GetHashCode() => HashCode.Combine(Router, Created);
 }

@@ -43,6 +43,10 @@ public sealed record SignedAct<T>(T Act, SignedNote Note, string Hash) where T :
     public MeshNode? SignedByNode(string name, NodeKind kind, MeshConfiguration configuration) =>
         configuration.Nodes.FirstOrDefault(n => n.Name == name && n.Kind == kind && Note.IsSignedBy(n.Verifier.As(KeyKind.Note)));
 
+    /// <summary>Whether a replica of the router fleet of this name signed, with a key that holds now.</summary>
+    public bool IsSignedByRouterFleet(string name, MeshConfiguration configuration) =>
+        configuration.FindFleet(name) is { Role: NodeKind.Router } fleet && fleet.Verifiers.Any(Note.IsSignedBy);
+
     /// <summary>Every member who signed. Signatures of others say nothing.</summary>
     public IReadOnlyList<Member> Signers(MeshConfiguration configuration) =>
         [.. configuration.Members.Where(m => Note.Signatures.Any(s => s.Name == m.Name) && Note.IsSignedBy(m.Verifier))];

@@ -1,5 +1,7 @@
 using System.Security.Cryptography;
+using Mesh.Contracts.Experts;
 using Mesh.Governance.Acts;
+using Mesh.Governance.Configurations;
 using Mesh.Governance.Members;
 using Mesh.Governance.Operations;
 using Mesh.Ledger.Entries;
@@ -17,23 +19,35 @@ public sealed record RouterSeeds(string Router, string Draw, string? Commitment 
 /// <summary>What routers tell of experts' answers. They may tell it while halted too.</summary>
 internal static class AuditEntries
 {
+    private const long MaxEvidenceAgeMs = 300_000;
     private const string OtherSeed = "The seed is not the one that the router committed to.";
 
     public static GovernanceState Record(GovernanceState state, LedgerEntry entry)
     {
-        var signed = SignedAct.Parse<AuditReport>(entry.Read(GovernanceJson.Default.NoteBody).Note).Of(state.Governed);
+        var body = entry.Read(GovernanceJson.Default.AuditsBody);
+        var signed = SignedAct.Parse<AuditReport>(body.Note).Of(state.Governed);
         var act = signed.Act;
         entry.RequireId(EntryIds.Audits(act));
-        Require(signed.SignedByNode(act.Router, NodeKind.Router, state.Governed) is not null, ActCode.WrongSignature,
-            $"This report is not signed by a router '{act.Router}' of this mesh.");
+        if (act.Governance is not null)
+            RequireOfFleet(signed, body.Evidence, state.Governed);
+        else
+        {
+            Require(signed.SignedByNode(act.Router, NodeKind.Router, state.Governed) is not null, ActCode.WrongSignature,
+                $"This report is not signed by a router '{act.Router}' of this mesh.");
+            Require(body.Evidence is null, ActCode.Invalid, "Only a fleet's report has evidence.");
+        }
         SignedAct.CheckNotAhead<AuditReport>(act.Created / 1000, entry.Time / 1000.0);
-        if (state.Audits.TryGetValue(act.Router, out var last))
+        var known = state.Seeds.GetValueOrDefault(act.Router);
+        // A fleet that takes the name of a removed router cannot know that one's seed.
+        if (state.Audits.TryGetValue(act.Router, out var last) && last.Governance is null && act.Governance is not null)
+            known = known! with { Draw = act.Draw, Commitment = act.Draw };
+        else if (last is not null)
         {
             Require(act.Created > last.Created, ActCode.Conflict, $"The router '{act.Router}' has already sent a newer report.");
             Require(act.Seed is null || CommitmentOf(act.Seed) == last.Draw, ActCode.Invalid, OtherSeed);
             Require(act.Seed is not null || act.Draw == last.Draw, ActCode.Invalid, "A report that commits to a new seed must reveal the previous one.");
         }
-        state = state with { Seeds = state.Seeds.SetItem(act.Router, After(state.Seeds.GetValueOrDefault(act.Router), act, entry.Id)) };
+        state = state with { Seeds = state.Seeds.SetItem(act.Router, After(known, act, entry.Id)) };
         var breaches = act.Findings.Where(f => f.Breach && !state.Breaches.ContainsKey(f.Expert.Value)).Select(f => KeyValuePair.Create(f.Expert.Value, entry.Id));
         return state with { Audits = state.Audits.SetItem(act.Router, act), Breaches = state.Breaches.AddRange(breaches.Take(GovernanceState.MostBreaches - state.Breaches.Count)) };
     }
@@ -44,6 +58,23 @@ internal static class AuditEntries
     public static MeshNode? MayQuarantine(GovernanceState state, SignedAct<Proposal> signed) =>
         signed.Act.Operation is QuarantineExpert(var expert, _) && state.Breaches.ContainsKey(expert.Value)
             ? signed.SignedByNode(signed.Act.Proposer, NodeKind.Governance, state.Governed) : null;
+
+    /// <summary>Governance signs for a fleet. A breach quarantines without a vote, so governance must show that a replica found it just now.</summary>
+    private static void RequireOfFleet(SignedAct<AuditReport> signed, string? evidence, MeshConfiguration configuration)
+    {
+        var act = signed.Act;
+        Require(configuration.FindFleet(act.Router) is { Role: NodeKind.Router }, ActCode.WrongSignature, $"'{act.Router}' is not a router fleet of this mesh.");
+        Require(signed.SignedByNode(act.Governance!, NodeKind.Governance, configuration) is not null, ActCode.WrongSignature,
+            "A fleet's report must be signed by this mesh's governance.");
+        var found = evidence is null ? null : SignedAct.Parse<ReplicaAudits>(evidence).Of(configuration);
+        Require(found is null || (found.Act.Router == act.Router && found.IsSignedByRouterFleet(act.Router, configuration)), ActCode.WrongSignature,
+            $"The evidence is not signed by the fleet '{act.Router}'.");
+        Require(found is null || Math.Abs(found.Act.Created - act.Created) <= MaxEvidenceAgeMs, ActCode.Late, "The evidence is of another time.");
+        Require(!Breached(act.Findings).Except(Breached(found?.Act.Findings ?? [])).Any(), ActCode.Invalid,
+            "A fleet's report can name only the breaches that its evidence names.");
+
+        static IEnumerable<ExpertId> Breached(IEnumerable<AuditFinding> findings) => findings.Where(f => f.Breach).Select(f => f.Expert);
+    }
 
     private static RouterSeeds After(RouterSeeds? known, AuditReport act, string entry)
     {

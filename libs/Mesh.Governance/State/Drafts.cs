@@ -45,7 +45,8 @@ public static class Drafts
     /// <summary>The append of a step that is there answers with the one that is there.</summary>
     public static EntryDraft Self(SignedAct<SelfStep> act) => Note(EntryTypes.Self, EntryIds.Self(act.Act), act.Note.ToString());
 
-    public static EntryDraft Audits(SignedAct<AuditReport> act) => Note(EntryTypes.Audits, EntryIds.Audits(act.Act), act.Note.ToString());
+    public static EntryDraft Audits(SignedAct<AuditReport> act, string? evidence = null) =>
+        Of(EntryTypes.Audits, EntryIds.Audits(act.Act), new(act.Note.ToString(), evidence), GovernanceJson.Default.AuditsBody);
 
     public static EntryDraft Ruling(SignedAct<Ruling> act) => Note(EntryTypes.Ruling, EntryIds.Ruling(act.Hash), act.Note.ToString());
 

@@ -121,8 +121,12 @@ public sealed record GenesisBody(MeshConfiguration Configuration, string Log);
 /// </param>
 public sealed record ProposalBody(string Note, string Hash, Tier Tier, int? Format = null);
 
-/// <summary>Of a vote, a withdrawal, a halt, a resume, a step of a self-improvement, a report of audits, a ruling, an override, an invitation: the act says all.</summary>
+/// <summary>Of a vote, a withdrawal, a halt, a resume, a step of a self-improvement, a ruling, an override, an invitation: the act says all.</summary>
 public sealed record NoteBody(string Note);
+
+/// <param name="Note">An <see cref="AuditReport"/>.</param>
+/// <param name="Evidence">If that is a fleet's and names breaches: the <see cref="ReplicaAudits"/> that found them. Format 24.</param>
+public sealed record AuditsBody(string Note, string? Evidence = null);
 
 /// <param name="Override">The id of its entry.</param>
 /// <param name="Answer">SHA-256 of the id of the answer that it was used for.</param>

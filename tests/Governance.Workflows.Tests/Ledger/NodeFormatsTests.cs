@@ -47,6 +47,23 @@ public sealed class NodeFormatsTests : IDisposable
     }
 
     [Fact]
+    public async Task A_fleet_needs_nodes_that_know_fleets_and_counts_with_its_recorded_format()
+    {
+        await using var lab = await MachineLab.MakeAsync(_data.Path);
+        using var formats = Open(lab);
+        var now = lab.Ledger.State.Configuration!;
+        formats.Record("worker-1", DataFormat.TypedFields);
+        Assert.Contains("format 24. Upgrade and start these first: worker-1.", Refusal(DataFormat.Fleets));
+        formats.Record("worker-1", DataFormat.Current);
+        formats.RequireReadable(now, With(DataFormat.Fleets));
+        Assert.Contains("Upgrade these fleets first: gpus.", Refusal(DataFormat.Fleets - 1));
+        Assert.Contains("Governance knows formats up to", Refusal(DataFormat.Current + 1));
+
+        MeshConfiguration With(int format) => now with { Fleets = [new("gpus", Mesh.Governance.Members.NodeKind.Worker, [], format)] };
+        string Refusal(int format) => Assert.Throws<ActRefusedException>(() => formats.RequireReadable(now, With(format))).Message;
+    }
+
+    [Fact]
     public async Task A_damaged_file_vouches_for_nobody()
     {
         await using var lab = await MachineLab.MakeAsync(_data.Path);

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using Mesh.Contracts.Experts;
 using Mesh.Governance.Acts;
+using Mesh.Governance.Members;
 using Mesh.Governance.Operations;
 using Mesh.Governance.State;
 using Mesh.Ledger.Signing;
@@ -92,6 +93,46 @@ public sealed class AuditTests
         _ledger.Refused(ActCode.UnknownMember, () => _ledger.Propose(Governor, Quarantine("liar")));
         Append(Report(Wrong("liar")));
         _ledger.Propose(Governor, Quarantine("liar"));
+    }
+
+    [Fact]
+    public void Only_governance_writes_a_router_fleets_chain()
+    {
+        _ledger.Apply(Ada, new AdmitFleet(Fleet("routers", NodeKind.Router)));
+        _ledger.Apply(Ada, new AdmitFleet(Fleet("gpus", NodeKind.Worker)));
+        var batch = Report() with { Router = "routers", Governance = "governance" };
+        _ledger.Refused(ActCode.WrongSignature, () => Append(batch, Key("routers")));
+        _ledger.Refused(ActCode.WrongSignature, () => Append(batch with { Governance = null }, Key("routers")));
+        _ledger.Refused(ActCode.WrongSignature, () => Append(batch with { Router = "gpus" }, Governor));
+        _ledger.Refused(ActCode.WrongSignature, () => Append(batch with { Router = "router-1" }, Governor));
+        Append(batch, Governor);
+        _ledger.Refused(ActCode.Invalid, () => Append(batch with { Created = ++_created, Draw = Root }, Governor));
+    }
+
+    [Fact]
+    public void A_fleets_breach_counts_only_with_the_fresh_report_of_the_replica_that_found_it()
+    {
+        _ledger.Apply(Ada, new AdmitFleet(Fleet("routers", NodeKind.Router)));
+        var batch = SignedAct.Sign(Report(Wrong("liar")) with { Router = "routers", Governance = "governance" }, Governor);
+        var found = new ReplicaAudits(People.Mesh, "routers", "pod-1", _created, 0, Root, [Wrong("liar")], Urgent: true);
+        _ledger.Refused(ActCode.Invalid, () => _ledger.Append(Drafts.Audits(batch)));
+        _ledger.Refused(ActCode.Invalid, () => Tell(found with { Findings = [Wrong("other")] }, Key("routers")));
+        _ledger.Refused(ActCode.Late, () => Tell(found with { Created = _created - 3_600_000 }, Key("routers")));
+        _ledger.Refused(ActCode.WrongSignature, () => Tell(found, Key("routers", 1)));
+        Tell(found, Key("routers"));
+        Assert.Equal(["liar"], _ledger.State.Breaches.Keys);
+
+        void Tell(ReplicaAudits evidence, SigningKey key) => _ledger.Append(Drafts.Audits(batch, SignedAct.Sign(evidence, key).Note.ToString()));
+    }
+
+    [Fact]
+    public void A_fleet_with_the_name_of_a_removed_router_begins_its_own_chain()
+    {
+        Append(Report());
+        _ledger.Apply(Ada, new RemoveNode("router-1"));
+        _ledger.Apply(Ada, new AdmitFleet(Fleet("router-1", NodeKind.Router)));
+        Append(Report() with { Draw = Root, Governance = "governance" }, Governor);
+        Assert.Equal(new("router-1", Root, Root), _ledger.State.Seeds["router-1"]);
     }
 
     [Fact]

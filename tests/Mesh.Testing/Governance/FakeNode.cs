@@ -1,6 +1,7 @@
 using Mesh.Governance.Configurations;
 using Mesh.Governance.Http;
 using Mesh.Governance.Http.Genesis;
+using Mesh.Governance.Members;
 using Mesh.Ledger.Leases;
 using Mesh.Ledger.Signing;
 
@@ -23,6 +24,8 @@ public sealed class FakeNode : IMeshNode
     public string? Refuses { get; set; } = "refuse";
 
     public GenesisDocument? Genesis { get; init; }
+
+    public Fleet? Fleet { get; init; }
 
     public MeshConfiguration? Configuration
     {

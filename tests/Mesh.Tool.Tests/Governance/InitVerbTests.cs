@@ -47,6 +47,20 @@ public sealed class InitVerbTests : IDisposable
     }
 
     [Fact]
+    public async Task Fleets_are_named_by_their_keys_and_need_no_router_node()
+    {
+        string[] arguments = [.. _arguments[..^2], .. Node("governance", "governance")];
+        var routers = Vkey("routers");
+        foreach (var wrong in new[] { routers, $"governance={routers}", "router=no key", $"router={Vkey("governance")}" })
+            Assert.Equal(ExitCode.Usage, (await _cli.RunAsync([.. arguments, "--fleet", wrong])).Code);
+        var ran = await _cli.RunAsync([.. arguments, "--fleet", $"router={routers}", "--fleet", $"worker={Vkey("gpus")}"]);
+        Assert.True(ran.Code == 0, ran.Error);
+        var fleets = GenesisFile.Read(Path.Combine(Out, "genesis.json"))!.Configuration.Fleets!;
+        Assert.Equal([("routers", NodeKind.Router), ("gpus", NodeKind.Worker)], fleets.Select(fleet => (fleet.Name, fleet.Role)));
+        Assert.Equal([routers], fleets[0].Keys);
+    }
+
+    [Fact]
     public async Task A_node_that_runs_is_asked_for_its_name_and_key()
     {
         using var key = SigningKey.Create("worker-1");
