@@ -7,6 +7,7 @@ using Mesh.Contracts.Experts;
 using Mesh.Governance;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Configurations;
+using Mesh.Governance.Members;
 using Mesh.Governance.Operations;
 using Mesh.Testing;
 using Mesh.Testing.Sidecars;
@@ -59,7 +60,7 @@ public sealed class NodeFormatsTests : IDisposable
         Assert.Contains("Upgrade these fleets first: gpus.", Refusal(DataFormat.Fleets - 1));
         Assert.Contains("Governance knows formats up to", Refusal(DataFormat.Current + 1));
 
-        MeshConfiguration With(int format) => now with { Fleets = [new("gpus", Mesh.Governance.Members.NodeKind.Worker, [], format)] };
+        MeshConfiguration With(int format) => now with { Fleets = [new("gpus", NodeKind.Worker, [], format)] };
         string Refusal(int format) => Assert.Throws<ActRefusedException>(() => formats.RequireReadable(now, With(format))).Message;
     }
 
