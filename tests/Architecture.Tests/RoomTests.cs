@@ -35,9 +35,9 @@ public sealed class RoomTests
     private static readonly Dictionary<string, (string[] Rooms, string[] Libraries)> Rooms = new()
     {
         ["Settings"] = ([], ["Mesh.Platform"]),
-        ["State"] = (["Settings"], []),
-        // Keys, limits and errors follow what people decided.
-        ["Http"] = (["Settings"], ["Mesh.Governance.Http"]),
+        ["State"] = (["Settings"], ["Mesh.Contracts"]),
+        // Keys, limits and errors follow what people decided. Routers share limits and sessions.
+        ["Http"] = (["Settings", "State"], ["Mesh.Governance.Http"]),
         ["Workers"] = (["Settings", "State"], ["Mesh.Pools", "Mesh.Inference", "Mesh.Servers", "Mesh.Governance.Http"]),
         // A name of the hub is checked before it is stored.
         ["Protocols"] = (["Settings", "State", "Http"], ["Mesh.Serving", "Mesh.Platform", "Mesh.Hub"]),
