@@ -3,12 +3,13 @@ using Mesh.Contracts.Timing;
 using Mesh.Pools;
 using Mesh.Pools.Experts;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Router.Api.State;
 
 namespace Router.Api.Fleets;
 
 /// <summary>
-/// When a fleet's router takes requests. It is ready once it knows the models. After SIGTERM it is unready but goes on working,
-/// until the platform has stopped sending requests and the last one has ended. Only then does its host stop.
+/// When a fleet's router takes requests. It is ready once it knows the models and the blocked texts. After SIGTERM it is unready
+/// but goes on working, until the platform has stopped sending requests and the last one has ended. Then its host stops.
 /// </summary>
 internal sealed partial class RouterDrain(IServiceProvider services, IHostApplicationLifetime life, TimeProvider time, ILogger<RouterDrain> log)
     : IHostLifetime, IHealthCheck, IDisposable
@@ -21,20 +22,28 @@ internal sealed partial class RouterDrain(IServiceProvider services, IHostApplic
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
     private PosixSignalRegistration[] _signals = [];
     private bool _isDraining, _wasReady;
+    private int _inFlight;
 
-    /// <summary>A client that keeps its connection would go on asking this router.</summary>
+    /// <summary>An answer is in both counts. Only the demand has those without a client, and only the other has pulls and votes.</summary>
+    private int Requests => Math.Max(Volatile.Read(ref _inFlight), services.GetRequiredService<ModelDirectory>().Demand.Read().Requests);
+
     public Task InvokeAsync(HttpContext context, RequestDelegate next)
     {
+        // A client that keeps its connection would go on asking this router.
         if (Volatile.Read(ref _isDraining) && HttpProtocol.IsHttp11(context.Request.Protocol))
             context.Response.Headers.Connection = "close";
-        return next(context);
+        // A GET may watch for ever, and can be sent again to another router.
+        return HttpMethods.IsGet(context.Request.Method) ? next(context) : CountAsync(context, next);
     }
 
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
     {
         _wasReady |= services.GetRequiredService<ExpertDirectory>() is { IsComplete: true, IsStarting: false };
-        return Task.FromResult(Volatile.Read(ref _isDraining) ? HealthCheckResult.Unhealthy("This router is stopping.")
-            : _wasReady ? HealthCheckResult.Healthy() : HealthCheckResult.Unhealthy("This router has not read the list of models yet."));
+        var reason = Volatile.Read(ref _isDraining) ? "This router is stopping."
+            : !_wasReady ? "This router has not read the list of models yet."
+            : services.GetService<SharedJournal>() is { IsLoaded: false } ? "This router has not read the blocked texts from Mesh__Database yet."
+            : null;
+        return Task.FromResult(reason is null ? HealthCheckResult.Healthy() : HealthCheckResult.Unhealthy(reason));
     }
 
     public Task WaitForStartAsync(CancellationToken cancellationToken)
@@ -56,13 +65,25 @@ internal sealed partial class RouterDrain(IServiceProvider services, IHostApplic
     {
         if (!Interlocked.Exchange(ref _isDraining, true))
         {
-            var demand = services.GetRequiredService<ModelDirectory>().Demand;
-            LogDraining(demand.Read().Requests);
+            LogDraining(Requests);
             using var deadline = new Deadline(MaxDrain, time, life.ApplicationStopping);
-            for (var pause = MinDrain; !deadline.Token.IsCancellationRequested && (pause == MinDrain || demand.Read().Requests > 0); pause = PollInterval)
+            for (var pause = MinDrain; !deadline.Token.IsCancellationRequested && (pause == MinDrain || Requests > 0); pause = PollInterval)
                 await Task.Delay(pause, time, deadline.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
         life.StopApplication();
+    }
+
+    private async Task CountAsync(HttpContext context, RequestDelegate next)
+    {
+        Interlocked.Increment(ref _inFlight);
+        try
+        {
+            await next(context);
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _inFlight);
+        }
     }
 
     [LoggerMessage(LogLevel.Information, "This router stops when its requests have ended. It has {Count} now.")]

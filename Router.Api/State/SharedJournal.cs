@@ -28,6 +28,9 @@ internal sealed class SharedJournal(SharedDatabase database, JournalWriter write
     private volatile bool _isLoaded;
     private long _last;
 
+    /// <summary>It has been read to its end at least once.</summary>
+    public bool IsLoaded => _isLoaded;
+
     /// <summary>False: other routers may know more than this one.</summary>
     public bool IsCurrent => _isLoaded && !IsFailing;
 
