@@ -112,6 +112,7 @@ public static class RouterApi
         app.UseMiddleware<Authentication>();
         app.Use(app.Services.GetRequiredService<RateLimits>().InvokeAsync);
         app.Use(app.Services.GetRequiredService<RequestRecorder>().InvokeAsync);
+        app.UseLateModels();
         app.MapMeshDocument();
         app.MapChat();
         app.MapCompletions();

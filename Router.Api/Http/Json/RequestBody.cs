@@ -40,6 +40,8 @@ internal static class RequestBody
             // The routes that take images are those that take conversations.
             if (textLimit is not null && CutCharacters.HasHistory(new(document.RootElement) { IgnoresCase = true }))
                 CutCharacters.Mend(bytes.Span);
+            if (request.HttpContext.Features.Get<IBodyObserver>() is { } observer)
+                await observer.OnReadAsync(document.RootElement, cancellationToken);
             return document;
         }
         var kind = JsonFields.Kind(document.RootElement);

@@ -33,12 +33,15 @@ public abstract class PullingTest : IAsyncLifetime
 
     protected HttpClient Client { get; private set; } = null!;
 
+    protected virtual string[] WorkerSettings => [];
+
     public async Task InitializeAsync()
     {
         Hub = await StandInHub.StartAsync();
         Hub.Add("ada/Unix-GGUF", "unix-Q8_0.gguf", Model);
         Hub.Add("ada/junk", "junk-Q4_K_M.gguf", 5000);
-        _worker = await WorkerHost.StartAsync(null, $"--HF_HOME={Folder.Path}", $"--HF_ENDPOINT={Hub.Url}", $"--Mesh:Data={Folder.Path}", "--Mesh:Worker:Standby=false");
+        _worker = await WorkerHost.StartAsync(
+            null, [$"--HF_HOME={Folder.Path}", $"--HF_ENDPOINT={Hub.Url}", $"--Mesh:Data={Folder.Path}", "--Mesh:Worker:Standby=false", .. WorkerSettings]);
         await StartRouterAsync(Checkout.Model("code"));
     }
 
