@@ -113,6 +113,9 @@ public sealed class ModelDirectory(
         }
     }
 
+    /// <summary>The expert's replica on a trusted machine that answers soonest. It is parked only while no other can answer.</summary>
+    public ExpertStatus? BestTrustedOf(ExpertId expert) => _atHome.Replicas.Best(expert);
+
     /// <summary>Who answers for <see cref="Mixture"/> now, and why the others do not.</summary>
     public RoleReports ReportRoles() => new(experts, _chooser);
 
@@ -160,6 +163,18 @@ public sealed class ModelDirectory(
             workers.Dispose();
             throw;
         }
+    }
+
+    /// <summary>Only the wait of <see cref="LeaseAsync(string?, ModelNeeds, CancellationToken)"/> for a fleet's first worker. It counts as demand.</summary>
+    /// <exception cref="ApiException">As there.</exception>
+    public async Task WakeAsync(string model, ModelNeeds needs, CancellationToken cancellationToken)
+    {
+        using var workers = new WorkerWait(needs, _loading, Demand, WorkerDemand);
+        using var loading = needs.Meter.Measure(RequestPhase.Load);
+        var chooser = needs.OwnMachines ? _atHome : _chooser;
+        var choice = await ChooseAsync(chooser, model, needs, cancellationToken);
+        if (await AwaitWorkerAsync(choice, chooser, needs, workers, cancellationToken))
+            needs.Meter?.OnNeeded(choice.Members[0].Id, new(LoadReason.NoWorker));
     }
 
     private async ValueTask<ModelLease> LeaseAsync(string? model, ModelNeeds needs, WorkerWait workers, CancellationToken cancellationToken)

@@ -70,6 +70,8 @@ internal sealed class ScriptedWorkers : IReplicaHost, IRunners, IRunner, ITokeni
 
     bool IReplicaHost.IsSuspended => false;
 
+    bool IReplicaHost.RunsFleets => true;
+
     public ScriptedReplica this[string name] => _replicas[ExpertId.Parse(name)];
 
     /// <summary>Call it before <c>AddExperts</c>.</summary>

@@ -54,7 +54,8 @@ internal sealed class EqualModels(
             throw new NoEqualModelException("halted", "The mesh is halted, so no session is audited.");
         var trusted = TrustedOf(await ExpertOfAsync(audited, cancellationToken));
         var specs = (audited.IsJoined ? trusted : [audited.Name]).Select(directory.SpecOf).OfType<ExpertSpec>();
-        var own = specs.FirstOrDefault(spec => spec.Source.Machine is null);
+        // A copy would go to a fixed worker, which loads nothing where the expert is parked.
+        var own = trusted.Any(IsParked) ? null : specs.FirstOrDefault(spec => spec.Source.Machine is null);
         if (first is not null && await FindSecondAsync(audited, first, trusted, own, tokens, cancellationToken) is { } second)
             return second;
         if (await FindReadyAsync(audited, null, trusted, tokens, cancellationToken) is { } ready)
@@ -64,7 +65,8 @@ internal sealed class EqualModels(
         if (!trusted.Any())
             throw new NoEqualModelException(NoFiles, $"No trusted machine of this mesh has the files of '{audited.Name}'.");
         // Only its own machine can load it. The next session finds it ready.
-        residency.Preload(trusted.First(), evicts: false);
+        foreach (var replica in trusted.Where(one => !IsParked(one) && (audited.IsJoined || one != audited.Name)).Take(1))
+            residency.Preload(replica, evicts: false);
         throw new NoEqualModelException("not-loaded", $"No trusted replica that can read the session of '{audited.Name}' is ready.");
     }
 
@@ -114,6 +116,8 @@ internal sealed class EqualModels(
 
     /// <summary>A chain is no reference, and is not audited: its stages compute with several builds.</summary>
     private bool IsSplit(ExpertId replica) => directory.Find(replica) is { Model.IsSplit: true } or { MissingBytes: > 0 };
+
+    private bool IsParked(ExpertId replica) => directory.Find(replica) is { IsParked: true };
 
     private EqualModel? ReadyOf(ExpertId replica)
     {

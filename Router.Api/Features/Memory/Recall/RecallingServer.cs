@@ -1,8 +1,10 @@
 using System.Text.Json;
+using Mesh.Pools;
 using Mesh.Pools.Metering;
 using Mesh.Serving;
 using Mesh.Serving.Answers;
 using Mesh.Serving.Requests;
+using Router.Api.Features.Memory.Search;
 using Router.Api.Features.Memory.Storage;
 using Router.Api.Http;
 using Router.Api.Http.OpenApi;
@@ -13,7 +15,7 @@ namespace Router.Api.Features.Memory.Recall;
 /// <summary>Offers the caller's memories with a request, and names those that the planner has put into the prompt.</summary>
 internal sealed class RecallingServer(
     ModelServer server, KeptMemories kept, MemoryTable table, RecentAnswers recent, IHttpContextAccessor http, IAnswerRecorder recorder,
-    IKnownLabels labels) : IAnswerServer
+    IKnownLabels labels, ModelDirectory models, SearchModels encoders) : IAnswerServer
 {
     public Task AnswerAsync(AnswerRequest request, IAnswerSink sink, CancellationToken cancellationToken) =>
         recorder.RecordAsync(http.HttpContext, request, meter => RecallAsync(request, meter, sink, cancellationToken));
@@ -30,8 +32,10 @@ internal sealed class RecallingServer(
             return;
         }
         var (caller, question) = (Caller.Of(context), AskedQuestion.Of(request));
-        var placements = isOff || !AskedQuestion.AllowsMemories(request) || (question is null && request.Input is not AnswerInput.Chat) ? []
-            : await kept.PlaceAsync(caller, request.Input, question, cancellationToken);
+        var searches = !isOff && AskedQuestion.AllowsMemories(request) && (question is not null || request.Input is AnswerInput.Chat);
+        if (searches && table.MayHaveAnyFor(caller) && encoders.NeedsWorker)
+            await WakeAsync(request, meter, sink, cancellationToken);
+        var placements = searches ? await kept.PlaceAsync(caller, request.Input, question, cancellationToken) : [];
         Placement[] all = [.. placements.Where(one => one.Memories.Length > 0)], earlier = Array.FindAll(all, one => one.Question != question);
         var (isPrivate, staysHome) = isHistoryKnown ? recent.HistoryOf(caller, request) : (true, true);
         (isPrivate, staysHome) = (isPrivate || earlier.Length > 0, staysHome || StaysHome(earlier));
@@ -51,6 +55,18 @@ internal sealed class RecallingServer(
             kept.Record(placements.Select(one => used.Contains(one) ? one : one with { Memories = [] }), hasOwner);
             return NoteOf(Array.Find(used, one => one.Question == question)?.Memories ?? []);
         }), cancellationToken, meter);
+    }
+
+    /// <summary>A request that needs a fleet's first worker waits for it before the search, which is better with one. No other request waits.</summary>
+    private async Task WakeAsync(AnswerRequest request, IRequestMeter? meter, IAnswerSink sink, CancellationToken cancellationToken)
+    {
+        var own = request.Settings.Ensemble;
+        var needs = new ModelNeeds(ModelUse.Write, own?.Experts) { Meter = meter, OwnMachines = own is { OwnMachines: true } };
+        var waking = models.WakeAsync(request.Settings.Model, needs, cancellationToken);
+        if (!waking.IsCompleted)
+            await sink.WriteAsync(new AnswerEvent.Loading(), cancellationToken).AsTask().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await waking;
+        await encoders.LoadAsync(cancellationToken);
     }
 
     private static AnswerRequest AtHome(AnswerRequest request) =>

@@ -12,7 +12,7 @@ internal sealed class EmbedderSuggestion(SearchModels models)
     /// <summary>The model to pull, for an owner's first correction since this router started. Otherwise null.</summary>
     public string? For(string owner)
     {
-        if (models.List().Any())
+        if (models.HasAny)
             return null;
         lock (_told)
             return _told.Count < MaxOwners && _told.Add(owner) ? Model : null;
