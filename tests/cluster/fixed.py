@@ -1,9 +1,11 @@
 """deploy/kubernetes, with one router and two workers, and its way from the last release to fleets."""
+import json
 import secrets
 
 import deployment
+import manifests
 from deployment import FLEETS, HOME, WITNESSES, await_leases, await_models, expect_promoted, ledger_size, metric, read, resize, settle_all
-from node import expect, pods, restart
+from node import apply, expect, kubectl, pods, restart, settle, until
 from streams import Streams, expect_halted, receipt, steady, verify
 
 
@@ -76,7 +78,7 @@ def programs() -> None:
     await_leases([*WITNESSES, "router"])
     await_models()
     expect_old_ledger()
-    receipt()
+    receipt().rename(HOME / "recorded-answer.json")
 
 
 def admit() -> None:
@@ -84,6 +86,27 @@ def admit() -> None:
     for fleet, (role, _) in FLEETS.items():
         deployment.vote("fleet", "add", role, deployment.new_fleet_key(fleet))
     deployment.publish_for_fleets()
+
+
+def expect_old_record() -> None:
+    answer = json.loads((HOME / "recorded-answer.json").read_text())["id"]
+    until(f"{answer} has its record", lambda: read(f"/mesh/requests?id={answer}")["requests"])
+
+
+def database() -> None:
+    """the old router moves its records to PostgreSQL"""
+    objects = [item for item in manifests.load("today", "kubernetes-fleets")
+               if item["metadata"]["name"] in ("postgres", "postgres-data") and item["kind"] != "NetworkPolicy"]
+    manifests.provide_volumes(objects)
+    apply(objects)
+    settle("deployment/postgres")
+    until("postgres has a name", lambda: kubectl("exec", "deployment/redis", "--", "getent", "hosts", "postgres"))
+    setting = {"name": "Mesh__Database", "valueFrom": {"secretKeyRef": {"name": "postgres", "key": "connection"}}}
+    patch = {"spec": {"template": {"spec": {"containers": [{"name": "router", "env": [setting]}]}}}}
+    kubectl("patch", "deployment/router", "--patch", json.dumps(patch))
+    settle("deployment/router")
+    await_leases([*WITNESSES, "router"])
+    expect_old_record()
 
 
 def switch() -> None:
@@ -95,6 +118,7 @@ def switch() -> None:
     resize(routers=2, workers=1)
     await_models()
     expect_old_ledger()
+    expect_old_record()
     receipt()
     # With the old router still counted, this would lose the quorum.
     with steady():
@@ -103,4 +127,4 @@ def switch() -> None:
 
 
 FIXED = [deploy, vote, governance, halt]
-UPGRADE = {"deploy": deploy_release, "programs": programs, "admit": admit, "switch": switch}
+UPGRADE = {"deploy": deploy_release, "programs": programs, "admit": admit, "database": database, "switch": switch}
