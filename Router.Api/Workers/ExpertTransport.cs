@@ -17,9 +17,10 @@ internal sealed class ExpertTransport(
     IRunners runners, ActorWorkers actors, Func<int> replicas, ExpertMetrics metrics, IOptions<RegistryOptions> options, TimeProvider time,
     ILoggerFactory loggers, ISessionRecorder? audits = null, NodeCertificate? certificate = null)
 {
-    /// <param name="isRelayed">It goes on to a joined machine. A gateway hands on nothing but a stream.</param>
+    /// <param name="isRelayed">It goes on through a gateway, which hands on nothing but a stream.</param>
+    /// <param name="isOfFleet">People have admitted its fleet, so it is not audited.</param>
     /// <exception cref="ExpertUnreachableException">The connection could not be opened.</exception>
-    public async Task<IExpertConnection> ConnectAsync(ReplicaId replica, bool isRelayed, CancellationToken cancellationToken)
+    public async Task<IExpertConnection> ConnectAsync(ReplicaId replica, bool isRelayed, CancellationToken cancellationToken, bool isOfFleet = false)
     {
         var pace = new IdlePace(replicas());
         if (runners.Of(replica) is ILocalRunner local)
@@ -34,7 +35,7 @@ internal sealed class ExpertTransport(
 
         Task<DirectExpertChannel> OpenAsync(Func<StreamRequest, CancellationToken, Task<OpenedStream>> open, int idleBeats) =>
             DirectExpertChannel.OpenAsync(replica.Name, open, options.Value.CallTimeout, metrics, time,
-                loggers.CreateLogger<DirectExpertChannel>(), cancellationToken, audits?.RecordsOf(replica.Name), idleBeats);
+                loggers.CreateLogger<DirectExpertChannel>(), cancellationToken, isOfFleet ? null : audits?.RecordsOf(replica.Name), idleBeats);
     }
 
     private static async Task<SslClientAuthenticationOptions> DialAsync(ExpertId expert, NodeCertificate certificate, CancellationToken cancellationToken)

@@ -13,6 +13,11 @@ internal sealed class SimulatedHost(WorkerProfile profile, bool isMachine)
 
     public bool IsMachine => isMachine;
 
+    /// <summary>It loads no model.</summary>
+    public bool OnlyFleets { get; set; }
+
+    public bool IsStopping { get; set; }
+
     public bool IsUp { get; set; } = true;
 
     /// <summary>The router has found out that it is gone.</summary>

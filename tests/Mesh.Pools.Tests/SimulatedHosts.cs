@@ -98,6 +98,8 @@ internal sealed class SimulatedHosts(TimeProvider time, Func<ExpertSpec, ModelCa
         Push();
     }
 
+    public bool RunsFleets => true;
+
     public bool Runs(ModelSource source) => OnLookup();
 
     public Task<ExpertStatus> WantAsync(Replica replica, Wanted wanted, CancellationToken cancellationToken) => wanted switch
@@ -122,7 +124,7 @@ internal sealed class SimulatedHosts(TimeProvider time, Func<ExpertSpec, ModelCa
         }
     }
 
-    private void Push() => Interlocked.Exchange(ref _pushed, new()).SetResult();
+    public void Push() => Interlocked.Exchange(ref _pushed, new()).SetResult();
 
     private SimulatedHost? HostOf(Replica replica) => replica.Host is { } key ? _hosts.GetValueOrDefault(key) : PlaceOf(replica.Id.Name);
 
@@ -196,7 +198,8 @@ internal sealed class SimulatedHosts(TimeProvider time, Func<ExpertSpec, ModelCa
         ? new()
         {
             Id = replica.Id.Name,
-            State = model.State,
+            State = host.IsStopping ? ExpertState.Draining : model.State,
+            IsParked = host.OnlyFleets,
             Reason = model.Reason,
             Model = model.State == ExpertState.Refused ? null : model.Card,
             Worker = host.Profile.Name,
@@ -263,7 +266,7 @@ internal sealed class SimulatedHosts(TimeProvider time, Func<ExpertSpec, ModelCa
         ExpertStatus? report;
         lock (_gate)
             report = host is { IsUp: true } ? Describe(host, replica)
-                : replica.IsJoined ? new() { Id = replica.Id.Name, State = ExpertState.Unreachable, IsAway = true, Reason = "It is away.", Model = replica.Card }
+                : replica.IsRelayed ? new() { Id = replica.Id.Name, State = ExpertState.Unreachable, IsAway = true, Reason = "It is away.", Model = replica.Card }
                 : null;
         await Task.Delay(report is null ? CallTimeout : Latency(), time, cancellationToken);
         return report ?? throw new ExpertUnreachableException(replica.Id.Name, "Its worker does not answer.");
