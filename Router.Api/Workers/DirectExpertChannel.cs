@@ -200,7 +200,7 @@ internal sealed partial class DirectExpertChannel : IExpertConnection
         if (notice.Kind == FrameKind.Leaving)
             Load.IsLeaving = true;
         else if (notice.Kind == FrameKind.OtherSessions)
-            Load.OtherSessions = notice.ReadOtherSessions();
+            (Load.OthersAt, Load.OtherSessions) = (_time.GetTimestamp(), notice.ReadOtherSessions());
         else if (notice.Kind == FrameKind.Progress)
             Report(notice.Payload);
         else if (notice.Kind == FrameKind.Prompt)

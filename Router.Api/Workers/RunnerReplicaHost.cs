@@ -21,9 +21,15 @@ internal abstract class RunnerReplicaHost(IRunners runners, ExpertTransport tran
 
     public async Task<ExpertStatus> WantAsync(Replica replica, Wanted wanted, CancellationToken cancellationToken)
     {
+        // A fleet's router that is not admitted may not know the last votes. Its orders would undo them for all other routers.
         if (wanted is not (Wanted.Elsewhere or Wanted.Gone or Wanted.Rejected))
+        {
+            for (var revision = node.Revision; node.Refusal is not null;)
+                revision = await node.WaitForChangeAsync(revision, cancellationToken);
             return await OrderAsync(replica, wanted, cancellationToken);
-        await GiveUpAsync(replica, wanted, cancellationToken);
+        }
+        if (node.Refusal is null)
+            await GiveUpAsync(replica, wanted, cancellationToken);
         return new() { Id = replica.Id.Name, State = ExpertState.Unknown };
     }
 

@@ -190,7 +190,7 @@ public sealed class ModelDirectory(
         if (await experts.FollowFilesAsync(choice.Members.Select(member => member.Id), cancellationToken))
             choice = await ChooseAsync(chooser, model ?? Mixture, needs, cancellationToken);
         // Only the new worker knows how much memory there is, and so which members fit together.
-        if (await AwaitWorkerAsync(choice, chooser, needs, workers, cancellationToken))
+        if (needs.Use != ModelUse.Inspect && await AwaitWorkerAsync(choice, chooser, needs, workers, cancellationToken))
             choice = await ChooseAsync(chooser, model ?? Mixture, needs, cancellationToken);
         if (needs.HasImages && chooser.ForImages(choice, needs.KeepsFamily) is { } seeing)
             (chooser, choice) = seeing;

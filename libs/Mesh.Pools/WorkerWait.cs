@@ -24,7 +24,7 @@ internal sealed class WorkerWait(ModelNeeds needs, LoadingWait wait, DemandCount
     public async ValueTask<bool> WaitAsync(
         IReadOnlyList<ExpertStatus> members, ReplicaLookup replicas, ExpertId? only, GenerationQueue queue, CancellationToken cancellationToken)
     {
-        if (needs.Use == ModelUse.Inspect || !replicas.IsAnyParked(members))
+        if (!replicas.IsAnyParked(members))
             return false;
         if (needs is not { Counts: true, Waits: true })
             throw new NotReadyException("No worker is running, and background work does not start one.", only);

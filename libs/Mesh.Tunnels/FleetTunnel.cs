@@ -96,7 +96,11 @@ public sealed class FleetTunnel(FleetWorker worker, Func<bool> isAdmitted, Strea
         }
     }
 
+    /// <summary>Pods on one node may share its memory, but each has GPUs of its own.</summary>
+    private ExpertStatus WithOwnGpus(ExpertStatus status) =>
+        status.Memory is { GpuBytes: > 0 } memory ? status with { Memory = memory with { Machine = worker.Name } } : status;
+
     /// <summary>The answer to an order and a pushed status may overtake each other.</summary>
     private ExpertStatus Keep(ExpertStatus status) =>
-        _statuses.GetValueOrDefault(status.Id) is { } known && known.Revision > status.Revision ? known : _statuses[status.Id] = status;
+        _statuses.GetValueOrDefault(status.Id) is { } known && known.Revision > status.Revision ? known : _statuses[status.Id] = WithOwnGpus(status);
 }

@@ -44,6 +44,7 @@ public sealed class RoomTests
         ["Protocols/Grpc"] = (["Settings", "Http"], ["Mesh.Pools", "Mesh.Governance.Http"]),
         ["Features"] = (["Settings", "State", "Http"], ["Mesh.Serving", "Mesh.Governance.Http", "Mesh.Fieldprint", "Mesh.Memory"]),
         ["Admin"] = (["Settings", "Http", "Protocols", "Features"], ["Mesh.Serving", "Mesh.Governance.Http", "Mesh.Hub", "Mesh.Diagnosis"]),
+        ["Fleets"] = (["State", "Http"], ["Mesh.Pools", "Mesh.Governance.Http"]),
         // A machine's router has other stores than the home's.
         ["Local"] = (["Settings", "State", "Http", "Workers", "Protocols", "Features"], ["Mesh.Pools", "Mesh.Governance.Http"]),
         // The page gets the ensemble's settings and the models' short names as modules.
@@ -90,8 +91,8 @@ public sealed class RoomTests
     public void A_node_does_not_carry_the_job_of_another(string project, string library) => Assert.DoesNotContain(library, Reach([project]));
 
     [Fact]
-    public void The_worker_has_only_its_actors_its_ports_and_its_two_ways_to_start() => Assert.Subset(
-        new HashSet<string> { "", "Actors", "Child", "Hosting", "Streams" },
+    public void The_worker_has_only_its_actors_its_ports_and_its_three_ways_to_start() => Assert.Subset(
+        new HashSet<string> { "", "Actors", "Child", "Fleets", "Hosting", "Streams" },
         ProjectSource.Of("Expert.Worker").Uses.SelectMany(use => new[] { use.From, use.To }).ToHashSet());
 
     [Fact]

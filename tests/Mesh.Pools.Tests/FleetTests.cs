@@ -79,6 +79,38 @@ public sealed class FleetTests
     });
 
     [Fact]
+    public void A_lease_that_only_inspects_cannot_wait_for_a_worker() =>
+        Run(() => Assert.ThrowsAsync<NotReadyException>(() => LoadAsync("a", new(ModelUse.Inspect))));
+
+    [Fact]
+    public void An_expert_that_is_stopped_is_stopped_on_the_fleet_too() => Run(async () =>
+    {
+        var (worker, a) = (await StartAsync(), ExpertId.Parse("a"));
+        (await LoadAsync("a")).Dispose();
+        var quarantine = new ExpertFilter(null, barred: [a]);
+
+        await _router.Experts.SetOfflineAsync(a, offline: true, default);
+
+        Assert.Empty(_router.Models.Ready);
+        Assert.False(quarantine.Admits(a, worker.ReplicaOf(a)));
+        Assert.True(quarantine.Admits(a, ExpertId.Parse("a.2")));
+    });
+
+    [Fact]
+    public void A_keep_alive_counts_from_the_last_request_of_any_router() => Run(async () =>
+    {
+        var (worker, keepAlive) = (await StartAsync(), TimeSpan.FromMinutes(1));
+        (await LoadAsync("a", new(ModelUse.Write, KeepAlive: keepAlive))).Dispose();
+
+        await Task.Delay(keepAlive * 0.9, _time);
+        Row(worker, "a").Connection!.Load!.OthersAt = _time.GetTimestamp();
+        await Task.Delay(keepAlive * 0.9, _time);
+
+        Assert.Equal(ReplicaState.Ready, Row(worker, "a").State);
+        await _router.UntilAsync(() => Row(worker, "a").State == ReplicaState.Inspected);
+    });
+
+    [Fact]
     public void A_new_worker_loads_the_models_that_are_in_use_and_no_others() => Run(async () =>
     {
         await StartAsync();

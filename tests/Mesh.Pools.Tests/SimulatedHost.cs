@@ -1,5 +1,6 @@
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
+using Mesh.Ensemble.Experts;
 using Mesh.Pools.Replicas;
 
 namespace Mesh.Pools.Tests;
@@ -75,6 +76,8 @@ internal sealed class SimulatedConnection(ExpertId id, IExpertChannel? channel, 
     public Task<string> Closed => _end.Task;
 
     public Task Used => _end.Task;
+
+    public ExpertLoad Load { get; } = new();
 
     public bool OutlivesSidecar => true;
 

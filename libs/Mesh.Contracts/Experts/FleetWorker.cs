@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Security.Cryptography;
 using System.Text;
 
@@ -11,16 +12,21 @@ public readonly record struct FleetWorker(string Fleet, string Tag)
     public const string Header = "x-mesh-fleet-worker";
 
     private const int TagLength = 8, MaxIdLength = 64;
+    private static readonly SearchValues<char> HexDigits = SearchValues.Create("0123456789abcdef");
 
     /// <summary>In <see cref="MachineChanges"/>. No machine's name has a colon.</summary>
     public string Name => $"{Fleet}:{Tag}";
 
     public static string NewTag() => RandomNumberGenerator.GetHexString(TagLength, lowercase: true);
 
-    public static bool IsTag(string text) => text.Length == TagLength && text.All(char.IsAsciiHexDigitLower);
+    public static bool IsTag(ReadOnlySpan<char> text) => text.Length == TagLength && !text.ContainsAnyExcept(HexDigits);
 
     /// <returns>Null for the name of a joined machine.</returns>
     public static FleetWorker? Parse(string name) => name.Split(':') is [var fleet, var tag] && IsTag(tag) ? new(fleet, tag) : null;
+
+    /// <summary>Whether a further replica's name has the form that <see cref="ReplicaOf"/> gives. It allocates nothing.</summary>
+    public static bool IsReplica(ExpertId replica) =>
+        replica.Value.Length > TagLength && replica.Value[^(TagLength + 1)] == '.' && IsTag(replica.Value.AsSpan(^TagLength));
 
     /// <summary>The tag in a name that <see cref="ReplicaOf"/> has made.</summary>
     public static string TagIn(ExpertId replica) => replica.Value[(replica.Value.LastIndexOf('.') + 1)..];

@@ -35,6 +35,9 @@ public sealed class ExpertLoad
     /// <summary>Through this router and through others.</summary>
     public KnownPrompts Prompts { get; } = new();
 
+    /// <summary>The timestamp at which <see cref="OtherSessions"/> has last changed.</summary>
+    public long OthersAt { get; set; } = long.MinValue;
+
     internal SavedPrompts Saved => LazyInitializer.EnsureInitialized(ref _saved);
 
     /// <summary>Tokens of this router's prompts that it has yet to read.</summary>

@@ -10,7 +10,9 @@ public sealed class ExpertFilter
 
     /// <param name="allowed">Null: all of them.</param>
     /// <param name="excluded">Also when they are allowed.</param>
-    /// <param name="barred">Single replicas. An expert whose first replica is barred goes on with its others.</param>
+    /// <param name="barred">
+    /// Single replicas. An expert whose first replica is barred goes on with its others, but not with those on fleets: their names change with every worker.
+    /// </param>
     public ExpertFilter(IEnumerable<ExpertId>? allowed, IEnumerable<ExpertId>? excluded = null, IEnumerable<ExpertId>? barred = null) =>
         (_allowed, _excluded, _barred) = (allowed is null ? [] : [[.. allowed]], SetOf(excluded), SetOf(barred));
 
@@ -35,7 +37,7 @@ public sealed class ExpertFilter
         foreach (var names in _allowed)
             if (!names.Contains(expert) && !names.Contains(replica))
                 return false;
-        return !IsIn(_excluded, expert) && !IsIn(_excluded, replica) && !IsIn(_barred, replica);
+        return !IsIn(_excluded, expert) && !IsIn(_excluded, replica) && !IsIn(_barred, replica) && !(IsIn(_barred, expert) && FleetWorker.IsReplica(replica));
     }
 
     /// <summary>Whether it may write in the session.</summary>

@@ -98,8 +98,8 @@ public sealed class NodeCertificate : IDisposable
             ClientCertificateContext = ContextOf(own),
             CertificateChainPolicy = MeshTrust.NoSystemRoots(),
             AllowTlsResume = false,
-            // Who it is counts, and not the name that it was dialled by.
-            RemoteCertificateValidationCallback = (_, shown, _, _) => IsOf(shown, kind),
+            // Who it is counts, and not the name that it was dialled by. Nobody dials a fleet's replica, so none may pass for a gateway.
+            RemoteCertificateValidationCallback = (_, shown, _, _) => IsOf(shown, kind) && ReplicaOf(shown) is null,
         };
     }
 

@@ -72,7 +72,9 @@ public static class MeshNodeHosting
             return;
         _ = app.ServiceProvider.GetRequiredService<NodeMeter>();   // it counts from now on
         app.MapChorus(node.IsReplica);
-        app.MapHaltTopic();
+        // A replica hears of halts from the witnesses. Each subscription would stay in the broker after it has gone.
+        if (!node.IsReplica)
+            app.MapHaltTopic();
     }
 
     private static void AddReplica(IServiceCollection services, string name)

@@ -220,7 +220,7 @@ public sealed partial class ExpertDirectory
             Tunings = layers.Governed.Models.Tunings.DistinctBy(tuning => tuning.Expert).ToDictionary(tuning => tuning.Expert),
             Examples = _examples,
             Untrusted = WithModels([.. layers.Governed.Joined.Where(joined => !joined.IsOwn).Select(joined => joined.Spec.Id)]),
-            Offline = WithModels([.. layers.Stored.Offline]),
+            Offline = WithModels([.. layers.Stored.Offline.SelectMany(id => layers.FleetWorkers.Select(worker => worker.ReplicaOf(id)).Prepend(id))]),
             ListedServers = [.. wanted.Where(layers.Servers.Has).Select(spec => spec.Id)],
             Admitted = layers.Governed.Admitted,
             FleetWorkers = layers.FleetWorkers,

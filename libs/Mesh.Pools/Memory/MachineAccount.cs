@@ -132,7 +132,7 @@ internal sealed class MachineAccount(string name, TimeProvider time, TimerCallba
         _expiry?.Change(next is { } due ? due + TimeSpan.FromMilliseconds(1) : Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
-    public TimeSpan TimeLeft(Resident resident) => resident.KeepAlive!.Value - time.GetElapsedTime(resident.IdleSince);
+    public TimeSpan TimeLeft(Resident resident) => resident.KeepAlive!.Value - time.GetElapsedTime(resident.UnusedSince);
 
     public void Dispose() => _expiry?.Dispose();
 

@@ -1,5 +1,6 @@
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Records;
+using Mesh.Ensemble.Experts;
 using Mesh.Pools.Metering;
 
 namespace Mesh.Pools.Memory;
@@ -151,6 +152,12 @@ public sealed class Resident : IDisposable
 
     /// <summary>A worker has it in memory, or was just told to load it.</summary>
     internal bool IsAtWorker { get; set; }
+
+    /// <summary>Of its last connection, on which its worker tells of other routers.</summary>
+    internal ExpertLoad? Load { get; set; }
+
+    /// <summary>A timestamp. Its keep-alive counts from the last request of any router.</summary>
+    internal long UnusedSince => Load is { OtherSessions: > 0 } ? _residency.Now : Math.Max(IdleSince, Load?.OthersAt ?? long.MinValue);
 
     /// <summary>Since memory was set aside for it.</summary>
     private bool WasReady { get; set; }

@@ -155,6 +155,7 @@ internal sealed class Lifecycle(OrderRunner orders, HostChoice hosts, Moves move
         if (!row.IsReference)
             log.LogReady(row.Id, report.Worker ?? "its server");
         orders.Follow(row.Id, connection);
+        residency.Of(row.Id).Load = connection.Load;
         // With the speed of now: what it was at load says little of how long to wait.
         var card = report.Speed is { } speed ? report.Model! with { TokensPerSecond = speed.TokensPerSecond, PromptTokensPerSecond = speed.PromptTokensPerSecond } : report.Model!;
         row = hosts.OnConnected(row).Inherit(row.Handover?.Memory) with
@@ -200,6 +201,7 @@ internal sealed class Lifecycle(OrderRunner orders, HostChoice hosts, Moves move
         if (row.Connection is not { } connection)
             return row;
         orders.Close(connection, finishes: false);
+        residency.Of(row.Id).Load = null;
         return Disconnect(row);
     }
 

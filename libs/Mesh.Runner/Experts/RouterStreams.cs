@@ -8,10 +8,17 @@ namespace Mesh.Runner.Experts;
 /// <param name="isAlive">Every frame is a sign of life, so an expert that stands still tells nothing of other routers.</param>
 public sealed class RouterStreams(Func<bool> isAlive)
 {
+    /// <summary>As many as a router is sure to keep.</summary>
+    private const int MaxMarks = 32 * PromptMarks.Max;
+
     private readonly Lock _gate = new();
     private readonly List<Member> _members = [];
     private readonly TaskCompletionSource _released = new(TaskCreationOptions.RunContinuationsAsynchronously), _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private IDisposable? _awake;
+
+    /// <summary>A ring of the last prompts' marks, and how many it has got in all.</summary>
+    private ulong[]? _marks;
+    private long _marked;
     private int _sessions;
     private bool _isLeaving;
 
@@ -25,6 +32,9 @@ public sealed class RouterStreams(Func<bool> isAlive)
         lock (_gate)
         {
             _members.Add(member);
+            // So a router that has just started finds the conversations that began at others.
+            for (var at = Math.Max(0, _marked - MaxMarks); at < _marked; at = (at / PromptMarks.Max + 1) * PromptMarks.Max)
+                notices?.Prompt(_marks.AsSpan((int)(at % MaxMarks), (int)Math.Min(PromptMarks.Max - at % PromptMarks.Max, _marked - at)));
             if (_isLeaving)
                 notices?.Leaving();
             OnChanged();
@@ -84,13 +94,18 @@ public sealed class RouterStreams(Func<bool> isAlive)
 
     private void Share(Member from, ReadOnlySpan<int> prompt)
     {
-        FrameSender[] others;
-        lock (_gate)
-            others = _members.Count < 2 ? [] : OthersOf(from);
-        if (others.Length == 0 || prompt.Length < PromptMarks.Block || !isAlive())
+        if (prompt.Length < PromptMarks.Block || !isAlive())
             return;
         Span<ulong> marks = stackalloc ulong[PromptMarks.Max];
         marks = marks[..PromptMarks.Write(prompt, marks)];
+        FrameSender[] others;
+        lock (_gate)
+        {
+            _marks ??= new ulong[MaxMarks];
+            foreach (var mark in marks)
+                _marks[_marked++ % MaxMarks] = mark;
+            others = _members.Count < 2 ? [] : OthersOf(from);
+        }
         foreach (var other in others)
             other.Prompt(marks);
     }

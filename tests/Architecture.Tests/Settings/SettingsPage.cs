@@ -17,6 +17,7 @@ internal static class SettingsPage
         ("Inference", "Mesh__Inference__", "libs/Mesh.Inference/InferenceOptions.cs"),
         ("Workers", "Mesh__Worker__", "libs/Mesh.Runner/Experts/WorkerOptions.cs"),
         ("Gateway", "Mesh__Gateway__", "libs/Mesh.Gateway/GatewayOptions.cs"),
+        ("Fleets", "Mesh__Fleet__", "libs/Mesh.Governance.Http/Hosting/FleetOptions.cs"),
         ("Audits of untrusted machines", "Mesh__Fieldprint__", "Router.Api/Features/Audits/FieldprintOptions.cs"),
         ("Feedback", "Mesh__Learning__", "Router.Api/Features/Learning/Settings/LearningOptions.cs"),
         ("Shared model", "Mesh__Learning__Sharing__", "Router.Api/Features/Learning/Sharing/SharingOptions.cs"),

@@ -36,6 +36,19 @@ public sealed class NoticeTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_router_that_comes_later_hears_of_the_prompts_before_it()
+    {
+        await using Line first = new(_expert, notices: true);
+        await first.SendAsync(frames => frames.Step(Steps.Request(1, Prompt)));
+        await first.ExpectAsync(FrameKind.Step);
+
+        await using Line later = new(_expert, notices: true);
+
+        var marks = new ulong[PromptMarks.Max];
+        Assert.Equal(marks[..PromptMarks.Write(Prompt, marks)], (await later.ExpectAsync(FrameKind.Prompt)).ReadMarks(new ulong[PromptMarks.Max]).ToArray());
+    }
+
+    [Fact]
     public async Task A_router_that_has_not_asked_gets_no_notice()
     {
         await using Line one = new(_expert, notices: true), old = new(_expert, notices: false);
