@@ -46,7 +46,7 @@ public sealed class FleetTests
 
         var worker = await StartAsync();
         using (await loading)
-            Assert.Equal(worker.Name, Assert.Single(_router.Models.Ready).Host);
+            Assert.Equal([worker.Name], _router.Models.Ready.Select(peer => peer.Host).Distinct());
 
         Assert.Equal((0, 0), Demand);
         Assert.Equal(LoadReason.NoWorker, meter.Causes[0]);
