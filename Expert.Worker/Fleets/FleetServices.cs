@@ -32,6 +32,8 @@ internal static class FleetServices
         services.Configure<WorkerOptions>(options => options.DrainTimeout = DrainTimeout);
         // It may share its settings with the workers that only inspect models.
         services.PostConfigure<WorkerOptions>(options => options.OnlyFleets = false);
+        // Services stop in reverse order, and the tunnels must outlast the runner's drain.
+        services.AddHostedService(provider => provider.GetRequiredService<GatewayDialler>());
         builder.AddRunner(startPhases);
         builder.AddLocalRunner(address: null);
         services.AddSingleton<HaltCheck>(provider => provider.GetRequiredService<IMeshNode>().RequireSpeech);
@@ -39,8 +41,7 @@ internal static class FleetServices
 
         var listener = new DialledListener();
         services.AddSingleton(listener).AddSingleton<IConnectionListenerFactory>(listener);
-        services.AddSingleton(provider => ActivatorUtilities.CreateInstance<GatewayDialler>(provider, [gateways]))
-            .AddHostedService(provider => provider.GetRequiredService<GatewayDialler>());
+        services.AddSingleton(provider => ActivatorUtilities.CreateInstance<GatewayDialler>(provider, [gateways]));
         services.AddHealthChecks().AddCheck<GatewayDialler>("gateways");
 
         // Endpoints in code replace the URLs of the configuration.
@@ -57,6 +58,7 @@ internal static class FleetServices
     {
         app.UseRouting();
         app.Use(GuardAsync);
+        app.MapMeshNode();
         app.MapStreams();
         app.MapPost(FleetTunnel.CallPath, CallAsync).WithMetadata(new StreamPortOnly()).DisableRequestTimeout();
     }

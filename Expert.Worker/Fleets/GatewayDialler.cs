@@ -16,7 +16,7 @@ namespace Expert.Worker.Fleets;
 /// <summary>Keeps a tunnel to each gateway, so that losing one costs only a pause. The worker is ready while it has any.</summary>
 internal sealed partial class GatewayDialler(
     IReadOnlyList<Uri> gateways, DialledListener listener, NodeCertificate certificate, IMeshNode node, TimeProvider time, ILogger<GatewayDialler> log)
-    : BackgroundService, IHealthCheck
+    : BackgroundService, IHostedLifecycleService, IHealthCheck
 {
     private static readonly TimeSpan DialTimeout = TimeSpan.FromSeconds(10), MinPause = TimeSpan.FromMilliseconds(100), MaxPause = TimeSpan.FromSeconds(2);
     private readonly string _tag = FleetWorker.NewTag();
@@ -33,6 +33,15 @@ internal sealed partial class GatewayDialler(
 
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) => Task.FromResult(
         listener.ConnectedFor is not null ? HealthCheckResult.Healthy() : HealthCheckResult.Unhealthy(node.Refusal ?? $"This worker has no gateway. {_fault}"));
+
+    /// <summary>Comes after the runner's drain. The server would otherwise wait for the gateways' open questions.</summary>
+    Task IHostedLifecycleService.StoppingAsync(CancellationToken cancellationToken) => StopAsync(cancellationToken);
+
+    Task IHostedLifecycleService.StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    Task IHostedLifecycleService.StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    Task IHostedLifecycleService.StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     protected override Task ExecuteAsync(CancellationToken stoppingToken) => Task.WhenAll(gateways.Select(gateway => KeepAsync(gateway, stoppingToken)));
 

@@ -60,8 +60,16 @@ public sealed partial class FleetRelay(MachineFeed changes, IMeshNode node, Time
         // Another router may reach the replica through the other gateway, so it stays when only its actor goes.
         if (wanted == Wanted.Elsewhere || (wanted is Wanted.Gone or Wanted.Rejected && Find(spec.Id) is null))
             return new() { Id = spec.Id, State = ExpertState.Unknown };
-        return Find(spec.Id) is { } tunnel ? await tunnel.WantAsync(wanted, spec)
-            : new() { Id = spec.Id, State = ExpertState.Unreachable, Reason = "Its worker is not connected to this gateway." };
+        try
+        {
+            if (Find(spec.Id) is { } tunnel)
+                return await tunnel.WantAsync(wanted, spec);
+        }
+        catch (InvalidOperationException) when (Find(spec.Id) is null)
+        {
+            // Workers leave all the time, so that is a state and no fault.
+        }
+        return new() { Id = spec.Id, State = ExpertState.Unreachable, Reason = "Its worker is not connected to this gateway." };
     }
 
     public async Task<byte[]> EmbedAsync(ExpertSpec spec, byte[] texts) => (await CallAsync(spec, new RunnerCall.Embed(new(spec.Id), texts))).Bytes!;

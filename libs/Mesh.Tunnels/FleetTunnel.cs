@@ -38,6 +38,8 @@ public sealed class FleetTunnel(FleetWorker worker, Func<bool> isAdmitted, Strea
         }
         catch (Exception fault) when (fault is HttpRequestException or OperationCanceledException or IOException or JsonException or ObjectDisposedException)
         {
+            if (fault is HttpRequestException { InnerException: IOException })
+                Close();
             throw new InvalidOperationException($"The worker '{worker.Name}' does not answer its gateway: {fault.Message}", fault);
         }
     }
@@ -81,7 +83,7 @@ public sealed class FleetTunnel(FleetWorker worker, Func<bool> isAdmitted, Strea
         }
         catch (Exception fault) when (fault is InvalidOperationException or OperationCanceledException)
         {
-            return Ended.IsCancellationRequested ? "It was closed here." : fault.Message;
+            return fault is OperationCanceledException ? "It was closed here." : fault.GetBaseException().Message;
         }
     }
 

@@ -42,7 +42,7 @@ def cold_start() -> None:
     seconds = []
     for _ in range(5):
         resize(routers=1, workers=0)
-        answer = Answer(question(0, "smollm2", 8)).begin()
+        answer = Answer(question(0, "smollm2", 8, logprobs=False)).begin()
         until("the request waits", lambda: deployment.demand()["requests"] or answer.ended.is_set())
         kubectl("scale", "deployment/gpu", "--replicas=1")
         # Polling Kubernetes now would take the worker's cores.
@@ -57,8 +57,8 @@ def first_tokens(routers: int) -> list[float]:
     """Milliseconds. Each router is warmed up by itself, and then the service chooses."""
     for router in resize(routers=routers):
         for seed in range(WARM_UP):
-            Answer(question(seed, tokens=4), router.url).fetch().whole()
-    answers = [Answer(question(seed, tokens=4)).fetch().whole() for seed in range(REQUESTS)]
+            Answer(question(seed, tokens=4, logprobs=False), router.url).fetch().whole()
+    answers = [Answer(question(seed, tokens=4, logprobs=False)).fetch().whole() for seed in range(REQUESTS)]
     return [1000 * (answer.first_at - answer.asked_at) for answer in answers if answer.first_at]
 
 

@@ -1,4 +1,8 @@
-"""Answers that show when text is lost or repeated: each is seeded, and must equal the one that an undisturbed mesh gave."""
+"""Answers that show when text is lost or repeated: each is seeded, and is compared with the one that an undisturbed mesh gave.
+
+A worker that takes an answer over reads its text in one batch, which rounds differently. So such an answer may draw another token.
+It must then have had the reference's probabilities up to and including that draw, and every token that was counted must have arrived once.
+"""
 import http.client
 import json
 import secrets
@@ -13,13 +17,16 @@ from deployment import GENESIS, HOME, call, mesh, read, send
 from node import Failure, Json, expect, until
 
 MODEL, TOKENS, SEEDS = "scripture", 300, 3
+# Of the likeliest token's probability, in nats.
+ROUNDING = 0.15
 SUM = {"model": "arithmetic", "temperature": 0, "messages": [{"role": "user", "content": "What is 17 + 25?"}]}
 
 
-def question(seed: int, model: str = MODEL, tokens: int = TOKENS) -> Json:
+def question(seed: int, model: str = MODEL, tokens: int = TOKENS, logprobs: bool = True) -> Json:
     """It is sampled, because a tiny model's greedy text runs in circles, where a repeated piece would not show."""
     return {"model": model, "seed": seed, "temperature": 1, "max_tokens": tokens, "ignore_eos": True, "stream": True,
-            "stream_options": {"include_usage": True}, "messages": [{"role": "user", "content": "Continue the verse: In the beginning"}]}
+            "stream_options": {"include_usage": True}, "messages": [{"role": "user", "content": "Continue the verse: In the beginning"}],
+            **({"logprobs": True, "top_logprobs": 1} if logprobs else {})}
 
 
 @dataclass
@@ -29,6 +36,8 @@ class Answer:
     id: str = ""
     text: str = ""
     tokens: int = 0
+    # Each token, and the log probability of the likeliest one in its place.
+    steps: list[tuple[str, float]] = field(default_factory=list)
     # Of CLOCK_BOOTTIME, as the start of a process is.
     asked_at: float = 0
     first_at: float = 0
@@ -71,26 +80,42 @@ class Answer:
         self.id = chunk.get("id", self.id)
         self.tokens = (chunk.get("usage") or {}).get("completion_tokens", self.tokens)
         self.text += "".join(choice["delta"].get("content") or "" for choice in chunk.get("choices", []))
+        for choice in chunk.get("choices", []):
+            self.steps += [(step["token"], step["top_logprobs"][0]["logprob"]) for step in (choice.get("logprobs") or {}).get("content") or []]
         if self.text and not self.first_at:
             self.first_at = time.clock_gettime(time.CLOCK_BOOTTIME)
 
 
-def references() -> list[str]:
-    """The first call needs a worker."""
-    file = HOME / "references.json"
+def references() -> list[list[tuple[str, float]]]:
+    """The steps of each seed's answer. The first call needs a worker."""
+    file = HOME / "reference-steps.json"
     if not file.exists():
-        texts = [Answer(question(seed)).fetch().whole().text for seed in range(SEEDS)]
+        answers = [Answer(question(seed)).fetch().whole() for seed in range(SEEDS)]
+        texts = [answer.text for answer in answers]
         expect(len(set(texts)) == SEEDS and min(map(len, texts)) > TOKENS, f"These texts would hide a fault: {texts}")
-        file.write_text(json.dumps(texts))
+        file.write_text(json.dumps([answer.steps for answer in answers]))
     return json.loads(file.read_text())
 
 
-def difference(answer: Answer, reference: str) -> str:
+def deviation(answer: Answer, reference: list[tuple[str, float]]) -> tuple[float, int]:
+    """The largest difference of a log probability up to the first other token, and its place."""
+    worst = (0.0, 0)
+    for index, ((token, logprob), (expected, expected_logprob)) in enumerate(zip(answer.steps, reference)):
+        worst = max(worst, (abs(logprob - expected_logprob), index))
+        if token != expected:
+            break
+    return worst
+
+
+def difference(answer: Answer, reference: list[tuple[str, float]]) -> str:
     """Empty if the answer is right. One that was cut short must be right as far as it goes."""
-    if answer.text == reference or (answer.fault and reference.startswith(answer.text)):
-        return answer.fault
-    at = next((index for index, pair in enumerate(zip(answer.text, reference)) if pair[0] != pair[1]), min(len(answer.text), len(reference)))
-    return f"{answer.id} differs at character {at}: {answer.text[max(0, at - 20):at + 40]!r} is not {reference[max(0, at - 20):at + 40]!r}."
+    nats, at = deviation(answer, reference)
+    text, expected = ("".join(token for token, _ in steps) for steps in (answer.steps, reference))
+    if nats > ROUNDING or (nats == 0 and not expected.startswith(text)):
+        return f"{answer.id} differs from its reference, by {nats:.3f} nats at token {at}: {text!r} is not {expected!r}."
+    if not answer.fault and (len(answer.steps), text) != (len(reference), answer.text):
+        return f"{answer.id} has {len(answer.steps)} of {len(reference)} tokens, which spell {text!r}; its text is {answer.text!r}."
+    return answer.fault
 
 
 class Streams:
@@ -120,7 +145,7 @@ class Streams:
     def await_text(self) -> None:
         """Returns in the first half of an answer, so that what follows hits it."""
         until("an answer is under way", lambda: self.faults or any(
-            not answer.ended.is_set() and 0 < len(answer.text) < len(self._references[answer.body["seed"]]) / 2 for answer in self.answers[-50:]))
+            not answer.ended.is_set() and 0 < len(answer.steps) < TOKENS / 2 for answer in self.answers[-50:]))
 
     def stop(self) -> None:
         self._stopping.set()
@@ -153,7 +178,8 @@ def steady(count: int = 4) -> Iterator[Streams]:
         streams.stop()
     streams.join()
     streams.check()
-    print(f"          {len(streams.answers)} answers were right")
+    rounded = [nats for answer in streams.answers if (nats := deviation(answer, references()[answer.body["seed"]])[0])]
+    print(f"          {len(streams.answers)} answers were right; {len(rounded)} were rounded differently, by at most {max(rounded, default=0):.3f} nats")
 
 
 def expect_halted(url: str = "") -> None:
