@@ -41,7 +41,9 @@ def until(what: str, condition: Callable[[], T], seconds: float = DEADLINE) -> T
 def run(*command: str | Path, given: str = "", environment: dict[str, str] | None = None) -> str:
     words = " ".join(map(str, command))
     try:
-        done = subprocess.run(command, input=given, capture_output=True, text=True, env=environment, timeout=2 * DEADLINE, check=False)
+        # Linux shares the cores among sessions, and each pod has its own.
+        done = subprocess.run(command, input=given, capture_output=True, text=True, env=environment, timeout=2 * DEADLINE, check=False,
+                              start_new_session=True)
     except subprocess.TimeoutExpired:
         raise Failure(f"`{words}` did not end.") from None
     expect(done.returncode == 0, f"`{words}` ended with {done.returncode}: {done.stdout[-1500:]}{done.stderr[-1500:]}")
