@@ -1,13 +1,15 @@
+using System.Net;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
 using Mesh.Inference.Experts;
 using Mesh.Pools.Replicas;
 using Mesh.Testing;
+using Mesh.Tunnels;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Router.Api.Tests.Workers.Runners;
 
-/// <summary>What the router's table gets from a runner with llama.cpp, whichever of the four hosts wraps it.</summary>
+/// <summary>What the router's table gets from a runner with llama.cpp, whichever of the five hosts wraps it.</summary>
 public abstract class RunnerContract(RunnerHost host)
 {
     private static readonly ExpertSpec Spec = RunnerHost.Spec;
@@ -15,7 +17,7 @@ public abstract class RunnerContract(RunnerHost host)
 
     private DirectoryHost Router => host.Router;
 
-    private Replica Row => Router.Table.Now.Find(new(Spec.Id))!;
+    private Replica Row => Router.Table.Now.Find(new(host.Replica))!;
 
     private IRunner Runner => Router.Runners.Of(Row.Id);
 
@@ -61,10 +63,10 @@ public abstract class RunnerContract(RunnerHost host)
     public async Task It_reaches_each_state_that_is_wanted()
     {
         var stream = Row.Connection!;
-        Router.Residency.Unload([Spec.Id]);
+        Router.Residency.Unload([host.Replica]);
         await Eventually.HoldsAsync(() => Row is { State: ReplicaState.Inspected, Report: { UsedBytes: 0, Model: not null } });
         Assert.True(stream.Closed.IsCompleted);
-        using var hold = Router.Residency.Hold([Spec.Id], 0, null);
+        using var hold = Router.Residency.Hold([host.Replica], 0, null);
         await Eventually.HoldsAsync(() => Row is { State: ReplicaState.Ready, Report.UsedBytes: > 0 });
     }
 
@@ -131,4 +133,23 @@ public abstract class RunnerContract(RunnerHost host)
     public sealed class InChild(ChildHost host) : RunnerContract(host), IClassFixture<ChildHost>;
 
     public sealed class BehindTunnel(TunnelHost host) : RunnerContract(host), IClassFixture<TunnelHost>;
+
+    public sealed class InFleet : RunnerContract, IClassFixture<FleetHost>
+    {
+        private readonly FleetHost _host;
+
+        public InFleet(FleetHost host) : base(host) => _host = host;
+
+        [Fact]
+        public void The_gateway_has_only_read_the_model() =>
+            Assert.True(Router.Status(Spec.Id.Value) is { IsParked: true, State: ExpertState.Unloaded, Model: not null, UsedBytes: 0 });
+
+        [Fact]
+        public async Task The_workers_own_port_does_not_lead_to_its_runner()
+        {
+            using var client = new HttpClient { BaseAddress = new(_host.Worker.Urls.First(url => url.Contains("127.0.0.1", StringComparison.Ordinal))) };
+            foreach (var path in (string[])[FleetTunnel.CallPath, $"/experts/{_host.Replica}/stream"])
+                Assert.Equal(HttpStatusCode.NotFound, (await client.PostAsync(new Uri(path, UriKind.Relative), null)).StatusCode);
+        }
+    }
 }

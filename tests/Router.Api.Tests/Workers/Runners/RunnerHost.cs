@@ -33,6 +33,9 @@ public abstract class RunnerHost : IAsyncLifetime
 
     internal TemporaryFolder Data { get; } = new();
 
+    /// <summary>The name of the model's replica on this host.</summary>
+    internal virtual ExpertId Replica => Spec.Id;
+
     internal StandInHub? Hub { get; private set; }
 
     private protected string[] Settings =>
@@ -42,7 +45,7 @@ public abstract class RunnerHost : IAsyncLifetime
     {
         Hub = await StandInHub.StartAsync();
         Router = await StartAsync();
-        await Router.ReachesAsync(Spec.Id.Value, ExpertState.Ready);
+        await Router.ReachesAsync(Replica.Value, ExpertState.Ready);
     }
 
     public async Task DisposeAsync()
@@ -172,15 +175,15 @@ public sealed class TunnelHost : RunnerHost
         await _machine.DisposeAsync();
         await _gateway.DisposeAsync();
     }
+}
 
-    private sealed class GatewaySidecar(WorkerHost gateway, MachineFeed feed) : LocalSidecar(gateway)
+internal sealed class GatewaySidecar(WorkerHost gateway, MachineFeed feed) : LocalSidecar(gateway)
+{
+    protected override async Task<object?> CallAsync(string type, ReplicaId id, string method, object? argument)
     {
-        protected override async Task<object?> CallAsync(string type, ReplicaId id, string method, object? argument)
-        {
-            if (argument is not MachinesQuery query)
-                return type == GatewayActorContract.ActorType ? new[] { Shared.Key } : await base.CallAsync(type, id, method, argument);
-            await feed.After(query.Position);
-            return feed.Read(query.Position);
-        }
+        if (argument is not MachinesQuery query)
+            return type == GatewayActorContract.ActorType ? new[] { Shared.Key } : await base.CallAsync(type, id, method, argument);
+        await feed.After(query.Position);
+        return feed.Read(query.Position);
     }
 }
