@@ -30,7 +30,7 @@ internal sealed class WorkerWait(ModelNeeds needs, LoadingWait wait, DemandCount
             throw new NotReadyException("No worker is running, and background work does not start one.", only);
         HasWaited = true;
         return await wait.WhileAsync(() => replicas.IsAnyParked(members), only, queue, _began, cancellationToken) ? true : throw new NotReadyException(
-            "No worker has started in time (Mesh__Router__LoadTimeout), or too many requests wait for one. Please try again later.", only);
+            "No worker has started in time (Mesh__Router__LoadTimeout), or too many requests are waiting for one. Please try again later.", only);
     }
 
     public void Dispose()

@@ -7,7 +7,7 @@ public sealed class FleetOptions
 {
     public const string Section = "Mesh:Fleet";
 
-    /// <summary>The fleet's private key. With it, this process is a replica and no witness.</summary>
+    /// <summary>The fleet's private key. With it, this process is a replica, not a witness.</summary>
     public string KeyFile { get; set; } = "";
 
     /// <summary>Where a worker of a fleet dials: <c>host:port;host:port</c>.</summary>

@@ -35,7 +35,7 @@ public sealed class WorkerOptions : IValidatableObject
     [TimeRange("00:00:01", "00:10:00")]
     public TimeSpan TicketLifetime { get; set; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>Time for answers to move to another replica, or to finish, at shutdown. In a fleet: 5 min.</summary>
+    /// <summary>Time for answers to move to another replica, or to finish, at shutdown. A fleet's worker gets the maximum by default.</summary>
     [TimeRange("00:00:00", "00:05:00")]
     public TimeSpan DrainTimeout { get; set; } = TimeSpan.FromSeconds(8);
 
