@@ -124,8 +124,7 @@ internal sealed class ExpertHandler(
         var status = await Runner.WantAsync(wanted, spec);
         if (wanted != Wanted.Unchanged || status.Model is null)
             _pending.Clear();
-        return Fleet is not null ? status with { StreamUrl = identity.StreamUrlOf(spec.Id) }
-            : identity.Stamp(status) with { IsParked = Relay is null && options.Value.OnlyFleets };
+        return Fleet is not null ? status with { StreamUrl = identity.StreamUrlOf(spec.Id) } : identity.Stamp(status);
     }
 
     /// <summary>What was computed while the mesh was being halted is not told.</summary>

@@ -118,6 +118,7 @@ public sealed partial class ModelRunner(
     {
         var expert = _experts[spec.Id] = new HostedExpert(spec, time, old)
         {
+            IsParked = options.Value.OnlyFleets,
             IsWanted = isWanted,
             Tuning = new(old is not null && old.Spec == spec ? old.Tuning.Ordered : spec.Tuning, _ofMachine.GetValueOrDefault(spec.Id)),
             OnChanged = Feed.OnChanged,

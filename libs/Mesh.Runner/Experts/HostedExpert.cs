@@ -80,6 +80,9 @@ public sealed class HostedExpert : IProgress<float>
     /// <inheritdoc cref="ExpertStatus.KeepAlive"/>
     public TimeSpan? KeepAlive { get; init; }
 
+    /// <inheritdoc cref="ExpertStatus.IsParked"/>
+    public bool IsParked { get; init; }
+
     /// <inheritdoc cref="ExpertStatus.WasEvicted"/>
     public bool WasEvicted { get; set; }
 
@@ -188,6 +191,7 @@ public sealed class HostedExpert : IProgress<float>
             Computer = Computer,
             UsedBytes = UsedBytes,
             KeepAlive = Tuning.OfMachine?.KeepAlive ?? KeepAlive,
+            IsParked = IsParked,
             TakesTuning = true,
             Tuning = Tuning.Ordered,
             NeedsReload = !Tuning.IsApplied,

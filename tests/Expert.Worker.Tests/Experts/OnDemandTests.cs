@@ -29,6 +29,16 @@ public sealed class OnDemandTests
         Assert.True(loading.Stopping.IsCancellationRequested);
     }
 
+    [Theory]
+    [InlineData(false), InlineData(true)]
+    public async Task Answers_and_news_both_say_whether_a_model_runs_only_on_fleets(bool onlyFleets)
+    {
+        await using var worker = await WorkerApp.StartAsync(null, $"--Mesh:Worker:OnlyFleets={onlyFleets}");
+        var answered = await worker.Experts.WantAsync(Wanted.Inspected, Unix);
+        var news = await worker.Experts.FollowAsync(new(0, TimeSpan.Zero, [Unix.Id]), default);
+        Assert.Equal((onlyFleets, onlyFleets), (answered.IsParked, Assert.Single(news.Changed).IsParked));
+    }
+
     [Fact]
     public async Task A_model_over_the_whole_budget_is_refused_with_both_numbers()
     {
