@@ -48,8 +48,8 @@ public static class MeshNodeHosting
         services.AddSingleton<IMeshNode>(provider => provider.GetRequiredService<GovernedNode>());
         services.AddSingleton(provider => provider.GetRequiredService<GovernedNode>().Lamport);
         services.AddSingleton<NodeMeter>();
-        // A router must know the votes on its models before it gives its first order.
-        services.Insert(kind == NodeKind.Router ? 0 : services.Count, ServiceDescriptor.Singleton<IHostedService, GenesisWatch>());
+        // A router must know the votes on its models before it gives its first order. A replica with a key and no genesis logs an error.
+        services.Insert(kind == NodeKind.Router || isReplica ? 0 : services.Count, ServiceDescriptor.Singleton<IHostedService, GenesisWatch>());
     }
 
     /// <summary>Whether a node of this data folder has stored a halt that is in force. A file that cannot be read counts as one.</summary>
