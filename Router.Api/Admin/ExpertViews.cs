@@ -48,20 +48,24 @@ internal sealed class ExpertViews(ExpertDirectory experts, ModelDirectory models
     public (string State, string? Reason) StateOf(ExpertStatus status)
     {
         var routing = governance.Of(models.PoolOf(status.Id)).Routing;
+        // A vote on an expert holds for its replicas on fleets.
+        var voted = IsOnFleet(status.Id) ? experts.ExpertOf(status.Id) : status.Id;
         return experts.IsOffline(status.Id)
             ? ("offline", audits.IsWrong(status.Id) ? "It failed an audit: its answers do not match its declared model. See /mesh/audits." : "Taken offline manually.")
             : status.IsAway ? ("away", experts.SpecOf(status.Id) is { Source.IsOnServer: true } ? status.Reason : "Its machine is not connected.")
             : status is { State: ExpertState.Refused, Server.IsRefused: false } ? ("away", status.Reason)
             : !node.MaySpeak && IsLoaded(status) ? ("halted", node.IsHalted ? "The mesh is halted; it stays loaded." : "This router has lost its lease; it stays loaded.")
             : node.IsHalted && status is { State: ExpertState.Loading, Progress: 0, Model: not null } ? ("halted", "The mesh is halted; it will be loaded afterwards.")
-            : status.State is ExpertState.Ready or ExpertState.Unloaded && !routing.Current.Control.Experts.Admits(status.Id)
-            ? routing.Current.Candidate?.Brings.Contains(status.Id) == true ? ("canary", "It serves only canary sessions.")
+            : status.State is ExpertState.Ready or ExpertState.Unloaded && !routing.Current.Control.Experts.Admits(voted, status.Id)
+            ? routing.Current.Candidate?.Brings.Contains(voted) == true ? ("canary", "It serves only canary sessions.")
                 : ("quarantined", "It was quarantined by a vote. "
-                    + (experts.Now.Groups.ServingReplicasOf(status.Id).Count > 1 ? "Its other replicas go on." : "It answers nothing."))
+                    + (experts.Now.Groups.ServingReplicasOf(status.Id).Count(id => !IsOnFleet(id)) > 1 ? "Its other replicas go on." : "It answers nothing."))
             : status is { State: ExpertState.Unloaded, Server: { } server } ? ("connected", server.Models.Count == 0 ? "It lists no models." : null)
             : status.LoadsOnRequest ? ("unloaded", null)
             : (StateNames[status.State], status.Reason);
     }
+
+    private bool IsOnFleet(ExpertId replica) => experts.Now.Find(new(replica)) is { FleetWorker: not null };
 
     public List<ExpertView> WithRoles(IEnumerable<ExpertStatus> page)
     {

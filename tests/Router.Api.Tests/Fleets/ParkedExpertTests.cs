@@ -1,9 +1,12 @@
+using System.Net.Http.Json;
+using System.Text.Json.Nodes;
 using Mesh.Contracts.Experts;
 using Mesh.Pools;
 using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Router.Api.Features.Audits;
 using Router.Api.Features.Memory.Search;
+using Router.Api.Tests.Features.Governance;
 using Router.Api.Tests.Features.Memory;
 using static Router.Api.Tests.Fleets.ScriptedFleet;
 
@@ -64,6 +67,18 @@ public sealed class ParkedExpertTests
         await Eventually.HoldsAsync(() => router.Directory.Find(Second.ReplicaOf(Alpha))?.State == ExpertState.Ready, "the other worker has it");
 
         T Create<T>(params object[] parts) => ActivatorUtilities.CreateInstance<T>(router.Services, parts);
+    }
+
+    [Fact]
+    public async Task A_quarantine_is_shown_for_the_experts_replicas_on_a_fleet()
+    {
+        await using var router = await StartAsync();
+        await router.ScaleAsync(First, Second);
+        await router.GovernAsync(Configurations.Of(1, Configurations.Quarantine(Alpha.Value)));
+        var listed = (await router.Client.GetFromJsonAsync<JsonNode>("/mesh/experts"))!["experts"]!.AsArray();
+        var stopped = listed.Where(expert => (string?)expert!["state"] == "quarantined").ToList();
+        Assert.Equal([Alpha.Value, First.ReplicaOf(Alpha).Value, Second.ReplicaOf(Alpha).Value], stopped.Select(expert => (string)expert!["id"]!));
+        Assert.All(stopped, expert => Assert.EndsWith("It answers nothing.", (string?)expert!["reason"]));
     }
 
     private static Task<RouterHost> StartAsync()
