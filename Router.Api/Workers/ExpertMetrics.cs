@@ -10,6 +10,7 @@ public sealed class ExpertMetrics : IDisposable
     private readonly ExpertTags _tags = new();
     private readonly Meter _meter = new("Mesh.Router.Experts");
     private readonly Counter<long> _sent, _received, _steps, _failures, _invalid, _connections;
+    private ExpertId? _countedAs;
 
     public ExpertMetrics()
     {
@@ -21,19 +22,29 @@ public sealed class ExpertMetrics : IDisposable
         _connections = _meter.CreateCounter<long>("mesh.expert.connections", "{connection}", "Connections opened, including reconnects");
     }
 
-    public void OnSent(ExpertId expert, int bytes) => _sent.Add(bytes, _tags.Of(expert));
+    /// <summary>The same counters, with every replica under this name. A fleet's replicas would add series with each new worker.</summary>
+    public ExpertMetrics Under(ExpertId name)
+    {
+        var view = (ExpertMetrics)MemberwiseClone();
+        view._countedAs = name;
+        return view;
+    }
+
+    public void OnSent(ExpertId expert, int bytes) => _sent.Add(bytes, TagOf(expert));
 
     public void OnAnswered(ExpertId expert, int bytes)
     {
-        _steps.Add(1, _tags.Of(expert));
-        _received.Add(bytes, _tags.Of(expert));
+        _steps.Add(1, TagOf(expert));
+        _received.Add(bytes, TagOf(expert));
     }
 
-    public void OnFailed(ExpertId expert) => _failures.Add(1, _tags.Of(expert));
+    public void OnFailed(ExpertId expert) => _failures.Add(1, TagOf(expert));
 
-    public void OnInvalid(ExpertId expert) => _invalid.Add(1, _tags.Of(expert));
+    public void OnInvalid(ExpertId expert) => _invalid.Add(1, TagOf(expert));
 
-    public void OnConnected(ExpertId expert) => _connections.Add(1, _tags.Of(expert));
+    public void OnConnected(ExpertId expert) => _connections.Add(1, TagOf(expert));
 
     public void Dispose() => _meter.Dispose();
+
+    private KeyValuePair<string, object?> TagOf(ExpertId expert) => _tags.Of(_countedAs ?? expert);
 }

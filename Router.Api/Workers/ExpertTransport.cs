@@ -18,9 +18,10 @@ internal sealed class ExpertTransport(
     ILoggerFactory loggers, ISessionRecorder? audits = null, NodeCertificate? certificate = null)
 {
     /// <param name="isRelayed">It goes on through a gateway, which hands on nothing but a stream.</param>
-    /// <param name="isOfFleet">People have admitted its fleet, so it is not audited.</param>
+    /// <param name="fleetExpert">Its expert, if it runs on a fleet. People have admitted that fleet, so it is not audited.</param>
     /// <exception cref="ExpertUnreachableException">The connection could not be opened.</exception>
-    public async Task<IExpertConnection> ConnectAsync(ReplicaId replica, bool isRelayed, CancellationToken cancellationToken, bool isOfFleet = false)
+    public async Task<IExpertConnection> ConnectAsync(
+        ReplicaId replica, bool isRelayed, CancellationToken cancellationToken, ExpertId? fleetExpert = null)
     {
         var pace = new IdlePace(replicas());
         if (runners.Of(replica) is ILocalRunner local)
@@ -34,8 +35,8 @@ internal sealed class ExpertTransport(
         return await OpenAsync(new StreamOpener(admission, tls).OpenAsync, isLocal ? pace.LocalIdleBeats : pace.IdleBeats);
 
         Task<DirectExpertChannel> OpenAsync(Func<StreamRequest, CancellationToken, Task<OpenedStream>> open, int idleBeats) =>
-            DirectExpertChannel.OpenAsync(replica.Name, open, options.Value.CallTimeout, metrics, time,
-                loggers.CreateLogger<DirectExpertChannel>(), cancellationToken, isOfFleet ? null : audits?.RecordsOf(replica.Name), idleBeats);
+            DirectExpertChannel.OpenAsync(replica.Name, open, options.Value.CallTimeout, fleetExpert is { } name ? metrics.Under(name) : metrics, time,
+                loggers.CreateLogger<DirectExpertChannel>(), cancellationToken, fleetExpert is null ? audits?.RecordsOf(replica.Name) : null, idleBeats);
     }
 
     private static async Task<SslClientAuthenticationOptions> DialAsync(ExpertId expert, NodeCertificate certificate, CancellationToken cancellationToken)

@@ -51,7 +51,7 @@ internal abstract class RunnerReplicaHost(IRunners runners, ExpertTransport tran
     {
         for (var revision = node.Revision; !node.MaySpeak;)
             revision = await node.WaitForChangeAsync(revision, cancellationToken);
-        return await transport.ConnectAsync(replica.Id, replica.IsRelayed, cancellationToken, isOfFleet: replica.FleetWorker is not null);
+        return await transport.ConnectAsync(replica.Id, replica.IsRelayed, cancellationToken, replica.FleetWorker is null ? null : replica.Expert);
     }
 
     protected abstract Task GiveUpAsync(Replica replica, Wanted wanted, CancellationToken cancellationToken);

@@ -60,8 +60,16 @@ public sealed class EnsembleTokenLoop : ITokenLoop
 
     internal ulong NextSeed() => Seeds is null ? SessionId.New().Value : (ulong)Seeds.NextInt64();
 
-    internal ExpertPace PaceOf(ExpertPeer peer) =>
-        _paces.GetOrAdd(peer.Replica, static (_, card) => new(card), peer.Card).For(peer.Card);
+    internal ExpertPace PaceOf(ExpertPeer peer) => (_paces.TryGetValue(peer.Replica, out var pace) ? pace : AddPace(peer)).For(peer.Card);
+
+    private ExpertPace AddPace(ExpertPeer peer)
+    {
+        // A fleet's replicas have new names with every worker, so those that have left would add up for ever.
+        if (FleetWorker.IsReplica(peer.Replica.Name))
+            foreach (var gone in _paces.Keys.Where(id => FleetWorker.IsReplica(id.Name)).Except(Pool.Peers.Select(one => one.Replica)))
+                _paces.TryRemove(gone, out _);
+        return _paces.GetOrAdd(peer.Replica, new ExpertPace(peer.Card));
+    }
 
     public IAsyncEnumerable<TokenEvent> RunAsync(GenerationRequest request, CancellationToken cancellationToken = default)
     {

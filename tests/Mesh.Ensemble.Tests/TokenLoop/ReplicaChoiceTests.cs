@@ -12,6 +12,17 @@ public sealed class ReplicaChoiceTests
     private static readonly EnsembleOptions Plain = new() { Speculation = 0 };
 
     [Fact]
+    public void Only_the_pace_of_a_fleets_worker_that_has_left_is_forgotten()
+    {
+        var pool = new ToyPool();
+        ToyReplica[] replicas = [pool.Add("a.0000000a", "a"), pool.Add("a.0000000b", "a"), pool.Add("a.2", "a")];
+        var paces = Array.ConvertAll(replicas, replica => pool.Loop.PaceOf(replica.Peer));
+        pool.Set(replicas[0].Peer);
+        pool.Loop.PaceOf(pool.Add("a.0000000c", "a").Peer);
+        Assert.Equal([true, false, true], replicas.Zip(paces, (replica, pace) => pool.Loop.PaceOf(replica.Peer) == pace));
+    }
+
+    [Fact]
     public void Replicas_have_one_vote_together()
     {
         var (with, without) = (new ToyPool(), new ToyPool());
