@@ -4,9 +4,9 @@ import statistics
 from pathlib import Path
 
 import deployment
-from deployment import ledger_size, read, resize, sql
+from deployment import call, ledger_size, read, resize, sql
 from node import Failure, kubectl, pods, settle, until
-from streams import Answer, question
+from streams import MODEL, Answer, question
 
 STARTS = 200
 ROUNDS, WARM_UP, REQUESTS = 3, 100, 200
@@ -85,26 +85,39 @@ def redis(*words: str) -> int:
 
 
 def traces() -> dict[str, int]:
-    tables = sql("SELECT format('%I.%I', schemaname, relname) FROM pg_stat_user_tables ORDER BY 1")
+    # The requests that load the model rightly leave their records.
+    tables = sql("SELECT relname FROM pg_stat_user_tables WHERE relname NOT IN ('requests', 'request_machines') ORDER BY 1")
     return {
         "ledger entries": ledger_size(),
         "Redis keys": redis("dbsize"),
         "Redis consumer groups": redis("eval", CONSUMER_GROUPS, "0"),
         **{f"rows of {name}": int(sql(f"SELECT count(*) FROM {name}")[0]) for name in tables},
+        "series of experts in /metrics": sum(line.startswith("mesh_expert_") for line in call("/metrics").text.splitlines()),
         "listed replicas": len(read("/mesh/experts")["experts"]),
         "listed machines": read("/mesh/machines")["total"],
     }
 
 
+def load_model(router: str, workers: int) -> None:
+    """Has each worker load the model and open its stream."""
+    read("/api/generate", {"model": MODEL}, router)
+    until("each worker has the model", lambda: workers == sum(
+        expert["state"] == "ready" and expert.get("replica_of") == MODEL for expert in read("/mesh/experts", url=router)["experts"]))
+
+
 def leftovers() -> None:
     """what the starts of many replicas leave behind"""
     # What only the first replica writes, such as the models' cards, is no leftover.
-    resize(routers=1, workers=1)
+    (lasting,) = resize(routers=1, workers=1)
+    # Kubernetes then removes the other router, so this one sees every worker.
+    kubectl("annotate", "pod", lasting.name, "--overwrite", "controller.kubernetes.io/pod-deletion-cost=1")
+    load_model(lasting.url, 1)
     resize(workers=0)
     before, started = traces(), 0
     while started < STARTS:
         kubectl("scale", "deployment/gpu", f"--replicas={WORKERS_AT_ONCE}")
         resize(routers=1 + ROUTERS_AT_ONCE, workers=WORKERS_AT_ONCE)
+        load_model(lasting.url, WORKERS_AT_ONCE)
         kubectl("scale", "deployment/gpu", "--replicas=0")
         resize(routers=1, workers=0)
         started += WORKERS_AT_ONCE + ROUTERS_AT_ONCE

@@ -5,13 +5,16 @@ import os
 import re
 import secrets
 import shutil
+import subprocess
+from contextlib import contextmanager
 from dataclasses import dataclass
 from functools import cache
 from pathlib import Path
+from typing import Iterator
 from urllib.parse import urlsplit
 
 import manifests
-from node import DEADLINE, STAGE, WORK, Json, Pod, apply, clear, expect, get, kubectl, named, pods, run, scale, settle, until
+from node import DEADLINE, KEPT_LOGS, STAGE, WORK, Json, Pod, apply, clear, expect, get, kubectl, named, pods, run, scale, settle, until
 
 HOME = WORK / "home"
 GENESIS = HOME / "genesis" / "genesis.json"
@@ -58,6 +61,10 @@ def read(path: str, body: Json | None = None, url: str = "") -> Json:
     return json.loads(reply.text)
 
 
+def record_of(answer: str, url: str = "") -> str:
+    return json.dumps(until(f"{answer} has a record", lambda: read(f"/mesh/requests?id={answer}", url=url)["requests"]))
+
+
 def metric(name: str, url: str = "") -> float:
     """The highest value of its series."""
     values = re.findall(rf"^{name}(?:{{.*}})? (\S+)", call("/metrics", url=url).text, re.MULTILINE)
@@ -71,6 +78,18 @@ def mesh(*words: str | Path, url: str = "", version: str = "today") -> str:
     if GENESIS.exists():
         environment |= {"MESH_URL": url or service_url(), "MESH_API_KEY": api_key()}
     return run("dotnet", STAGE / version / "mesh-tool" / "mesh.dll", *words, environment=environment).strip()
+
+
+@contextmanager
+def joined(token: str, name: str, port: int) -> Iterator[None]:
+    """Runs a machine on the node, with the model of sums and its door on this port."""
+    command = ["dotnet", str(STAGE / "today" / "mesh-tool" / "mesh.dll"), "join", token, "--models", str(STAGE / "models" / "arithmetic.gguf")]
+    environment = {"PATH": os.environ["PATH"], "HOME": str(HOME), "Mesh__Data": str(HOME / name), "Mesh__Port": str(port)}
+    with (KEPT_LOGS / f"{name}.log").open("w") as log, subprocess.Popen(command, env=environment, stdout=log, stderr=log) as machine:
+        try:
+            yield
+        finally:
+            machine.kill()
 
 
 def set_secret(name: str, **values: str) -> None:
@@ -147,7 +166,7 @@ def put(target: str, file: Path, folder: str = "/data/governance") -> None:
 
 def found(nodes: dict[str, str], more: list[str], version: str = "today") -> None:
     """Makes a genesis of the keys that the nodes log, and gives it to them."""
-    (HOME / "policy.json").write_text(json.dumps({"major_review_seconds": 1}))
+    (HOME / "policy.json").write_text(json.dumps({"major_review_seconds": 1, "canary_share": 0.5, "canary_sessions": 5}))
     words = ["init", "--mesh", "lab", "--out", str(GENESIS.parent), "--policy", str(HOME / "policy.json"), *more]
     for name, roles in MEMBERS.items():
         words += ["--member", f"{name}={mesh('keys', 'new', name, '--out', HOME / f'{name}.key', version=version)}:{roles}"]
@@ -216,13 +235,22 @@ def resize(routers: int | None = None, workers: int | None = None) -> list[Pod]:
     return found_routers
 
 
-def vote(*proposal: str, version: str = "today") -> str:
-    """Ann proposes, the other approvers agree, and the change takes effect. Returns the proposal's hash."""
+def approved(*proposal: str, version: str = "today") -> str:
+    """Ann proposes, and the other approvers agree. Returns the proposal's hash."""
     proposed = re.findall("[0-9a-f]{64}", mesh(*proposal, "--reason", "a test", "--as", "ann", version=version))[0]
     for member in ("bob", "eve"):
         mesh("approve", proposed, "--yes", "--as", member, version=version)
-    mesh("show", proposed, "--wait", "--timeout", f"{DEADLINE}s", version=version)
-    expect_promoted(proposed)
+    return proposed
+
+
+def await_promotion(proposal: str, version: str = "today") -> None:
+    mesh("show", proposal, "--wait", "--timeout", f"{DEADLINE}s", version=version)
+    expect_promoted(proposal)
+
+
+def vote(*proposal: str, version: str = "today") -> str:
+    """Returns the proposal's hash when the change has taken effect."""
+    await_promotion(proposed := approved(*proposal, version=version), version)
     return proposed
 
 

@@ -89,8 +89,7 @@ def admit() -> None:
 
 
 def expect_old_record() -> None:
-    answer = json.loads((HOME / "recorded-answer.json").read_text())["id"]
-    until(f"{answer} has its record", lambda: read(f"/mesh/requests?id={answer}")["requests"])
+    deployment.record_of(json.loads((HOME / "recorded-answer.json").read_text())["id"])
 
 
 def database() -> None:

@@ -7,7 +7,7 @@ import secrets
 import deployment
 import fixed
 import manifests
-from deployment import FLEETS, HOME, api_key, call, demand, lists_models, mesh, metric, read, refresh_volumes, resize
+from deployment import FLEETS, HOME, call, demand, lists_models, mesh, metric, read, record_of, refresh_volumes, resize
 from node import Pod, apply, expect, kubectl, pods, restart, scale, settle, until
 from streams import MODEL, SUM, Answer, Streams, difference, expect_halted, question, receipt, references, steady, verify
 
@@ -18,10 +18,6 @@ TARGET, MAX_WORKERS = 2, 3
 def scale_as_keda(expected: int) -> None:
     until(f"KEDA's formula gives {expected} workers", lambda: min(MAX_WORKERS, math.ceil(demand()["peak"] / TARGET)) == expected)
     resize(workers=expected)
-
-
-def record_of(answer: Answer, url: str = "") -> str:
-    return json.dumps(until(f"{answer.id} has a record", lambda: read(f"/mesh/requests?id={answer.id}", url=url)["requests"]))
 
 
 def replicas() -> str:
@@ -67,15 +63,19 @@ def workers() -> None:
     first = Answer(question(0)).begin()
     scale_as_keda(1)
     expect(not (fault := difference(first.whole(), references()[0])), fault)
-    expect('"no_worker"' in (record := record_of(first)), f"The record does not name the wait for a worker: {record}")
+    expect('"no_worker"' in (record := record_of(first.id)), f"The record does not name the wait for a worker: {record}")
     with steady(TARGET) as streams:
         streams.add((MAX_WORKERS - 1) * TARGET)
         scale_as_keda(MAX_WORKERS)
         await_use(pods("gpu"))
         started = [names_of(worker) for worker in pods("gpu")]
         expect(all(names.search(replicas()) for names in started), f"/mesh/experts lacks a worker: {replicas()}")
+        for worker in pods("gpu"):
+            expect(" fail: " not in (log := kubectl("logs", worker.name)), f"{worker.name} logged an error: {log}")
     scale_as_keda(0)
     until("the workers are no longer listed", lambda: not any(names.search(replicas()) for names in started))
+    expect(not any(names.search(call("/metrics").text) for names in started), "A worker that has gone still has series in /metrics.")
+    expect(all("fleet" in expert.get("reason", "") for expert in read("/mesh/experts")["experts"]), f"A model awaits no fleet: {replicas()}")
 
 
 def at_zero() -> None:
@@ -106,26 +106,6 @@ def routers() -> None:
             expect(not (fault := difference(Answer(question(0), router.url).fetch(), references()[0])), f"{router.name}: {fault}")
         streams.await_text()
         resize(routers=2)
-
-
-def any_router() -> None:
-    """keys, records, `mesh why` and stored responses are the same at every router"""
-    first, *others = everyone = resize(routers=3, workers=1)
-    answer = Answer(question(0), first.url).fetch().whole()
-    stored = read("/v1/responses", {"model": SUM["model"], "input": "What is 17 + 25?", "temperature": 0}, first.url)
-    for router in others:
-        record_of(answer, router.url)
-        expect(MODEL in (said := mesh("why", answer.id, "--json", url=router.url)), f"`mesh why` at {router.name} says: {said}")
-        expect(read(f"/v1/responses/{stored['id']}", url=router.url)["output"] == stored["output"], f"{router.name} has another response.")
-    name = f"guest-{secrets.token_hex(2)}"
-    deployment.add_api_key(name, "user")
-    deployment.publish_api_keys()
-    refresh_volumes("router")
-    for router in everyone:
-        until(f"{router.name} takes the new key", lambda: call("/mesh/demand", url=router.url, key=api_key(name)).status == 200)
-    deployment.vote("propose", "revoke-api-key", name, "--why", "a test")
-    for router in everyone:
-        until(f"{router.name} refuses the key", lambda: call("/v1/models", url=router.url, key=api_key(name)).status in (401, 403))
 
 
 def update() -> None:
@@ -165,6 +145,11 @@ def governance() -> None:
     fixed.governance()
 
 
+def await_return(app: str, victim: Pod, container: str) -> None:
+    until(f"{victim.name} is back", lambda: any(
+        pod.name == victim.name and pod.is_ready and pod.containers[container] != victim.containers[container] for pod in pods(app)))
+
+
 def kill_in_turn(app: str) -> None:
     """Kills each pod of the app, since nothing tells which of them carries an answer."""
     resize(routers=2, workers=2)
@@ -173,8 +158,7 @@ def kill_in_turn(app: str) -> None:
             streams.await_text()
             victim.kill("worker")
             streams.flow()
-            until(f"{victim.name} is back", lambda: any(
-                pod.name == victim.name and pod.is_ready and pod.containers["worker"] != victim.containers["worker"] for pod in pods(app)))
+            await_return(app, victim, "worker")
             resize()
             deployment.await_leases(list(deployment.WITNESSES))
             streams.flow()
@@ -190,6 +174,22 @@ def kill_gateway() -> None:
     kill_in_turn("worker")
 
 
+def kill_router() -> None:
+    """a killed router costs only its own connections, and its requests stop counting"""
+    victim, other = resize(routers=2, workers=1)
+    with steady(url=other.url) as streams:
+        lost = Answer(question(0, "smollm2", 1500), victim.url).begin()
+        until("the long answer begins", lambda: lost.text or lost.ended.is_set())
+        expect(not lost.ended.is_set(), f"The long answer ended before the kill. {lost.fault}")
+        streams.await_text()
+        victim.kill("router")
+        until("the killed router's answer breaks off", lambda: lost.fault)
+        streams.flow()
+        await_return("router", victim, "router")
+    until("nothing counts as demand", lambda: demand(other.url)["requests"] == 0)
+    expect(not (fault := difference(Answer(question(0), victim.url).fetch(), references()[0])), fault)
+
+
 def database() -> None:
     """answers go on while PostgreSQL is stopped, and are recorded once it is back"""
     first, second = resize(routers=2, workers=1)
@@ -200,7 +200,20 @@ def database() -> None:
             expect(demand()["peak"] > 0, "Without the database, a router does not give its own demand.")
         finally:
             scale("postgres", 1)
-    record_of(Answer(question(0), first.url).fetch().whole(), second.url)
+    record_of(Answer(question(0), first.url).fetch().whole().id, second.url)
+
+
+def state_store() -> None:
+    """answers go on while Redis is stopped, and a vote passes once it is back"""
+    resize(routers=2, workers=1)
+    with steady() as streams:
+        scale("redis", 0)
+        try:
+            streams.flow()
+        finally:
+            scale("redis", 1)
+    deployment.await_leases(list(deployment.WITNESSES))
+    fixed.vote()
 
 
 def halt() -> None:
@@ -267,7 +280,7 @@ def expect_shut_out(worker: Pod, fleet: str, streams: Streams) -> None:
     known = len(streams.answers)
     streams.flow()
     for answer in streams.answers[known:]:
-        expect(not names.search(record_of(answer.whole())), f"{worker.name} got the prompt of {answer.id}.")
+        expect(not names.search(record_of(answer.whole().id)), f"{worker.name} got the prompt of {answer.id}.")
 
 
 def revoke() -> None:
@@ -288,4 +301,5 @@ def revoke() -> None:
         kubectl("delete", f"deployment/{fleet}", "--ignore-not-found")
 
 
-STEPS = [deploy, idle, workers, at_zero, routers, any_router, update, drain, vote, governance, kill_worker, kill_gateway, database, halt, new_keys, revoke]
+STEPS = [deploy, idle, workers, at_zero, routers, update, drain, vote, governance, kill_worker, kill_gateway, kill_router,
+         database, state_store, halt, new_keys, revoke]

@@ -8,6 +8,7 @@ from typing import Any, Callable, TypeVar
 
 STAGE = Path(__file__).resolve().parent.parent
 WORK = STAGE / "work"
+KEPT_LOGS = Path("/var/log/kept")
 # A pod may start on two busy cores.
 DEADLINE = 300
 
@@ -127,21 +128,20 @@ class Logs:
     """The kubelet deletes a pod's logs with the pod. A second link to each file keeps them."""
 
     def __init__(self) -> None:
-        self._kept = Path("/var/log/kept")
-        self._kept.mkdir(exist_ok=True)
+        KEPT_LOGS.mkdir(exist_ok=True)
 
     def hold(self) -> None:
         for file in Path("/var/log/pods").glob("*/*/*.log"):
             _, pod, uid = file.parents[1].name.split("_")
             try:
-                (self._kept / f"{pod}.{uid[:4]}.{file.parent.name}.{file.name}").hardlink_to(file)
+                (KEPT_LOGS / f"{pod}.{uid[:4]}.{file.parent.name}.{file.name}").hardlink_to(file)
             except (FileExistsError, FileNotFoundError):
                 pass
 
     def dump(self) -> None:
         self.hold()
         folder = STAGE / "logs"
-        for file in self._kept.iterdir():
+        for file in KEPT_LOGS.iterdir():
             (folder / file.name).write_bytes(file.read_bytes())
         (folder / "pods.txt").write_text(kubectl("get", "pods", "--output=wide") + kubectl("describe", "pods"))
         (folder / "events.txt").write_text(kubectl("get", "events", "--sort-by=.lastTimestamp"))

@@ -9,6 +9,7 @@ from typing import Callable
 import bench
 import fixed
 import fleets
+import service
 from node import STAGE, WORK, Failure, Logs
 
 Step = Callable[[], None]
@@ -18,7 +19,8 @@ def by_name(steps: list[Step]) -> dict[str, Step]:
     return {step.__name__.replace("_", "-"): step for step in steps}
 
 
-SCENARIOS = {"fleets": by_name(fleets.STEPS), "upgrade": fixed.UPGRADE, "fixed": by_name(fixed.FIXED), "bench": by_name(bench.STEPS)}
+SCENARIOS = {"fleets": by_name(fleets.STEPS), "service": by_name(service.STEPS), "upgrade": fixed.UPGRADE,
+             "fixed": by_name(fixed.FIXED), "bench": by_name(bench.STEPS)}
 
 
 def offer_shell() -> None:

@@ -121,7 +121,8 @@ def difference(answer: Answer, reference: list[tuple[str, float]]) -> str:
 class Streams:
     """Clients that each ask again as soon as their answer has ended. One that has a fault stops."""
 
-    def __init__(self) -> None:
+    def __init__(self, url: str = "") -> None:
+        self._url = url
         self.faults: list[str] = []
         self.answers: list[Answer] = []
         self._references = references()
@@ -155,7 +156,7 @@ class Streams:
 
     def _ask(self, seed: int) -> None:
         while not self._stopping.is_set():
-            answer = Answer(question(seed))
+            answer = Answer(question(seed), self._url)
             self.answers.append(answer)
             if fault := difference(answer.fetch(), self._references[seed]):
                 self.faults.append(fault)
@@ -163,9 +164,9 @@ class Streams:
 
 
 @contextmanager
-def steady(count: int = 4) -> Iterator[Streams]:
+def steady(count: int = 4, url: str = "") -> Iterator[Streams]:
     """Answers flow before, during and after the block, and all must be right."""
-    streams = Streams()
+    streams = Streams(url)
     try:
         streams.add(count)
         streams.flow()

@@ -18,6 +18,9 @@ public sealed class ClusterWalkTests(ITestOutputHelper output)
     public Task Fleets_scale_and_are_updated_without_losing_an_answer() => WalkAsync("fleets");
 
     [SkippableFact]
+    public Task Any_router_of_a_fleet_gives_the_same_service() => WalkAsync("service");
+
+    [SkippableFact]
     public Task A_released_deployment_upgrades_to_fleets_with_its_ledger() => WalkAsync("upgrade");
 
     private async Task WalkAsync(string scenario)
