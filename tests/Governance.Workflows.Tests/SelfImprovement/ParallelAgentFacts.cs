@@ -42,7 +42,7 @@ public abstract class ParallelAgentFacts<TLab>(TLab lab) : IClassFixture<TLab> w
         await ApproveAsync(resumed[children[4].Proposal!]);
         foreach (var child in new[] { children[0], children[4] })
         {
-            lab.Fleet.Ask($"on-{child.Machines![0]}");
+            lab.Fleet.AskWithPauses($"on-{child.Machines![0]}");
             Assert.Equal("kept", (await lab.EndAsync(resumed[child.Proposal!].Run)).Outcome);
         }
     }
@@ -64,7 +64,7 @@ public abstract class ParallelAgentFacts<TLab>(TLab lab) : IClassFixture<TLab> w
         lab.Agent.Kill();
         lab.Fleet.Fetching = [];
         await lab.StepAsync(child.Run, "fetched");
-        lab.Fleet.With(day => day.AskOften("vain", record => record with { At = DateTimeOffset.UtcNow.AddSeconds(1), QueueSeconds = 5 }));
+        lab.Fleet.AskWithPauses("vain", queue: 5);
         var line = await lab.EndAsync(child.Run);
         Assert.Equal(("undone", false, 0), (line.Outcome, line.Kept, Math.Round(line.Measured!.Gain, 3)));
         Assert.DoesNotContain((await lab.People.ConfigurationAsync()).Tunings, tuning => tuning.Expert.Value == "vain");

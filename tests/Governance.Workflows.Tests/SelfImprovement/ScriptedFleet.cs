@@ -56,8 +56,13 @@ internal sealed class ScriptedFleet
     }
 
     /// <summary>Twelve requests arrive now.</summary>
-    public void Ask(string model, double queue = 0) =>
+    public void Ask(string model, double queue) =>
         With(day => day.AskOften(model, r => r with { At = DateTimeOffset.UtcNow, QueueSeconds = queue }));
+
+    /// <summary>Twelve requests from now on, with the pauses of <see cref="Expire"/>. Without pauses, a longer keep-alive gains nothing.</summary>
+    /// <param name="queue">Seconds that a request waits after a pause.</param>
+    public void AskWithPauses(string model, double queue = 0) => With(day => day.AskOften(model, r =>
+        r with { At = DateTimeOffset.UtcNow.AddSeconds(1) + (r.At - day.Start), QueueSeconds = r.At > day.Start ? queue : 0 }));
 
     /// <summary>Each request of this model has waited 5 s for a load.</summary>
     public void Expire(string model, string machine) => With(day => day.Model(model, machine, size: 1, keepAlive: 60)
