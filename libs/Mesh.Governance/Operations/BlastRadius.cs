@@ -20,7 +20,8 @@ public sealed record BlastRadius(IReadOnlyList<string> Experts, double SessionsS
             return OfSettings(change);
         if (change.Operation is FleetOperation fleet)
             return new([], fleet is RevokeFleet or RemoveFleetKey ? 1 : 0, change.After.Nodes.Count,
-                $"{FleetChanges.ReachOf(fleet)}; {change.After.Nodes.Count} nodes.{LegacyForm.WarningOf(change.Before, change.After)}");
+                $"{FleetChanges.ReachOf(fleet)}; {change.After.Nodes.Count} nodes.{FleetChanges.WarningOf(change)}"
+                + LegacyForm.WarningOf(change.Before, change.After));
         string[] experts = change.Operation switch
         {
             QuarantineExpert o => [o.Expert.Value],

@@ -28,6 +28,13 @@ internal static class FleetChanges
         _ => throw new ArgumentException($"{operation.GetType().Name} is not an operation on fleets.", nameof(operation)),
     };
 
+    /// <summary>Not a refusal: a fleet whose key got out must end, whatever that costs.</summary>
+    public static string WarningOf(Change change) => HasRouter(change.Before) && !HasRouter(change.After)
+        ? " No router remains, so the mesh answers nothing until another is admitted." : "";
+
+    private static bool HasRouter(MeshConfiguration configuration) =>
+        configuration.Nodes.Any(node => node.Kind == NodeKind.Router) || configuration.Fleets?.Any(fleet => fleet.Role == NodeKind.Router) == true;
+
     private static Fleet WithKey(Fleet fleet, string key)
     {
         Change.Require(!fleet.Keys.Contains(key), $"The fleet '{fleet.Name}' already has this key.");

@@ -33,6 +33,14 @@ public sealed class FleetChangeTests
     }
 
     [Fact]
+    public void Approvers_are_told_when_a_revocation_leaves_no_router()
+    {
+        var onlyFleet = Change.Of(new RemoveNode("router-1"), WithFleet).After;
+        Assert.Contains("No router remains", Change.Of(new RevokeFleet("routers"), onlyFleet).BlastRadius.Text);
+        Assert.DoesNotContain("No router remains", Change.Of(new RevokeFleet("routers"), WithFleet).BlastRadius.Text);
+    }
+
+    [Fact]
     public void A_fleet_can_take_the_place_of_the_last_router()
     {
         var ledger = new Chronicle();
