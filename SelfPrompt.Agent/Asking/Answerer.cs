@@ -1,4 +1,5 @@
 using System.Net;
+using Mesh.Contracts.Requests;
 using Microsoft.Extensions.Options;
 using Microsoft.SemanticKernel;
 using SelfPrompt.Agent.Client;
@@ -63,6 +64,8 @@ internal sealed class Answerer(
         BudgetSpentException => "used up the budget of a question",
         HttpOperationException { ResponseContent: { } body } when body.Contains($"\"{MeshClient.NoRoom}\"") =>
             "has no room beside the loaded models and their conversations",
+        HttpOperationException { ResponseContent: { } body } when body.Contains($"\"{ApiErrors.NoneReady}\"") =>
+            "is not ready, or has no running worker. GET /mesh/experts says why",
         HttpOperationException { ResponseContent: { } body } when body.Contains("\"context_length_exceeded\"") =>
             "has too small a context for this question",
         HttpOperationException { StatusCode: > 0 and var status } => $"failed with status {(int)status}",

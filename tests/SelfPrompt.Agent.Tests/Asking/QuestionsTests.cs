@@ -67,6 +67,7 @@ public sealed class QuestionsTests
         await CheckAsync("status 500", Calls("causes"), ScriptedRouter.Refusal(HttpStatusCode.InternalServerError, "x"));
         await CheckAsync("failed", ScriptedRouter.Ok("no JSON"));
         await CheckAsync("no room", NoRoom(), NoRoom());
+        await CheckAsync("no running worker", Calls("causes"), ScriptedRouter.Refusal(HttpStatusCode.ServiceUnavailable, "no_experts"));
 
         static async Task CheckAsync(string notice, params HttpResponseMessage[] script)
         {
