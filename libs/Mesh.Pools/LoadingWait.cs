@@ -29,8 +29,14 @@ internal sealed class LoadingWait(ExpertDirectory experts, IHaltSwitch halt, Tim
         WaitAsync(() => NextChange(isPending), expert, queue, limit < Left(began) ? limit : Left(began), cancellationToken);
 
     /// <summary>As <see cref="WhileAsync"/>, until the memory is granted.</summary>
-    public ValueTask<bool> ForAsync(Hold hold, ExpertId? expert, GenerationQueue queue, long began, CancellationToken cancellationToken) =>
-        hold.IsGranted ? new(true) : WaitAsync(() => hold.IsGranted ? null : hold.WaitAsync(), expert, queue, Left(began), cancellationToken);
+    /// <param name="isBest">The wait also ends when this is false.</param>
+    public ValueTask<bool> ForAsync(
+        Hold hold, Func<bool> isBest, ExpertId? expert, GenerationQueue queue, long began, CancellationToken cancellationToken)
+    {
+        var granted = hold.WaitAsync();
+        return WaitAsync(() => !granted.IsCompleted && NextChange(isBest) is { } change ? Task.WhenAny(granted, change) : null,
+            expert, queue, Left(began), cancellationToken);
+    }
 
     private TimeSpan Left(long began) => timeout - time.GetElapsedTime(began);
 

@@ -249,25 +249,45 @@ internal sealed class ModelClaim(
 
     private async ValueTask HoldAsync(long tokens, CancellationToken cancellationToken)
     {
+        List<ExpertStatus> best;
+        HashSet<ExpertId>? tried = null;
+        while (Claim(best = Current(), tokens) is { IsGranted: false } hold)
+        {
+            (tried ??= []).UnionWith(best.Select(e => e.Id));
+            // A spare may have the very memory that this request waits for.
+            _spares.Release();
+            if (!await WaitForMemoryAsync(hold, tried, cancellationToken))
+                throw new NotReadyException(
+                    "Other models are still using the memory that this one needs. Please try again later. `mesh ps` shows what is loaded.", Only);
+            if (hold.IsGranted)
+                break;
+        }
+        _spares.Take(Members, best, DemandOf(0), keepAlive);
+        await experts.Settled;
+    }
+
+    /// <summary>It ends early when another worker of a fleet has a member, or is loading it.</summary>
+    /// <param name="tried">These do not end it. A claim can close its own replica, and would then go back and forth.</param>
+    private ValueTask<bool> WaitForMemoryAsync(Hold hold, HashSet<ExpertId> tried, CancellationToken cancellationToken)
+    {
+        return wait.ForAsync(hold, () => !Current().Exists(IsBetter), Only, Choice.Pool.Queue, _began, cancellationToken);
+
+        bool IsBetter(ExpertStatus replica) => !tried.Contains(replica.Id)
+            && experts.Now.Find(new(replica.Id)) is { FleetWorker: not null, Wanted: WantedState.Loaded, IsClosed: false };
+    }
+
+    private Hold Claim(List<ExpertStatus> best, long tokens)
+    {
         if (!rules.MaySpeak)
             throw ApiErrors.Halted();
         // A joined machine can keep its memory for ever, so an ensemble that has members of its own does not wait for it.
-        var best = Current();
         var joined = best.Where(e => e.Model is { IsJoined: true }).Select(e => e.Id).ToList();
         if (joined.Count == best.Count)
             joined.Clear();
         if (joined.Count > 0)
             _ofJoined = residency.Hold(joined, DemandOf(tokens), keepAlive, _ofJoined);
         var hold = _hold = residency.Hold(best.Select(e => e.Id).Except(joined), DemandOf(tokens), keepAlive, _hold);
-        if (SpareOnly && (!hold.IsGranted || _ofJoined is { IsGranted: false }))
-            throw ApiErrors.NoRoom();
-        // A spare may have the very memory that this request waits for.
-        if (!hold.IsGranted)
-            _spares.Release();
-        if (!await wait.ForAsync(hold, Only, Choice.Pool.Queue, _began, cancellationToken))
-            throw new NotReadyException("Other models are still using the memory that this one needs. Please try again later. `mesh ps` shows what is loaded.", Only);
-        _spares.Take(Members, best, DemandOf(0), keepAlive);
-        await experts.Settled;
+        return SpareOnly && (!hold.IsGranted || _ofJoined is { IsGranted: false }) ? throw ApiErrors.NoRoom() : hold;
     }
 
     /// <summary>The best replica of each member, under its own name.</summary>

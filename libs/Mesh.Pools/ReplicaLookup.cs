@@ -11,6 +11,9 @@ namespace Mesh.Pools;
 /// <param name="projector">Those without this <see cref="ProjectorCard.Id"/> are left out; null: none are.</param>
 internal sealed class ReplicaLookup(ExpertDirectory experts, IPoolSource pools, IPoolRules rules, bool ownMachines, string? projector = null)
 {
+    /// <summary>From the worst to the best. Only a fleet's replicas are <see cref="Coming"/> or <see cref="Closed"/>: none of them is an expert's first.</summary>
+    private enum Readiness { None, Loadable, Coming, Closed, Ready }
+
     public bool OwnMachines => ownMachines;
 
     public string? Projector => projector;
@@ -44,13 +47,13 @@ internal sealed class ReplicaLookup(ExpertDirectory experts, IPoolSource pools, 
     /// <summary>The one that answers soonest: one that is ready, else one that can be loaded, else any that may. Null: none may.</summary>
     public ExpertStatus? Best(ExpertId name)
     {
-        ExpertStatus? best = null;
+        (ExpertStatus? Replica, Readiness Rank) best = (null, Readiness.None);
         foreach (var replica in Of(name))
-            if (replica.State == ExpertState.Ready)
+            if (ReadinessOf(replica) is var rank && rank == Readiness.Ready)
                 return replica;
-            else if (best is null || (!IsAvailable(best) && IsAvailable(replica)))
-                best = replica;
-        return best;
+            else if (best.Replica is null || rank > best.Rank)
+                best = (replica, rank);
+        return best.Replica;
     }
 
     /// <summary>The expert in the state of its best replica, with its own card. Null: no replica may answer.</summary>
@@ -87,6 +90,14 @@ internal sealed class ReplicaLookup(ExpertDirectory experts, IPoolSource pools, 
         replica.State == ExpertState.Ready
         || (replica is { State: ExpertState.Unloaded, IsHost: false } && experts.Now.Find(new(replica.Id)) is not { Obstacle: Obstacle.NoWorker, IsParked: false })
         || experts.IsLoading(replica.Id);
+
+    private Readiness ReadinessOf(ExpertStatus replica) => (replica.State, experts.Now.Find(new(replica.Id))) switch
+    {
+        (ExpertState.Ready, { FleetWorker: not null, IsClosed: true }) => Readiness.Closed,
+        (ExpertState.Ready, _) => Readiness.Ready,
+        (ExpertState.Loading, { FleetWorker: not null, Obstacle: Obstacle.None }) => Readiness.Coming,
+        _ => IsAvailable(replica) ? Readiness.Loadable : Readiness.None,
+    };
 
     private ExpertStatus? Allowed(ExpertId replica) => !(ownMachines && experts.IsUntrusted(replica))
         && !experts.IsOffline(replica) && rules.MayAnswer(PoolOf(replica), replica) && experts.Find(replica) is { } status

@@ -9,8 +9,7 @@ namespace Mesh.Pools;
 internal sealed class WorkerWait(ModelNeeds needs, LoadingWait wait, DemandCounter all, DemandCounter onWorkers) : IDisposable
 {
     private readonly long _began = wait.Now;
-    private readonly IDisposable? _ofMesh = needs.Counts ? all.Begin() : null;
-    private IDisposable? _ofWorkers;
+    private IDisposable? _ofMesh = needs.Counts ? all.Begin() : null, _ofWorkers;
 
     public bool HasWaited { get; private set; }
 
@@ -26,8 +25,10 @@ internal sealed class WorkerWait(ModelNeeds needs, LoadingWait wait, DemandCount
     {
         if (!replicas.IsAnyParked(members))
             return false;
-        if (needs is not { Counts: true, Waits: true })
+        // To count the tokens of an image takes a loaded model.
+        if (needs is not ({ Waits: true, IsBackground: false } and ({ Counts: true } or { HasImages: true })))
             throw new NotReadyException("No worker is running, and background work does not start one.", only);
+        (_ofMesh, _ofWorkers) = (_ofMesh ?? all.Begin(), _ofWorkers ?? onWorkers.Begin());
         HasWaited = true;
         return await wait.WhileAsync(() => replicas.IsAnyParked(members), only, queue, _began, cancellationToken) ? true : throw new NotReadyException(
             "No worker has started in time (Mesh__Router__LoadTimeout), or too many requests are waiting for one. Please try again later.", only);

@@ -60,6 +60,10 @@ public sealed partial class ModelRunner(
                 case Wanted.Unloaded when !expert.IsInUse && !_draining:
                     (expert = Replace(expert, spec, isWanted: false)).WasEvicted = true;
                     break;
+                case Wanted.Unloaded when !expert.AwaitsUnload && !_draining:
+                    expert.AwaitsUnload = true;
+                    Feed.OnChanged();
+                    break;
             }
             return expert;
         }
@@ -101,7 +105,7 @@ public sealed partial class ModelRunner(
 
     public Task<byte[]> TokenizerAsync(ExpertSpec spec, int offset) => _tokenizers.ReadAsync(Want(Wanted.Unchanged, spec), offset);
 
-    private HostedExpert[] List()
+    public HostedExpert[] List()
     {
         lock (_gate)
             return [.. _experts.Values];

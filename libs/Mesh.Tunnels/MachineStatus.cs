@@ -34,6 +34,7 @@ public static class MachineStatus
         IsTooLarge = told.IsTooLarge,
         TakesTuning = told.TakesTuning,
         NeedsReload = told.NeedsReload,
+        AwaitsUnload = told.AwaitsUnload,
         Progress = Clamp(told.Progress, 1),
         Download = told.Download is { Failure: null } download
             ? new(Math.Clamp(download.Done, 0, MostBytes), Math.Clamp(download.Total, 0, MostBytes)) { Libraries = Line(download.Libraries, MostNameLength) }

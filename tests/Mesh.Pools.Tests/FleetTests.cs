@@ -83,6 +83,50 @@ public sealed class FleetTests
         Run(() => Assert.ThrowsAsync<NotReadyException>(() => LoadAsync("a", new(ModelUse.Inspect))));
 
     [Fact]
+    public void Counting_the_tokens_of_an_image_wakes_the_fleet() => Run(async () =>
+    {
+        using var lease = await _router.Models.LeaseAsync("a", new(ModelUse.Inspect) { HasImages = true }, default);
+        Assert.Equal((0, 0), Demand);
+        var loading = lease.LoadAsync(0, 0, default);
+        Assert.Equal((false, (1, 1)), (loading.IsCompleted, Demand));
+        await StartAsync();
+        await loading;
+    });
+
+    [Fact]
+    public void A_request_that_waits_for_memory_gets_the_next_worker() => Run(async () =>
+    {
+        var first = await StartAsync(budget: 15);
+        using var running = await LoadAsync("a");
+        var (other, same) = (LoadAsync("b"), LoadAsync("a"));
+        await Task.Delay(TimeSpan.FromSeconds(30), _time);
+        Assert.False(other.IsCompleted || same.IsCompleted);
+
+        var second = await StartAsync(budget: 15);
+
+        using ModelLease one = await other, two = await same;
+        Assert.Equal((ReplicaState.Ready, ReplicaState.Ready), (Row(first, "a").State, Row(second, "b").State));
+    });
+
+    [Fact]
+    public void A_model_that_makes_room_on_one_worker_goes_on_at_another() => Run(async () =>
+    {
+        FleetWorker[] workers = [await StartAsync(budget: 15), await StartAsync(budget: 15)];
+        var running = await LoadAsync("a");
+        await _router.UntilAsync(() => workers.All(worker => Row(worker, "a").State == ReplicaState.Ready));
+        var onBoth = await LoadAsync("a");
+        var other = LoadAsync("b");
+        await Task.Delay(TimeSpan.FromSeconds(1), _time);
+
+        using var later = await LoadAsync("a");
+
+        running.Dispose();
+        onBoth.Dispose();
+        using var loaded = await other;
+        Assert.Equal(["a", "b"], _router.Models.Ready.Select(peer => peer.Id.Value[..1]).Order());
+    });
+
+    [Fact]
     public void An_expert_that_is_stopped_is_stopped_on_the_fleet_too() => Run(async () =>
     {
         var (worker, a) = (await StartAsync(), ExpertId.Parse("a"));

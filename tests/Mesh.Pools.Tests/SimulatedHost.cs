@@ -56,11 +56,17 @@ internal sealed class SimulatedModel(ExpertSpec spec, ModelCard card)
 
     public List<SimulatedConnection> Connections { get; } = [];
 
+    /// <inheritdoc cref="ExpertStatus.AwaitsUnload"/>
+    public bool AwaitsUnload { get; set; }
+
+    /// <inheritdoc cref="ExpertStatus.WasEvicted"/>
+    public bool WasEvicted { get; set; }
+
     public bool TakesMemory => State is ExpertState.Loading or ExpertState.Ready;
 
     public void Unload()
     {
-        (State, Loading) = (ExpertState.Unloaded, null);
+        (State, Loading, AwaitsUnload) = (ExpertState.Unloaded, null, false);
         Connections.ToList().ForEach(connection => connection.End("Its model is gone."));
         Connections.Clear();
     }

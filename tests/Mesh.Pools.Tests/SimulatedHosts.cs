@@ -142,7 +142,11 @@ internal sealed class SimulatedHosts(TimeProvider time, Func<ExpertSpec, ModelCa
 
     private Task<ExpertStatus> UnloadAsync(Replica replica, CancellationToken cancellationToken) => OrderAsync(nameof(UnloadAsync), replica, host =>
     {
-        if (host.Models.GetValueOrDefault(replica.Id.Name) is { TakesMemory: true } model)
+        if (host.Models.GetValueOrDefault(replica.Id.Name) is not { TakesMemory: true } model)
+            return;
+        model.AwaitsUnload = model.Connections.Exists(connection => connection.Load.Sessions > 0);
+        model.WasEvicted = !model.AwaitsUnload;
+        if (model.WasEvicted)
             model.Unload();
     }, cancellationToken);
 
@@ -200,6 +204,8 @@ internal sealed class SimulatedHosts(TimeProvider time, Func<ExpertSpec, ModelCa
             Id = replica.Id.Name,
             State = host.IsStopping ? ExpertState.Draining : model.State,
             IsParked = host.OnlyFleets,
+            AwaitsUnload = model.AwaitsUnload,
+            WasEvicted = model.WasEvicted,
             Reason = model.Reason,
             Model = model.State == ExpertState.Refused ? null : model.Card,
             Worker = host.Profile.Name,
@@ -224,7 +230,7 @@ internal sealed class SimulatedHosts(TimeProvider time, Func<ExpertSpec, ModelCa
     private async Task LoadAsync(SimulatedHost host, SimulatedModel model)
     {
         var loaded = new TaskCompletionSource();
-        (model.State, model.Loading) = (ExpertState.Loading, loaded.Task);
+        (model.State, model.Loading, model.WasEvicted) = (ExpertState.Loading, loaded.Task, false);
         await Load(model.Spec.Id);
         lock (_gate)
             if (model.Loading == loaded.Task)

@@ -33,10 +33,12 @@ internal class SimulatedRouter : IPoolSource, IPoolRules, IEmbedder, ISpecStore,
     private Task _running = Task.CompletedTask;
 
     /// <param name="maxQueued">Requests that may wait in each pool, beside two that run.</param>
-    public SimulatedRouter(TimeProvider time, Func<ExpertSpec, ModelCard> cardOf, Random? random = null, int maxQueued = 0)
+    /// <param name="hosts">Those of another router.</param>
+    public SimulatedRouter(
+        TimeProvider time, Func<ExpertSpec, ModelCard> cardOf, Random? random = null, int maxQueued = 0, SimulatedHosts? hosts = null)
     {
         (_time, _shutdown, _limits) = (time, new(TimeSpan.Zero, time, default), new(MaxConcurrent: 2, maxQueued, TimeSpan.FromMinutes(1), BackgroundShare: 0.1));
-        (Hosts, Residency) = (new(time, cardOf), new(time));
+        (Hosts, Residency) = (hosts ?? new(time, cardOf), new(time));
         var options = new ReplicaOptions(TimeSpan.FromSeconds(1), SimulatedHosts.CallTimeout, TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(20), TimeSpan.FromSeconds(10));
         options = options with { Random = random ?? Random.Shared, Awake = () => Awake };
         Table = new([Hosts], Residency, options, time, this);

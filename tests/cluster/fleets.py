@@ -118,6 +118,27 @@ def update() -> None:
         await_use(pods("gpu"))
 
 
+def turns() -> None:
+    """two models that do not fit together take turns on one worker, each asked through another router"""
+    first, second = resize(routers=2, workers=1)
+    references()
+    receipt(first.url)
+    sizes = [model["size"] for model in read("/api/ps", url=first.url)["models"] if model["name"].startswith((MODEL, SUM["model"]))]
+    kubectl("set", "env", "deployment/gpu", f"Mesh__Worker__MemoryBudget={max(sizes) + min(sizes) // 2}")
+    try:
+        settle("deployment/gpu")
+        resize()
+        with steady(2, first.url) as streams:
+            for _ in range(3):
+                receipt(second.url)
+                streams.flow()
+        log = kubectl("logs", pods("gpu")[0].name)
+        expect(log.count(" is unloaded") >= 6, f"The models did not take turns; they have {sizes} bytes: {log}")
+    finally:
+        kubectl("set", "env", "deployment/gpu", "Mesh__Worker__MemoryBudget-")
+    settle("deployment/gpu")
+
+
 def drain() -> None:
     """a router and the last worker finish a long answer after SIGTERM, and the sidecar waits for the router"""
     (router,) = resize(routers=1, workers=1)
@@ -301,5 +322,5 @@ def revoke() -> None:
         kubectl("delete", f"deployment/{fleet}", "--ignore-not-found")
 
 
-STEPS = [deploy, idle, workers, at_zero, routers, update, drain, vote, governance, kill_worker, kill_gateway, kill_router,
-         database, state_store, halt, new_keys, revoke]
+STEPS = [deploy, idle, workers, at_zero, routers, update, turns, drain, vote, governance, kill_worker, kill_gateway,
+         kill_router, database, state_store, halt, new_keys, revoke]

@@ -149,6 +149,10 @@ public sealed record ExpertStatus
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool NeedsReload { get; init; }
 
+    /// <summary>A router has ordered its unload while it was answering. The other routers give it no new requests, so that it can leave.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool AwaitsUnload { get; init; }
+
     /// <summary>Its host follows a <see cref="ModelTuning"/>. An earlier release does not.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool TakesTuning { get; init; }

@@ -12,6 +12,10 @@ internal sealed class Accounts(TimeProvider time, TimerCallback onExpiry, Action
 {
     private readonly Dictionary<string, MachineAccount> _machines = [];
     private readonly List<MachineAccount> _changed = [];
+
+    /// <summary>The experts that have to go for a waiting request. Only valid during <see cref="Settle"/>.</summary>
+    private readonly HashSet<Resident> _closed = [];
+
     private bool _isDisposed;
 
     /// <summary>The machine's account, which the next <see cref="Settle"/> looks at.</summary>
@@ -88,10 +92,12 @@ internal sealed class Accounts(TimeProvider time, TimerCallback onExpiry, Action
             account.CheckRoom();
             if (!_isDisposed)
                 account.Expire();
+            account.Close(_closed);
             if (account.IsEmpty && _machines.Remove(account.Name))
                 account.Dispose();
         }
         _changed.Clear();
+        _closed.Clear();
     }
 
     public void Dispose()
@@ -132,10 +138,11 @@ internal sealed class Accounts(TimeProvider time, TimerCallback onExpiry, Action
     private bool Admit(List<Hold> waiting)
     {
         // What an earlier request waits for is not given to a later one.
-        var (closed, claimed) = (new HashSet<Resident>(), new HashSet<MachineMemory>());
+        var claimed = new HashSet<MachineMemory>();
+        _closed.Clear();
         foreach (var hold in waiting)
         {
-            var mustWait = hold.Experts.Any(r => (closed.Contains(r) && hold.Ticket > r.OpenUntil) || hold.Ticket > r.OutdatedAt);
+            var mustWait = hold.Experts.Any(r => (_closed.Contains(r) && hold.Ticket > r.OpenUntil) || hold.Ticket > r.OutdatedAt);
             foreach (var (account, budget, wanted) in mustWait ? [] : NeedsOf(hold))
             {
                 var isFirst = !claimed.Contains(budget);
@@ -156,7 +163,7 @@ internal sealed class Accounts(TimeProvider time, TimerCallback onExpiry, Action
                 // With nothing left to wait for, the worker's own check has the last word.
                 if (isFirst && victims.Count == 0 && !account.IsFreeing(budget))
                     continue;
-                closed.UnionWith(victims);
+                _closed.UnionWith(victims);
                 claimed.Add(budget);
                 mustWait = true;
             }

@@ -14,8 +14,8 @@ internal static class Eviction
     public static List<Resident> Choose(IReadOnlyList<Resident> staying, IReadOnlyList<Resident> wanted, Demand demand, long budget)
     {
         var victims = new List<Resident>();
-        foreach (var next in staying.OrderBy(wanted.Contains).ThenBy(r => r.IsHeld).ThenBy(r => (!r.IsSpare, !r.IsFurther))
-            .ThenBy(r => r.IsHeld ? 0 : r.IdleSince).ThenBy(r => r.LastTicket))
+        foreach (var next in staying.OrderBy(wanted.Contains).ThenBy(Answers).ThenBy(r => (!r.IsSpare, !r.IsFurther))
+            .ThenBy(r => Answers(r) ? 0 : r.UnusedSince).ThenBy(r => r.LastTicket))
         {
             if (Fits(victims))
                 break;
@@ -24,6 +24,8 @@ internal static class Eviction
         }
         Spare(victims, Fits);
         return victims;
+
+        static bool Answers(Resident resident) => resident.IsHeld || resident.AnswersOtherRouters;
 
         bool Fits(List<Resident> gone) => budget >= Footprint.Sum(
             staying.Except(wanted).Except(gone).Select(r => r.With(0))

@@ -9,6 +9,9 @@ internal sealed class MachineAccount(string name, TimeProvider time, TimerCallba
     /// <summary>A timer takes 49 days at most, and waking early does no harm.</summary>
     private static readonly TimeSpan MaxSleep = TimeSpan.FromDays(1);
 
+    /// <summary>How often a replica whose time is up is looked at while it answers other routers.</summary>
+    private static readonly TimeSpan Recheck = TimeSpan.FromSeconds(1);
+
     /// <summary>A KV cache grows by so many tokens at a time.</summary>
     private const int CacheStep = 1024;
 
@@ -81,6 +84,12 @@ internal sealed class MachineAccount(string name, TimeProvider time, TimerCallba
                 resident.CheckRoom();
     }
 
+    public void Close(HashSet<Resident> victims)
+    {
+        foreach (var resident in _residents)
+            resident.Close(victims.Contains(resident));
+    }
+
     /// <summary>The workers of a machine share its GPUs, whatever their budgets are.</summary>
     public GpuRoom Gpus(Resident[] wanted) => new(_residents, wanted);
 
@@ -98,7 +107,8 @@ internal sealed class MachineAccount(string name, TimeProvider time, TimerCallba
 
     /// <returns>Whether GPU memory is being freed that the request should wait for.</returns>
     public bool MakeRoomOnGpus(MachineMemory budget, Resident[] wanted) =>
-        GpuRoom.IsNeeded(wanted) && (RecallFromGpus(budget, wanted) || Gpus(wanted).Make(r => r.IsIdle, r => time.GetElapsedTime(r.IdleSince)));
+        GpuRoom.IsNeeded(wanted) && (RecallFromGpus(budget, wanted)
+            || Gpus(wanted).Make(r => r.IsIdle && !r.AnswersOtherRouters, r => time.GetElapsedTime(r.UnusedSince)));
 
     /// <summary>Unloads idle experts where a budget is exceeded.</summary>
     public void Trim()
@@ -116,7 +126,7 @@ internal sealed class MachineAccount(string name, TimeProvider time, TimerCallba
     {
         foreach (var resident in _residents.Where(r => r is { IsIn: true, OutdatedAt: not null, IsHeld: false }))
         {
-            resident.Reloads = resident.KeepAlive != TimeSpan.Zero;
+            resident.Reloads = resident.KeepAlive != TimeSpan.Zero && !resident.Facts!.AwaitsUnload;
             resident.Leave();
         }
         TimeSpan? next = null;
@@ -132,7 +142,8 @@ internal sealed class MachineAccount(string name, TimeProvider time, TimerCallba
         _expiry?.Change(next is { } due ? due + TimeSpan.FromMilliseconds(1) : Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
-    public TimeSpan TimeLeft(Resident resident) => resident.KeepAlive!.Value - time.GetElapsedTime(resident.UnusedSince);
+    public TimeSpan TimeLeft(Resident resident) => resident.AnswersOtherRouters && resident.KeepAlive < Recheck ? Recheck
+        : resident.KeepAlive!.Value - time.GetElapsedTime(resident.UnusedSince);
 
     public void Dispose() => _expiry?.Dispose();
 

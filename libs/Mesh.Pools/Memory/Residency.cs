@@ -46,6 +46,8 @@ public sealed class Residency : IDisposable
     /// <summary>How many replicas have become ready so far.</summary>
     internal long Loads => Interlocked.Read(ref _loads);
 
+    internal TimeProvider Time => _time;
+
     internal long Now => _time.GetTimestamp();
 
     /// <summary>Takes the expert into the accounts, in the place of another of its name, until the result is disposed.</summary>
@@ -167,7 +169,8 @@ public sealed class Residency : IDisposable
         _accounts.Place(resident, counts);
         foreach (var memory in replaces)
             memory.Dispose();
-        if (counts && !couldLoad && ReplicasBeside(resident).Any(other => other.IsIn))
+        // A new worker takes a model that waits for memory, rather than the one that is about to make room for it.
+        if (counts && !couldLoad && ReplicasBeside(resident).Any(other => other.IsIn ? !other.IsClosed : other.Waiting.Count > 0))
             TryEnter(resident);
         if (resident is not { Reloads: true, IsLeaving: false })
             return;
@@ -233,11 +236,18 @@ public sealed class Residency : IDisposable
         {
             if (resident.IsIn)
                 resident.CheckRoom();
-            var begins = resident is { IsIn: true, LacksMemory: false, GivesWay: false };
+            var begins = resident is { IsIn: true, LacksMemory: false, GivesWay: false, Turns.MayLoad: true };
             resident.IsAtWorker |= begins;
             _accounts.Settle();
             return begins;
         }
+    }
+
+    /// <inheritdoc cref="RouterTurns.MayUnload"/>
+    internal bool MayUnload(ReplicaId replica)
+    {
+        lock (Gate)
+            return Of(replica).Turns.MayUnload;
     }
 
     internal void End(Hold hold) => Change(() => _accounts.Withdraw(hold));

@@ -21,7 +21,8 @@ public enum WantedState
 public enum Obstacle { None, NoWorker, NoMemory }
 
 /// <summary>What the accounts want of one replica at one moment. The table's loop writes it into the row.</summary>
-public readonly record struct Decision(ReplicaId Replica, WantedState Wanted, Obstacle Obstacle);
+/// <param name="IsClosed">It is loaded, but a new request would have to wait until it has left and come back.</param>
+public readonly record struct Decision(ReplicaId Replica, WantedState Wanted, Obstacle Obstacle, bool IsClosed);
 
 /// <summary>One replica in the accounts of <see cref="Residency"/>. The table reports what the host says, and loads or unloads it as told. Safe for concurrent use.</summary>
 public sealed class Resident : IDisposable
@@ -34,7 +35,7 @@ public sealed class Resident : IDisposable
     private volatile bool _isSurplus;
 
     internal Resident(Residency residency, ExpertId id, ExpertId expert, TimeSpan? keepAlive, long number) =>
-        (_residency, Id, Expert, _keepAlive, Number) = (residency, id, expert, keepAlive, number);
+        (_residency, Id, Expert, _keepAlive, Number, Turns) = (residency, id, expert, keepAlive, number, new(residency.Time));
 
     public WantedState Wanted => _wanted;
 
@@ -56,7 +57,7 @@ public sealed class Resident : IDisposable
 
     internal ExpertId Id { get; }
 
-    internal Decision Decision => new(new(Id), Wanted, Obstacle);
+    internal Decision Decision => new(new(Id), Wanted, Obstacle, IsClosed);
 
     /// <summary>The one that it is a replica of.</summary>
     internal ExpertId Expert { get; }
@@ -74,6 +75,13 @@ public sealed class Resident : IDisposable
 
     internal bool IsIdle => !IsHeld && Waiting.Count == 0;
 
+    internal bool AnswersOtherRouters => Load is { OtherSessions: > 0 };
+
+    internal RouterTurns Turns { get; }
+
+    /// <inheritdoc cref="Decision.IsClosed"/>
+    internal bool IsClosed { get; private set; }
+
     /// <summary><see cref="IsSurplus"/> as of the last report.</summary>
     internal bool IsBarred { get; private set; }
 
@@ -88,7 +96,10 @@ public sealed class Resident : IDisposable
     /// <summary>It is not loaded, and leaves when its answers have ended.</summary>
     internal bool GivesWay => LastTicket <= SupersededAt;
 
-    /// <summary>The last ticket before it reported <see cref="ExpertStatus.NeedsReload"/>. Later requests wait for the reload.</summary>
+    /// <summary>
+    /// The last ticket before it reported <see cref="ExpertStatus.NeedsReload"/> or <see cref="ExpertStatus.AwaitsUnload"/>.
+    /// Later requests wait for its next load.
+    /// </summary>
     internal long? OutdatedAt { get; private set; }
 
     /// <summary>It leaves only to be loaded again.</summary>
@@ -157,7 +168,7 @@ public sealed class Resident : IDisposable
     internal ExpertLoad? Load { get; set; }
 
     /// <summary>A timestamp. Its keep-alive counts from the last request of any router.</summary>
-    internal long UnusedSince => Load is { OtherSessions: > 0 } ? _residency.Now : Math.Max(IdleSince, Load?.OthersAt ?? long.MinValue);
+    internal long UnusedSince => AnswersOtherRouters ? _residency.Now : Math.Max(IdleSince, Load?.OthersAt ?? long.MinValue);
 
     /// <summary>Since memory was set aside for it.</summary>
     private bool WasReady { get; set; }
@@ -211,6 +222,16 @@ public sealed class Resident : IDisposable
         _residency.OnChanged(this);
     }
 
+    /// <param name="isVictim">A waiting request needs its memory.</param>
+    internal void Close(bool isVictim)
+    {
+        var isClosed = IsIn && (isVictim || OutdatedAt is not null);
+        if (IsClosed == isClosed)
+            return;
+        IsClosed = isClosed;
+        _residency.OnChanged(this);
+    }
+
     internal void Leave(LoadCause cause = default)
     {
         if (IsIn && WasReady)
@@ -244,6 +265,7 @@ public sealed class Resident : IDisposable
 
     internal void Take(ExpertStatus status)
     {
+        Turns.Take(status, _wanted);
         if (status is { Model: not null, State: not ExpertState.Unreachable })
             (Facts, IsBarred) = (status.Memory is null ? null : status, IsSurplus || status.IsParked);
         var isLoaded = status is { Model: not null, ReplicaState: ReplicaState.Loading or ReplicaState.Ready };
@@ -265,7 +287,8 @@ public sealed class Resident : IDisposable
         }
         IsReady = status.State == ExpertState.Ready;
         WasReady |= IsReady;
-        OutdatedAt = IsReady && status.NeedsReload && _residency.IsUsedElsewhere?.Invoke(Id) != true ? OutdatedAt ?? _residency.LastTicket : null;
+        var mustLeave = IsReady && (status.NeedsReload || (status.AwaitsUnload && IsIn));
+        OutdatedAt = mustLeave && _residency.IsUsedElsewhere?.Invoke(Id) != true ? OutdatedAt ?? _residency.LastTicket : null;
         if (Holds == 0)
             PeakTokens = 0;
     }

@@ -43,6 +43,9 @@ public sealed record Replica(ExpertSpec Spec)
 
     public Obstacle Obstacle { get; internal init; }
 
+    /// <inheritdoc cref="Decision.IsClosed"/>
+    internal bool IsClosed { get; init; }
+
     public ReplicaState State { get; internal init; }
 
     /// <summary>What its host has said since it became the host; null: nothing yet.</summary>

@@ -64,7 +64,7 @@ internal sealed class Lifecycle(OrderRunner orders, HostChoice hosts, Moves move
             { Report.MissingBytes: > 0 } => OrderKind.Describe,
             // A host that knows nothing has lost its state. A model that has run before may have been refused for a passing reason, such as a disk that was away.
             { Report: null or { State: ExpertState.Unknown or ExpertState.Unreachable } } or { Report.State: ExpertState.Refused, WasReady: true } => OrderKind.Inspect,
-            { Wanted: WantedState.Unloading } => OrderKind.Unload,
+            { Wanted: WantedState.Unloading } => residency.MayUnload(row.Id) ? OrderKind.Unload : OrderKind.Describe,
             { State: ReplicaState.Inspected, WholeCopy: not WholeCopy.Undecided } when !isSuspended && residency.Of(row.Id).TryBeginLoad() => OrderKind.Load,
             _ => OrderKind.Describe,
         });
@@ -226,6 +226,7 @@ internal sealed class Lifecycle(OrderRunner orders, HostChoice hosts, Moves move
             AwaySince = state == ReplicaState.Away ? row.AwaySince ?? time.GetTimestamp() : null,
             Wanted = decision.Wanted,
             Obstacle = decision.Obstacle,
+            IsClosed = decision.IsClosed,
             // A machine that is away still has its hardware.
             Observed = row.IsJoined && status.Computer is null ? status with { Computer = row.Observed.Computer } : status,
             Card = card,

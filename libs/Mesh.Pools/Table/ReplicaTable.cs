@@ -242,10 +242,10 @@ public sealed class ReplicaTable
     /// <summary>Writes the decisions of <see cref="Residency"/> into the rows.</summary>
     private void FollowWanted()
     {
-        foreach (var (replica, wanted, obstacle) in _residency.TakeDecisions())
-            if (_rows.Find(replica) is { } row && (row.Wanted, row.Obstacle) != (wanted, obstacle))
+        foreach (var (replica, wanted, obstacle, isClosed) in _residency.TakeDecisions())
+            if (_rows.Find(replica) is { } row && (row.Wanted, row.Obstacle, row.IsClosed) != (wanted, obstacle, isClosed))
             {
-                _rows.Put(row with { Wanted = wanted, Obstacle = obstacle });
+                _rows.Put(row with { Wanted = wanted, Obstacle = obstacle, IsClosed = isClosed });
                 _orders.Post(new News(row.Id));
             }
     }

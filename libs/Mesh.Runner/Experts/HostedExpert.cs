@@ -86,6 +86,9 @@ public sealed class HostedExpert : IProgress<float>
     /// <inheritdoc cref="ExpertStatus.WasEvicted"/>
     public bool WasEvicted { get; set; }
 
+    /// <inheritdoc cref="ExpertStatus.AwaitsUnload"/>
+    public bool AwaitsUnload { get; set; }
+
     /// <summary>The paths of its models from the hub, by their names.</summary>
     public ConcurrentDictionary<string, string> Downloads { get; } = [];
 
@@ -195,6 +198,7 @@ public sealed class HostedExpert : IProgress<float>
             TakesTuning = true,
             Tuning = Tuning.Ordered,
             NeedsReload = !Tuning.IsApplied,
+            AwaitsUnload = AwaitsUnload,
             WasEvicted = WasEvicted && !IsWanted,
         };
     }

@@ -70,7 +70,8 @@ public sealed class OnDemandTests
         await using var worker = await WorkerApp.StartAsync();
         var (expert, request, reply) = (await worker.LoadAsync(Unix), Steps.Request(1, 7), new StepReply());
         await expert.StepAsync(request, reply, default);
-        Assert.Equal(ExpertState.Ready, worker.Experts.Want(Wanted.Unloaded, Unix).State);
+        Assert.False(expert.Describe().AwaitsUnload);
+        Assert.True(worker.Experts.Want(Wanted.Unloaded, Unix).Describe() is { State: ExpertState.Ready, AwaitsUnload: true });
         expert.Release(request.Session);
         await Eventually.HoldsAsync(() => !expert.IsInUse);
         Assert.Equal(ExpertState.Unloaded, (await SettledAsync(worker.Experts.Want(Wanted.Unloaded, Unix))).State);
