@@ -42,7 +42,7 @@ internal static class FleetServices
         var listener = new DialledListener();
         services.AddSingleton(listener).AddSingleton<IConnectionListenerFactory>(listener);
         services.AddSingleton(provider => ActivatorUtilities.CreateInstance<GatewayDialler>(provider, [gateways]));
-        services.AddHealthChecks().AddCheck<GatewayDialler>("gateways");
+        services.AddSingleton<FirstLoads>().AddHealthChecks().AddCheck<GatewayDialler>("gateways").AddCheck<FirstLoads>("models");
 
         // Endpoints in code replace the URLs of the configuration.
         var urls = settings[WebHostDefaults.ServerUrlsKey] ?? "http://127.0.0.1:0";

@@ -13,7 +13,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Expert.Worker.Fleets;
 
-/// <summary>Keeps a tunnel to each gateway, so that losing one costs only a pause. The worker is ready while it has any.</summary>
+/// <summary>Keeps a tunnel to each gateway, so that losing one costs only a pause. The worker is not ready without any.</summary>
 internal sealed partial class GatewayDialler(
     IReadOnlyList<Uri> gateways, DialledListener listener, NodeCertificate certificate, IMeshNode node, TimeProvider time, ILogger<GatewayDialler> log)
     : BackgroundService, IHostedLifecycleService, IHealthCheck
