@@ -11,7 +11,7 @@ namespace Mesh.Pools;
 /// <param name="projector">Those without this <see cref="ProjectorCard.Id"/> are left out; null: none are.</param>
 internal sealed class ReplicaLookup(ExpertDirectory experts, IPoolSource pools, IPoolRules rules, bool ownMachines, string? projector = null)
 {
-    /// <summary>From the worst to the best. Only a fleet's replicas are <see cref="Coming"/> or <see cref="Closed"/>: none of them is an expert's first.</summary>
+    /// <summary>From the worst to the best. Coming and Closed are only for a fleet's replicas, of which none is an expert's first.</summary>
     private enum Readiness { None, Loadable, Coming, Closed, Ready }
 
     public bool OwnMachines => ownMachines;
