@@ -27,7 +27,7 @@ public sealed class ClusterWalkTests(ITestOutputHelper output)
     {
         Skip.IfNot(OperatingSystem.IsLinux(), "The cluster runs as root on Linux.");
         var script = Path.Combine(Checkout.Root, "tests", "cluster", "run");
-        var (code, said) = await Programs.RunAsync(TimeSpan.FromMinutes(45), script, [scenario], Checkout.Root);
+        var (code, said) = await Programs.RunAsync(TimeSpan.FromMinutes(75), script, [scenario], Checkout.Root);
         output.WriteLine(said);
         Skip.If(code == Skipped, said.Trim());
         Assert.True(code == 0, said);

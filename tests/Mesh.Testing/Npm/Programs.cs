@@ -20,17 +20,19 @@ public static class Programs
             start.Environment[name] = value;
         using var process = Process.Start(start)!;
         using var limit = new CancellationTokenSource(time);
-        var output = process.StandardOutput.ReadToEndAsync(limit.Token);
-        var errors = process.StandardError.ReadToEndAsync(limit.Token);
+        // The pipes get a moment more, since what it has said so far shows where it was stuck.
+        using var reading = new CancellationTokenSource(time + TimeSpan.FromSeconds(5));
+        var said = Task.WhenAll(process.StandardOutput.ReadToEndAsync(reading.Token), process.StandardError.ReadToEndAsync(reading.Token));
         try
         {
             await process.WaitForExitAsync(limit.Token);
-            return (process.ExitCode, await output + await errors);
+            return (process.ExitCode, string.Concat(await said));
         }
         catch (OperationCanceledException)
         {
             process.Kill(entireProcessTree: true);
-            return (-1, $"{program} did not end within {time.TotalMinutes} minutes.");
+            await ((Task)said).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+            return (-1, $"{program} did not end within {time.TotalMinutes} minutes.\n{string.Concat(said.IsCompletedSuccessfully ? await said : [])}");
         }
     }
 }
