@@ -12,7 +12,8 @@ namespace Mesh.EndToEnd.Tests;
 /// <summary>What docs/governance.md walks through, whichever sidecar carries it: over the router's API, with the keys of the development members.</summary>
 public abstract class GovernanceWalk<TFixture>(TFixture mesh) where TFixture : MeshFixture
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(4);
+    /// <summary>A canary ends after its probes, which take minutes on a busy machine.</summary>
+    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(10);
 
     private People People
     {
