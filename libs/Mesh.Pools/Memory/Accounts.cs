@@ -92,7 +92,7 @@ internal sealed class Accounts(TimeProvider time, TimerCallback onExpiry, Action
             account.CheckRoom();
             if (!_isDisposed)
                 account.Expire();
-            account.Close(_closed);
+            account.UpdateClosed(_closed);
             if (account.IsEmpty && _machines.Remove(account.Name))
                 account.Dispose();
         }

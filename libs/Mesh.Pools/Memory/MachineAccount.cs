@@ -84,10 +84,10 @@ internal sealed class MachineAccount(string name, TimeProvider time, TimerCallba
                 resident.CheckRoom();
     }
 
-    public void Close(HashSet<Resident> victims)
+    public void UpdateClosed(HashSet<Resident> victims)
     {
         foreach (var resident in _residents)
-            resident.Close(victims.Contains(resident));
+            resident.UpdateClosed(victims.Contains(resident));
     }
 
     /// <summary>The workers of a machine share its GPUs, whatever their budgets are.</summary>

@@ -5,25 +5,6 @@ using Mesh.Pools.Metering;
 
 namespace Mesh.Pools.Memory;
 
-/// <summary>Whether a replica shall take memory.</summary>
-public enum WantedState
-{
-    Unloaded,
-
-    /// <summary>Memory is set aside for the replica: it is loaded, or shall be.</summary>
-    Loaded,
-
-    /// <summary>The replica shall be unloaded. Its memory counts until its host says that it is free.</summary>
-    Unloading,
-}
-
-/// <summary>Why a replica is not loaded, although it is wanted or its expert is.</summary>
-public enum Obstacle { None, NoWorker, NoMemory }
-
-/// <summary>What the accounts want of one replica at one moment. The table's loop writes it into the row.</summary>
-/// <param name="IsClosed">It is loaded, but a new request would have to wait until it has left and come back.</param>
-public readonly record struct Decision(ReplicaId Replica, WantedState Wanted, Obstacle Obstacle, bool IsClosed);
-
 /// <summary>One replica in the accounts of <see cref="Residency"/>. The table reports what the host says, and loads or unloads it as told. Safe for concurrent use.</summary>
 public sealed class Resident : IDisposable
 {
@@ -223,7 +204,7 @@ public sealed class Resident : IDisposable
     }
 
     /// <param name="isVictim">A waiting request needs its memory.</param>
-    internal void Close(bool isVictim)
+    internal void UpdateClosed(bool isVictim)
     {
         var isClosed = IsIn && (isVictim || OutdatedAt is not null);
         if (IsClosed == isClosed)
