@@ -101,6 +101,14 @@ services:
     environment:
       <<: [*settings, *nodes]
       Mesh__Instance: governance
+      # Who is told of votes and halts. The values are secrets, and belong in deploy/.env.
+      Mesh__Notify__Webhook: ${MESH_NOTIFY_WEBHOOK:-}
+      Mesh__Notify__WebhookSecret: ${MESH_NOTIFY_WEBHOOK_SECRET:-}
+      Mesh__Notify__Slack: ${MESH_NOTIFY_SLACK:-}
+      Mesh__Notify__Teams: ${MESH_NOTIFY_TEAMS:-}
+      Mesh__Notify__Ntfy: ${MESH_NOTIFY_NTFY:-}
+      Mesh__Notify__Binding: ${MESH_NOTIFY_BINDING:-}
+      Mesh__Notify__PublicUrl: ${MESH_NOTIFY_PUBLIC_URL:-http://127.0.0.1:8080}
       DAPR_HTTP_ENDPOINT: http://governance-dapr:3500
       DAPR_GRPC_ENDPOINT: http://governance-dapr:50001
 

@@ -13,6 +13,8 @@ using Governance.Workflows.Labels;
 using Governance.Workflows.Ledger;
 using Governance.Workflows.Machines;
 using Governance.Workflows.Nodes;
+using Governance.Workflows.Notifications;
+using Governance.Workflows.Notifications.Receivers;
 using Governance.Workflows.Orchestration;
 using Governance.Workflows.Overseeing;
 using Governance.Workflows.Pairing;
@@ -81,6 +83,8 @@ internal static class GovernanceServices
         services.AddSingleton(new LanSwitch(builder.Configuration)).AddSingleton<Knocks>().AddSingleton<PairingOffice>();
         services.AddSingleton<Resignations>().AddHostedService<LanRecorder>();
         services.AddSingleton<FleetReplicas>().AddSingleton<IReplicaOffice, ReplicaOffice>();
+        // It starts before the ledger opens.
+        services.AddSingleton(new ReceiverSettings(builder.Configuration)).AddSingleton<Notifier>().AddHostedService(provider => provider.GetRequiredService<Notifier>());
         services.AddHostedService<Beginning>();
         services.AddSingleton<NodeFormats>().AddHostedService(provider => provider.GetRequiredService<NodeFormats>());
         services.AddSingleton<NewsDelivery>().AddSingleton<MeshSleep>().AddSingleton<Cosigning>().AddHostedService(provider => provider.GetRequiredService<Cosigning>());
@@ -102,6 +106,7 @@ internal static class GovernanceServices
         app.MapProposals();
         app.MapDryRun();
         app.MapHalts();
+        app.MapNotifications();
         app.MapSelf();
         app.MapLabels();
         app.MapAudits();

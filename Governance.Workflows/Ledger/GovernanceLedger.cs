@@ -30,9 +30,9 @@ internal sealed record Recorded(long Index, bool IsNew);
 /// <summary>What the ledger's entries amount to, which nodes were witnesses from which entry on, and what is still to be reported.</summary>
 /// <param name="Witnesses">Oldest first: who commits what comes after an entry.</param>
 /// <param name="Versions">Of the configuration, with the entries that made them; the newest <see cref="MostVersions"/>.</param>
-internal sealed record LedgerView(GovernanceState State, ImmutableList<WitnessSet> Witnesses, ImmutableList<VersionPlace> Versions, FollowUps FollowUps)
+internal sealed record LedgerView(GovernanceState State, ImmutableList<WitnessSet> Witnesses, ImmutableList<VersionPlace> Versions, FollowUps FollowUps, Milestones Milestones)
 {
-    public static LedgerView Empty { get; } = new(GovernanceState.Empty, [], [], FollowUps.None);
+    public static LedgerView Empty { get; } = new(GovernanceState.Empty, [], [], FollowUps.None, Milestones.None);
 
     private const int MostVersions = 1024;
 
@@ -44,7 +44,7 @@ internal sealed record LedgerView(GovernanceState State, ImmutableList<WitnessSe
         var versions = configuration.Version == view.State.Configuration?.Version ? view.Versions : view.Versions.Add(VersionPlace.Of(configuration, view.State.Size));
         return new(
             next, view.Witnesses is [.., var last] && last.IsOf(configuration) ? view.Witnesses : view.Witnesses.Add(new(view.State.Size, configuration.Nodes, configuration.Witnesses, configuration.Version)),
-            versions.Count > MostVersions ? versions.RemoveAt(0) : versions, view.FollowUps.After(entry));
+            versions.Count > MostVersions ? versions.RemoveAt(0) : versions, view.FollowUps.After(entry), view.Milestones.After(entry, view.State, next));
     }
 
     /// <summary>Who commits when the first <paramref name="committed"/> entries are: the change of witnesses itself is committed by those before it, as its receipt is verified.</summary>

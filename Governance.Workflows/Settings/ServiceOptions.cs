@@ -28,7 +28,7 @@ internal sealed class ServiceOptions
     [TimeRange("00:00:00.050", "00:01:00")]
     public TimeSpan StoreTimeout { get; set; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>Time until approvers are reminded to vote.</summary>
+    /// <summary>Time until approvers are reminded to vote. A notification comes once, at the latest halfway to the deadline.</summary>
     [TimeRange("00:00:01", "30.00:00:00")]
     public TimeSpan Reminder { get; set; } = TimeSpan.FromHours(4);
 

@@ -7,6 +7,8 @@ param identity object
 param registries array
 param daprVersion string
 param env array
+@description('Variables whose values are in a Key Vault.')
+param vaultSettings array = []
 param volumes array
 param probes array
 @secure()
@@ -31,7 +33,7 @@ resource app 'Microsoft.App/containerApps@2024-03-01' = {
       registries: registries
       // Plain HTTP within the environment; the token says who asks.
       ingress: { external: false, targetPort: 8080, transport: 'http', allowInsecure: true }
-      secrets: [
+      secrets: concat(map(vaultSettings, one => { name: one.name, keyVaultUrl: one.url, identity: one.identity }), [
         { name: 'own', value: apiKey }
         { name: 'app-token', value: appToken }
         { name: 'postgres', value: postgresConnection }
@@ -43,7 +45,7 @@ resource app 'Microsoft.App/containerApps@2024-03-01' = {
         { name: 'pubsub', value: loadTextContent('../../components/azure/pubsub.yaml') }
         #disable-next-line use-secure-value-for-secure-inputs
         { name: 'environment', value: loadTextContent('../../components/azure/secrets.yaml') }
-      ]
+      ])
     }
     template: {
       scale: { minReplicas: 1, maxReplicas: 1 }
@@ -67,7 +69,7 @@ resource app 'Microsoft.App/containerApps@2024-03-01' = {
           image: image
           resources: { cpu: json('0.5'), memory: '1Gi' }
           probes: probes
-          env: concat(env, [
+          env: concat(env, map(vaultSettings, one => { name: one.variable, secretRef: one.name }), [
             { name: 'Mesh__Instance', value: name }
             { name: 'APP_API_TOKEN', secretRef: 'app-token' }
             // The platform sets these only beside a sidecar of its own.

@@ -43,6 +43,9 @@ param serviceBusConnection string
 @description('What governance and agent ask of their callers. Random, and the same in every deployment: a replica that runs keeps the old one.')
 param appToken string
 
+@description('Who is told of votes and halts. Each key is a setting after Mesh__Notify__, such as Slack. Its value is the URL of a Key Vault secret that pullIdentity may read.')
+param notify object = {}
+
 resource storage 'Microsoft.Storage/storageAccounts@2023-05-01' existing = { name: storageAccount }
 resource environment 'Microsoft.App/managedEnvironments@2024-03-01' existing = { name: environmentName }
 
@@ -222,7 +225,8 @@ module governance 'app-with-dapr.bicep' = {
     identity: identity
     registries: registries
     daprVersion: daprVersion
-    env: concat(settings, [{ name: 'Mesh__Governance__Service__ApiKeyFile', value: '/keys/own' }])
+    env: concat(settings, [{ name: 'Mesh__Governance__Service__ApiKeyFile', value: '/keys/own' }, { name: 'Mesh__Notify__PublicUrl', value: routerUrl }])
+    vaultSettings: map(items(notify), one => { variable: 'Mesh__Notify__${one.key}', name: 'notify-${toLower(one.key)}', url: one.value, identity: pullIdentity })
     volumes: [data]
     probes: probes
     apiKey: governanceApiKey

@@ -34,7 +34,7 @@ spec:
       containers:
         - name: governance
           image: mesh-governance
-          envFrom: [{ configMapRef: { name: mesh } }]
+          envFrom: [{ configMapRef: { name: mesh } }, { secretRef: { name: mesh-notify, optional: true } }]
           env:
             - { name: DAPR_API_TOKEN, valueFrom: { secretKeyRef: { name: dapr-api-token, key: token } } }
             - { name: APP_API_TOKEN, valueFrom: { secretKeyRef: { name: app-api-token, key: token } } }

@@ -12,7 +12,9 @@ public sealed class MeshSettings
 {
     public const string ModelKey = "Mesh__SelfPrompt__ApiKey";
 
-    private const string GateKey = "Mesh__GateFile";
+    public const string PublicUrlKey = NotifyPrefix + "PublicUrl";
+
+    private const string GateKey = "Mesh__GateFile", NotifyPrefix = "Mesh__Notify__";
 
     private readonly Dictionary<string, string> _values;
     private readonly bool _namesGate;
@@ -20,11 +22,17 @@ public sealed class MeshSettings
     private MeshSettings(Dictionary<string, string> values)
     {
         ApiKeyOfModel = values.Remove(ModelKey, out var key) && key.Length > 0 ? key : null;
+        Receivers = values.Where(v => v.Key.StartsWith(NotifyPrefix, StringComparison.OrdinalIgnoreCase)).ToDictionary(StringComparer.OrdinalIgnoreCase);
+        foreach (var name in Receivers.Keys)
+            values.Remove(name);
         (_values, _namesGate) = (values, values.ContainsKey(GateKey));
     }
 
     /// <summary>For the one service that asks another model: handed to no other, and shown nowhere.</summary>
     public string? ApiKeyOfModel { get; }
+
+    /// <summary>The variables <c>Mesh__Notify__*</c>, which hold secrets: handed only to governance, and shown nowhere.</summary>
+    public Dictionary<string, string> Receivers { get; }
 
     /// <summary>Where the router listens on loopback.</summary>
     public int Port { get; private init; }
@@ -82,6 +90,8 @@ public sealed class MeshSettings
         values.TryAdd("Mesh__SelfPrompt__Enabled", values["Mesh__Governance__Enabled"]);
         var ports = ReadPorts(configuration);
         var settings = new MeshSettings(values) { Port = ports.Router, GrpcPort = ports.Grpc, GatewayPort = ports.Gateway };
+        if (settings.Receivers.Count > 0 && string.IsNullOrEmpty(settings.Receivers.GetValueOrDefault(PublicUrlKey)))
+            settings.Receivers[PublicUrlKey] = $"http://127.0.0.1:{ports.Router}";
         settings.CheckLan();
         settings.OfferGate(Path.Combine(repository, "models"));
         return settings;

@@ -56,7 +56,8 @@ public sealed class KubernetesTests(Podman podman, ITestOutputHelper output) : P
     {
         var (name, pod) = (replica.Name, replica.Template["spec"]!.DeepClone());
         var app = pod.All("containers").Single().AsObject();
-        var common = app.All("envFrom").SelectMany(from => Named("ConfigMap", from.Text("configMapRef.name"))["data"]!.AsObject());
+        var common = app.All("envFrom").Where(from => from.Text("secretRef.optional") != "true")
+            .SelectMany(from => Named("ConfigMap", from.Text("configMapRef.name"))["data"]!.AsObject());
         var own = app.All("env").Select(variable => new
         {
             name = variable.Text("name"),

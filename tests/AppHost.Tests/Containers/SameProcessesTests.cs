@@ -45,7 +45,8 @@ public sealed class SameProcessesTests : IAsyncLifetime
     }
 
     [Fact]
-    public void Compose_does() => Check(Deployment.Compose(), lacks: [], has: ["Gateway__Address", "Gateway__Host"]);
+    public void Compose_does() => Check(Deployment.Compose(), lacks: [], has:
+        ["Gateway__Address", "Gateway__Host", .. "Webhook WebhookSecret Slack Teams Ntfy Binding PublicUrl".Split(' ').Select(name => $"Notify__{name}")]);
 
     /// <summary>People of its own govern a cluster, and its models may be any, so that no gate is known.</summary>
     [Fact]
@@ -54,7 +55,7 @@ public sealed class SameProcessesTests : IAsyncLifetime
     /// <summary>As Kubernetes, and one worker: there an app id belongs to one app.</summary>
     [Fact]
     public void Azure_does() => Check(Deployment.Azure(), ["Governance__Development"],
-        ["Governance__Service__ApiKeyFile", "SelfPrompt__ApiKeyFile", "Gateway__Address", "Gateway__Host", "AppsToken"], "worker-2");
+        ["Governance__Service__ApiKeyFile", "SelfPrompt__ApiKeyFile", "Gateway__Address", "Gateway__Host", "AppsToken", "Notify__PublicUrl"], "worker-2");
 
     private void Check(IReadOnlyList<Deployed> deployed, string[] lacks, string[] has, string? without = null)
     {

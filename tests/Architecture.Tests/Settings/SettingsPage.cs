@@ -23,6 +23,7 @@ internal static class SettingsPage
         ("Shared model", "Mesh__Learning__Sharing__", "Router.Api/Features/Learning/Sharing/SharingOptions.cs"),
         ("Governance", "Mesh__Governance__", "libs/Mesh.Governance.Http/Hosting/GovernanceOptions.cs"),
         ("Governance service", "Mesh__Governance__Service__", "Governance.Workflows/Settings/ServiceOptions.cs"),
+        ("Notifications", "Mesh__Notify__", "Governance.Workflows/Settings/NotifyOptions.cs"),
         ("Agent", "Mesh__SelfPrompt__", "SelfPrompt.Agent/Settings/SelfPromptOptions.cs"),
         ("Agent tasks", "Mesh__SelfPrompt__Tasks__", "SelfPrompt.Agent/Tasks/SelfTaskOptions.cs"),
         ("Swarm (experiment)", "Mesh__Swarm__", "labs/Mesh.Swarm/SwarmOptions.cs"),

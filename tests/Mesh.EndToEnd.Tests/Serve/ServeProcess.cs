@@ -6,11 +6,11 @@ using Mesh.Testing.Sidecars;
 namespace Mesh.EndToEnd.Tests.Serve;
 
 /// <summary><c>mesh serve</c> as a service manager runs it: it is started again whenever it ends. Only Linux shows its children.</summary>
-internal sealed class ServeProcess(string[] words, bool comesBack = true) : IAsyncDisposable
+internal sealed class ServeProcess(string[] words, bool comesBack = true, Dictionary<string, string>? variables = null) : IAsyncDisposable
 {
     private const string GrpcLine = "gRPC:";
 
-    public ChildProcess Parent { get; } = new(Path.ChangeExtension(MeshTool.Program, null), ["serve", .. words], Path.GetTempPath(), [], comesBack);
+    public ChildProcess Parent { get; } = new(Path.ChangeExtension(MeshTool.Program, null), ["serve", .. words], Path.GetTempPath(), variables ?? [], comesBack);
 
     /// <summary>Of its newest start.</summary>
     public Uri Grpc => new($"http://{Parent.Lines.Last(line => line.Contains(GrpcLine, StringComparison.Ordinal)).Split(GrpcLine)[1].Trim()}");

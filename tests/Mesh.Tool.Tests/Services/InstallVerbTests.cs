@@ -60,7 +60,7 @@ public sealed class InstallVerbTests : IDisposable
             "Mesh__Gpu", "HF_HOME", "GGML_VK_VISIBLE_DEVICES", "CUDA_VISIBLE_DEVICES", "no_proxy", "PATH", "DOTNET_ROOT", "Mesh__ApiKeysFile",
             "MeshGpu", "CUDA_PATH", "LD_LIBRARY_PATH", "npm_config_registry", "XDG_CACHE_HOME", "VK_DRIVER_FILES",
         ];
-        string[] secret = ["HF_TOKEN", "Mesh__AppsToken", "OTEL_EXPORTER_OTLP_HEADERS"];
+        string[] secret = ["HF_TOKEN", "Mesh__AppsToken", "OTEL_EXPORTER_OTLP_HEADERS", "Mesh__Notify__Slack"];
         foreach (var name in kept.Concat(secret).Append("SSH_AUTH_SOCK"))
             _mesh.Variables[name] = secret.Contains(name) ? "swordfish" : $"value-of-{name}";
         (_mesh.Variables["https_proxy"], _mesh.Variables["HTTP_PROXY"]) = ("http://ada:swordfish@proxy.invalid", "ada:swordfish@proxy.invalid:3128");

@@ -61,6 +61,8 @@ internal sealed class ServeHost : IDisposable
         var configuration = new ConfigurationBuilder().AddEnvironmentVariables().AddCommandLine(Arguments.Read(words)).Build();
         var network = await NetworkSettings.ReadAsync(configuration, time, CancellationToken.None);
         var mesh = await MeshStart.ReadAsync(configuration, Installation.Root, time);
+        if (mesh.Receivers.Count > 0)
+            ServeReceivers.Prepare(mesh, network, configuration);
         using var folder = MeshStart.HoldData(configuration, mesh);
         using var ports = new PrivatePorts();
         using var host = new ServeHost(new(mesh, configuration, Installation.Root, ports), configuration, mesh.Data, time);

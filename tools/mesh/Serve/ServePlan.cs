@@ -91,6 +91,9 @@ internal sealed class ServePlan
         // No driver is loaded into the router's process.
         if (app == Workers[1] && !HasReplicas)
             (variables["Mesh__Worker__HostsExperts"], variables["Mesh__Gpu"]) = ("false", "off");
+        if (app == Governance)
+            foreach (var (name, value) in _mesh.Receivers)
+                variables[name] = value;
         if (app == Agent)
             (variables["Mesh__SelfPrompt__Router"], variables[MeshSettings.ModelKey]) = (Router.Address, _mesh.ApiKeyOfModel ?? "");
         variables.TryAdd("Mesh__Inference__PromptCacheFolder", PathSettings.PromptCacheIn(_mesh.Data));

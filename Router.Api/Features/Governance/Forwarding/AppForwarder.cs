@@ -1,8 +1,10 @@
 using System.Collections.Concurrent;
 using Mesh.Contracts.Requests;
+using Mesh.Governance.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Router.Api.Http;
 using Router.Api.Http.Apps;
+using Router.Api.Http.Security;
 using Yarp.ReverseProxy.Forwarder;
 
 namespace Router.Api.Features.Governance.Forwarding;
@@ -56,8 +58,10 @@ internal sealed partial class AppForwarder(IHttpForwarder forwarder, MeshApps ap
             await base.TransformRequestAsync(context, request, prefix, cancellationToken);
             request.Headers.Host = null;
             // The key and the page that asks are this router's affair; acts are signed.
-            foreach (var name in (ReadOnlySpan<string>)["Authorization", "x-api-key", "api-key", "Cookie", "Origin", "dapr-api-token"])
+            foreach (var name in (ReadOnlySpan<string>)["Authorization", "x-api-key", "api-key", "Cookie", "Origin", "dapr-api-token", AdminMark.Header])
                 request.Headers.Remove(name);
+            if (Authentication.IsAdmin(context))
+                request.Headers.Add(AdminMark.Header, "true");
         }
 
         /// <summary>The sidecar's own error is not an answer of the app's.</summary>

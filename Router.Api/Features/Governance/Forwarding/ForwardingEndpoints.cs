@@ -27,6 +27,7 @@ internal static class ForwardingEndpoints
         Map("selfprompt", MeshApp.SelfPrompt, Acting).ForAdmins().WaitsForTheLease();
         // An answer tells of everybody's requests.
         Map("selfprompt/questions", MeshApp.SelfPrompt, Reading).ForAdmins();
+        Map("governance/notifications", MeshApp.Governance, Acting).ForAdmins();
         app.MapPost("/governance/halt", HaltAsync).ExcludeFromDescription();
 
         RouteHandlerBuilder Map(string area, MeshApp to, string[] methods) =>

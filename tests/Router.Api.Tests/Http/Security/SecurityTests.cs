@@ -103,7 +103,7 @@ public sealed class SecurityTests : IDisposable
         Assert.Equal(0, KeyCommand.Run(["keys", "add", "ann", "--file", _file], user, TextWriter.Null));
         await using var router = await RouterHost.StartAsync(settings: $"--Mesh:ApiKeysFile={_file}");
         (string Method, string Path)[] acts = [("POST", "/mesh/experts/alpha/offline"), ("POST", "/mesh/experts/alpha/online"), ("DELETE", "/mesh/experts/alpha"), ("POST", "/mesh/experts"), ("GET", "/mesh/observations"), ("POST", "/selfprompt/runs")];
-        foreach (var (method, path) in acts)
+        foreach (var (method, path) in acts.Append(("POST", "/governance/notifications/test")))
         {
             Assert.Equal("admin_required", (await RouterHost.ErrorAsync(await SendAsync(method, path, user.ToString().Trim()), 403)).GetProperty("code").GetString());
             Assert.NotEqual(HttpStatusCode.Forbidden, (await SendAsync(method, path, old)).StatusCode);
