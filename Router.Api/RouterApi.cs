@@ -60,7 +60,7 @@ public static class RouterApi
         builder.AddGovernance();
         services.AddSingleton<ApiKeys>().AddSingleton<WrongKeys>().AddSingleton<DoorUsage>().AddSingleton<OwnerSessions>();
         Origins.AddTo(services);
-        services.AddSingleton<RateLimits>().AddSingleton<BodyBudget>();
+        services.AddSingleton<RateLimits>().AddSingleton(new BodyBudget { CallerOf = context => Caller.Of(context).Id });
         services.AddRequestDecompression();
         services.AddMeshDocument();
         services.AddOptions<HostOptions>().Configure<IOptions<RouterOptions>>((host, router) => host.ShutdownTimeout = router.Value.ShutdownGrace + TimeSpan.FromSeconds(3));

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Requests;
 using Mesh.Pools.Experts;
@@ -7,11 +6,10 @@ using Mesh.Pools.Queueing;
 
 namespace Mesh.Pools;
 
-/// <summary>Lets requests wait for a model that is being loaded, or for the memory to load it.</summary>
-internal sealed class LoadingWait(ExpertDirectory experts, IHaltSwitch halt, TimeSpan timeout, TimeProvider time)
+/// <summary>Lets one request wait for a model that is being loaded, or for the memory to load it.</summary>
+internal sealed class LoadingWait(ExpertDirectory experts, IHaltSwitch halt, WaitingRoom room, Requester requester, TimeSpan timeout, TimeProvider time)
 {
-    // Counted for each model, so that the clients of one cannot shut out those of another.
-    private readonly ConcurrentDictionary<ExpertId, int> _waiting = new();
+    public Requester Requester => requester;
 
     public long Now => time.GetTimestamp();
 
@@ -48,21 +46,20 @@ internal sealed class LoadingWait(ExpertDirectory experts, IHaltSwitch halt, Tim
         using var deadline = new CancellationTokenSource(left > TimeSpan.Zero ? left : TimeSpan.Zero, time);
         var halted = halt.Halted;
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, halted, queue.Shutdown.Begun, cancellationToken);
+        using var place = room.TryEnter(expert ?? default, requester, queue.Limits.MaxConcurrent + queue.Limits.MaxQueued);
+        if (place is null)
+            return false;
+        var displaced = place.WaitAsync();
         try
         {
-            if (_waiting.AddOrUpdate(expert ?? default, 1, (_, count) => count + 1) > queue.Limits.MaxConcurrent + queue.Limits.MaxQueued)
-                return false;
             while (nextChange() is { } change)
-                await change.WaitAsync(stop.Token);
+                if (await Task.WhenAny(displaced, change).WaitAsync(stop.Token) == displaced)
+                    return false;
             return true;
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
             return halted.IsCancellationRequested ? throw ApiErrors.Halted() : false;
-        }
-        finally
-        {
-            _waiting.AddOrUpdate(expert ?? default, 0, (_, count) => count - 1);
         }
     }
 }

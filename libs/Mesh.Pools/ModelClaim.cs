@@ -5,6 +5,7 @@ using Mesh.Ensemble.TokenLoop;
 using Mesh.Platform.Catalog;
 using Mesh.Pools.Experts;
 using Mesh.Pools.Memory;
+using Mesh.Pools.Queueing;
 using Mesh.Pools.Replicas;
 using Mesh.Pools.Voting;
 
@@ -21,7 +22,6 @@ internal sealed class ModelClaim(
     /// <summary>The request itself may be what ends its worker.</summary>
     private const int MaxAttempts = 3;
 
-    private readonly long _began = wait.Now;
     private readonly ReplicaLookup _replicas = chooser.Replicas;
     private readonly SpareHolds _spares = new(experts, chooser.Replicas, residency, random);
     private readonly Lock _following = new();
@@ -29,12 +29,14 @@ internal sealed class ModelClaim(
     private Lineup? _newest = choice.Lineup;
     private ExpertFilter? _wanted;
     private List<ExpertId>? _relieved;
-    private long _tokens;
+    private long _began = wait.Now, _tokens;
     private bool _isDisposed;
 
     public ModelChoice Choice { get; private set; } = choice;
 
     public TimeSpan? KeepAlive => keepAlive;
+
+    public Arrival Arrival { get; } = new(wait.Requester) { At = wait.Now };
 
     /// <inheritdoc cref="Demand.SpareOnly"/>
     public bool SpareOnly { get; init; }
@@ -176,6 +178,21 @@ internal sealed class ModelClaim(
         }
     }
 
+    /// <summary>Gives its memory up if that keeps another caller's model out. <see cref="LoadAsync"/> must follow then, and has its whole timeout.</summary>
+    public bool TryMakeWay()
+    {
+        lock (_following)
+        {
+            if (_hold is not { IsInTheWay: true })
+                return false;
+            _hold.Dispose();
+            _ofJoined?.Dispose();
+            _spares.Release();
+            (_hold, _ofJoined, _began) = (null, null, wait.Now);
+            return true;
+        }
+    }
+
     public void Dispose()
     {
         lock (_following)
@@ -223,7 +240,7 @@ internal sealed class ModelClaim(
         return true;
     }
 
-    private Demand DemandOf(long tokens) => new(tokens, HasImages: _replicas.Projector is not null) { SpareOnly = SpareOnly };
+    private Demand DemandOf(long tokens) => new(tokens, HasImages: _replicas.Projector is not null) { SpareOnly = SpareOnly, Requester = wait.Requester };
 
     /// <summary>An ensemble waits in its token loop instead, and only if it has no other member.</summary>
     /// <returns>False: no worker has come in time.</returns>

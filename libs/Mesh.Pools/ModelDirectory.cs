@@ -22,7 +22,7 @@ public sealed class ModelDirectory(
 
     private readonly ModelChooser _chooser = new(experts, pools, rules, ratings, ownMachines: false);
     private readonly ModelChooser _atHome = new(experts, pools, rules, ratings, ownMachines: true);
-    private readonly LoadingWait _loading = new(experts, rules, loadTimeout, time);
+    private readonly WaitingRoom _room = new();
     private readonly ConcurrentDictionary<ExpertId, string> _lastTags = [];
 
     /// <summary>Chooses among experts and replicas that are alike. It must be safe for concurrent use.</summary>
@@ -153,7 +153,7 @@ public sealed class ModelDirectory(
     /// <exception cref="ApiException">Not found: no model has that name. Invalid: it cannot do that. Unavailable: it cannot now.</exception>
     public async ValueTask<ModelLease> LeaseAsync(string? model, ModelNeeds needs, CancellationToken cancellationToken)
     {
-        var workers = new WorkerWait(needs, _loading, Demand, WorkerDemand);
+        var workers = new WorkerWait(needs, WaitOf(needs), Demand, WorkerDemand);
         try
         {
             return await LeaseAsync(model, needs, workers, cancellationToken);
@@ -169,7 +169,7 @@ public sealed class ModelDirectory(
     /// <exception cref="ApiException">As there.</exception>
     public async Task WakeAsync(string model, ModelNeeds needs, CancellationToken cancellationToken)
     {
-        using var workers = new WorkerWait(needs, _loading, Demand, WorkerDemand);
+        using var workers = new WorkerWait(needs, WaitOf(needs), Demand, WorkerDemand);
         using var loading = needs.Meter.Measure(RequestPhase.Load);
         var chooser = needs.OwnMachines ? _atHome : _chooser;
         var choice = await ChooseAsync(chooser, model, needs, cancellationToken);
@@ -196,7 +196,10 @@ public sealed class ModelDirectory(
             (chooser, choice) = seeing;
         if (choice.Tag is { } tag && needs.Use != ModelUse.Inspect)
             _lastTags[choice.Members[0].Id] = tag.Names[0];
-        var claim = new ModelClaim(choice, chooser, needs.KeepAlive, experts, rules, residency, _loading, workers, Random) { SpareOnly = needs.SpareOnly };
+        var claim = new ModelClaim(choice, chooser, needs.KeepAlive, experts, rules, residency, WaitOf(needs), workers, Random)
+        {
+            SpareOnly = needs.SpareOnly,
+        };
         var watch = needs is { Meter: { } meter, Use: not ModelUse.Inspect }
             ? new LoadWatch(meter, claim, chooser.Replicas, residency, loadsBefore)
             : null;
@@ -243,6 +246,8 @@ public sealed class ModelDirectory(
         }
     }
 
+    private LoadingWait WaitOf(ModelNeeds needs) => new(experts, rules, _room, needs.Requester, loadTimeout, time);
+
     /// <summary>Named experts use the template of the first of them. So does the default ensemble if the family's first expert has no vote.</summary>
     private bool HasCommonTemplate(ModelChoice choice) => (choice.IsOpen || choice.IsPartial)
         && (experts.Now.Families.All[0].Leader is not { } first || choice.Lineup?.RoleOf(first.Id) is not (MemberRole.Specialist or MemberRole.Fallback));
@@ -254,7 +259,7 @@ public sealed class ModelDirectory(
     private async ValueTask<ModelChoice> ChooseAsync(ModelChooser chooser, string model, ModelNeeds needs, CancellationToken cancellationToken)
     {
         // A request may name several experts, and each may be late.
-        for (var (began, waitedFor) = (_loading.Now, new HashSet<ExpertId?>()); ;)
+        for (var (began, waitedFor) = (time.GetTimestamp(), new HashSet<ExpertId?>()); ;)
             try
             {
                 return chooser.Choose(model, needs);
@@ -263,7 +268,7 @@ public sealed class ModelDirectory(
             {
                 if (missing.Expert is { } late && _chooser.IsPending(late))
                     needs.Meter?.OnNeeded(late, residency.LoadOf(late).Cause);
-                if (!await _loading.WhileAsync(() => _chooser.IsPending(missing.Expert), missing.Expert, Default.Queue, began, cancellationToken))
+                if (!await WaitOf(needs).WhileAsync(() => _chooser.IsPending(missing.Expert), missing.Expert, Default.Queue, began, cancellationToken))
                     throw;
             }
     }

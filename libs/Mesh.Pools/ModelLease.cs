@@ -27,6 +27,7 @@ public sealed class ModelLease : IDisposable
     private readonly LoadWatch? _watch;
     private IRoutingSource? _routing;
     private QueueSlot? _slot;
+    private (int Longest, long Tokens) _loaded;
 
     internal ModelLease(ModelClaim claim, ITokenizer? tokenizer, IPoolRules rules, TimeProvider time, LoadWatch? watch) =>
         (_claim, Tokenizer, _rules, _time, _watch, Wanted) = (claim, tokenizer, rules, time, watch, claim.Wanted);
@@ -124,6 +125,7 @@ public sealed class ModelLease : IDisposable
     /// <exception cref="ApiException">Unavailable: it failed to load, the wait was too long, or the mesh is halted.</exception>
     public async ValueTask LoadAsync(int longest, long tokens, CancellationToken cancellationToken)
     {
+        _loaded = (longest, tokens);
         await (_watch?.LoadAsync(longest, tokens, cancellationToken) ?? _claim.LoadAsync(longest, tokens, cancellationToken));
         (Wanted, _routing) = (_claim.Wanted, null);
     }
@@ -138,14 +140,29 @@ public sealed class ModelLease : IDisposable
 
     /// <summary>Waits for places for so many answers. Once for a lease.</summary>
     /// <param name="isBackground">The mesh's own work, which waits for a place in each round instead.</param>
+    /// <param name="promptTokens">They count as served to its caller when it starts.</param>
+    /// <param name="keepsMemory">The request has another lease, for whose memory this one might wait.</param>
     /// <exception cref="ApiException">Busy: the queue is full or the wait was too long. Unavailable: the router is stopping, or the mesh is halted.</exception>
-    public async ValueTask<QueueSlot> EnterAsync(int answers, bool isBackground, CancellationToken cancellationToken)
+    public async ValueTask<QueueSlot> EnterAsync(
+        int answers, bool isBackground, CancellationToken cancellationToken, int promptTokens = 0, bool keepsMemory = false)
     {
         if (isBackground)
             return _slot = Pool.Queue.EnterBackground();
-        var entering = Pool.Queue.EnterAsync(answers, cancellationToken);
-        using (entering.IsCompleted ? default : Meter.Measure(RequestPhase.Queue))
-            return _slot = await entering;
+        var arrival = _claim.Arrival with { PromptTokens = promptTokens, CanPause = Tokenizer is not null };
+        while (true)
+        {
+            var entering = Pool.Queue.EnterAsync(answers, cancellationToken, arrival);
+            var waits = !entering.IsCompleted;
+            using (waits ? Meter.Measure(RequestPhase.Queue) : default)
+                _slot = await entering;
+            _slot.Meter = Meter;
+            // A long queue must not keep another caller's model out. A caller's first request always runs, so that each load serves somebody.
+            if (keepsMemory || !waits || !(_slot.HasSiblings || arrival.Requester.IsFlex) || !_claim.TryMakeWay())
+                return _slot;
+            _slot.Charge(-promptTokens);
+            _slot.Dispose();
+            await LoadAsync(_loaded.Longest, _loaded.Tokens, cancellationToken);
+        }
     }
 
     /// <summary>Is cancelled with <paramref name="cancellationToken"/>, and when there is a <see cref="StopReason"/>.</summary>
@@ -173,6 +190,7 @@ public sealed class ModelLease : IDisposable
         await LoadAsync(longest, longest, cancellationToken);
         using var slot = await EnterAsync(1, isBackground: false, cancellationToken);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, slot.Halted);
+        var normalises = Use != ModelUse.Rank && !isRaw;
         return await DespiteRestartsAsync(async () =>
         {
             var replicas = Embedders();
@@ -182,16 +200,21 @@ public sealed class ModelLease : IDisposable
                     OnAsked?.Invoke(replicas[i].Replica.Name);
                     Meter?.OnAsked(replicas[i]);
                     using (Meter.Measure(RequestPhase.Read))
-                    using (replicas[i].Load.Begin(_time))
-                        return Use != ModelUse.Rank && !isRaw && replicas[i].Card.AlsoEmbeds
-                            ? Normalised(await Pool.Embedder.EmbedAsync(replicas[i], texts, isRaw: true, stop.Token))
-                            : await Pool.Embedder.EmbedAsync(replicas[i], texts, isRaw, stop.Token);
+                        return await EmbeddingTurns.RunAsync(texts, Pool.Queue, slot, piece => AskAsync(replicas[i], piece), stop.Token);
                 }
                 catch (ApiException fault) when (fault.Kind == ErrorKind.Unavailable && i + 1 < replicas.Length)
                 {
                     // The next replica does it.
                 }
         }, cancellationToken);
+
+        async Task<IReadOnlyList<float[]>> AskAsync(ExpertPeer replica, List<int[]> piece)
+        {
+            using (replica.Load.Begin(_time))
+                return normalises && replica.Card.AlsoEmbeds
+                    ? Normalised(await Pool.Embedder.EmbedAsync(replica, piece, isRaw: true, stop.Token))
+                    : await Pool.Embedder.EmbedAsync(replica, piece, isRaw, stop.Token);
+        }
     }
 
     private static IReadOnlyList<float[]> Normalised(IReadOnlyList<float[]> vectors)
@@ -213,6 +236,7 @@ public sealed class ModelLease : IDisposable
         Meter?.OnAsked(at.Peer);
         var vectors = await at.Server.EmbedAsync(texts with { Model = at.Model, KeepAlive = _claim.KeepAlive }, at.Stopped);
         Meter?.OnPrompt(vectors.Tokens, null);
+        _slot!.Charge(vectors.Tokens);
         return vectors;
     }, cancellationToken);
 

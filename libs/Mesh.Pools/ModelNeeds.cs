@@ -1,5 +1,6 @@
 using Mesh.Pools.Memory;
 using Mesh.Pools.Metering;
+using Mesh.Pools.Queueing;
 
 namespace Mesh.Pools;
 
@@ -19,6 +20,9 @@ public enum ModelUse
 /// <param name="KeepAlive">How long the model stays loaded after the request. Negative: until memory is short. Null: as its entry or its machine says.</param>
 public readonly record struct ModelNeeds(ModelUse Use, IReadOnlyList<string>? Experts = null, bool Waits = true, TimeSpan? KeepAlive = null)
 {
+    /// <summary>Whose turn it takes, wherever it waits.</summary>
+    public Requester Requester { get; init; }
+
     /// <summary>No untrusted machine may read the request.</summary>
     public bool OwnMachines { get; init; }
 

@@ -34,6 +34,7 @@ internal sealed class AnswerPlanner(ModelDirectory models, IRoutingFilter[] filt
         var needs = new ModelNeeds(ModelUse.Write, handedOver?.Experts ?? settings.Ensemble?.Experts, KeepAlive: settings.KeepAlive)
         {
             Meter = meter,
+            Requester = request.Requester,
             OwnMachines = settings.Ensemble is { OwnMachines: true },
             SpareOnly = settings.SpareOnly,
             IsBackground = settings is { Kind: RequestKind.Background, IsCheck: false },

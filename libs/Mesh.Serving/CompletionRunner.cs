@@ -10,7 +10,7 @@ namespace Mesh.Serving;
 
 /// <summary>
 /// The last step of a request: waits for its places in the queue and has the source write each choice. A place belongs to the work. It is given back when
-/// all is generated, and while a reader is so far behind that the work has to wait for it.
+/// all is generated, while a reader is so far behind that the work has to wait for it, and while it is another caller's turn.
 /// </summary>
 internal sealed class CompletionRunner(IAnswerSource source, MemoryPlanner memories, TimeProvider time)
 {
@@ -22,7 +22,8 @@ internal sealed class CompletionRunner(IAnswerSource source, MemoryPlanner memor
             Continuations.CheckRouted(run, begun.Origin);
         var completion = new Completion(run, parts.Prompts, time);
         CompletionSpan.Begin(run.Plan);
-        var slot = await run.Model.EnterAsync(completion.Choices.Count, run.Plan.Settings.Kind == RequestKind.Background, cancellationToken);
+        var slot = await run.Model.EnterAsync(completion.Choices.Count, run.Plan.Settings.Kind == RequestKind.Background, cancellationToken,
+            completion.Prompts.Sum(prompt => prompt.Length), keepsMemory: parts.HasTwoLeases);
         CompletionSpan.OnSlot();
         // One choice that fails ends the others; a client that leaves, a router that stops and a mesh that is halted end all.
         using var stop = run.Model.StopWith(cancellationToken);
@@ -41,7 +42,7 @@ internal sealed class CompletionRunner(IAnswerSource source, MemoryPlanner memor
             {
                 using var all = CancellationTokenSource.CreateLinkedTokenSource(stop.Token);
                 foreach (var choices in completion.Choices.Chunk(run.Model.Pool.Queue.Limits.MaxConcurrent))
-                    await AllAsync([.. choices.Select(one => parts.WriteAsync(new(source, completion, one, outlet, time), all.Token))], all);
+                    await AllAsync([.. choices.Select(one => parts.WriteAsync(new(source, completion, one, slot, outlet, time), all.Token))], all);
             }, stop.Token);
             ending = Ending.Finished;
         }

@@ -31,6 +31,9 @@ internal sealed partial class PartRouter(AnswerRun whole, AnswerPlanner planner,
     /// <summary>The prompts that the client is told of.</summary>
     public ImmutableArray<ImmutableArray<int>> Prompts => (IsSplit ? whole : First).Plan.Prompts;
 
+    /// <summary>The first part holds a model beside that of the whole question.</summary>
+    public bool HasTwoLeases => OwnLeaseOf(First) is not null;
+
     /// <summary>A preview shows only who would begin.</summary>
     private bool IsSplit => whole.Parts.Count > 1 && whole.Plan.Settings.Kind != RequestKind.Preview;
 

@@ -10,19 +10,39 @@ internal sealed class BodyBudget(long maxBytes = 512 << 20)
 
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(5);
 
-    private readonly long _maxBytes = maxBytes;
+    private readonly Lock _gate = new();
+    private readonly Dictionary<string, long> _ofCallers = [];
     private long _bytes;
+
+    public Func<HttpContext, string> CallerOf { get; init; } = _ => "";
 
     /// <summary>It lasts as long as the request.</summary>
     public static Share ShareOf(HttpContext context)
     {
-        var share = new Share(context.RequestServices.GetRequiredService<BodyBudget>());
+        var budget = context.RequestServices.GetRequiredService<BodyBudget>();
+        var share = new Share(budget, budget.CallerOf(context));
         context.Response.RegisterForDispose(share);
         return share;
     }
 
+    /// <summary>Half as much again is kept for callers who hold at most a quarter, so that one caller cannot shut out the others.</summary>
+    /// <returns>Whether the budget holds afterwards.</returns>
+    private bool Add(string caller, long bytes)
+    {
+        lock (_gate)
+        {
+            var own = _ofCallers[caller] = _ofCallers.GetValueOrDefault(caller) + bytes;
+            if (own == 0)
+                _ofCallers.Remove(caller);
+            return (_bytes += bytes) <= maxBytes + (own <= maxBytes / 4 ? maxBytes / 2 : 0);
+        }
+    }
+
+    private ApiException Full() =>
+        ApiErrors.Busy($"Too many large requests are open. Together they may have {maxBytes >> 20} MiB. Please try again later.", RetryAfter);
+
     /// <summary>One request's part. Disposing it gives that back.</summary>
-    public sealed class Share(BodyBudget budget) : IDisposable
+    public sealed class Share(BodyBudget budget, string caller) : IDisposable
     {
         private long _counted;
 
@@ -33,12 +53,12 @@ internal sealed class BodyBudget(long maxBytes = 512 << 20)
             if (more <= 0)
                 return;
             _counted += more;
-            if (Interlocked.Add(ref budget._bytes, more) <= budget._maxBytes)
+            if (budget.Add(caller, more))
                 return;
             Dispose();
-            throw ApiErrors.Busy($"Too many large requests are open. Together they may have {budget._maxBytes >> 20} MiB. Please try again later.", RetryAfter);
+            throw budget.Full();
         }
 
-        public void Dispose() => Interlocked.Add(ref budget._bytes, -Interlocked.Exchange(ref _counted, 0));
+        public void Dispose() => budget.Add(caller, -Interlocked.Exchange(ref _counted, 0));
     }
 }

@@ -54,6 +54,7 @@ public record SamplingRequest
     public bool? CachePrompt { get; init; }
     [JsonPropertyName("prompt_cache_retention"), Description("`in_memory` keeps the prompt's state off disks and other machines.")]
     public string? PromptCacheRetention { get; init; }
+    [JsonPropertyName("service_tier"), Description("`flex` takes only idle room.")] public string? ServiceTier { get; init; }
     [JsonPropertyName("user"), Description("Identifies the session.")] public string? User { get; init; }
     [JsonPropertyName("mesh")] public MeshRequest? Mesh { get; init; }
 }
@@ -178,6 +179,7 @@ public sealed record ResponsesRequest
     [JsonPropertyName("metadata")] public IReadOnlyDictionary<string, string>? Metadata { get; init; }
     [JsonPropertyName("prompt_cache_retention"), Description("`in_memory` keeps the prompt's state off disks and other machines.")]
     public string? PromptCacheRetention { get; init; }
+    [JsonPropertyName("service_tier"), Description("`flex` takes only idle room.")] public string? ServiceTier { get; init; }
     [JsonPropertyName("user")] public string? User { get; init; }
     [JsonPropertyName("mesh")] public MeshRequest? Mesh { get; init; }
 }

@@ -25,6 +25,7 @@ public abstract record CompletionHead
     [JsonPropertyName("created")] public required long Created { get; init; }
     [JsonPropertyName("model")] public required string Model { get; init; }
     [JsonPropertyName("system_fingerprint")] public required string SystemFingerprint { get; init; }
+    [JsonPropertyName("service_tier")] public string? ServiceTier { get; init; }
     [JsonPropertyName("usage")] public required UsageInfo Usage { get; init; }
     [JsonPropertyName("mesh")] public AnswerMesh? Mesh { get; init; }
 }

@@ -32,6 +32,7 @@ internal static class MessageEndpoints
         var request = await IgnoredFields.ReadAsync(context, body => MessageRequest.Read(body, reader));
         var needs = new ModelNeeds(ModelUse.Inspect, request.Settings.Ensemble?.Experts)
         {
+            Requester = SettingsReader.RequesterOf(context),
             HasImages = request.Input.Images.Any(),
             // A server is given the text to count it.
             OwnMachines = OwnMachines.AreDemanded(context.Request) || request.Settings.Ensemble is { OwnMachines: true },

@@ -46,7 +46,11 @@ internal sealed class OllamaAnswers(
             return;
         }
         var atHome = OwnMachines.AreDemanded(context.Request) || settings.Ensemble is { OwnMachines: true };
-        var needs = new ModelNeeds(ModelUse.Write, settings.Ensemble?.Experts, KeepAlive: settings.KeepAlive) { OwnMachines = atHome };
+        var needs = new ModelNeeds(ModelUse.Write, settings.Ensemble?.Experts, KeepAlive: settings.KeepAlive)
+        {
+            OwnMachines = atHome,
+            Requester = SettingsReader.RequesterOf(context, settings.Tier),
+        };
         using (var lease = await models.LeaseAsync(settings.Model, needs with { Meter = meter }, context.RequestAborted))
             await lease.LoadAsync(0, 0, context.RequestAborted);
         await context.SendJsonAsync(json => format.WriteEmpty(json, "load"));

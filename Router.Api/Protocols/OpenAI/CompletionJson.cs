@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Serving.Answers;
+using Mesh.Serving.Requests;
 using Router.Api.Http.Json;
 
 namespace Router.Api.Protocols.OpenAI;
@@ -18,7 +19,11 @@ internal static class CompletionJson
         json.WriteNumber(Names.Created, completion.Created);
         json.WriteString(Names.Model, completion.Settings.Model);
         json.WriteString(Names.SystemFingerprint, completion.SystemFingerprint);
+        if (completion.Settings.Tier != ServiceTier.None)
+            WriteTier(json, completion.Settings.Tier);
     }
+
+    public static void WriteTier(Utf8JsonWriter json, ServiceTier tier) => json.WriteString("service_tier"u8, tier == ServiceTier.Flex ? "flex"u8 : "default"u8);
 
     /// <summary>Ends what <see cref="WriteHead"/> began, for a chunk: its usage is null where it is asked for at the end.</summary>
     public static void WriteChunkTail(Utf8JsonWriter json, Completion completion)

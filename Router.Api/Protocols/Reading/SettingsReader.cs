@@ -8,10 +8,12 @@ using Mesh.Contracts.Steps;
 using Mesh.Ensemble;
 using Mesh.Pools;
 using Mesh.Pools.Metering;
+using Mesh.Pools.Queueing;
 using Mesh.Sampling;
 using Mesh.Serving.Requests;
 using Microsoft.Extensions.Options;
 using Router.Api.Http;
+using Router.Api.Http.Security;
 using Router.Api.Settings;
 
 namespace Router.Api.Protocols.Reading;
@@ -115,6 +117,7 @@ internal sealed class SettingsReader(ModelDirectory models, IOptions<RouterOptio
             Caching = ReadCaching(body),
             Trace = mesh?.Flag("trace") ?? false,
             Kind = mesh?.Flag("background") == true || mesh?.Flag("spare_only") == true ? RequestKind.Background : RequestKind.User,
+            Tier = ReadTier(body),
             SpareOnly = mesh?.Flag("spare_only") ?? false,
             Samples = (int?)mesh?.Integer("consensus", 1, ConsensusSpec.MaxMembers),
             Escalate = mesh?.Text("escalate", 256),
@@ -139,8 +142,15 @@ internal sealed class SettingsReader(ModelDirectory models, IOptions<RouterOptio
     public static bool ReadProgress(in JsonFields body) => Switches.Read(body, "return_progress") ?? false;
 
     /// <summary>Of a request that embeds or ranks.</summary>
-    public static ModelNeeds ReadNeeds(ModelUse use, in JsonFields body, HttpRequest request) =>
-        new(use, KeepAlive: ReadKeepAlive(body)) { OwnMachines = OwnMachines.AreDemanded(body, request), Meter = MeterOf(request) };
+    public static ModelNeeds ReadNeeds(ModelUse use, in JsonFields body, HttpRequest request) => new(use, KeepAlive: ReadKeepAlive(body))
+    {
+        OwnMachines = OwnMachines.AreDemanded(body, request),
+        Meter = MeterOf(request),
+        Requester = RequesterOf(request.HttpContext, ReadTier(body)),
+    };
+
+    /// <summary>For a lease that the route takes itself.</summary>
+    public static Requester RequesterOf(HttpContext context, ServiceTier tier = default) => new(Caller.Of(context).Id, tier == ServiceTier.Flex);
 
     /// <summary>A lease with it makes the request leave a record.</summary>
     public static IRequestMeter? MeterOf(HttpRequest request) => request.HttpContext.Features.Get<IRequestMeter>();
@@ -148,6 +158,11 @@ internal sealed class SettingsReader(ModelDirectory models, IOptions<RouterOptio
     /// <summary>See <see cref="ModelNeeds.KeepAlive"/>. A value that is not a valid time is ignored, as it is by the APIs that have no such field.</summary>
     private static TimeSpan? ReadKeepAlive(in JsonFields body) =>
         body.Peek("keep_alive", out var value) && KeepAliveTime.Read(value) is { } time && body.TryGet("keep_alive", out _) ? time : null;
+
+    /// <summary>No value is refused. Any but <c>flex</c> stays unread, so that a tier which does not exist here is warned of.</summary>
+    private static ServiceTier ReadTier(in JsonFields body) => !body.Peek("service_tier", out var tier) || tier.ValueKind != JsonValueKind.String ? ServiceTier.None
+        : tier.ValueEquals("flex") && body.TryGet("service_tier", out _) ? ServiceTier.Flex
+        : ServiceTier.Default;
 
     private static CompletionSettings WithLineLimits(in JsonFields body, CompletionSettings settings) => settings with
     {

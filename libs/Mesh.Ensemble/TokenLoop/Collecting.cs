@@ -93,6 +93,8 @@ internal sealed partial class Collecting(
         // It must not count as a failure of the replica, which would send people's conversations elsewhere.
         if (reply.Status == StepStatus.Busy && request.Scope.IsSpare && !lane.Peer.IsUntrusted)
             throw ApiErrors.NoRoom();
+        if (reply.Status == StepStatus.Busy && !request.Scope.IsBackground)
+            roster.OnCrowded();
         var isBehind = reply.Status == StepStatus.NeedFrom && reply.NeedFrom >= 0 && reply.NeedFrom < request.Position;
         if (isBehind && lane.Miss(reply.NeedFrom))
             return true;

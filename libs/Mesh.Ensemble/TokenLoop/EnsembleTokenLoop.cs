@@ -15,6 +15,7 @@ namespace Mesh.Ensemble.TokenLoop;
 public sealed class EnsembleTokenLoop : ITokenLoop
 {
     private readonly ConcurrentDictionary<ReplicaId, ExpertPace> _paces = new();
+    private TaskCompletionSource _crowded = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <param name="options">Used by requests that bring none.</param>
     /// <param name="priors">Added up for every expert when it joins a session.</param>
@@ -57,6 +58,12 @@ public sealed class EnsembleTokenLoop : ITokenLoop
 
     /// <summary>Gives the seeds of requests that bring none, and must be safe for concurrent use. Null: they are secret random numbers.</summary>
     public Random? Seeds { get; init; }
+
+    /// <summary>Completes with the next <see cref="OnCrowded"/>.</summary>
+    internal Task Crowded => Volatile.Read(ref _crowded).Task;
+
+    /// <summary>A replica had no room for a session, so paused answers give theirs up.</summary>
+    internal void OnCrowded() => Interlocked.Exchange(ref _crowded, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
 
     internal ulong NextSeed() => Seeds is null ? SessionId.New().Value : (ulong)Seeds.NextInt64();
 

@@ -27,6 +27,20 @@ internal sealed partial class Generation
         await tell(new(_text.Count, Cached(), _text.Count, new(Now - _round.BegunAt)), _cancellationToken);
     }
 
+    /// <summary>
+    /// The sampler, the constraint and the gate stay as they are. Only the experts' sessions end, and their prompt caches keep the text.
+    /// An expert without one would read it again, and round differently. So it keeps its session until somebody lacks the room.
+    /// </summary>
+    private async Task PauseAsync()
+    {
+        var crowded = _loop.Crowded;
+        _roster.Suspend(onlyCached: true);
+        var resumed = _request.Pause!.PauseAsync(_cancellationToken);
+        if (await Task.WhenAny(resumed, crowded) != resumed)
+            _roster.Suspend(onlyCached: false);
+        await resumed;
+    }
+
     /// <summary>Whether the round's answers are in, or as many of them as will be in time. If not, sets when to look again.</summary>
     private bool IsCollected()
     {

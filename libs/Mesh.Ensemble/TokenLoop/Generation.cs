@@ -106,12 +106,15 @@ internal sealed partial class Generation : IDisposable
                 await (round._round.Number == 1 && request.OnProgress is { } tell ? round.CollectPromptAsync(tell) : round.CollectAsync());
                 round.Choose();
             }
+            var pauses = !round._outbox.IsEnding && request.Pause?.IsDue() == true;
             // The next question is on its way before the tokens are handed out: a slow reader makes no expert wait. One round ahead, never more, and none
             // where a pace says when a round may begin.
-            if (request.Pace is null && !round._outbox.IsEnding)
+            if (request.Pace is null && !pauses && !round._outbox.IsEnding)
                 round.Begin();
             while (round.HandOut(out var token))
                 yield return token;
+            if (pauses)
+                await round.PauseAsync();
         }
     }
 

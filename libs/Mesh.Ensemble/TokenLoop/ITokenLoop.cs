@@ -110,6 +110,9 @@ public sealed record GenerationRequest
     /// <summary>Null: nothing but the experts holds it up.</summary>
     public IGenerationPace? Pace { get; init; }
 
+    /// <summary>Null: it is never paused.</summary>
+    public IGenerationPause? Pause { get; init; }
+
     /// <summary>Attach a <see cref="TokenTrace"/> to every event.</summary>
     public bool Trace { get; init; }
 

@@ -129,6 +129,14 @@ internal sealed class Lane
         (Held, _failures, _retryAt, _isUnsettled, _wasUnreachable) = (0, 0, 0, false, false);
     }
 
+    /// <summary>Its session ends, and the same replica will get the text in a new one. That is waited for, as after a move.</summary>
+    public void Suspend()
+    {
+        Seat.Vacate();
+        DropQuestion();
+        (Seat.Session, _asked, HasMoved, Held, _isUnsettled) = (SessionId.New(), null, IsVoter, 0, false);
+    }
+
     /// <summary>The pool lists the expert, perhaps as one that has registered anew.</summary>
     public void List(ExpertPeer peer)
     {

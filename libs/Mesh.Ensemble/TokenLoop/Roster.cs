@@ -79,6 +79,28 @@ internal sealed class Roster(EnsembleTokenLoop loop, GenerationRequest request, 
         return true;
     }
 
+    /// <summary>Frees the experts between two rounds. Each lane begins a new session with its next step.</summary>
+    public void Suspend(bool onlyCached)
+    {
+        lock (_closing)
+        {
+            if (_closed)
+                return;
+            foreach (var lane in Lanes)
+            {
+                if (!lane.WasAsked || (onlyCached && lane.Peer.Card.LacksPromptCache))
+                    continue;
+                var session = lane.Seat.Session;
+                Remember(lane);
+                lane.Suspend();
+                lane.Peer.Channel.Release(session);
+            }
+        }
+    }
+
+    /// <inheritdoc cref="EnsembleTokenLoop.OnCrowded"/>
+    public void OnCrowded() => loop.OnCrowded();
+
     /// <summary>Bars a replica from the rest of the session.</summary>
     /// <returns>Whether it had a part in the answer.</returns>
     public bool Disown(ExpertId replica)

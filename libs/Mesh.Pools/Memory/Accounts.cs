@@ -123,7 +123,7 @@ internal sealed class Accounts(TimeProvider time, TimerCallback onExpiry, Action
         hold.Accounts.Clear();
     }
 
-    /// <summary>The holds that wait for a changed machine, and those that compete with them on their other machines, in the order of arrival.</summary>
+    /// <summary>The holds that wait for a changed machine, and those that compete with them on their other machines, in the order of arrival. Flex requests come last.</summary>
     private List<Hold> Concerned()
     {
         var holds = new HashSet<Hold>();
@@ -131,7 +131,7 @@ internal sealed class Accounts(TimeProvider time, TimerCallback onExpiry, Action
             foreach (var hold in _changed[i].Waiting)
                 if (holds.Add(hold))
                     hold.Accounts.ForEach(account => Open(account.Name));
-        return [.. holds.OrderBy(hold => hold.Ticket)];
+        return [.. holds.OrderBy(hold => (hold.Demand.Requester.IsFlex, hold.Ticket))];
     }
 
     /// <returns>Whether memory has become free.</returns>
@@ -157,6 +157,11 @@ internal sealed class Accounts(TimeProvider time, TimerCallback onExpiry, Action
                 var fits = !Array.Exists(wanted, r => r.IsLeaving) && account.BytesOn(budget, wanted, hold.Demand) <= budget.BudgetBytes;
                 if (fits && (isFirst || Array.TrueForAll(wanted, r => r.IsIn && hold.Ticket <= r.OpenUntil)))
                     continue;
+                if (hold.Demand.Requester.IsFlex && account.NeedsBusyRoom(budget, wanted, hold.Demand))
+                {
+                    mustWait = true;
+                    continue;
+                }
                 var victims = isFirst ? account.MakeRoom(budget, wanted, hold.Demand) : [];
                 if (victims.Exists(r => !r.TakesMemory))
                     return true;

@@ -25,6 +25,17 @@ public sealed class Hold : IDisposable
         }
     }
 
+    /// <summary>One of its experts has to make room, and another caller waits for memory on that machine.</summary>
+    public bool IsInTheWay
+    {
+        get
+        {
+            lock (_residency.Gate)
+                return _isGranted && Experts.Any(r => r is { IsClosed: true, Account: { } account }
+                    && account.Waiting.Any(other => other.Demand.Requester is { IsFlex: false } waiter && waiter != Demand.Requester));
+        }
+    }
+
     /// <summary>Completes when it <see cref="IsGranted"/>.</summary>
     public async Task WaitAsync()
     {

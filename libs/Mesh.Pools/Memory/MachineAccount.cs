@@ -95,6 +95,10 @@ internal sealed class MachineAccount(string name, TimeProvider time, TimerCallba
 
     public bool IsFreeing(MachineMemory budget) => On(budget).Any(r => r.IsLeaving) || Copies.Exists(c => budget.Covers(c.Machine));
 
+    /// <summary>Whether <see cref="MakeRoom"/> would choose an expert that is in use.</summary>
+    public bool NeedsBusyRoom(MachineMemory budget, Resident[] wanted, Demand demand) =>
+        Eviction.Choose(Staying(budget), wanted, demand, budget.BudgetBytes).Exists(r => r.IsHeld || r.AnswersOtherRouters);
+
     /// <returns>The experts that have to go. The idle ones are on their way.</returns>
     public List<Resident> MakeRoom(MachineMemory budget, Resident[] wanted, Demand demand)
     {

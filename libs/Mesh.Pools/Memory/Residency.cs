@@ -4,7 +4,7 @@ using Mesh.Pools.Metering;
 namespace Mesh.Pools.Memory;
 
 /// <summary>
-/// Decides which experts are loaded, so that each machine stays within its memory budget. Requests get memory in the order of their arrival. An expert that has
+/// Decides which experts are loaded, so that each machine stays within its memory budget. Requests get memory in the order of their arrival, flex ones last. An expert that has
 /// to make room takes no new requests, finishes those that it has, and is unloaded then. An expert's further replicas are loaded with it, into free memory only.
 /// Safe for concurrent use.
 /// </summary>

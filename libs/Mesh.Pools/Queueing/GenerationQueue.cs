@@ -3,12 +3,12 @@ using Mesh.Ensemble.Experts;
 
 namespace Mesh.Pools.Queueing;
 
-/// <summary>Lets <see cref="QueueLimits.MaxConcurrent"/> completions run and <see cref="QueueLimits.MaxQueued"/> wait, oldest first.</summary>
+/// <summary>Lets <see cref="QueueLimits.MaxConcurrent"/> completions run and <see cref="QueueLimits.MaxQueued"/> wait. Callers take fair turns.</summary>
 /// <param name="replicas">Those that the limits grow with.</param>
 public sealed class GenerationQueue(QueueLimits limits, BackgroundPace background, Shutdown shutdown, IHaltSwitch halt, TimeProvider time, IExpertPool? replicas = null)
     : IDisposable
 {
-    private readonly Slots _slots = new(limits, limits.ConcurrentGrows ? replicas : null);
+    private readonly Slots _slots = new(limits, limits.ConcurrentGrows ? replicas : null, time);
     private double _meanSeconds = 1;   // of a completion, smoothed; a lost update does no harm
 
     /// <summary>As of now.</summary>
@@ -24,20 +24,25 @@ public sealed class GenerationQueue(QueueLimits limits, BackgroundPace backgroun
 
     public int Waiting => _slots.Waiting;
 
+    internal Slots Slots => _slots;
+
     /// <summary>A slot for <paramref name="completions"/> completions; dispose it when they are done.</summary>
     /// <exception cref="ApiException">Busy: the queue is full or the wait was too long. Unavailable: the router is stopping, or the mesh is halted.</exception>
-    public async Task<QueueSlot> EnterAsync(int completions, CancellationToken cancellationToken)
+    public async Task<QueueSlot> EnterAsync(int completions, CancellationToken cancellationToken, Arrival arrival = default)
     {
         var halted = Open();
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, shutdown.Begun, halted);
+        var slot = new QueueSlot(this, new(Math.Min(completions, Limits.MaxConcurrent), arrival), halted);
         try
         {
-            var slot = new QueueSlot(this, Math.Min(completions, Limits.MaxConcurrent), time, halted);
-            await slot.TakeAsync(comesBack: false, either.Token);
+            await slot.ReturnAsync(either.Token);
             return slot;
         }
-        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        catch (Exception fault)
         {
+            slot.Dispose();
+            if (fault is not OperationCanceledException || cancellationToken.IsCancellationRequested)
+                throw;
             throw halted.IsCancellationRequested ? ApiErrors.Halted() : ApiErrors.Stopping();
         }
     }
@@ -48,36 +53,31 @@ public sealed class GenerationQueue(QueueLimits limits, BackgroundPace backgroun
     {
         var halted = Open();
         background.Begin();
-        return new(this, 0, time, halted);
+        return new(this, null, halted);
     }
 
     public void Dispose() => _slots.Dispose();
 
-    /// <summary>Places for <paramref name="completions"/> completions.</summary>
-    /// <returns>How many it got: fewer if there are fewer in all.</returns>
-    public async Task<int> AcquireAsync(int completions, bool comesBack, CancellationToken cancellationToken)
+    internal void OnDone(TimeSpan held) => _meanSeconds += (held.TotalSeconds - _meanSeconds) * 0.1;
+
+    /// <summary>Waits for the ticket's slots.</summary>
+    internal async Task WaitAsync(Ticket ticket, CancellationToken cancellationToken)
     {
-        background.OnUser();
         try
         {
-            return await WaitAsync(completions, comesBack, cancellationToken);
+            if (!await _slots.TakeAsync(ticket).WaitAsync(limits.QueueTimeout, time, cancellationToken))
+                throw ApiErrors.Busy(
+                    $"Too many requests are running and waiting. At most {Limits.MaxConcurrent} run (Mesh__Router__MaxConcurrent) "
+                    + $"and {Limits.MaxQueued} wait (Mesh__Router__MaxQueued). Please try again later.", Hint());
         }
-        catch
+        catch (TimeoutException)
         {
-            background.OnUserGone();
-            throw;
+            _slots.Leave(ticket);
+            throw ApiErrors.Busy(
+                $"The request waited too long in the queue. The limit is {limits.QueueTimeout.TotalSeconds} s (Mesh__Router__QueueTimeout). Please try again later.",
+                Hint());
         }
     }
-
-    public void Release(int places)
-    {
-        _slots.Release(places);
-        background.OnUserGone();
-    }
-
-    public void OnDone(TimeSpan held) => _meanSeconds += (held.TotalSeconds - _meanSeconds) * 0.1;
-
-    public void OnBackgroundDone() => background.End();
 
     /// <summary>Whether anything begins now.</summary>
     /// <returns>Cancelled when the mesh is halted.</returns>
@@ -88,25 +88,6 @@ public sealed class GenerationQueue(QueueLimits limits, BackgroundPace backgroun
         // Read before it is asked whether the mesh may speak: a halt between the two is not missed.
         var halted = halt.Halted;
         return halt.MaySpeak && !halted.IsCancellationRequested ? halted : throw ApiErrors.Halted();
-    }
-
-    private async Task<int> WaitAsync(int completions, bool comesBack, CancellationToken cancellationToken)
-    {
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        using var timer = time.CreateTimer(static source => ((CancellationTokenSource)source!).Cancel(), deadline, limits.QueueTimeout, Timeout.InfiniteTimeSpan);
-        try
-        {
-            // The bound holds for those who come, not for those who come back.
-            return await _slots.TakeAsync(completions, mayExceedQueue: comesBack, deadline.Token) is > 0 and var taken ? taken : throw ApiErrors.Busy(
-                $"Too many requests are running and waiting. At most {Limits.MaxConcurrent} run (Mesh__Router__MaxConcurrent) "
-                + $"and {Limits.MaxQueued} wait (Mesh__Router__MaxQueued). Please try again later.", Hint());
-        }
-        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
-        {
-            throw ApiErrors.Busy(
-                $"The request waited too long in the queue. The limit is {limits.QueueTimeout.TotalSeconds} s (Mesh__Router__QueueTimeout). Please try again later.",
-                Hint());
-        }
     }
 
     /// <summary>When the queue will have moved on, going by how long completions took lately.</summary>

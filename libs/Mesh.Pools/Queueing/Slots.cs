@@ -3,15 +3,21 @@ using Mesh.Ensemble.Experts;
 
 namespace Mesh.Pools.Queueing;
 
-/// <summary>A pool's slots, whose number follows its ready replicas. They are given out oldest request first, and never taken back. Safe for concurrent use.</summary>
+/// <summary>
+/// A pool's slots, whose number follows its ready replicas. They are given out in the order of a <see cref="FairLine"/>, and taken back by the
+/// <see cref="PauseRule"/>. Safe for concurrent use.
+/// </summary>
 /// <param name="replicas">Null: the limits are fixed.</param>
-internal sealed class Slots(QueueLimits limits, IExpertPool? replicas) : IDisposable
+internal sealed class Slots(QueueLimits limits, IExpertPool? replicas, TimeProvider time) : IDisposable
 {
     private readonly Lock _gate = new();
-    private readonly LinkedList<Waiter> _line = new();
+    private readonly FairLine _line = new();
+    private readonly List<Ticket> _holders = [];
     private readonly CancellationTokenSource _stop = new();
     private volatile Known _known = new(default, limits);
     private volatile int _running, _waiting;
+    private int _pausing;
+    private long _number;
     private bool _isWatching;
 
     /// <summary>As of now. They are worked out once for each list of replicas.</summary>
@@ -29,71 +35,149 @@ internal sealed class Slots(QueueLimits limits, IExpertPool? replicas) : IDispos
     /// <summary>More than the limit for a while after that has shrunk.</summary>
     public int Running => _running;
 
+    /// <summary>Paused answers count too.</summary>
     public int Waiting => _waiting;
 
-    /// <param name="count">It gets fewer if there are fewer in all.</param>
-    /// <param name="mayExceedQueue">It waits even if the queue is full.</param>
-    /// <returns>How many it got, which are for <see cref="Release"/>. 0: the queue is full.</returns>
-    public async ValueTask<int> TakeAsync(int count, bool mayExceedQueue, CancellationToken cancellationToken)
+    /// <summary>Asks for the slots of a new ticket, or of one that has left. <see cref="End"/> must follow, however the wait ends.</summary>
+    /// <returns>False: the queue is full. That never happens to a ticket that has begun.</returns>
+    public Task<bool> TakeAsync(Ticket ticket)
     {
-        LinkedListNode<Waiter> node;
         lock (_gate)
         {
-            var now = Limits;
-            if (_line.Count == 0 && TryTake(count, now) is > 0 and var taken)
-                return taken;
-            if (!mayExceedQueue && _waiting + count > now.MaxQueued)
-                return 0;
-            node = _line.AddLast(new Waiter(count));
-            _waiting += count;
-            if (replicas is not null && !_isWatching)
-                (_isWatching, _) = (true, Task.Run(() => WatchAsync(replicas), CancellationToken.None));
+            var isNew = ticket.Share is null;
+            if (isNew)
+                _line.Open(ticket);
+            _line.Lift(ticket.Share!);
+            ticket.Order = ((isNew ? ticket.Arrival.At : null) ?? time.GetTimestamp(), ++_number);
+            var turn = Enqueue(ticket);
+            if (isNew && ticket.State == TicketState.Waiting)
+                Bound(ticket);
+            return turn;
         }
-        using var registration = cancellationToken.UnsafeRegister((_, cancelled) => GiveUp(node, cancelled), null);
-        return await node.Value.Task;
     }
 
-    public void Release(int count)
+    /// <summary>Counts tokens as served. A negative number takes some back.</summary>
+    public void Charge(Ticket ticket, int tokens)
     {
         lock (_gate)
         {
-            _running -= count;
+            ticket.Share?.Served += tokens;
+            ticket.Slice += Math.Max(tokens, 0);
+        }
+    }
+
+    /// <summary>Asked between two steps. The first request that the rule allows is the one that pauses, so nobody waits for a slow step.</summary>
+    /// <returns>True: <see cref="PauseAsync"/> is to follow.</returns>
+    public bool IsDue(Ticket ticket)
+    {
+        lock (_gate)
+        {
+            ticket.IsStepping = true;
+            if (ticket.State != TicketState.Running || ticket.IsPausing)
+                return ticket.State != TicketState.Away;
+            var most = Limits.MaxConcurrent;
+            if (_line.Next is not { } next || Math.Min(next.Count, most) <= most - _running + _pausing || !PauseRule.GivesWay(ticket, next, _holders))
+                return false;
+            _pausing += ticket.Places;
+            return ticket.IsPausing = true;
+        }
+    }
+
+    /// <summary>Completes when the ticket has its slots again. It keeps its position among its caller's requests.</summary>
+    public Task PauseAsync(Ticket ticket)
+    {
+        lock (_gate)
+        {
+            if (!ticket.IsPausing)
+                return ticket.WaitAsync();
+            Vacate(ticket);
+            return Enqueue(ticket);
+        }
+    }
+
+    /// <summary>It neither runs nor waits until the next <see cref="TakeAsync"/>.</summary>
+    public void Leave(Ticket ticket)
+    {
+        lock (_gate)
+        {
+            Vacate(ticket);
+            Admit();
+        }
+    }
+
+    public void End(Ticket ticket)
+    {
+        lock (_gate)
+        {
+            Vacate(ticket);
+            if (ticket.Share is not null)
+                _line.Close(ticket);
             Admit();
         }
     }
 
     public void Dispose() => _stop.Cancel();
 
-    private int TryTake(int count, QueueLimits now)
+    private Task<bool> Enqueue(Ticket ticket)
     {
-        count = Math.Min(count, now.MaxConcurrent);
-        if (count > now.MaxConcurrent - _running)
-            return 0;
-        _running += count;
-        return count;
+        // A paused choice may still wait for the turn of a stream that has left since.
+        if (ticket.Turn is not { Task.IsCompleted: false })
+            ticket.Turn = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        ticket.State = TicketState.Waiting;
+        _line.Add(ticket);
+        Admit();
+        if (replicas is not null && !_isWatching && _waiting > 0)
+            (_isWatching, _) = (true, Task.Run(() => WatchAsync(replicas), CancellationToken.None));
+        return ticket.WaitAsync();
+    }
+
+    /// <summary>If the newcomer has overfilled the queue, refuses it or others.</summary>
+    private void Bound(Ticket newcomer)
+    {
+        var now = Limits;
+        var excess = _line.Waiting - now.MaxQueued;
+        if (excess <= 0)
+            return;
+        var refused = _line.Displaced(newcomer, Math.Min(excess, newcomer.Count))
+            ?? (excess <= now.MaxConcurrent && PauseRule.StartsSoon(newcomer, _holders) ? [] : [newcomer]);
+        foreach (var ticket in refused)
+        {
+            Vacate(ticket);
+            ticket.Turn!.SetResult(false);
+        }
+        Admit();
+    }
+
+    private void Vacate(Ticket ticket)
+    {
+        if (ticket.State == TicketState.Waiting)
+            _line.Remove(ticket);
+        else if (ticket.State == TicketState.Running)
+        {
+            _holders.Remove(ticket);
+            _running -= ticket.Places;
+            _pausing -= ticket.IsPausing ? ticket.Places : 0;
+            ticket.Share!.Running -= ticket.Places;
+            ticket.Held += time.GetElapsedTime(ticket.Since);
+        }
+        (ticket.State, ticket.Places, ticket.IsPausing) = (TicketState.Away, 0, false);
     }
 
     private void Admit()
     {
-        while (_line.First is { Value: var next } && TryTake(next.Count, Limits) is > 0 and var taken)
+        var most = Limits.MaxConcurrent;
+        while (_line.Next is { } next && Math.Min(next.Count, most) is var places && places <= most - _running)
         {
-            _line.RemoveFirst();
-            _waiting -= next.Count;
-            next.SetResult(taken);
+            _line.Remove(next);
+            _holders.Add(next);
+            _running += places;
+            next.Share!.Running += places;
+            if (next.Starts++ == 0)
+                next.Share.Served += next.Arrival.PromptTokens;
+            (next.State, next.Places, next.Slice, next.Since) = (TicketState.Running, places, 0, time.GetTimestamp());
+            next.Turn!.SetResult(true);
         }
-    }
-
-    private void GiveUp(LinkedListNode<Waiter> node, CancellationToken cancelled)
-    {
-        lock (_gate)
-        {
-            if (node.List is null)
-                return;
-            _line.Remove(node);
-            _waiting -= node.Value.Count;
-            node.Value.SetCanceled(cancelled);
-            Admit();
-        }
+        _waiting = _line.Waiting;
     }
 
     /// <summary>Lets waiting requests start when replicas come. It ends with the first change that finds nobody waiting.</summary>
@@ -105,7 +189,7 @@ internal sealed class Slots(QueueLimits limits, IExpertPool? replicas) : IDispos
             lock (_gate)
             {
                 Admit();
-                _isWatching = _line.Count > 0;
+                _isWatching = _waiting > 0;
                 if (!_isWatching)
                     return;
             }
@@ -114,9 +198,4 @@ internal sealed class Slots(QueueLimits limits, IExpertPool? replicas) : IDispos
     }
 
     private sealed record Known(ImmutableArray<ExpertPeer> Peers, QueueLimits Limits);
-
-    private sealed class Waiter(int count) : TaskCompletionSource<int>(TaskCreationOptions.RunContinuationsAsynchronously)
-    {
-        public int Count => count;
-    }
 }

@@ -1,6 +1,7 @@
 using Mesh.Contracts.Images;
 using Mesh.Contracts.Requests;
 using Mesh.Contracts.Tokens;
+using Mesh.Pools.Queueing;
 using Mesh.Templates;
 
 namespace Mesh.Serving.Requests;
@@ -9,6 +10,11 @@ namespace Mesh.Serving.Requests;
 /// <param name="IdPrefix">The answer's id begins with it, such as <c>chatcmpl-</c>.</param>
 public sealed record AnswerRequest(string IdPrefix, AnswerInput Input, CompletionSettings Settings)
 {
+    /// <inheritdoc cref="Requester.Caller"/>
+    public string? Caller { get; init; }
+
+    public Requester Requester => new(Caller, Settings.Tier == ServiceTier.Flex);
+
     /// <summary>The values that the input is made of, for their labels. Prompts without a conversation are added as the model reads them.</summary>
     public IReadOnlyList<RequestPart> Parts { get; init; } = [];
 

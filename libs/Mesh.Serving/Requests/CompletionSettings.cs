@@ -15,6 +15,16 @@ public enum RequestKind
     Preview,
 }
 
+/// <summary>OpenAI's <c>service_tier</c>, as it is served.</summary>
+public enum ServiceTier
+{
+    /// <summary>As <see cref="Default"/>, but the request names none.</summary>
+    None,
+    Default,
+    /// <summary>Takes only room that nobody else wants.</summary>
+    Flex,
+}
+
 /// <summary>The limits that a Modelfile can set.</summary>
 [Flags]
 public enum TagLimits
@@ -125,6 +135,8 @@ public sealed record CompletionSettings
     public PromptCaching Caching { get; init; }
 
     public RequestKind Kind { get; init; }
+
+    public ServiceTier Tier { get; init; }
 
     /// <summary>The answer comes with a proof of what it was made of.</summary>
     public bool Receipt { get; init; }

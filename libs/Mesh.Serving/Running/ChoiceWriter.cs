@@ -1,13 +1,17 @@
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Pools.Metering;
+using Mesh.Pools.Queueing;
 using Mesh.Serving.Answers;
 
 namespace Mesh.Serving.Running;
 
 /// <summary>Has a source write one choice, and passes the source's events on to the reader.</summary>
 /// <param name="outlet">Null where the answer is sent whole.</param>
-internal sealed class ChoiceWriter(IAnswerSource source, Completion completion, CompletionChoice choice, StreamOutlet? outlet, TimeProvider time)
+internal sealed class ChoiceWriter(
+    IAnswerSource source, Completion completion, CompletionChoice choice, QueueSlot slot, StreamOutlet? outlet, TimeProvider time)
 {
+    private int _charged;
+
     public CompletionChoice Choice => choice;
 
     /// <summary>Asks each observer of the answer who listens to this choice.</summary>
@@ -40,7 +44,7 @@ internal sealed class ChoiceWriter(IAnswerSource source, Completion completion, 
 
     private async Task WriteAsync(AnswerRun run, IChoiceObserver[] observers, int maxTokens, bool isLast, CancellationToken cancellationToken)
     {
-        var request = new ChoiceRequest(run, completion, choice, new ChoiceObservers(observers, run), maxTokens, isLast);
+        var request = new ChoiceRequest(run, completion, choice, new ChoiceObservers(observers, run), maxTokens, isLast) { Slot = slot };
         // A later part and a continued stream read their prompts in the middle of the answer.
         if (outlet is not null && run.Plan is { Settings.ShowsProgress: true, Request.Begun: null } && choice.Parts.Count <= 1)
             request = request with { OnProgress = (progress, token) => outlet.WriteProgressAsync(new(choice, progress), token) };
@@ -56,5 +60,12 @@ internal sealed class ChoiceWriter(IAnswerSource source, Completion completion, 
         while (await events.MoveNextAsync());
     }
 
-    private ValueTask SendAsync(AnswerEvent.Grown grown, CancellationToken cancellationToken) => outlet?.WriteAsync(grown, cancellationToken) ?? default;
+    private ValueTask SendAsync(AnswerEvent.Grown grown, CancellationToken cancellationToken)
+    {
+        // Only another server's answer tells how long its prompt was.
+        var served = choice.TokenCount + choice.ServerPromptTokens;
+        slot.Charge(served - _charged);
+        _charged = served;
+        return outlet?.WriteAsync(grown, cancellationToken) ?? default;
+    }
 }

@@ -1,5 +1,6 @@
 using Mesh.Contracts.Requests;
 using Mesh.Ensemble.TokenLoop;
+using Mesh.Pools.Queueing;
 using Mesh.Serving.Answers;
 
 namespace Mesh.Serving.Running;
@@ -29,6 +30,9 @@ internal interface IAnswerSource
 /// <param name="IsLast">The choice ends with this request. Otherwise it ends only at a stop string or at the plan's token limit.</param>
 internal sealed record ChoiceRequest(AnswerRun Run, Completion Completion, CompletionChoice Choice, IChoiceObserver Observer, int MaxTokens, bool IsLast)
 {
+    /// <summary>The request's places in the queue. A source that can pause asks it when.</summary>
+    public QueueSlot? Slot { get; init; }
+
     /// <inheritdoc cref="GenerationRequest.OnProgress"/>
     public Func<PromptProgress, CancellationToken, ValueTask>? OnProgress { get; init; }
 }

@@ -52,7 +52,7 @@ internal sealed class StreamOutlet(AnswerRun run, Completion completion, IAnswer
 
     private async ValueTask RegainSlotAsync(CancellationToken cancellationToken)
     {
-        if (slot.IsHeld || completion.IsFinished)
+        if (!slot.HasLeft || completion.IsFinished)
             return;
         using (run.Model.Meter.Measure(RequestPhase.QueueAgain))
             await slot.ReturnAsync(cancellationToken);

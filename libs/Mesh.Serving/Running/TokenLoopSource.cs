@@ -101,13 +101,22 @@ internal sealed class TokenLoopSource(TimeProvider time, ILogger log) : IAnswerS
             // A prompt that is scored first was computed by this very request.
             OnCached = settings is { Echo: true, LogProbabilities: not null } || choice.Parts.Count > 1 || written.Length > 0
                 ? null
-                : tokens => choice.CachedTokens = Math.Min(tokens, completion.PromptOf(choice).Length),
+                : OnCached,
             OnDrafts = (count, accepted) => choice.Drafts = (choice.Drafts.Count + count, choice.Drafts.Accepted + accepted),
             OnProgress = request.OnProgress,
             Pace = pace,
+            Pause = request.Slot,
             Trace = settings.Trace,
             TopLogProbabilities = settings.LogProbabilities ?? 0,
         };
+
+        void OnCached(int tokens)
+        {
+            choice.CachedTokens = Math.Min(tokens, completion.PromptOf(choice).Length);
+            // The prompt was charged once, but what was cached took nobody's time.
+            if (choice.Index % settings.Candidates == 0)
+                request.Slot?.Charge(-choice.CachedTokens);
+        }
     }
 
     private async Task<float[]> ScoreAsync(AnswerRun run, int[] prompt, CancellationToken cancellationToken)

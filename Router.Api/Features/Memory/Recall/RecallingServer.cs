@@ -61,7 +61,7 @@ internal sealed class RecallingServer(
     private async Task WakeAsync(AnswerRequest request, IRequestMeter? meter, IAnswerSink sink, CancellationToken cancellationToken)
     {
         var own = request.Settings.Ensemble;
-        var needs = new ModelNeeds(ModelUse.Write, own?.Experts) { Meter = meter, OwnMachines = own is { OwnMachines: true } };
+        var needs = new ModelNeeds(ModelUse.Write, own?.Experts) { Meter = meter, Requester = request.Requester, OwnMachines = own is { OwnMachines: true } };
         var waking = models.WakeAsync(request.Settings.Model, needs, cancellationToken);
         if (!waking.IsCompleted)
             await sink.WriteAsync(new AnswerEvent.Loading(), cancellationToken).AsTask().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

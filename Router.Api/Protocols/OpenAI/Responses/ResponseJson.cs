@@ -42,7 +42,7 @@ internal static class ResponseJson
         json.WriteString("effort"u8, request.Effort);
         json.WriteNull("summary"u8);
         json.WriteEndObject();
-        json.WriteString("service_tier"u8, "default"u8);
+        CompletionJson.WriteTier(json, settings.Tier);
         json.WriteBoolean("store"u8, isStored);
         json.WriteNumber("temperature"u8, settings.Sampling.Temperature);
         json.WriteStartObject(Names.Text);

@@ -1,3 +1,4 @@
+using Mesh.Contracts.Requests;
 using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Router.Api.Http.Json;
@@ -22,5 +23,20 @@ public sealed class BodyBudgetTests
         release.SetResult();
         await Task.WhenAll(first, small);
         await Eventually.HoldsAsync(async () => (await router.PostAsync(Path, large)).IsSuccessStatusCode, "the budget is given back");
+    }
+
+    [Fact]
+    public void A_caller_who_has_used_the_budget_up_shuts_nobody_else_out()
+    {
+        var budget = new BodyBudget(400);
+        Hold("script", 400);
+
+        Assert.Throws<ApiException>(() => Hold("script", 1));
+        Hold("first", 100);
+        Assert.Throws<ApiException>(() => Hold("first", 1));
+        Hold("second", 100);
+        Assert.Throws<ApiException>(() => Hold("third", 1));
+
+        void Hold(string caller, int bytes) => new BodyBudget.Share(budget, caller).GrowTo(BodyBudget.FreeBytes + bytes);
     }
 }
