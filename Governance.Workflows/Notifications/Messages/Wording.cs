@@ -23,7 +23,7 @@ internal sealed class Wording(string publicUrl)
 
     private static readonly JsonSerializerOptions Readable = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
-    private string Page => $"{publicUrl}/console/#governance";
+    private string Page => $"{publicUrl}/#governance";
 
     /// <summary>Standard Webhooks allow no full stop in an id.</summary>
     public static string IdOf(Milestone milestone) => $"msg_{milestone.Index}_{TypeOf(milestone).Split('.')[1]}_" + milestone switch

@@ -47,7 +47,7 @@ public sealed class BindingTests
         Assert.Equal(($"[lab] Proposal {hash[..12]} (set_voters) waits for votes", "approvers@example.org", 0), (mail.Subject, $"{mail.To}", mail.Bcc.Count));
         Assert.Contains($"{FormTests.Line} Bcc: eve@example.org", WebUtility.HtmlDecode(mail.HtmlBody));
         Assert.Contains("&lt;b&gt;&amp;amp;&lt;/b&gt;", mail.HtmlBody);
-        Assert.Contains($"<a href=\"{NotifyLab.PublicUrl}/console/#governance/{hash}\">", mail.HtmlBody);
+        Assert.Contains($"<a href=\"{NotifyLab.PublicUrl}/#governance/{hash}\">", mail.HtmlBody);
         await lab.SettledAsync();
 
         smtp.Stop();

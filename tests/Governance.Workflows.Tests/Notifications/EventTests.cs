@@ -19,7 +19,7 @@ public sealed class EventTests : NotifyFacts
         Assert.Equal(
             ["proposal.waiting", hash, "voters.alpha: not set → true", "agent", "It is faster.", "2", """["ada","ben","cleo"]""", "2027-01-05T12:00:01Z"],
             [post.Type, .. "proposal change proposer reason needed waiting_for deadline".Split(' ').Select(post.Data)]);
-        Assert.Equal(($"{NotifyLab.PublicUrl}/console/#governance/{hash}", $"mesh approve {hash[..12]}"), (post.Data("url"), post.Data("command")));
+        Assert.Equal(($"{NotifyLab.PublicUrl}/#governance/{hash}", $"mesh approve {hash[..12]}"), (post.Data("url"), post.Data("command")));
     }
 
     [Fact]

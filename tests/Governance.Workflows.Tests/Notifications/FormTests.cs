@@ -44,7 +44,7 @@ public sealed class FormTests : NotifyFacts
         var texts = SlackTexts(post);
         Assert.Contains($"Reason: {Line}", texts[..^1].Select(text => WebUtility.HtmlDecode(text.Text)));
         Assert.All(texts[..^1], text => Assert.Equal(("plain_text", false), (text.Type, text.Text.Contains('<'))));
-        Assert.Matches($"^<{NotifyLab.PublicUrl}/console/#governance/[0-9a-f]{{64}}\\|Open in the console>$", texts[^1].Text);
+        Assert.Matches($"^<{NotifyLab.PublicUrl}/#governance/[0-9a-f]{{64}}\\|Open in the console>$", texts[^1].Text);
         Assert.Matches(@"^\[lab\] Proposal [0-9a-f]{12} \(set_voters\) waits for votes$", post.Json.GetProperty("text").GetString());
     }
 

@@ -40,7 +40,9 @@ public sealed class NotificationsUnderServe : IDisposable
                 hash = await people.ProposeAsync("ada", new SetVoters([ExpertId.Parse("arithmetic")]));
                 var told = await inbox.TakenAsync(3);
                 Assert.Equal(["mesh.test", "proposal.waiting", "proposal.reminder"], told.Select(post => post.Type));
-                Assert.Equal($"{router.BaseAddress}console/#governance/{hash}", told[1].Data("url"));
+                Assert.Equal($"{router.BaseAddress}#governance/{hash}", told[1].Data("url"));
+                using var browser = new HttpClient { DefaultRequestHeaders = { Accept = { new("text/html") } } };
+                Assert.Contains("id=\"governance\"", await browser.GetStringAsync(told[1].Data("url")));
 
                 await people.ApproveAsync(hash, "ben", "cleo");
                 Assert.Equal("proposal.promoted", (await inbox.TakenAsync(4))[3].Type);
