@@ -5,13 +5,15 @@ using Governance.Workflows.Nodes;
 using Mesh.Governance;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Canaries;
+using Mesh.Governance.Checks;
 using Mesh.Governance.State;
 using Mesh.Governance.Tiers;
 
 namespace Governance.Workflows.Deployment;
 
 /// <param name="Refusal">Why it cannot be applied any more; null: it can.</param>
-public sealed record Plan(bool HasCanary, string? Refusal = null);
+/// <param name="HasChecks">False in the histories of earlier releases, which replay without that step.</param>
+public sealed record Plan(bool HasCanary, string? Refusal = null, bool HasChecks = false);
 
 /// <summary>Applies the operation on paper, to the configuration of now; to none where it was carried out by a run that was lost before it reported.</summary>
 internal sealed class DryRunActivity(GovernanceLedger ledger) : WorkflowActivity<string, Plan>
@@ -24,8 +26,8 @@ internal sealed class DryRunActivity(GovernanceLedger ledger) : WorkflowActivity
             return new(false, $"It was {status.ToString().ToLowerInvariant()} before its workflow was restarted.");
         try
         {
-            _ = state.ChangeOf(operation);
-            return new(TierTable.NeedsCanary(operation));
+            var needsChecks = CheckRules.AreNeeded(state.ChangeOf(operation));
+            return new(TierTable.NeedsCanary(operation), HasChecks: needsChecks && status == ProposalStatus.Approved);
         }
         catch (ActRefusedException refused)
         {
@@ -82,7 +84,9 @@ internal sealed class JudgeActivity(GovernanceLedger ledger, MeshNodes nodes, Tr
     }
 }
 
-public sealed record Ending(string Proposal, Stage Stage, string Reason);
+/// <param name="Checks">The artifact with the result of its checks.</param>
+public sealed record Ending(
+    string Proposal, Stage Stage, string Reason, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Checks = null);
 
 /// <summary>Promotes, undoes, or reports that nothing was begun. What the rules do not allow any more is undone.</summary>
 internal sealed class EndDeploymentActivity(GovernanceLedger ledger, ConfigurationWriter writer) : WorkflowActivity<Ending, DeploymentEnd>
@@ -95,7 +99,7 @@ internal sealed class EndDeploymentActivity(GovernanceLedger ledger, Configurati
             try
             {
                 await writer.WriteAsync(Stage.Promoted, input.Proposal, CancellationToken.None);
-                return await ReportAsync(input.Proposal, DeploymentEnd.Promoted, reason);
+                return await ReportAsync(input, DeploymentEnd.Promoted, reason);
             }
             catch (ActRefusedException refused) when (refused.Code != ActCode.Conflict || ledger.State.Find(input.Proposal).Status != ProposalStatus.Approved)
             {
@@ -106,17 +110,19 @@ internal sealed class EndDeploymentActivity(GovernanceLedger ledger, Configurati
             await writer.WriteAsync(Stage.Undone, input.Proposal, CancellationToken.None);
         return ledger.State.Find(input.Proposal).Status switch
         {
-            ProposalStatus.Promoted => await ReportAsync(input.Proposal, DeploymentEnd.Promoted, reason),
-            ProposalStatus.Undone => await ReportAsync(input.Proposal, DeploymentEnd.Undone, reason),
-            _ => await ReportAsync(input.Proposal, DeploymentEnd.Failed, reason),
+            ProposalStatus.Promoted => await ReportAsync(input, DeploymentEnd.Promoted, reason),
+            ProposalStatus.Undone => await ReportAsync(input, DeploymentEnd.Undone, reason),
+            _ => await ReportAsync(input, DeploymentEnd.Failed, reason),
         };
     }
 
-    private async Task<DeploymentEnd> ReportAsync(string hash, DeploymentEnd end, string reason)
+    private async Task<DeploymentEnd> ReportAsync(Ending input, DeploymentEnd end, string reason)
     {
+        var hash = input.Proposal;
         // What its proposer took back did not fail.
         var isFailed = end == DeploymentEnd.Failed && ledger.State.Find(hash).Status != ProposalStatus.Withdrawn;
-        await ledger.AppendAsync(EntryTypes.Report, EntryIds.Report(hash, "end"), new(reason, Proposal: hash, Failed: isFailed), GovernanceJson.Default.ReportBody, CancellationToken.None);
+        await ledger.AppendAsync(EntryTypes.Report, EntryIds.Report(hash, EntryIds.EndStep),
+            new(reason, Proposal: hash, Artifact: input.Checks, Failed: isFailed), GovernanceJson.Default.ReportBody, CancellationToken.None);
         return end;
     }
 }

@@ -3,6 +3,7 @@ using Dapr.Workflow;
 using Governance.Workflows.Approval;
 using Governance.Workflows.Artifacts;
 using Governance.Workflows.Audits;
+using Governance.Workflows.Checks;
 using Governance.Workflows.Deployment;
 using Governance.Workflows.DryRuns;
 using Governance.Workflows.Errors;
@@ -79,6 +80,7 @@ internal static class GovernanceServices
         services.AddSingleton<RouterKey>().AddSingleton<MeshNodes>().AddSingleton<DevelopmentGenesis>().AddSingleton<GovernanceMeter>().AddSingleton<Announcements>().AddSingleton<WorkflowStarter>();
         services.AddSingleton<Trials>().AddSingleton<Probing>().AddSingleton<RoutingEvaluation>().AddSingleton<Revisions>().AddSingleton<ProposalViews>().AddSingleton<Decider>().AddSingleton<ProposalOffice>().AddSingleton<HaltOffice>().AddSingleton<SelfRecorder>().AddSingleton<OverrideOffice>();
         services.AddSingleton<AuditRecorder>().AddSingleton<RulingRecorder>().AddSingleton<Gateways>().AddSingleton<MachineOffice>().AddSingleton<ProposalWorkflows>();
+        services.AddSingleton<CheckRuns>().AddSingleton<CheckClient>();
         services.AddSingleton<FleetSeeds>().AddSingleton<FleetAudits>();
         services.AddSingleton(new LanSwitch(builder.Configuration)).AddSingleton<Knocks>().AddSingleton<PairingOffice>();
         services.AddSingleton<Resignations>().AddHostedService<LanRecorder>();
@@ -105,6 +107,7 @@ internal static class GovernanceServices
         app.MapGovernanceStatus();
         app.MapProposals();
         app.MapDryRun();
+        app.MapChecks();
         app.MapHalts();
         app.MapNotifications();
         app.MapSelf();

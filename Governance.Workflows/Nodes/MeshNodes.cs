@@ -40,7 +40,9 @@ internal sealed class MeshNodes(
 
     public Uri? UrlOf(string name) => _urls.GetValueOrDefault(name) ?? (Known.FirstOrDefault(n => n.Name == name)?.Url is { } url && Uri.TryCreate(url, UriKind.Absolute, out var uri) ? uri : null);
 
-    public Uri? Router => RouterNames.Select(UrlOf).FirstOrDefault(u => u is not null);
+    public Uri? Router => RouterUrls.FirstOrDefault();
+
+    public IEnumerable<Uri> RouterUrls => RouterNames.Select(UrlOf).OfType<Uri>();
 
     private IReadOnlyList<Fleet> Fleets => ledger.Opened.IsCompletedSuccessfully ? ledger.State.Configuration!.Fleets ?? [] : [];
 

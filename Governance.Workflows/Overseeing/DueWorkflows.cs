@@ -1,4 +1,5 @@
 using Governance.Workflows.Approval;
+using Governance.Workflows.Checks;
 using Governance.Workflows.Deployment;
 using Governance.Workflows.Halting;
 using Governance.Workflows.Ledger;
@@ -20,8 +21,8 @@ namespace Governance.Workflows.Overseeing;
 /// So one can be begun again by the same id: its steps are entries by their own ids, and are not done twice.
 /// </summary>
 internal sealed class DueWorkflows(
-    GovernanceLedger ledger, ProposalWorkflows proposals, Trials trials, GovernanceMeter meter, NodeSleep sleep, IOptions<ServiceOptions> options, TimeProvider time)
-    : IRequiredWorkflows
+    GovernanceLedger ledger, ProposalWorkflows proposals, Trials trials, CheckRuns checks, GovernanceMeter meter, NodeSleep sleep,
+    IOptions<ServiceOptions> options, TimeProvider time) : IRequiredWorkflows
 {
     public async Task<IReadOnlyList<RequiredWorkflow>> ListAsync(CancellationToken cancellationToken)
     {
@@ -43,7 +44,8 @@ internal sealed class DueWorkflows(
                 {
                     ProposalStatus.Open => Require(workflow, "open", state.OutcomeAt(proposal, now) is not null, patience),
                     // One canary at a time: the others wait, and there is nothing wrong with them.
-                    ProposalStatus.Approved => Require(workflow, "approved", state.Configuration!.Canary is null, patience),
+                    ProposalStatus.Approved =>
+                        Require(workflow, $"approved, {checks.LooksAt(proposal.Hash)} looks", state.Configuration!.Canary is null, patience + CheckActivity.Wait),
                     _ => Require(workflow, $"{trials.Looks} looks", true, patience + options.Value.CanaryPollInterval),
                 };
         foreach (var awaited in ledger.View.FollowUps.Awaited.Values)

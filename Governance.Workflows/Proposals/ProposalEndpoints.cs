@@ -25,8 +25,13 @@ internal static class ProposalEndpoints
         return TypedResults.Accepted($"/governance/proposals/{receipt.Hash}", receipt);
     }
 
-    private static async Task<Ok<ProposalList>> ListAsync(GovernanceLedger ledger, ProposalViews views, string? status, string? waiting_for, int? limit, CancellationToken cancellationToken) =>
-        TypedResults.Ok(new ProposalList(views.List(await ledger.RefreshAsync(cancellationToken), status, waiting_for, limit ?? 100)));
+    private static async Task<Ok<ProposalList>> ListAsync(GovernanceLedger ledger, ProposalViews views, string? status, string? waiting_for, int? limit, CancellationToken cancellationToken)
+    {
+        var (state, shown) = (await ledger.RefreshAsync(cancellationToken), new List<ProposalView>());
+        foreach (var view in views.List(state, status, waiting_for, limit ?? 100))
+            shown.Add(await views.WithStoredChecksAsync(state, view, cancellationToken));
+        return TypedResults.Ok(new ProposalList(shown));
+    }
 
     /// <summary>Holds the answer back until the proposal's revision is above <paramref name="after"/>.</summary>
     private static async Task<Ok<ProposalView>> GetAsync(string hash, GovernanceLedger ledger, ProposalViews views, TimeProvider time, double? wait, long? after, CancellationToken cancellationToken)
@@ -36,9 +41,10 @@ internal static class ProposalEndpoints
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
         while (true)
         {
-            var view = views.Of(await ledger.RefreshAsync(cancellationToken), hash);
+            var state = await ledger.RefreshAsync(cancellationToken);
+            var view = views.Of(state, hash);
             if (patience == TimeSpan.Zero || after is null || view.Revision > after || deadline.IsCancellationRequested)
-                return TypedResults.Ok(view);
+                return TypedResults.Ok(await views.WithStoredChecksAsync(state, view, cancellationToken));
             try
             {
                 await Task.Delay(ProposalViews.Period, time, either.Token);

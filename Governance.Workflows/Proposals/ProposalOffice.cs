@@ -1,5 +1,6 @@
 using Dapr.Workflow;
 using Governance.Workflows.Approval;
+using Governance.Workflows.Checks;
 using Governance.Workflows.Ledger;
 using Governance.Workflows.Orchestration;
 using Governance.Workflows.Telemetry;
@@ -8,6 +9,7 @@ using Mesh.Governance.Acts;
 using Mesh.Governance.Http;
 using Mesh.Governance.State;
 using Mesh.Governance.Tiers;
+using Mesh.Ledger.Artifacts;
 
 namespace Governance.Workflows.Proposals;
 
@@ -20,18 +22,20 @@ public sealed record ProposalReceipt(string Hash, Tier Tier, long Deadline, long
 /// </summary>
 internal sealed class ProposalOffice(
     GovernanceLedger ledger, IMeshNode node, Decider decider, ProposalWorkflows next, WorkflowStarter starter, DaprWorkflowClient workflows, ProposalViews views,
-    NodeFormats formats, GovernanceMeter meter, TimeProvider time)
+    NodeFormats formats, CheckRuns checks, ArtifactStore artifacts, GovernanceMeter meter, TimeProvider time)
 {
     public async Task<ProposalReceipt> ProposeAsync(string note, CancellationToken cancellationToken)
     {
         var act = SignedAct.Parse<Proposal>(note);
         RequireRunning();
+        await CheckEndpoints.RequireUploadedAsync(act.Act.Operation, artifacts, cancellationToken);
         var format = ledger.State.Proposals.ContainsKey(act.Hash) ? null : NewFormatOf(act.Act);
         var tier = TierTable.Of(act.Act);
         var recorded = await ledger.AppendAsync(
             EntryTypes.Proposal, EntryIds.Proposal(act.Hash), new(note, act.Hash, tier, format), GovernanceJson.Default.ProposalBody, cancellationToken);
         var proposal = ledger.State.Find(act.Hash);
         var due = next.For(proposal);
+        checks.Prepare(proposal);
         await starter.WithoutFailingAsync(() => next.BeginAsync(proposal, cancellationToken));
         return new(act.Hash, tier, act.Act.Deadline, recorded.Index, true, due?.Id);
     }

@@ -1,7 +1,9 @@
+using Governance.Workflows.Checks;
 using Governance.Workflows.Deployment;
 using Mesh.Contracts.Labels;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Canaries;
+using Mesh.Governance.Checks;
 using Mesh.Governance.Operations;
 using Mesh.Governance.State;
 using Mesh.Governance.Tiers;
@@ -25,16 +27,18 @@ public sealed record DeploymentView(double Share, int Sessions, ArmReport Contro
 /// <param name="Label">Of what the operation says; null: people or code wrote it.</param>
 /// <param name="Diff">Against the newest configuration, while nothing is decided.</param>
 /// <param name="Trial">Its proposer may undo it without a vote.</param>
+/// <param name="AcceptsLoss">It takes effect even if it does not pass the checks.</param>
+/// <param name="Checks">Null: it needs none, or ended before their result.</param>
 public sealed record ProposalView(
     string Hash, long Revision, ProposalStatus Status, Tier Tier, Domain Domain, string Proposer, Operation Operation, string Reason, long Created, long Deadline, long Effective, long Index,
     int Needed, IReadOnlyList<string> Voters, IReadOnlyList<VoteView> Votes, string? Outcome, string? Effect, DeploymentView? Deployment,
     IReadOnlyList<FieldChange> Diff, BlastRadius? BlastRadius, Label? Label,
-    bool Trial = false);
+    bool Trial = false, bool AcceptsLoss = false, CheckReport? Checks = null);
 
 public sealed record ProposalList(IReadOnlyList<ProposalView> Proposals);
 
 /// <summary>Makes views of proposals from the ledger's state.</summary>
-internal sealed class ProposalViews(Trials trials, Revisions revisions)
+internal sealed class ProposalViews(Trials trials, CheckRuns runs, Revisions revisions)
 {
     /// <summary>How often a held-back answer looks for news.</summary>
     public static TimeSpan Period { get; } = TimeSpan.FromMilliseconds(250);
@@ -54,18 +58,23 @@ internal sealed class ProposalViews(Trials trials, Revisions revisions)
 
     public ProposalView Of(GovernanceState state, string hash) => Of(state, state.Find(hash));
 
+    /// <summary>After a restart, the checks of a proposal that has ended are only in the store.</summary>
+    public async Task<ProposalView> WithStoredChecksAsync(GovernanceState state, ProposalView view, CancellationToken cancellationToken) =>
+        view.Checks is not null ? view : view with { Checks = await runs.ReadStoredAsync(state.Find(view.Hash), cancellationToken) };
+
     private ProposalView Of(GovernanceState state, ProposalState proposal)
     {
         var act = proposal.Act;
         var change = ChangeOf(state, proposal);
         var deployment = Deployment(state, proposal);
-        var mark = $"{proposal.Status} {proposal.Votes.Count} {proposal.Reason} {proposal.Effect} {deployment?.Control.Sessions} {deployment?.Candidate.Sessions} {deployment?.Reason}";
+        var checks = runs.Show(proposal, change);
+        var mark = $"{checks?.Summary} {proposal.Status} {proposal.Votes.Count} {proposal.Reason} {proposal.Effect} {deployment?.Control.Sessions} {deployment?.Candidate.Sessions} {deployment?.Reason}";
         return new(
             proposal.Hash, revisions.Of(proposal.Hash, mark), proposal.Status, proposal.Tier, TierTable.Of(act.Operation).Domain, act.Proposer, act.Operation, act.Reason,
             act.Created, act.Deadline, proposal.ReviewEnds / 1000, proposal.Index, state.Tally(proposal).Needed,
             [.. state.Configuration!.Members.Where(m => Approvals.MayVote(m, proposal.Parties)).Select(m => m.Name)],
             [.. proposal.Votes.OrderBy(v => v.Key, StringComparer.Ordinal).Select(v => new VoteView(v.Key, v.Value.Choice, v.Value.Reason))],
-            proposal.Reason, proposal.Effect, deployment, change?.Diff ?? [], change?.BlastRadius, act.Label, act.Trial);
+            proposal.Reason, proposal.Effect, deployment, change?.Diff ?? [], change?.BlastRadius, act.Label, act.Trial, act.AcceptsLoss, checks);
     }
 
     private static bool IsWaiting(GovernanceState state, ProposalState proposal, string member) =>

@@ -63,7 +63,7 @@ internal sealed class MachineNeeds(
         return needs with
         {
             Experts = [.. needs.Experts.Select(need => need with { Naming = NamingOf(need.Spec.Id, embedder) })],
-            Listed = isComplete ? [.. experts.ListOwn().Select(expert => expert.Id).Where(id => !experts.IsUnlisted(id))] : null,
+            Listed = isComplete ? [.. experts.ListOwn().Select(expert => expert.Id).Where(id => !experts.IsUnlisted(id) && !experts.IsOnTrial(id))] : null,
             Ensembles = experts.Ensembles,
         };
     }
@@ -85,7 +85,7 @@ internal sealed class MachineNeeds(
     /// <summary>Null where the mesh has no files of it, does not ask it, or cannot run it for another reason than memory.</summary>
     private Need? NeedOf(ExpertId name)
     {
-        if (!IsOfWorker(name) || experts.UntunedSpecOf(name) is not { } spec || experts.ExpertOf(name) != name)
+        if (!IsOfWorker(name) || experts.IsOnTrial(name) || experts.UntunedSpecOf(name) is not { } spec || experts.ExpertOf(name) != name)
             return null;
         var names = experts.ReplicasOf(name);
         var replicas = names.Where(replica => !experts.IsOffline(replica) && !experts.IsOnlyByName(replica)).Select(experts.Find).OfType<ExpertStatus>().ToArray();

@@ -34,6 +34,7 @@ namespace Mesh.Governance;
 [JsonSerializable(typeof(SeedRequest))]
 [JsonSerializable(typeof(ContributionRequest))]
 [JsonSerializable(typeof(ContributionStatement))]
+[JsonSerializable(typeof(CheckRequest))]
 [JsonSerializable(typeof(Ruling))]
 [JsonSerializable(typeof(AnswerStatement))]
 [JsonSerializable(typeof(ValueOverride))]

@@ -20,17 +20,30 @@ public sealed partial class ModelHub
     /// <summary>Gets the path of a new version before that replaces the old one. It refuses it with a <see cref="HubException"/>.</summary>
     public Func<string, Task>? CheckUpdate { get; init; }
 
+    /// <summary>An update refuses any other <see cref="UpdateCheck.Newer"/>. Null: it takes the newest.</summary>
+    public HubName? OnlyVersion { get; init; }
+
     /// <summary>Asks the hub about a model that is here. It downloads nothing, except a projector or a head that the model lacks.</summary>
     public async Task<UpdateCheck> CheckAsync(HubName name, IProgress<HubProgress>? progress, CancellationToken cancellationToken) =>
         (await CompareAsync(name, progress, cancellationToken)).Check;
 
     /// <summary>As <see cref="CheckAsync"/>, and takes a newer version. <see cref="ModelCache.RemoveReplaced"/> deletes the old one.</summary>
     /// <exception cref="HubException">There is a newer version, but it cannot be had or used. The old one stays.</exception>
-    public async Task<UpdateCheck> UpdateAsync(HubName name, IProgress<HubProgress>? progress, CancellationToken cancellationToken)
+    public Task<UpdateCheck> UpdateAsync(HubName name, IProgress<HubProgress>? progress, CancellationToken cancellationToken) =>
+        UpdateAsync(name, publishes: true, progress, cancellationToken);
+
+    /// <summary>Downloads a newer version for <see cref="ModelCache.FindStaged"/>. The name still means the old one.</summary>
+    /// <exception cref="HubException">There is a newer version, but it cannot be had or used.</exception>
+    public Task<UpdateCheck> StageAsync(HubName name, IProgress<HubProgress>? progress, CancellationToken cancellationToken) =>
+        UpdateAsync(name, publishes: false, progress, cancellationToken);
+
+    private async Task<UpdateCheck> UpdateAsync(HubName name, bool publishes, IProgress<HubProgress>? progress, CancellationToken cancellationToken)
     {
         var (check, offer) = await CompareAsync(name, progress, cancellationToken);
         if (offer is null)
             return check;
+        if (OnlyVersion is { } wanted && wanted != check.Newer)
+            throw new HubException(HubFault.Missing, $"The hub's version of {name} has changed again. Pull it once more.");
         var folder = _cache.RepositoryOf(name.Repository);
         using var turn = await LockFile.TakeAsync(folder.Lock(PullNotes.KeyOf(name)), () => { }, _time, cancellationToken);
         // Another process may have updated or removed it meanwhile.
@@ -39,6 +52,8 @@ public sealed partial class ModelHub
             return check;
         await RunningPull.RunAsync(folder, name, model.Path, offer.Pending,
             token => StageAsync(name, own, model, offer, progress, token), _time, cancellationToken);
+        if (!publishes)
+            return check;
         var replaced = (folder.Notes.Of(name)?.Replaced ?? []).Append(new(own.Commit, model.Path))
             .Except([new(offer.Listing.Commit, offer.Model.Path)]);
         folder.Notes.Write(name, model.Path, offer.Pending, replaced);

@@ -22,8 +22,11 @@ internal sealed class LineupSource(ExpertDirectory experts, IPoolSource pools, I
 
     private RoutingSnapshot Routing => rules.RoutingOf(Pool, ExpertFilter.All).Current;
 
+    private Ranking Ranking => rules.Proposed is not { } proposed ? experts.Now.Families.Lineup.Ranking
+        : new(experts.Now.Families.Candidates.Where(one => !experts.IsOnTrial(one.Id) || rules.Admits(Pool, one.Id)), proposed.Voters);
+
     /// <param name="admitted">The replicas that a session's side of a canary may use. Null: those of the control.</param>
-    public Lineup Current(ExpertFilter? admitted = null) => new(experts.Now.Families.Lineup.Ranking, name => CanAnswer(name, admitted), Learn);
+    public Lineup Current(ExpertFilter? admitted = null) => new(Ranking, name => CanAnswer(name, admitted), Learn);
 
     /// <summary>An expert that is only being tried is not missed.</summary>
     /// <inheritdoc cref="Lineup.FallbackFor"/>

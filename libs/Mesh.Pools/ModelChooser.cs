@@ -41,7 +41,13 @@ internal sealed class ModelChooser(
     public ModelPool PoolOf(ExpertId expert) => Replicas.PoolOf(expert);
 
     /// <exception cref="ApiException">Not found: no model has that name.</exception>
-    public ModelTarget Find(string model) => experts.Named(model) ?? throw Missing(model);
+    public ModelTarget Find(string model)
+    {
+        var target = experts.Named(model) ?? throw Missing(model);
+        return rules.Proposed is { } proposed && experts.Catalogue?.Ensembles.FirstOrDefault(one => one.Name == target.Ensemble?.Name) is { } whole
+            ? target with { Ensemble = proposed.Models.Narrow(whole) }
+            : target;
+    }
 
     /// <exception cref="NotReadyException">It cannot answer now.</exception>
     /// <exception cref="ApiException">As <see cref="ModelDirectory.LeaseAsync"/>.</exception>

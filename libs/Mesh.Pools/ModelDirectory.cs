@@ -32,10 +32,10 @@ public sealed class ModelDirectory(
     public Func<ExpertId?>? FixedEmbedder { get; init; }
 
     /// <summary>The requests that hold or await a model.</summary>
-    public DemandCounter Demand { get; } = new(time);
+    public DemandCounter Demand { get; private init; } = new(time);
 
     /// <summary>Those of them whose model runs on workers.</summary>
-    public DemandCounter WorkerDemand { get; } = new(time);
+    public DemandCounter WorkerDemand { get; private init; } = new(time);
 
     /// <inheritdoc cref="IPoolSource.All"/>
     public IReadOnlyList<ModelPool> Pools => pools.All;
@@ -45,6 +45,10 @@ public sealed class ModelDirectory(
 
     /// <summary>The ready replicas of all pools.</summary>
     public IEnumerable<ExpertPeer> Ready => Pools.SelectMany(pool => pool.Experts.Peers);
+
+    /// <summary>The same models, memory and queues under other rules, such as those of a proposal.</summary>
+    public ModelDirectory Under(IPoolRules other) =>
+        new(experts, pools, other, residency, loadTimeout, time, ratings) { Random = Random, Demand = Demand, WorkerDemand = WorkerDemand };
 
     /// <summary>The pool of the expert's family, loaded or not; the default one until its header is read.</summary>
     public ModelPool PoolOf(ExpertId expert) => _chooser.PoolOf(expert);

@@ -62,6 +62,9 @@ public interface IPoolSource
 /// <summary>What people have decided for the pools.</summary>
 public interface IPoolRules : IHaltSwitch
 {
+    /// <summary>Set where these rules try a proposal. Its voters then count in place of those in force.</summary>
+    GovernedExperts? Proposed => null;
+
     /// <summary>False for a replica that was quarantined or removed, or is only being tried.</summary>
     bool Admits(ModelPool pool, ExpertId expert);
 

@@ -32,7 +32,7 @@ public sealed class Downloads(ModelRunner experts, HubModels models, IHostApplic
         var cache = new ModelCache(settings);
         switch (order.Action)
         {
-            case DownloadAction.Check or DownloadAction.Update:
+            case DownloadAction.Check or DownloadAction.Stage or DownloadAction.Update:
                 return await AskHubAsync(order, name, job, cancellationToken);
             case DownloadAction.Prune:
                 return new() { FreedBytes = cache.RemoveReplaced(name, order.Used) };
@@ -51,11 +51,20 @@ public sealed class Downloads(ModelRunner experts, HubModels models, IHostApplic
         using var hub = new ModelHub(models.Settings(), time)
         {
             WithProjectors = order.Spec.ProjectorPath is null,
-            CheckUpdate = path => experts.PrepareUpdateAsync(order.Spec, path, cancellationToken),
+            OnlyVersion = order.Version is { } version ? HubName.Parse(version) : null,
+            CheckUpdate = async path =>
+            {
+                await experts.InspectUpdateAsync(order.Spec, path, cancellationToken);
+                if (order.Action == DownloadAction.Update)
+                    await experts.WaitUntilIdleAsync(order.Spec.Id, cancellationToken);
+            },
         };
-        var check = order.Action == DownloadAction.Update
-            ? await hub.UpdateAsync(name, job, cancellationToken)
-            : await hub.CheckAsync(name, job, cancellationToken);
+        var check = await (order.Action switch
+        {
+            DownloadAction.Update => hub.UpdateAsync(name, job, cancellationToken),
+            DownloadAction.Stage => hub.StageAsync(name, job, cancellationToken),
+            _ => hub.CheckAsync(name, job, cancellationToken),
+        });
         return new() { Newer = check.Newer?.ToString(), Warning = check.Unchecked ?? models.ProjectorOf(order.Spec).Failure };
     }
 

@@ -14,9 +14,9 @@ public sealed partial class ModelRunner
     public bool IsStale(ExpertSpec spec) => Find(spec.Id) is { } expert && expert.Downloads.TryGetValue(spec.ModelPath, out var read)
         && ((hub.Find(spec) ?? read) != read || (expert.Card is not null && HasOtherCompanions(expert, spec)));
 
-    /// <summary>Checks a new version as a load would. Then it gives running answers time to end, because the switch cuts them.</summary>
+    /// <summary>Reads a new version's header as a load would.</summary>
     /// <exception cref="HubException">The old version runs here, and the new one would not.</exception>
-    public async Task PrepareUpdateAsync(ExpertSpec spec, string path, CancellationToken cancellationToken)
+    public async Task InspectUpdateAsync(ExpertSpec spec, string path, CancellationToken cancellationToken)
     {
         if (Find(spec.Id) is not { IsRefused: false } expert)
             return;
@@ -33,7 +33,12 @@ public sealed partial class ModelRunner
             if (!IsTooLarge(fault) || expert.Card is not { IsSplit: true })
                 throw new HubException(HubFault.Corrupt, $"The hub's new version cannot run here. {fault.Message}", fault);
         }
-        for (var began = time.GetTimestamp(); Find(spec.Id) is { IsInUse: true } && time.GetElapsedTime(began) < IdleTimeout;)
+    }
+
+    /// <summary>Gives running answers time to end, because the switch to a new version cuts them.</summary>
+    public async Task WaitUntilIdleAsync(ExpertId id, CancellationToken cancellationToken)
+    {
+        for (var began = time.GetTimestamp(); Find(id) is { IsInUse: true } && time.GetElapsedTime(began) < IdleTimeout;)
             await Task.Delay(IdlePollInterval, time, cancellationToken);
     }
 }

@@ -3,7 +3,9 @@ using Mesh.Governance.Http.Certificates;
 using Mesh.Governance.Http.Hosting;
 using Mesh.Governance.Members;
 using Mesh.Pools;
+using Mesh.Pools.Experts;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Router.Api.Features.Governance.Checks;
 using Router.Api.Features.Governance.Forwarding;
 using Router.Api.Features.Governance.Routing;
 using Router.Api.Http.Apps;
@@ -25,6 +27,8 @@ internal static class GovernanceServices
         services.AddSingleton<TrialLoad>().AddHostedService(provider => provider.GetRequiredService<TrialLoad>());
         services.AddSingleton<PairedQuestions>().AddHostedService<PairRunner>();
         services.AddSingleton<GateArtifacts>();
+        services.AddSingleton<TrialExperts>().AddSingleton<CheckRunner>().AddSingleton<ChangeCheck>().AddSingleton<IUpdateCheck, UpdateCheck>();
+        services.TryAddSingleton<ICheckSource, GovernanceChecks>();
         services.AddHostedService<ConfigurationFollower>();
         services.AddHttpForwarder();
         services.TryAddSingleton(MeshApps.At(new(builder.Configuration)));
@@ -39,6 +43,7 @@ internal static class GovernanceServices
     public static void MapGovernance(this WebApplication app)
     {
         app.MapMeshNode();
+        app.MapChecks();
         app.MapForwarding();
         app.MapOwner();
     }

@@ -65,6 +65,7 @@ public sealed record OllamaPullRequest
 {
     [Required, Description("`hf.co/OWNER/REPO[:QUANT]`, an `hf:` name, or a model that the mesh has.")] public string? Model { get; init; }
     [DefaultValue(true), Description("Whether to ask the hub for a newer version.")] public bool? Update { get; init; }
+    [DefaultValue(false), Description("Takes a newer version even if it loses on the checks.")] public bool? AcceptLoss { get; init; }
     [DefaultValue(true)] public bool? Stream { get; init; }
 }
 

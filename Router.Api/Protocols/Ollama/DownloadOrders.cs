@@ -13,18 +13,21 @@ internal sealed class DownloadOrders(
     private static readonly TimeSpan ReportInterval = TimeSpan.FromMilliseconds(100);
 
     /// <summary>The replicas whose models the workers download.</summary>
-    public IEnumerable<Replica> Replicas => experts.Now.All.Where(row => row is { IsReference: false, Source.Kind: SourceKind.Hub });
+    public IEnumerable<Replica> Replicas =>
+        experts.Now.All.Where(row => row is { IsReference: false, Source.Kind: SourceKind.Hub } && !experts.IsOnTrial(row.Id.Name));
 
     /// <summary>Waits for the end of the order, whose deadlines are the worker's. A worker that does not answer is a failure.</summary>
     /// <param name="tell">Is called ten times a second and at the end, with the progress if there is any.</param>
+    /// <param name="version">See <see cref="DownloadOrder.Version"/>.</param>
     public async Task<DownloadReport> RunAsync(
-        Replica replica, DownloadAction action, CancellationToken cancellationToken, Func<Download?, Task>? tell = null)
+        Replica replica, DownloadAction action, CancellationToken cancellationToken, Func<Download?, Task>? tell = null, string? version = null)
     {
         var used = experts.Now.Wanted.Specs.Where(spec => spec.Source.Kind != SourceKind.Server && spec.Source.Machine is null)
             .SelectMany(spec => new[] { spec.ModelPath, spec.DraftModelPath }).OfType<string>().Distinct();
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         Download? progress = null;
-        var running = runners.Of(replica).DownloadAsync(new(Guid.NewGuid(), action, replica.Spec, [.. used]), now => progress = now, stop.Token);
+        var order = new DownloadOrder(Guid.NewGuid(), action, replica.Spec, [.. used]) { Version = version };
+        var running = runners.Of(replica).DownloadAsync(order, now => progress = now, stop.Token);
         try
         {
             while (await Task.WhenAny(running, Task.Delay(ReportInterval, time, CancellationToken.None)) != running)

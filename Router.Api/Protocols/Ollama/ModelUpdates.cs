@@ -17,11 +17,14 @@ internal sealed record UpdateOutcome(string? Note = null, bool IsRestarted = fal
 /// The pull of a model that is there already. Clients pull to be sure of a model, so this fails only if a newer version does.
 /// Without a hub or without the right to update, the model stays and the note says why.
 /// </summary>
-internal sealed class ModelUpdates(ExpertDirectory experts, DownloadOrders orders, TimeProvider time)
+internal sealed class ModelUpdates(ExpertDirectory experts, DownloadOrders orders, IUpdateCheck checks, TimeProvider time)
 {
     public const string Current = "It is up to date.";
 
-    public async Task<UpdateOutcome> UpdateAsync(HttpContext context, ExpertId id, Func<Download, Task> report)
+    private static readonly TimeSpan ReportInterval = TimeSpan.FromSeconds(1);
+
+    /// <param name="acceptsLoss">See <see cref="IUpdateCheck.CheckAsync"/>.</param>
+    public async Task<UpdateOutcome> UpdateAsync(HttpContext context, ExpertId id, bool acceptsLoss, Func<Download, Task> report)
     {
         var (token, told, toldAt) = (context.RequestAborted, new Download(0, 0), time.GetTimestamp());
         id = experts.ExpertOf(id);
@@ -32,6 +35,7 @@ internal sealed class ModelUpdates(ExpertDirectory experts, DownloadOrders order
         var sharing = orders.Replicas.Where(row => MayShareFile(row, first)).ToArray();
         var voted = Array.Find(sharing, row => experts.Now.Wanted.Admitted.Any(spec => spec.Id == row.Expert));
         var (outdated, warning) = (new HashSet<ExpertId>(), default(string));
+        (string Version, string Summary)? tried = null;
         foreach (var replica in replicas)
         {
             var check = await orders.RunAsync(replica, DownloadAction.Check, token, TellAsync);
@@ -43,14 +47,41 @@ internal sealed class ModelUpdates(ExpertDirectory experts, DownloadOrders order
             if (voted is not null || ChangeGuard.RegistersByVote(context))
                 return new($"The hub has a newer version, but the update takes a vote. To propose it: {proposal}");
             await ChangeGuard.CheckRegistrationAsync(context, proposal);
-            var update = await orders.RunAsync(replica, DownloadAction.Update, token, TellAsync);
-            if ((update.Failure ?? (update.Newer is null ? update.Warning : null)) is { } failure)
-                return new(experts.Find(id) is null ? failure : $"{failure} The old version stays.", IsFailure: true);
+            if (tried is null && await TryAsync(replica, check.Newer) is { } refusal)
+                return Failed(refusal);
+            if (FailureOf(await orders.RunAsync(replica, DownloadAction.Update, token, TellAsync, tried!.Value.Version)) is { } failure)
+                return Failed(failure);
             outdated.Add(id);
         }
         if (outdated.Count > 0 || (voted is null && ChangeGuard.MayRegister(context)))
             await SwitchAsync(sharing, replicas, outdated);
-        return outdated.Contains(id) ? new(warning ?? "It was updated.", IsRestarted: true) : new(warning ?? Current);
+        return outdated.Contains(id) ? new(warning ?? $"It was updated. {tried?.Summary}".TrimEnd(), IsRestarted: true) : new(warning ?? Current);
+
+        UpdateOutcome Failed(string failure) => new(experts.Find(id) is null ? failure : $"{failure} The old version stays.", IsFailure: true);
+
+        // Null, or why the version may not take over.
+        async Task<string?> TryAsync(Replica replica, string version)
+        {
+            if (FailureOf(await orders.RunAsync(replica, DownloadAction.Stage, token, TellAsync, version)) is { } failure)
+                return failure;
+            using var stop = CancellationTokenSource.CreateLinkedTokenSource(token);
+            var checking = checks.CheckAsync(id, version, acceptsLoss, stop.Token);
+            try
+            {
+                while (await Task.WhenAny(checking, Task.Delay(ReportInterval, time, CancellationToken.None)) != checking)
+                    await TellAsync(null);
+            }
+            finally
+            {
+                await stop.CancelAsync();
+                await ((Task)checking).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+            var (verdict, summary) = await checking;
+            if (verdict == UpdateVerdict.Broken)
+                await orders.RunAsync(replica, DownloadAction.Discard, CancellationToken.None);
+            tried = (version, summary);
+            return verdict == UpdateVerdict.Accepted ? null : summary;
+        }
 
         async Task TellAsync(Download? now)
         {
@@ -62,6 +93,8 @@ internal sealed class ModelUpdates(ExpertDirectory experts, DownloadOrders order
             await report(told);
         }
     }
+
+    private static string? FailureOf(DownloadReport report) => report.Failure ?? (report.Newer is null ? report.Warning : null);
 
     /// <summary>Restarts the experts whose files have changed, whoever downloaded them. A client that leaves does not stop this.</summary>
     private async Task SwitchAsync(Replica[] sharing, Replica[] replicas, HashSet<ExpertId> outdated)

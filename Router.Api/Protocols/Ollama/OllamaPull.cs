@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Mesh.Chat.Text;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Requests;
 using Mesh.Hub;
@@ -24,13 +25,13 @@ internal sealed partial class OllamaPull(
 
     public async Task PullAsync(HttpContext context)
     {
-        var (name, streams, update) = await RequestBody.ReadAsync(
-            context, body => (OllamaFields.ReadName(body), body.Flag("stream", otherwise: true), body.Flag("update", otherwise: true)));
-        await PullProgress.SendAsync(context, buffers, name, streams, report => PullAsync(context, name, update, report));
+        var (name, streams, update, acceptsLoss) = await RequestBody.ReadAsync(context, body => (OllamaFields.ReadName(body),
+            body.Flag("stream", otherwise: true), body.Flag("update", otherwise: true), Switches.Read(body, "accept_loss") == true));
+        await PullProgress.SendAsync(context, buffers, name, streams, report => PullAsync(context, name, update, acceptsLoss, report));
     }
 
     /// <returns>What became of the update, for people.</returns>
-    private async Task<string?> PullAsync(HttpContext context, string name, bool update, Func<Download, Task> report)
+    private async Task<string?> PullAsync(HttpContext context, string name, bool update, bool acceptsLoss, Func<Download, Task> report)
     {
         var path = experts.Named(name) is null ? HubPathOf(name) : null;
         var known = experts.Named(path ?? name);
@@ -40,7 +41,7 @@ internal sealed partial class OllamaPull(
             if (!update || known.Value.Expert is not { } had || experts.SpecOf(had.Id) is not { Source.Kind: SourceKind.Hub })
                 return null;
             await report(NotBegun);
-            var (now, outcome) = await UpdateAsync(context, had, name, report);
+            var (now, outcome) = await UpdateAsync(context, had, name, acceptsLoss, report);
             return now.State == ExpertState.Refused ? throw Failed(name, now.Reason, StatusCodes.Status400BadRequest) : outcome;
         }
         var spec = known is { Expert: { } there } ? Again(there) : path is null ? null : new() { Id = PulledNames.IdOf(path, name), ModelPath = path };
@@ -66,7 +67,7 @@ internal sealed partial class OllamaPull(
             if (update)
             {
                 isComplete = expert.State != ExpertState.Refused;
-                (expert, note) = await UpdateAsync(context, expert, name, report);
+                (expert, note) = await UpdateAsync(context, expert, name, acceptsLoss, report);
             }
             if (expert is { State: ExpertState.Refused, MissingBytes: 0 })
                 throw Failed(name, expert.Reason, StatusCodes.Status400BadRequest);
@@ -85,9 +86,9 @@ internal sealed partial class OllamaPull(
     }
 
     private async Task<(ExpertStatus Expert, string? Note)> UpdateAsync(
-        HttpContext context, ExpertStatus expert, string name, Func<Download, Task> report)
+        HttpContext context, ExpertStatus expert, string name, bool acceptsLoss, Func<Download, Task> report)
     {
-        var outcome = await updates.UpdateAsync(context, expert.Id, report);
+        var outcome = await updates.UpdateAsync(context, expert.Id, acceptsLoss, report);
         return outcome.IsFailure ? throw Failed(name, outcome.Note)
             : (outcome.IsRestarted ? await FollowAsync(expert.Id, name, report, context.RequestAborted) : expert, outcome.Note);
     }

@@ -23,12 +23,19 @@ public enum DownloadAction
 
     /// <summary>Ends the order with the same id.</summary>
     Cancel,
+
+    /// <summary>Downloads a newer version beside the old one, for <see cref="ExpertSpec.StagedVersion"/>. Then comes an update or a discard.</summary>
+    Stage,
 }
 
 /// <summary>See <see cref="IRunner.DownloadAsync"/>.</summary>
 /// <param name="Spec">Its model is a name of the hub.</param>
 /// <param name="Used">The names and paths of all models that experts use. Their files are not deleted.</param>
-public sealed record DownloadOrder(Guid Id, DownloadAction Action, ExpertSpec Spec, IReadOnlyList<string> Used);
+public sealed record DownloadOrder(Guid Id, DownloadAction Action, ExpertSpec Spec, IReadOnlyList<string> Used)
+{
+    /// <summary>An update takes only this <see cref="DownloadReport.Newer"/>, which was checked. Null: any.</summary>
+    public string? Version { get; init; }
+}
 
 /// <summary>How far a <see cref="DownloadOrder"/> is.</summary>
 public sealed record DownloadReport

@@ -103,6 +103,10 @@ public sealed record ExpertSpec
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public int? Stages { get; init; }
 
+    /// <summary>Only a router sets it, for the copy that tries an update: it loads this <see cref="DownloadReport.Newer"/> instead.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? StagedVersion { get; init; }
+
     /// <summary>What people voted for its expert; only a router sets it. It is not compared, so a change cuts no answer.</summary>
     /// <seealso cref="ExpertStatus.NeedsReload"/>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
@@ -112,6 +116,7 @@ public sealed record ExpertSpec
     public bool Equals(ExpertSpec? other) =>
         other is not null && (Id, ModelPath, Threads, GpuLayers, ContextLength, Description, ChatTemplate, DraftModelPath) ==
         (other.Id, other.ModelPath, other.Threads, other.GpuLayers, other.ContextLength, other.Description, other.ChatTemplate, other.DraftModelPath)
+        && StagedVersion == other.StagedVersion
         && ProjectorPath == other.ProjectorPath && Stages == other.Stages && ReplicaOf == other.ReplicaOf && ListedBy == other.ListedBy && Adapters.SequenceEqual(other.Adapters);
 
     public override int GetHashCode() => HashCode.Combine(Id, ModelPath, Threads, GpuLayers, ContextLength, Description, Adapters.Count);

@@ -21,6 +21,10 @@ public sealed record Proposal(string Mesh, string Proposer, Operation Operation,
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Trial { get; init; }
 
+    /// <summary>Whoever approves it also lets it take effect if it does not pass the checks. Format 27.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool AcceptsLoss { get; init; }
+
     static string IAct<Proposal>.Kind => "proposal";
 
     static JsonTypeInfo<Proposal> IAct<Proposal>.Json => GovernanceJson.Default.Proposal;

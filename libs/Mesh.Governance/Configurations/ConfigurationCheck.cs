@@ -234,6 +234,7 @@ public static class ConfigurationCheck
         var conflict = SplitSetting.ConflictOf(spec with { Replicas = replicas });
         faults.Unless(conflict is null, $"'{spec.Id}' asks for a split, but {conflict}");
         faults.Unless(spec.Tuning is null, $"'{spec.Id}' cannot be admitted with a tuning. Propose tune_models for that.");
+        faults.Unless(spec.StagedVersion is null, $"'{spec.Id}' cannot be admitted with a staged version. Name that version as its model.");
         faults.Unless(spec.Threads is null or (>= 1 and <= 1024), $"The threads of '{spec.Id}' must be 1 to 1024.");
         faults.Unless(spec.GpuLayers is >= -1 and <= 10_000, $"The GPU layers of '{spec.Id}' must be -1 (all) to 10000.");
         faults.Unless(spec.ContextLength is null or (>= 1 and <= 16_777_216), $"The context length of '{spec.Id}' must be 1 to 16777216.");

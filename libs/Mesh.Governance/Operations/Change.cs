@@ -86,6 +86,8 @@ public sealed record Change(Operation Operation, MeshConfiguration Before, MeshC
                 return before.WithAlone(alone.Allowed);
             case SetPolicy policy:
                 return before with { Policy = policy.Policy };
+            case AddChecks or RemoveChecks:
+                return before;
             case LiftDomain lift:
                 Require(lift.Domain != Domain.None, "There is no such domain.");
                 return before;

@@ -62,6 +62,8 @@ public enum Domain
 [JsonDerivedType(typeof(PromoteValue), "promote_value")]
 [JsonDerivedType(typeof(ShareMemories), "share_memories")]
 [JsonDerivedType(typeof(UnshareMemories), "unshare_memories")]
+[JsonDerivedType(typeof(AddChecks), "add_checks")]
+[JsonDerivedType(typeof(RemoveChecks), "remove_checks")]
 [JsonDerivedType(typeof(LiftDomain), "lift_domain")]
 public abstract record Operation;
 
@@ -228,5 +230,13 @@ public sealed record ShareMemories(IReadOnlyList<string> Hashes) : Operation;
 
 /// <summary>Leaves these memories to their owners again. Format 10.</summary>
 public sealed record UnshareMemories(IReadOnlyList<string> Hashes) : Operation;
+
+/// <summary>Adds a set of checks, on which later changes are tried. Format 27.</summary>
+/// <param name="Hash">SHA-256 of its <see cref="Checks.CheckFile"/>, an artifact, in hex.</param>
+/// <param name="Questions">How many it has.</param>
+public sealed record AddChecks(string Hash, string Name, int Questions) : Operation;
+
+/// <summary>Format 27.</summary>
+public sealed record RemoveChecks(string Hash) : Operation;
 
 public sealed record LiftDomain(Domain Domain) : Operation;

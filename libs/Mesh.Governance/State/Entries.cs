@@ -35,6 +35,9 @@ public static class EntryIds
     /// <summary>The step of a report that says which nodes run what became of a proposal.</summary>
     public const string EffectStep = "effect";
 
+    /// <summary>The step of a report that says why a deployment ended.</summary>
+    public const string EndStep = "end";
+
     public static string Proposal(string hash) => $"proposal/{hash}";
 
     public static string Vote(string proposal, string voter) => $"vote/{proposal}/{voter}";

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Mesh.Governance.Acts;
+using Mesh.Governance.Checks;
 using Mesh.Governance.Configurations;
 using Mesh.Governance.Operations;
 using Mesh.Governance.Tiers;
@@ -96,6 +97,9 @@ public sealed record GovernanceState
     /// <summary>The newest rulings on disputes about experts, oldest first.</summary>
     public ImmutableList<RecordedRuling> Rulings { get; init; } = [];
 
+    /// <summary>The checks that members have added, oldest first.</summary>
+    public ImmutableList<CheckSet> Checks { get; init; } = [];
+
     public bool IsHalted => !Halts.IsEmpty;
 
     /// <summary>Whether the mesh is halted and what the halt undoes is not undone yet.</summary>
@@ -128,8 +132,11 @@ public sealed record GovernanceState
     /// <summary>What an operation would do to the newest configuration.</summary>
     /// <param name="time">Unix ms, which tells expired promotions from live ones; null: that of the last entry.</param>
     /// <exception cref="ActRefusedException">It cannot be applied now.</exception>
-    public Change ChangeOf(Operation operation, long? time = null) =>
-        operation is EndTrial end ? TrialEntries.ChangeOf(this, end, time ?? Time) : Change.Of(operation, Governed, time ?? Time);
+    public Change ChangeOf(Operation operation, long? time = null)
+    {
+        CheckEntries.RequirePossible(this, operation);
+        return operation is EndTrial end ? TrialEntries.ChangeOf(this, end, time ?? Time) : Change.Of(operation, Governed, time ?? Time);
+    }
 
     /// <summary>How a proposal's votes stand.</summary>
     public Tally Tally(ProposalState proposal) =>

@@ -56,7 +56,8 @@ internal static class ProposalEntries
         var tally = state.Tally(proposal);
         Require(!tally.IsHopeless, ActCode.NotApproved,
             $"Nobody could approve this: it needs {tally.Needed} approvers other than its proposer and the member it concerns, but there are {tally.Voters}.");
-        return state.With(tally.Needed == 0 ? proposal with { Status = ProposalStatus.Approved, IsDecided = true } : proposal);
+        return tally.Needed > 0 ? state.With(proposal)
+            : CheckEntries.Approve(state, proposal with { Status = ProposalStatus.Approved, IsDecided = true }, entry.Time);
     }
 
     public static GovernanceState Withdraw(GovernanceState state, LedgerEntry entry)
@@ -85,7 +86,8 @@ internal static class ProposalEntries
         // By the operation's own tier: text from outside must not close a domain by being rejected.
         if (body.Outcome == Outcome.Rejected && TierTable.Of(proposal.Act.Operation) is { Tier: Tier.DeployMajor, Domain: not Domain.None and var domain })
             state = state with { Locked = state.Locked.SetItem(domain, proposal.Hash) };
-        return state.With(proposal with { Status = StatusOf(body.Outcome), Reason = body.Reason, IsDecided = true });
+        proposal = proposal with { Status = StatusOf(body.Outcome), Reason = body.Reason, IsDecided = true };
+        return body.Outcome == Outcome.Approved ? CheckEntries.Approve(state, proposal, entry.Time) : state.With(proposal);
     }
 
     public static GovernanceState Report(GovernanceState state, LedgerEntry entry)
@@ -102,6 +104,8 @@ internal static class ProposalEntries
             return state;
         }
         var proposal = state.Find(body.Proposal!);
+        if (entry.Id == EntryIds.Report(body.Proposal!, EntryIds.EndStep))
+            proposal = proposal with { CheckReport = body.Artifact };
         if (!body.Failed)
             return state.With(entry.Id == EntryIds.Report(body.Proposal!, EntryIds.EffectStep) ? proposal with { Effect = body.Summary } : proposal with { Reason = body.Summary });
         Require(proposal.Status == ProposalStatus.Approved, ActCode.Conflict, "Only an approved proposal that is not yet in a canary or promoted can be marked as failed.");

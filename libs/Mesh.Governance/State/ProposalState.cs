@@ -52,6 +52,9 @@ public sealed record ProposalState(string Hash, Proposal Act, Tier Tier, Parties
     /// <summary>Where its end runs, once that was looked at; why it ended is said by <see cref="Reason"/>.</summary>
     public string? Effect { get; init; }
 
+    /// <summary>The artifact with the result of its checks, once its deployment has ended.</summary>
+    public string? CheckReport { get; init; }
+
     public bool IsDecided { get; init; }
 
     /// <summary>It follows from what audits have shown, and needs no votes.</summary>

@@ -82,8 +82,9 @@ public static class TierTable
 
     internal static TierRow? Find(Operation operation) => operation switch
     {
-        SuggestText => Suggestion,
-        EvaluateRouting => Sandbox,
+        // More checks can only stop more changes. Fewer may let a bad one through.
+        SuggestText or RemoveChecks => Suggestion,
+        EvaluateRouting or AddChecks => Sandbox,
         SetEnsemble or SetGate or SetLearning or IgnoreFeedback or CountFeedback or SetPool or ReadmitToPool => Routing,
         SetVoters => Voters,
         TuneModels or EndTrial => Tuning,

@@ -16,6 +16,15 @@ public sealed class ModelCache(HubSettings settings)
     /// <summary>For whoever cannot ask the hub: a name without a quantisation takes the best that is here.</summary>
     public CachedModel? FindClosest(HubName name) => Locate(name) is var (snapshot, model) ? snapshot.Of(model) : null;
 
+    /// <summary>The path of an update that is whole and does not count yet. Null: this version is not staged here.</summary>
+    public string? FindStaged(HubName name, HubName version)
+    {
+        var notes = RepositoryOf(name.Repository).Notes;
+        var staging = notes.StagingOf(name);
+        return notes.Of(name)?.Pending is { } pending && pending.Commit == version.Revision
+            && pending.Files.All(file => Snapshot.Real(staging.PathOf(file.Path)) is not null) ? staging.PathOf(pending.Files[0].Path) : null;
+    }
+
     /// <summary>The projector of a model that is here, or why its download failed. With neither, none is known.</summary>
     public (string? Path, string? Failure) ProjectorOf(HubName name)
     {

@@ -125,6 +125,14 @@ public sealed partial class ExpertDirectory
             await ApplyAsync(_layers);
     }
 
+    /// <summary>Adds experts for checks, in place of those before. The caller's <see cref="IPoolRules"/> must keep users away from them.</summary>
+    /// <param name="specs">Each runs with its own <see cref="ExpertSpec.Tuning"/>, and is loaded when it is asked.</param>
+    public async Task SetOnTrialAsync(IReadOnlyList<ExpertSpec> specs, CancellationToken cancellationToken)
+    {
+        using var turn = await TakeTurnAsync(cancellationToken);
+        await ApplyAsync(_layers with { OnTrial = specs });
+    }
+
     public async Task SetCatalogueAsync(Catalogue catalogue, CancellationToken cancellationToken)
     {
         using var turn = await TakeTurnAsync(cancellationToken);
@@ -217,7 +225,8 @@ public sealed partial class ExpertDirectory
             Tokenizer = _tokenizer,
             Folders = layers.Catalogue?.Folders ?? [],
             Voters = layers.Governed.Voters,
-            Tunings = layers.Governed.Models.Tunings.DistinctBy(tuning => tuning.Expert).ToDictionary(tuning => tuning.Expert),
+            Tunings = layers.Governed.Models.Tunings.Concat(layers.OnTrial.Select(spec => spec.Tuning).OfType<ModelTuning>())
+                .DistinctBy(tuning => tuning.Expert).ToDictionary(tuning => tuning.Expert),
             Examples = _examples,
             Untrusted = WithModels([.. layers.Governed.Joined.Where(joined => !joined.IsOwn).Select(joined => joined.Spec.Id)]),
             Offline = WithModels([.. layers.Stored.Offline.SelectMany(id => layers.FleetWorkers.Select(worker => worker.ReplicaOf(id)).Prepend(id))]),
@@ -225,7 +234,8 @@ public sealed partial class ExpertDirectory
             Admitted = layers.Governed.Admitted,
             FleetWorkers = layers.FleetWorkers,
             Bundled = bundled,
-            Withheld = layers.Governed.Withheld,
+            Withheld = [.. layers.Governed.Withheld, .. layers.OnTrial.Select(spec => spec.Id)],
+            OnTrial = [.. layers.OnTrial.Select(spec => spec.Id)],
             Awaited = [.. awaited],
             Restarted = restarted,
             Outdated = outdated,

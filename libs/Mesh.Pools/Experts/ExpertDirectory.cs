@@ -71,6 +71,9 @@ public sealed partial class ExpertDirectory(ReplicaTable table, ISpecStore store
     /// <summary>It is a bundled model that has stepped aside for one of the user's. It still answers under its name.</summary>
     public bool IsUnlisted(ExpertId replica) => Now.Families.Unlisted.Contains(replica);
 
+    /// <summary>It is, or is a replica of, one of <see cref="WantedReplicas.OnTrial"/>.</summary>
+    public bool IsOnTrial(ExpertId replica) => RowOf(replica) is { } row && Now.Wanted.OnTrial.Contains(row.Expert);
+
     /// <inheritdoc cref="Replica.IsUntrusted"/>
     public bool IsUntrusted(ExpertId replica) => RowOf(replica) is { IsUntrusted: true };
 
@@ -110,7 +113,8 @@ public sealed partial class ExpertDirectory(ReplicaTable table, ISpecStore store
     public bool? ThinksUnasked(ExpertId id) => _entries.GetValueOrDefault(ExpertOf(id))?.ThinksUnasked;
 
     /// <summary>Empty unless it is from Ollama's folder.</summary>
-    public IReadOnlyList<ModelTag> TagsOf(ExpertId id) => _entries.GetValueOrDefault(ExpertOf(id))?.Tags ?? [];
+    public IReadOnlyList<ModelTag> TagsOf(ExpertId id) =>
+        (_entries.GetValueOrDefault(ExpertOf(id)) ?? _layers.OnTrial.FirstOrDefault(spec => spec.Id == id))?.Tags ?? [];
 
     /// <summary>Questions of the expert's field; the same list until they change.</summary>
     /// <remarks>Only the first replica's card counts, so a machine that brings a copy cannot change them.</remarks>

@@ -15,6 +15,9 @@ internal sealed record ExpertLayers
 
     public ServerLists Servers { get; init; } = ServerLists.None;
 
+    /// <summary>See <see cref="ExpertDirectory.SetOnTrialAsync"/>. They replace nobody.</summary>
+    public IReadOnlyList<ExpertSpec> OnTrial { get; init; } = [];
+
     /// <summary>Each has a replica of every expert that runs on workers.</summary>
     public IReadOnlyList<FleetWorker> FleetWorkers { get; init; } = [];
 
@@ -50,6 +53,8 @@ internal sealed record ExpertLayers
             foreach (var spec in (Catalogue?.Experts ?? []).Where(spec => !deleted.Contains(spec.Id)).Concat(Stored.Specs).Concat(Governed.Admitted))
                 if (!removed.Contains(spec.Id))
                     own[spec.Id] = spec with { Replicas = Math.Clamp(ReplicasOf(spec), 1, ExpertSpec.MaxReplicas) };
+            foreach (var spec in OnTrial)
+                own.TryAdd(spec.Id, spec with { Replicas = 1, Tuning = null });
             return own;
         }
     }

@@ -23,7 +23,7 @@ internal static class FileNames
         var asked = FileStem.OfName(name);
         // An adapter makes another model of the file, and an untrusted machine gives no name a meaning.
         var rows = now.All.Where(row => row is { IsUntrusted: false, IsHost: false, Spec.Adapters.Count: 0 })
-            .Where(row => now.Groups.ExpertOf(row.Id.Name) == row.Id.Name).ToList();
+            .Where(row => now.Groups.ExpertOf(row.Id.Name) == row.Id.Name && !now.Wanted.OnTrial.Contains(row.Id.Name)).ToList();
         var whole = rows.FindAll(row => StemsOf(row).Any(stem => IsAsked(stem, row)));
         var found = whole.Count > 0 ? Preferred(Preferred(whole, row => !now.Wanted.Bundled.Contains(row.Expert)), row => IsNamedAfterFile(row.Spec))
             : rows.FindAll(row => StemsOf(row).Any(stem => IsAsked(FileStem.WithoutQuantization(stem), row)));

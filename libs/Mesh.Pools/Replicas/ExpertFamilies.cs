@@ -58,7 +58,8 @@ public sealed class ExpertFamilies
         }
         All = [first, .. members.Select(group => group.Key).Where(family => family != first)];
         HashSet<ExpertId> online = [.. _members.GetValueOrDefault(first, Nobody).Online.Select(replica => groups.ExpertOf(replica.Name))];
-        Lineup = new(new(CandidatesOf(rows, wanted, groups), wanted.Voters), online.Contains, () => new());
+        Candidates = [.. CandidatesOf(rows, wanted, groups)];
+        Lineup = new(new(Candidates.Where(one => !wanted.OnTrial.Contains(one.Id)), wanted.Voters), online.Contains, () => new());
     }
 
     /// <summary>At least one; the first is the default one.</summary>
@@ -66,6 +67,9 @@ public sealed class ExpertFamilies
 
     /// <summary>By the catalogue and people's choice alone. It is loaded at the start; a request adds what was learned, and who is away.</summary>
     internal Lineup Lineup { get; } = new(new([], []), _ => false, () => new());
+
+    /// <summary>Those of <see cref="Lineup"/> and those on trial, in the order of the catalogue.</summary>
+    internal IReadOnlyList<Candidate> Candidates { get; } = [];
 
     /// <summary>The leader of <see cref="Lineup"/>.</summary>
     public ExpertId? FirstLoaded => Lineup.Leader?.Id;

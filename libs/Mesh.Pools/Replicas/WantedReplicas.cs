@@ -25,6 +25,9 @@ public sealed record WantedReplicas(IReadOnlyList<ExpertSpec> Specs)
     /// <summary>Experts that are in quarantine or only being tried. They do not take the place of <see cref="Bundled"/>.</summary>
     public IReadOnlyList<ExpertId> Withheld { get; init; } = [];
 
+    /// <summary>Experts that only checks ask. They have no vote, and no name but their id.</summary>
+    public ImmutableHashSet<ExpertId> OnTrial { get; init; } = [];
+
     /// <summary>The only members of the default ensemble, by a vote. Empty: the mesh chooses them.</summary>
     public IReadOnlyList<ExpertId> Voters { get; init; } = [];
 

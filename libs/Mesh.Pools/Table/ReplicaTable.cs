@@ -224,7 +224,7 @@ public sealed class ReplicaTable
 
     /// <summary>The default ensemble, what it embeds with, and what people have just asked for.</summary>
     private bool IsPreloaded(Replica row, ReplicaGroups groups, ExpertFamilies families) => row is { Card: { } card, Preload: not Preload.Done }
-        && (_options.Preloads || row.Preload == Preload.Requested)
+        && (_options.Preloads || row.Preload == Preload.Requested) && !_rows.Wanted.OnTrial.Contains(row.Expert)
         // A fleet's worker is started for requests, whose models must not wait for others.
         && (row.FleetWorker is null || (card.EmbeddingsOnly && families.Of(row.Id.Name) == families.All[0]))
         && (row.Spec.Tuning?.Machines is null || row.IsOnVotedMachine)

@@ -13,8 +13,9 @@ public static class HeadSearch
     {
         try
         {
+            // The head that the name means is the old version's.
             if (HubModels.IsNamed(spec))
-                return hub.HeadOf(spec) is { } cached ? ModelRoots.RealPath(cached) : null;
+                return spec.StagedVersion is null && hub.HeadOf(spec) is { } cached ? ModelRoots.RealPath(cached) : null;
             return HeadFiles.Of(spec.ModelPath) is { } path ? roots.Resolve(path, spec.ModelPath) : null;
         }
         catch (Exception fault)

@@ -95,7 +95,16 @@ public sealed partial class HubModels(IConfiguration configuration, TextWriter p
         // Made anew each time: by then there may be a token.
         using var hub = new ModelHub(Settings(), time) { CheckSize = checkSize, WithProjectors = name == expert.Spec.ModelPath && expert.Spec.ProjectorPath is null };
         var progress = new Watching(expert, new(people, isTerminal: false, time));
-        return (await hub.PullAsync(HubName.Parse(name), progress, expert.Stopping)).Path;
+        var path = (await hub.PullAsync(HubName.Parse(name), progress, expert.Stopping)).Path;
+        if (name != expert.Spec.ModelPath || expert.Spec.StagedVersion is not { } version)
+            return path;
+        // As a rule it is staged already, but the copy may have come to a worker with a cache of its own.
+        var (cache, named) = (new ModelCache(Settings()), HubName.Parse(name));
+        if (cache.FindStaged(named, HubName.Parse(version)) is { } staged)
+            return staged;
+        var check = await hub.StageAsync(named, progress, expert.Stopping);
+        return check is { Newer: null, Unchecked: null } ? path : cache.FindStaged(named, HubName.Parse(version))
+            ?? throw new HubException(HubFault.Missing, check.Unchecked ?? $"The hub no longer has {version}.");
     }
 
     public HubSettings Settings() => HubSettings.From(variable => configuration[variable]);

@@ -35,6 +35,8 @@ public sealed class TierTableTests
     [Theory]
     [InlineData("suggest_text", Tier.Suggest, "gil")]
     [InlineData("evaluate_routing", Tier.SandboxTest, "gil")]
+    [InlineData("add_checks", Tier.SandboxTest, "gil")]
+    [InlineData("remove_checks", Tier.Suggest, "gil")]
     [InlineData("set_ensemble", Tier.DeployMinor, "ben dan")]
     [InlineData("set_gate", Tier.DeployMinor, "ben dan")]
     [InlineData("set_learning", Tier.DeployMinor, "ben dan")]

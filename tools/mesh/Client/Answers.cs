@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Mesh.Governance;
 using Mesh.Governance.Canaries;
+using Mesh.Governance.Checks;
 using Mesh.Governance.Members;
 using Mesh.Governance.Operations;
 using Mesh.Governance.Tiers;
@@ -23,7 +24,7 @@ internal sealed record ProposalAnswer(
     string Hash, JsonElement Revision, string Status, string Tier, string Proposer, JsonElement Operation, string Reason, long Created, long Deadline, int Needed, IReadOnlyList<VoteAnswer> Votes,
     IReadOnlyList<string>? Voters = null, string? Domain = null, long? Effective = null, string? Outcome = null, string? Effect = null,
     CanaryAnswer? Deployment = null,
-    bool Trial = false)
+    bool Trial = false, bool AcceptsLoss = false, CheckReport? Checks = null, IReadOnlyList<ChangeAnswer>? Diff = null)
 {
     public string Kind => Operation.ValueKind == JsonValueKind.Object && Operation.TryGetProperty("kind", out var kind) ? kind.GetString() ?? "?" : "?";
 

@@ -18,6 +18,9 @@ internal sealed class ModelPull(MeshModels models, Terminal terminal)
     /// <summary>Whether the hub is asked about a model that is there already.</summary>
     public bool Updates { get; init; }
 
+    /// <summary>An update is taken even if it loses on the checks.</summary>
+    public bool AcceptsLoss { get; init; }
+
     /// <summary>What the mesh has said about the update; null if nothing.</summary>
     public string? Note { get; private set; }
 
@@ -64,6 +67,8 @@ internal sealed class ModelPull(MeshModels models, Terminal terminal)
         try
         {
             var request = new JsonObject { ["model"] = name, ["update"] = Updates };
+            if (AcceptsLoss)
+                request["accept_loss"] = true;
             await foreach (var line in models.Router.LinesAsync("api/pull", request.ToJsonString(), cancellationToken))
                 switch (models.Router.Read(models.Router.Json(line), AnswerJson.Default.PullAnswer))
                 {

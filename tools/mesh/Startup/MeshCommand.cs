@@ -11,6 +11,7 @@ using Mesh.Tool.Eval;
 using Mesh.Tool.Fieldprint;
 using Mesh.Tool.Governance;
 using Mesh.Tool.Governance.Changes;
+using Mesh.Tool.Governance.Checks;
 using Mesh.Tool.Governance.Halts;
 using Mesh.Tool.Governance.Proposals;
 using Mesh.Tool.Governance.Status;
@@ -47,8 +48,7 @@ internal static class MeshCommand
             ProposeVerb.Create(terminal), WaitingVerb.Create(terminal), ShowVerb.Create(terminal), VoteVerb.Approve(terminal), VoteVerb.Reject(terminal), WithdrawVerb.Create(terminal),
             StatusVerb.Create(terminal), PhaseVerb.Create(terminal), HaltVerb.Create(terminal), ResumeVerb.Create(terminal), OverrideVerb.Create(terminal), LedgerVerb.Create(terminal),
             InviteVerb.Create(terminal), JoinVerb.Create(terminal), PairVerb.Create(terminal), MachinesVerb.Create(terminal), RevokeVerb.Create(terminal),
-            FleetVerb.Create(terminal),
-            Notifications.NotifyVerb.Create(terminal),
+            FleetVerb.Create(terminal), ChecksVerb.Create(terminal), Notifications.NotifyVerb.Create(terminal),
             SelfPromptVerb.Create(terminal), ExpertsVerb.Create(terminal), Downloads.ModelsVerb.Create(terminal),
             ApiKeysVerb.Create(terminal), UpVerb.Create(terminal), Services.ServiceVerb.Create(terminal),
             BackupVerb.Create(terminal), RestoreVerb.Create(terminal), CacheVerb.Create(terminal),

@@ -23,5 +23,11 @@ internal sealed class Decisions(MeshConfiguration? configuration, IReadOnlyDicti
     public ExpertSpec? Brought { get; } =
         configuration?.Canary?.Routing.Experts.Admitted.FirstOrDefault(spec => configuration!.Routing.Experts.Admitted.All(known => known.Id != spec.Id));
 
-    public void ApplyTo(RoutingSource routing, PoolKey pool) => routing.Apply(configuration, pool, gates.GetValueOrDefault, sharedModels.Contains);
+    /// <summary>Experts on trial, which nobody may meet under these decisions.</summary>
+    public IReadOnlyList<ExpertId> Hidden { get; private init; } = [];
+
+    public Decisions Hiding(IReadOnlyList<ExpertId> experts) => new(configuration, gates, sharedModels) { Hidden = experts };
+
+    public void ApplyTo(RoutingSource routing, PoolKey pool) =>
+        routing.Apply(configuration, pool, gates.GetValueOrDefault, sharedModels.Contains, Hidden);
 }

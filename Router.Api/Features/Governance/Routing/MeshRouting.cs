@@ -27,4 +27,7 @@ internal sealed record MeshRouting(long Version, ArmRouting Control, ArmRouting?
 
 /// <summary>One side's settings.</summary>
 /// <param name="Brings">Experts that the other side has not.</param>
-internal sealed record ArmRouting(EnsembleOptions Options, GateModel? Gate, ExpertFilter Experts, int? Phase, IReadOnlyList<ExpertId> Brings, LearningSettings? Learning = null);
+internal sealed record ArmRouting(EnsembleOptions Options, GateModel? Gate, ExpertFilter Experts, int? Phase, IReadOnlyList<ExpertId> Brings, LearningSettings? Learning = null)
+{
+    public ArmRouting Without(IReadOnlyList<ExpertId> experts) => this with { Experts = Experts.And(new(null, experts)) };
+}

@@ -25,7 +25,7 @@ internal sealed class MeshSessions
     public IExpertPool Experts { get; }
     public RoutingSource Routing { get; }
     public CanaryMeter Meter { get; } = new();
-    public ExpertStandings Standings { get; } = new();
+    public ExpertStandings Standings { get; init; } = new();
 
     /// <summary>A user's session. Its side follows from the name that the request gives it, else from <c>user</c>, else from the answer's id.</summary>
     /// <param name="isTried">The canary, if there is one, runs in this pool.</param>

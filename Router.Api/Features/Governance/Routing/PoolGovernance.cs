@@ -1,6 +1,8 @@
 using System.Runtime.CompilerServices;
 using Mesh.Contracts.Experts;
+using Mesh.Ensemble.Gating;
 using Mesh.Ensemble.Routing;
+using Mesh.Governance.Configurations;
 using Mesh.Governance.Http;
 using Mesh.Pools;
 using Mesh.Pools.Experts;
@@ -21,10 +23,17 @@ internal sealed class PoolGovernance(IMeshNode node, IPoolSource pools, ExpertDi
     /// <summary>What a new pool falls back on when the newest version is refused.</summary>
     private Decisions _sound = Decisions.None;
 
+    private IReadOnlyList<ExpertId>? _hiddenInLive;
+
     public bool MaySpeak => node.MaySpeak;
     public CancellationToken Halted => node.Halted;
 
     public Decisions Decisions => _newest;
+
+    public GovernedExperts? Proposed { get; private init; }
+
+    /// <summary>Set in a <see cref="Fork"/>: the rules in force, and the expert on trial that it lets answer.</summary>
+    private (PoolGovernance Live, ExpertId? Shown)? Origin { get; init; }
 
     public long Applied => pools.All.Min(pool => Of(pool).Routing.Applied);
 
@@ -41,7 +50,7 @@ internal sealed class PoolGovernance(IMeshNode node, IPoolSource pools, ExpertDi
     {
         lock (_gate)
         {
-            _newest = decisions;
+            _newest = decisions = _newest.Hidden.Count > 0 ? decisions.Hiding(_newest.Hidden) : decisions;
             // Answers that are running look at their pool's routing only.
             foreach (var (pool, _) in _pools)
                 Of(pool);
@@ -49,6 +58,25 @@ internal sealed class PoolGovernance(IMeshNode node, IPoolSource pools, ExpertDi
                 _sound = decisions;
         }
         Interlocked.Exchange(ref _applied, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
+    }
+
+    /// <summary>Keeps every request away from these experts, in place of those before.</summary>
+    public void Hide(IReadOnlyList<ExpertId> onTrial)
+    {
+        lock (_gate)
+            Apply(_newest = _newest.Hiding(onTrial));
+    }
+
+    /// <summary>Rules for checks alone, which stay at these decisions. No user's request meets them.</summary>
+    /// <param name="gates">Those that the configuration names, by their hashes.</param>
+    /// <param name="shown">The expert on trial that they let answer. Null: none.</param>
+    public PoolGovernance Fork(MeshConfiguration? configuration, IReadOnlyDictionary<string, GateModel> gates, ExpertId? shown)
+    {
+        var proposed = configuration is null ? null
+            : new GovernedExperts([], []) { Voters = configuration.Voters, Models = new() { Ensembles = configuration.EnsembleVoters } };
+        var fork = new PoolGovernance(node, pools, experts, log) { Proposed = proposed, Origin = (this, shown) };
+        fork.Apply(new(configuration, gates, []));
+        return fork;
     }
 
     public async Task WaitForChangeAsync(CancellationToken cancellationToken)
@@ -61,6 +89,9 @@ internal sealed class PoolGovernance(IMeshNode node, IPoolSource pools, ExpertDi
 
     public MeshSessions Of(ModelPool pool)
     {
+        // Another check may bring its expert meanwhile.
+        if (Origin is var (live, shown) && live._newest.Hidden is var hidden && Interlocked.Exchange(ref _hiddenInLive, hidden) != hidden)
+            Hide([.. hidden.Where(expert => expert != shown)]);
         var governed = _pools.GetOrAdd(pool, static (pool, self) => self.Create(pool), this);
         if (governed.Runs != _newest || governed.Sessions.Routing.Current.Pool != KeyOf(pool))
             Update(pool, governed);
@@ -104,7 +135,8 @@ internal sealed class PoolGovernance(IMeshNode node, IPoolSource pools, ExpertDi
             governed.Sessions.Meter.OnFeedback(completion, up);
     }
 
-    private Governed Create(ModelPool pool) => new(new(pool.Experts, pool.Settings, experts, () => Unloaded(pool), log));
+    private Governed Create(ModelPool pool) =>
+        new(new(pool.Experts, pool.Settings, experts, () => Unloaded(pool), log) { Standings = Origin?.Live.Of(pool).Standings ?? new() });
 
     private PoolKey KeyOf(ModelPool pool) => new(pool.Family, pool == pools.All[0]);
 

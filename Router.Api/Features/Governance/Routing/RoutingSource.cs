@@ -41,7 +41,10 @@ internal sealed partial class RoutingSource
     /// <summary>Takes over a configuration, or goes back to the router's own settings.</summary>
     /// <param name="gateOf">The gate file of that hash, where it is here.</param>
     /// <param name="hasPool">Whether the shared model of that hash is here.</param>
-    public void Apply(MeshConfiguration? configuration, PoolKey pool, Func<string, GateModel?> gateOf, Func<string, bool> hasPool)
+    /// <param name="hidden">Experts that neither side may meet.</param>
+    public void Apply(
+        MeshConfiguration? configuration, PoolKey pool, Func<string, GateModel?> gateOf, Func<string, bool> hasPool,
+        IReadOnlyList<ExpertId>? hidden = null)
     {
         configuration = configuration?.For(pool.Family, pool.IsDefault);
         var fault = (string?)null;
@@ -53,6 +56,8 @@ internal sealed partial class RoutingSource
             LogRefused(configuration!.Version, fault);
         Fault = fault;
         _meter.Follow(next.Candidate is null ? null : next.Canary!.Proposal);
+        if (hidden is { Count: > 0 })
+            next = next with { Control = next.Control.Without(hidden), Candidate = next.Candidate?.Without(hidden) };
         Volatile.Write(ref _current, next with { Pool = pool });
         if (fault is null && hasPools && (configuration?.Gates() ?? []).All(gate => gateOf(gate) is not null))
             Volatile.Write(ref _applied, next.Version);

@@ -26,7 +26,7 @@ internal static class ProposeExperts
     {
         var expert = Expert();
         var command = new Verb("release", "Release an expert from quarantine.", "mesh propose release scripture --reason 'retrained'") { expert };
-        ProposalFlow.Attach(command, terminal, arguments => new ReleaseExpert(arguments.GetValue(expert)));
+        ProposalFlow.AttachChecked(command, terminal, arguments => new ReleaseExpert(arguments.GetValue(expert)));
         return command;
     }
 
@@ -61,7 +61,7 @@ internal static class ProposeExperts
         {
             name, model, adapters, threads, layers, context, description, replicas, examples,
         };
-        ProposalFlow.Attach(command, terminal, arguments => new AdmitExpert(new()
+        ProposalFlow.AttachChecked(command, terminal, arguments => new AdmitExpert(new()
         {
             Id = arguments.GetValue(name),
             ModelPath = ExpertFiles.ModelOf(arguments.GetValue(model)!, terminal),

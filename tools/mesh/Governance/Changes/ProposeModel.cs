@@ -23,7 +23,7 @@ internal static class ProposeModel
         var auto = new Option<bool>("--auto") { Description = "Remove all of its voted settings." };
         var command = new Verb("model", "Change how and where models run.",
             "mesh propose model code --keep-alive 30m --reason 'it is loaded too often'") { names, keepAlive, length, cache, on, auto };
-        ProposalFlow.Attach(command, terminal, async context =>
+        ProposalFlow.AttachChecked(command, terminal, async context =>
         {
             var arguments = context.Arguments;
             var tuning = new ModelTuning(default(ExpertId))

@@ -1,7 +1,5 @@
 using System.CommandLine;
-using System.Security.Cryptography;
 using Mesh.Governance.Operations;
-using Mesh.Tool.Client;
 using Mesh.Tool.Governance.Proposals;
 
 namespace Mesh.Tool.Governance.Changes;
@@ -14,7 +12,7 @@ internal static class ProposeRouting
         var command = new Verb("ensemble", "Change how experts are mixed.", "mesh propose ensemble --k 3 --evidence-decay 0.9 --reason 'faster, and as good'");
         var settings = new EnsembleArguments(command);
         var pool = new PoolOption(command);
-        ProposalFlow.Attach(command, terminal, context => pool.ApplyAsync(new SetEnsemble(settings.Read(context.Arguments)), context));
+        ProposalFlow.AttachChecked(command, terminal, context => pool.ApplyAsync(new SetEnsemble(settings.Read(context.Arguments)), context));
         return command;
     }
 
@@ -34,7 +32,7 @@ internal static class ProposeRouting
         var signature = new Option<string?>("--signature") { Description = "Output of `mesh sign`." };
         var command = new Verb("gate", "Replace the gate.", "mesh propose gate models/gate.json --reason 'trained on last month'") { file, own, signature };
         var pool = new PoolOption(command);
-        ProposalFlow.Attach(command, terminal, async context =>
+        ProposalFlow.AttachChecked(command, terminal, async context =>
         {
             var path = context.Arguments.GetValue(file);
             if (path is null != context.Arguments.GetValue(own))
@@ -42,19 +40,8 @@ internal static class ProposeRouting
             if (path is null)
                 return await pool.ApplyAsync(new SetGate(null), context);
             var note = context.Arguments.GetValue(signature) is { } signed ? Files.ReadNote(signed) : null;
-            return await pool.ApplyAsync(new SetGate(await UploadAsync(path, context), note), context);
+            return await pool.ApplyAsync(new SetGate(await context.UploadAsync(GateFiles.Read(path), path), note), context);
         });
         return command;
-    }
-
-    /// <returns>The file's name among the artifacts, its SHA-256.</returns>
-    private static async Task<string> UploadAsync(string path, ProposalContext context)
-    {
-        var bytes = GateFiles.Read(path);
-        var hash = Convert.ToHexStringLower(SHA256.HashData(bytes));
-        if (context.IsDryRun)
-            return hash;
-        var stored = context.Client.Read(await context.Client.PutAsync("governance/artifacts", bytes, context.Cancellation), AnswerJson.Default.ArtifactAnswer).Hash;
-        return stored == hash ? hash : throw ToolException.Unverified($"The mesh stored {path} as {stored}, but its hash is {hash}.");
     }
 }

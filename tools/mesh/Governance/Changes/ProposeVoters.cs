@@ -16,7 +16,7 @@ internal static class ProposeVoters
         var ensemble = new Option<string?>("--ensemble") { Description = "An ensemble of the catalogue. Default: mesh.", HelpName = "name" };
         var command = new Verb("voters", "Choose the experts that answer for the model mesh, or for a named ensemble.",
             "mesh propose voters code unix --reason 'together they get more right'") { names, auto, ensemble };
-        ProposalFlow.Attach(command, terminal, async context =>
+        ProposalFlow.AttachChecked(command, terminal, async context =>
         {
             var named = context.Arguments.GetValue(names) ?? [];
             if (named.Length == 0 != context.Arguments.GetValue(auto))

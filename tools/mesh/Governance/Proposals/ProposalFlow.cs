@@ -15,7 +15,19 @@ namespace Mesh.Tool.Governance.Proposals;
 /// <summary>What a verb has for making its operation.</summary>
 /// <param name="Configuration">The newest.</param>
 /// <param name="IsDryRun">Nothing is to be written, here or there.</param>
-internal sealed record ProposalContext(ParseResult Arguments, GovernanceClient Client, MeshConfiguration Configuration, bool IsDryRun, CancellationToken Cancellation);
+internal sealed record ProposalContext(ParseResult Arguments, GovernanceClient Client, MeshConfiguration Configuration, bool IsDryRun, CancellationToken Cancellation)
+{
+    /// <param name="path">Where the bytes are from, for a message.</param>
+    /// <returns>The file's name among the artifacts, its SHA-256.</returns>
+    public async Task<string> UploadAsync(byte[] bytes, string path)
+    {
+        var hash = Convert.ToHexStringLower(SHA256.HashData(bytes));
+        if (IsDryRun)
+            return hash;
+        var stored = Client.Read(await Client.PutAsync("governance/artifacts", bytes, Cancellation), AnswerJson.Default.ArtifactAnswer).Hash;
+        return stored == hash ? hash : throw ToolException.Unverified($"The mesh stored {path} as {stored}, but its hash is {hash}.");
+    }
+}
 
 /// <summary>The way of every verb that proposes: what it would change is shown, the act signed and handed in, its workflow followed.</summary>
 internal sealed class ProposalFlow
@@ -28,6 +40,7 @@ internal sealed class ProposalFlow
     private readonly Option<bool> _dryRun = new("--dry-run") { Description = "Show the change, tier and blast radius without proposing." };
     private readonly Option<bool?> _wait = new("--wait")
     { Description = "Wait for the outcome. Default: true in a terminal, unless it needs your vote." };
+    private readonly Option<bool> _acceptsLoss = new("--accept-loss") { Description = "Let it take effect even if it does not pass the checks." };
     private readonly WaitOptions _waiting;
 
     /// <param name="hasKeyAlias">False where <c>--key</c> is the key of somebody else.</param>
@@ -61,6 +74,18 @@ internal sealed class ProposalFlow
         command.Does(terminal, (arguments, cancellationToken) => flow.ProposeAsync(arguments, make, cancellationToken));
     }
 
+    /// <inheritdoc cref="AttachChecked(Verb, Terminal, Func{ProposalContext, Task{Operation}})"/>
+    public static void AttachChecked(Verb command, Terminal terminal, Func<ParseResult, Operation> make) =>
+        AttachChecked(command, terminal, context => Task.FromResult(make(context.Arguments)));
+
+    /// <summary>As <c>Attach</c>, for a change that is tried on the checks.</summary>
+    public static void AttachChecked(Verb command, Terminal terminal, Func<ProposalContext, Task<Operation>> make)
+    {
+        var flow = new ProposalFlow(command, terminal);
+        command.Options.Add(flow._acceptsLoss);
+        command.Does(terminal, (arguments, cancellationToken) => flow.ProposeAsync(arguments, make, cancellationToken));
+    }
+
     /// <returns>The exit code.</returns>
     public async Task<int> ProposeAsync(ParseResult arguments, Func<ProposalContext, Task<Operation>> make, CancellationToken cancellationToken)
     {
@@ -90,7 +115,9 @@ internal sealed class ProposalFlow
 
         reason = string.IsNullOrWhiteSpace(reason) ? await _terminal.AskAsync("Why?", cancellationToken) : reason;
         var deadline = _terminal.Now + (long)Math.Max(1, (arguments.GetValue(_deadline) ?? DefaultDeadline).TotalSeconds);
-        var act = SignedAct.Sign(new Proposal(configuration.Mesh, key!.Name, operation, reason, _terminal.Now, deadline, RandomNumberGenerator.GetHexString(32, lowercase: true)), key);
+        var nonce = RandomNumberGenerator.GetHexString(32, lowercase: true);
+        var proposal = new Proposal(configuration.Mesh, key!.Name, operation, reason, _terminal.Now, deadline, nonce);
+        var act = SignedAct.Sign(proposal with { AcceptsLoss = arguments.GetValue(_acceptsLoss) }, key);
         var answer = await client.PostNoteAsync("governance/proposals", act.Note.ToString(), cancellationToken);
         if (client.Read(answer, AnswerJson.Default.ProposedAnswer) is var proposed && proposed.Hash != act.Hash)
             throw ToolException.Unverified($"The mesh recorded proposal {proposed.Hash} instead of the signed one, {act.Hash}.");
@@ -101,7 +128,10 @@ internal sealed class ProposalFlow
         if (arguments.GetValue(_wait) ?? (isInteractive && !needsOwner))
             return await new ProposalWatch(_terminal, client, Mesh.IsJson(arguments)).FollowAsync(act.Hash, _waiting.Timeout(arguments), cancellationToken);
         _terminal.Print(Mesh.IsJson(arguments) ? answer.GetRawText() : act.Hash);
-        _terminal.Say($"Proposed: {Next(proposed.Tier, operation)}. Follow it with `mesh show {Plain.Short(act.Hash)} --wait`.");
+        if (operation is AddChecks added)
+            _terminal.Say($"Added {added.Questions} checks as '{added.Name}'. Later changes are tried on them.");
+        else
+            _terminal.Say($"Proposed: {Next(proposed.Tier, operation)}. Follow it with `mesh show {Plain.Short(act.Hash)} --wait`.");
         return ExitCode.Ok;
     }
 
@@ -118,8 +148,10 @@ internal sealed class ProposalFlow
     private static string Next(string tier, Operation operation) => tier switch
     {
         "suggest" => "one approver decides",
+        "sandbox_test" when operation is AddChecks => "it takes effect at once",
         "sandbox_test" => "it runs at once, without live traffic",
-        "deploy_minor" when operation is ShareMemories or UnshareMemories or SetVoters or TuneModels or FleetOperation => "approvers vote, then it takes effect",
+        "deploy_minor" when operation is SetVoters or TuneModels => "approvers vote, then it takes effect unless answers get worse",
+        "deploy_minor" when operation is ShareMemories or UnshareMemories or FleetOperation => "approvers vote, then it takes effect",
         "deploy_minor" => "approvers vote, then it is deployed, and rolled back automatically if results get worse",
         _ => "all other approvers must approve and the review period must pass; one rejection ends it",
     };

@@ -15,6 +15,8 @@ namespace Mesh.Tool.Governance.Proposals;
 /// <summary>Proposals for people.</summary>
 internal static class ProposalView
 {
+    private const string AcceptedLoss = "accepted: it takes effect even if it does not pass the checks";
+
     public static IRenderable List(IEnumerable<ProposalAnswer> proposals, long now)
     {
         var table = Tables.Table("proposal", "status", "tier", "operation", "by", "votes", "time left", "reason");
@@ -36,6 +38,8 @@ internal static class ProposalView
         Tables.Row(grid, "operation", Text(act.Operation));
         if (act.Trial)
             Tables.Row(grid, "trial", TrialOf(act.Proposer));
+        if (act.AcceptsLoss)
+            Tables.Row(grid, "loss", AcceptedLoss);
         if (act.Label is { } label)
             Tables.Row(grid, "label", $"{label.Name()}{(label.IsTainted() ? ": it contains untrusted text, so it needs the next tier" : "")}");
         Tables.Row(grid, "deadline", $"{DateTimeOffset.FromUnixTimeSeconds(act.Deadline):u} ({Durations.Until(act.Deadline, now)})");
@@ -55,6 +59,8 @@ internal static class ProposalView
         Tables.Row(grid, "operation", Text(proposal.Operation));
         if (proposal.Trial)
             Tables.Row(grid, "trial", TrialOf(proposal.Proposer));
+        if (proposal.AcceptsLoss)
+            Tables.Row(grid, "loss", AcceptedLoss);
         if (proposal.Pool is { } family)
             Tables.Row(grid, "pool", pool ?? Plain.Short(family));
         Tables.Row(grid, "by", $"{proposal.Proposer}: {proposal.Reason}");
@@ -63,7 +69,15 @@ internal static class ProposalView
             Tables.Row(grid, "time left", Durations.Until(proposal.Deadline, now));
         if (proposal.Status == "open" && proposal.Effective > now)
             Tables.Row(grid, "review", $"approvals take effect in {Durations.Until(proposal.Effective.Value, now)}");
-        return proposal.Deployment is { } canary && proposal.Status == "deploying" ? new Rows(grid, Canary(canary, now)) : grid;
+        if (proposal.Checks is { } checks && proposal.Outcome?.Contains(checks.Summary, StringComparison.Ordinal) != true)
+            Tables.Row(grid, "checks", checks.Summary);
+        List<IRenderable> parts = [grid];
+        if (proposal.Diff is [_, ..] changes)
+            parts.Add(Diff([.. changes.Select(change => change.Field)]));
+        parts.AddRange(CheckView.Of(proposal.Checks));
+        if (proposal.Deployment is { } canary && proposal.Status == "deploying")
+            parts.Add(Canary(canary, now));
+        return new Rows(parts);
     }
 
     public static IRenderable Diff(IReadOnlyList<FieldChange> changes)

@@ -11,7 +11,7 @@ internal static class ShowVerb
     {
         var hash = new Argument<string>("hash") { Description = "Proposal hash or prefix." };
         var wait = new Option<bool>("--wait") { Description = "Wait for the outcome." };
-        var command = new Verb("show", "Show a proposal's votes, canary and outcome.", "mesh show 1f2e3d4c --wait") { hash, wait };
+        var command = new Verb("show", "Show what a proposal changes, and its votes, checks, canary and outcome.", "mesh show 1f2e3d4c --wait") { hash, wait };
         var waiting = new WaitOptions(command);
         var mesh = new MeshOptions(command, terminal);
         command.Does(terminal, async (arguments, cancellationToken) =>

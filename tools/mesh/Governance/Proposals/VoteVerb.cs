@@ -2,11 +2,13 @@ using System.CommandLine;
 using System.Text.Json;
 using Mesh.Governance;
 using Mesh.Governance.Acts;
+using Mesh.Governance.Checks;
 using Mesh.Governance.Operations;
 using Mesh.Governance.Tiers;
 using Mesh.Tool.Client;
 using Mesh.Tool.Corrections;
 using Mesh.Tool.Keys;
+using Spectre.Console;
 
 namespace Mesh.Tool.Governance.Proposals;
 
@@ -133,6 +135,12 @@ internal static class VoteVerb
             var change = Change.Of(operation, await client.ConfigurationAsync(cancellationToken));
             terminal.Error.Write(ProposalView.Diff(change.Diff));
             terminal.Say($"Tier {tier}. Blast radius: {change.BlastRadius.Text}");
+            if (CheckRules.AreNeeded(change)
+                && await client.GetAsync($"governance/proposals/{proposal.Hash}", AnswerJson.Default.ProposalAnswer, cancellationToken) is { Checks: { } checks })
+            {
+                terminal.Say($"Checks: {checks.Summary}");
+                terminal.Error.Write(new Rows(CheckView.Of(checks)));
+            }
         }
         catch (ActRefusedException refused)
         {

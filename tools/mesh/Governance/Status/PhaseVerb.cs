@@ -27,7 +27,7 @@ internal static class PhaseVerb
         var phase = new Argument<int>("phase") { Description = "0 to 3." };
         var command = new Verb("phase", "Change the phase.", "mesh propose phase 2 --reason 'the gate is trained'") { phase };
         var pool = new PoolOption(command);
-        ProposalFlow.Attach(command, terminal, context => pool.ApplyAsync(new SetPhase(context.Arguments.GetValue(phase)), context));
+        ProposalFlow.AttachChecked(command, terminal, context => pool.ApplyAsync(new SetPhase(context.Arguments.GetValue(phase)), context));
         return command;
     }
 

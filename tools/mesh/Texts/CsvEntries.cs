@@ -3,18 +3,14 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using CsvHelper;
-using Mesh.Tool.Texts;
 
-namespace Mesh.Tool.Memories;
+namespace Mesh.Tool.Texts;
 
-/// <summary>Corrections in a table, as spreadsheets save it. A row becomes the entry that JSON Lines would have, so both are checked alike.</summary>
-internal static partial class MemoryCsv
+/// <summary>Questions in a table, as spreadsheets save it. A row becomes the entry that JSON Lines would have, so both are checked alike.</summary>
+internal static partial class CsvEntries
 {
     /// <summary>A title, notes or Excel's "sep=" line may stand above the header.</summary>
     private const int MaxRowsAbove = 20;
-
-    private const string Example = "question,correction";
-    private static readonly string[] Columns = ["question", "correction", "answer", "label"];
 
     /// <summary>Whether the text is not meant as JSON.</summary>
     public static bool IsTable(string text)
@@ -31,34 +27,35 @@ internal static partial class MemoryCsv
         && IsTable(text) && !OtherEncoding().IsMatch(text) ? text : null;
 
     /// <exception cref="InvalidDataException">The message names the file, the line and what is wrong.</exception>
-    public static IEnumerable<JsonLine> Read(string text, string name)
+    public static IEnumerable<JsonLine> Read(string text, string name, EntryForm form)
     {
-        var (separator, start, header) = FindHeader(text, name);
-        if (Array.Find(Columns, column => header.Count(column.Equals) > 1) is { } twice)
+        var (separator, start, header) = FindHeader(text, name, form);
+        string[] columns = ["question", .. form.Answers, "label"];
+        if (Array.Find(columns, column => header.Count(column.Equals) > 1) is { } twice)
             throw new InvalidDataException($"'{name}', line {start} has two columns named \"{twice}\". Rename one.");
         foreach (var (line, cells, fault) in RowsOf(text, separator).Where(row => row.Line > start && !row.Cells.Select(NameOf).SequenceEqual(header)))
         {
-            var place = $"'{name}', line {line} is not a valid correction";
+            var place = $"'{name}', line {line} is not a valid {form.Kind}";
             if (fault is not null)
                 throw new InvalidDataException($"{place}: {fault}");
             if (cells.Skip(header.Length).Any(cell => cell.Length > 0))
                 throw new InvalidDataException($"{place}: it has {cells.Length} cells, and the header has {header.Length}. Put quotes around a text that contains the separator.");
             var entry = new JsonObject();
-            foreach (var (i, column) in header.Index().Where(one => Columns.Contains(one.Item)))
+            foreach (var (i, column) in header.Index().Where(one => columns.Contains(one.Item)))
                 entry[column] = column == "label" ? NameOf(cells.ElementAtOrDefault(i) ?? "") : cells.ElementAtOrDefault(i) ?? "";
-            yield return new(JsonElement.Parse(entry.ToJsonString()), place, Example);
+            yield return new(JsonElement.Parse(entry.ToJsonString()), place, form.Header);
         }
     }
 
     /// <summary>The header tells the separator. Counting would not, because sentences are full of commas.</summary>
-    private static (char Separator, long Line, string[] Names) FindHeader(string text, string name)
+    private static (char Separator, long Line, string[] Names) FindHeader(string text, string name, EntryForm form)
     {
         foreach (var separator in text is ['s', 'e', 'p', '=', > '"' and <= '~' and var named, '\n', ..] ? $"{named},;\t|" : ",;\t|")
             foreach (var row in RowsOf(text, separator).Take(MaxRowsAbove + 1))
-                if (Array.ConvertAll(row.Cells, NameOf) is var names && names.Contains("question") && (names.Contains("correction") || names.Contains("answer")))
+                if (Array.ConvertAll(row.Cells, NameOf) is var names && names.Contains("question") && names.Any(form.Answers.Contains))
                     return (separator, row.Line, names);
-        throw new InvalidDataException($"'{name}' is not JSON Lines, and has no CSV header with the columns \"question\" and \"correction\" (or \"answer\"). "
-            + $"Name them in line 1: {Example}");
+        throw new InvalidDataException($"'{name}' is not JSON Lines, and has no CSV header with the columns \"question\" and "
+            + $"\"{form.Answers[0]}\" (or \"{form.Answers[1]}\"). Name them in line 1: {form.Header}");
     }
 
     private static string NameOf(string cell) => cell.Trim('\ufeff').ToLowerInvariant();
