@@ -15,10 +15,12 @@ using Router.Api.Features.Learning;
 using Router.Api.Features.Learning.Answers;
 using Router.Api.Features.Learning.Reports;
 using Router.Api.Features.Memory;
+using Router.Api.Features.Memory.Recall;
 using Router.Api.Features.Memory.Routes;
 using Router.Api.Features.Owner;
 using Router.Api.Features.Requests;
 using Router.Api.Features.Requests.Observing;
+using Router.Api.Features.Usage;
 using Router.Api.Fleets;
 using Router.Api.Http;
 using Router.Api.Http.Errors;
@@ -71,6 +73,8 @@ public static class RouterApi
         services.AddObservations();
         services.AddLabels();
         services.AddMemories();
+        services.AddUsage();
+        services.AddSingleton<IAnswerServer>(provider => ActivatorUtilities.CreateInstance<CountingServer>(provider, provider.GetRequiredService<RecallingServer>()));
         services.AddHttpContextAccessor().AddSingleton<ImageFetcher>().AddSingleton<ImageConverter>().AddSingleton<IImageLoader, ImageLoader>();
         services.AddSingleton(CreateServer);
         services.AddSingleton<AnswerBuffers>().AddSingleton<RouterClock>().AddSingleton<SettingsReader>().AddSingleton<Responder>();
@@ -112,6 +116,7 @@ public static class RouterApi
         app.UseMiddleware<Authentication>();
         app.Use(app.Services.GetRequiredService<RateLimits>().InvokeAsync);
         app.Use(app.Services.GetRequiredService<RequestRecorder>().InvokeAsync);
+        app.Use(app.Services.GetRequiredService<UsageMiddleware>().InvokeAsync);
         app.UseLateModels();
         app.MapMeshDocument();
         app.MapChat();
@@ -139,6 +144,7 @@ public static class RouterApi
         app.MapLearning();
         app.MapLabs();
         app.MapRequests();
+        app.MapUsage();
         app.MapObservations();
         app.MapLabels();
         app.MapMemories();
@@ -156,6 +162,7 @@ public static class RouterApi
             ActivatorUtilities.CreateInstance<ReceiptFilter>(provider),
             ActivatorUtilities.CreateInstance<LabelFilter>(provider),
             ActivatorUtilities.CreateInstance<ObservationFilter>(provider),
+            provider.GetRequiredService<BudgetFilter>(),
             ActivatorUtilities.CreateInstance<LiveRequestFilter>(provider),
         ],
         [

@@ -33,7 +33,8 @@ public static class RouterProgram
 
     /// <param name="words">Those after <c>keys</c>.</param>
     /// <returns>The exit code.</returns>
-    public static int ManageKeys(IEnumerable<string> words, TextWriter output, TextWriter error) => KeyCommand.Run(["keys", .. words], output, error);
+    public static int ManageKeys(IEnumerable<string> words, TextWriter output, TextWriter error, TimeProvider? time = null) =>
+        KeyCommand.Run(["keys", .. words], output, error, time);
 
     private static void Add(WebApplicationBuilder builder)
     {

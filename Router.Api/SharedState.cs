@@ -22,6 +22,7 @@ internal static class SharedState
         SharedDatabase.AddTo(builder);
         var services = builder.Services;
         services.TryAddKeyedSingleton<IStateStore>(IStateStore.Access, (provider, _) => DaprState.ForFeedback(provider, isPrivate: true));
+        services.AddLoop<SharedKeys>();
         services.AddLoop<SharedCounts>().AddLoop<SharedFirstKeys>().AddLoop<SharedAccess>().AddLoop<SharedRatings>().AddLoop<JournalWriter>();
         services.AddSingleton<IFeedbackStore>(provider => provider.GetRequiredService<SharedRatings>());
         services.AddSingleton<ISharedRatings>(provider => provider.GetRequiredService<SharedRatings>());

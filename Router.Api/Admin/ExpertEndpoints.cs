@@ -9,6 +9,7 @@ using Router.Api.Http;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
 using Router.Api.Http.Security;
+using Router.Api.Protocols.Reading;
 
 namespace Router.Api.Admin;
 
@@ -39,8 +40,8 @@ internal static class ExpertEndpoints
         group.MapExamples(tag);
     }
 
-    private static JsonHttpResult<ExpertList> List([AsParameters] ExpertQuery query, ExpertDirectory experts, ExpertViews views) =>
-        TypedResults.Json(query.Run(experts, views), MeshJson.Default.ExpertList);
+    private static JsonHttpResult<ExpertList> List([AsParameters] ExpertQuery query, HttpContext context, ExpertDirectory experts, ExpertViews views) =>
+        TypedResults.Json(query.Run(experts, views, ModelAccess.Of(context)), MeshJson.Default.ExpertList);
 
     private static async Task<JsonHttpResult<ExpertView>> RegisterAsync(
         HttpRequest request, ExpertDirectory experts, ExpertViews views, CancellationToken cancellationToken)

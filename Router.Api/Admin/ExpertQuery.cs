@@ -3,6 +3,7 @@ using Mesh.Contracts.Experts;
 using Mesh.Pools.Experts;
 using Microsoft.AspNetCore.Mvc;
 using Router.Api.Http;
+using Router.Api.Protocols.Reading;
 
 namespace Router.Api.Admin;
 
@@ -24,7 +25,7 @@ internal sealed class ExpertQuery
     [FromQuery(Name = "replicas"), Description("Maximum number of further replicas listed after each expert. Default: all.")]
     public string? Replicas { get; set; }
 
-    public ExpertList Run(ExpertDirectory experts, ExpertViews views)
+    public ExpertList Run(ExpertDirectory experts, ExpertViews views, ModelAccess? access)
     {
         var (words, offset) = (ListQuery.Words(Search), ListQuery.Number("offset", Offset) ?? 0);
         var (limit, replicas) = (ListQuery.Number("limit", Limit) ?? int.MaxValue, ListQuery.Number("replicas", Replicas) ?? int.MaxValue);
@@ -32,6 +33,7 @@ internal sealed class ExpertQuery
         var isComplete = experts.IsComplete;
         var known = Only is null ? experts.ListWithServers().Where(views.IsShown)
             : Only.Split(',').Select(Find).OfType<ExpertStatus>().Where(status => !status.HostsOnlyStages).DistinctBy(status => status.Id);
+        known = known.Where(status => access?.Allows(status.Id) != false);
         var groups = known.Where(status => words.Length == 0 || ListQuery.Matches(words, TextsOf(status))).GroupBy(status => experts.ExpertOf(status.Id)).ToList();
         var page = groups.Skip(offset).Take(limit).SelectMany(group => group.Where(e => e.Id == group.Key).Concat(group.Where(e => e.Id != group.Key).Take(replicas)));
         return new(views.WithRoles(page)) { Total = groups.Count, Complete = isComplete };

@@ -13,6 +13,9 @@ internal sealed class HttpException(int status, string message, string? code = n
 /// <summary>Errors in the words of HTTP.</summary>
 internal static class HttpErrors
 {
+    /// <summary>OpenAI's code and type for a budget that is spent.</summary>
+    public const string QuotaSpent = "insufficient_quota";
+
     public static ApiException NotJson() =>
         new HttpException(StatusCodes.Status415UnsupportedMediaType, "Send the header 'Content-Type: application/json'.", "unsupported_media_type");
 
@@ -40,6 +43,7 @@ internal static class HttpErrors
         /// <summary>OpenAI's class of error.</summary>
         public string Type => error.Kind switch
         {
+            ErrorKind.Busy when error.Code == QuotaSpent => QuotaSpent,
             ErrorKind.Busy => "rate_limit_error",
             ErrorKind.NotSupported => "not_supported_error",
             ErrorKind.Unavailable or ErrorKind.Internal => "server_error",

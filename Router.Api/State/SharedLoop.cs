@@ -21,6 +21,9 @@ internal abstract partial class SharedLoop(TimeSpan interval, TimeProvider time,
     /// <summary>Whether a stop ends with one more round, which writes what is buffered.</summary>
     protected virtual bool FlushesAtStop => false;
 
+    /// <summary>Asked after a round. If so, the next one comes only when somebody asks for it.</summary>
+    protected virtual bool MayRest => false;
+
     /// <summary>Waits for a round that starts after this call. Callers that come together share one.</summary>
     /// <returns>False: it has failed or is late.</returns>
     public async Task<bool> RunRoundAsync(TimeSpan timeout, CancellationToken cancellationToken)
@@ -68,7 +71,8 @@ internal abstract partial class SharedLoop(TimeSpan interval, TimeProvider time,
             var isDone = await TryRoundAsync(stoppingToken);
             _isFailing = !isDone;
             round.SetResult(isDone);
-            var pause = isDone ? wake.Task.WaitAsync(interval, time, stoppingToken) : Task.Delay(interval, time, stoppingToken);
+            var pause = isDone ? wake.Task.WaitAsync(MayRest ? Timeout.InfiniteTimeSpan : interval, time, stoppingToken)
+                : Task.Delay(interval, time, stoppingToken);
             await pause.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }

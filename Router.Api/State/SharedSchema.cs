@@ -28,6 +28,18 @@ internal static class SharedSchema
         INSERT INTO request_counter VALUES (0)
         """;
 
+    /// <summary>Also the first migration of a lone router's file of usage. Times and days are as in <see cref="Requests"/>.</summary>
+    public const string Usage = """
+        CREATE TABLE usage_counters (
+            day INTEGER NOT NULL, owner TEXT NOT NULL, key_name TEXT NOT NULL, model TEXT NOT NULL,
+            requests BIGINT NOT NULL, prompt BIGINT NOT NULL, completion BIGINT NOT NULL, PRIMARY KEY (day, owner, key_name, model));
+        CREATE TABLE usage_reservations (
+            router TEXT NOT NULL, owner TEXT NOT NULL, tokens BIGINT NOT NULL, expires BIGINT NOT NULL, PRIMARY KEY (router, owner));
+        CREATE TABLE usage_writers (router TEXT PRIMARY KEY, batch BIGINT NOT NULL, expires BIGINT NOT NULL);
+        CREATE TABLE usage_lock (turn BIGINT NOT NULL);
+        INSERT INTO usage_lock VALUES (0)
+        """;
+
     /// <summary>"mesh" in ASCII.</summary>
     private const long LockKey = 0x6D657368;
 
@@ -47,6 +59,7 @@ internal static class SharedSchema
             number BIGINT GENERATED ALWAYS AS IDENTITY PRIMARY KEY, hash TEXT NOT NULL UNIQUE, person TEXT NOT NULL, key_fingerprint TEXT,
             answer TEXT NOT NULL, rated BIGINT NOT NULL, bytes INTEGER NOT NULL, line TEXT NOT NULL)
         """,
+        Usage,
     ];
 
     /// <summary>All or nothing. Routers that start together take turns.</summary>

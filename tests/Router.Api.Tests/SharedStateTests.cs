@@ -9,6 +9,7 @@ using Npgsql;
 using Router.Api.Features;
 using Router.Api.Features.Memory.Recall;
 using Router.Api.Features.Requests.Observing;
+using Router.Api.Features.Usage;
 using Router.Api.Http.Security;
 using Router.Api.State;
 using Router.Api.Tests.Features.Labels;
@@ -225,7 +226,7 @@ public sealed class SharedStateTests(PostgresServer server)
     }
 
     [SkippableFact]
-    public async Task The_owners_session_holds_on_every_router_but_cannot_change_one_routers_keys()
+    public async Task The_owners_session_and_changes_to_keys_hold_on_every_router()
     {
         await using var routers = await CreateAsync();
         using var one = new OwnedRouter { Shared = (routers.Database.ConnectionString, routers.Store) };
@@ -236,8 +237,20 @@ public sealed class SharedStateTests(PostgresServer server)
         var session = $"{OwnerSessions.Header}: {secret}";
         Assert.Equal(200, await two.StatusAsync("GET /mesh/owner/keys", null, session));
         Assert.DoesNotContain(secret, string.Concat(routers.Store.Values));
-        Assert.Contains("keys_not_shared", $"{(await two.SendAsync("POST /mesh/owner/keys", new { name = "new" }, session)).Body}");
-        Assert.Equal(409, await two.StatusAsync("DELETE /mesh/owner/keys?name=phone", null, session));
+
+        var key = $"x-api-key: {(await two.SendAsync("POST /mesh/owner/keys", new { name = "new" }, session)).Body.GetProperty("key")}";
+        Assert.Equal(400, await one.StatusAsync("POST /mesh/owner/keys", new { name = "new" }, session));
+        await RoundAsync<SharedKeys>(first);
+        Assert.Equal(200, await one.StatusAsync($"GET {Models}/beta", null, key));
+        Assert.Equal(204, await one.StatusAsync("PUT /mesh/owner/keys/limits?name=new", new { models = new List<string> { "alpha" } }, session));
+        Assert.Equal(409, await one.StatusAsync("PUT /mesh/owner/keys/limits?name=phone", new { }, session));
+        await RoundAsync<SharedKeys>(second);
+        Assert.Equal(404, await two.StatusAsync($"GET {Models}/beta", null, key));
+        foreach (var name in new[] { "new", "phone" })
+            Assert.Equal(204, await two.StatusAsync($"DELETE /mesh/owner/keys?name={name}", null, session));
+        await RoundAsync<SharedKeys>(first);
+        Assert.Equal(401, await one.StatusAsync($"GET {Models}", null, key));
+        Assert.Equal(401, await two.StatusAsync($"GET {Models}", null, $"x-api-key: {two.UserKey}"));
 
         routers.Store.Before = (_, _) => throw new StateStoreException("The store is away.");
         Assert.Equal(503, await two.StatusAsync($"GET {Models}", null, session));
@@ -251,7 +264,7 @@ public sealed class SharedStateTests(PostgresServer server)
     {
         await using var router = await RouterHost.SharedAsync();
         Assert.Null(router.Services.GetService<SharedDatabase>());
-        Assert.Empty(router.Services.GetServices<IHostedService>().OfType<SharedLoop>());
+        Assert.IsType<Budgets>(Assert.Single(router.Services.GetServices<IHostedService>().OfType<SharedLoop>()));
     }
 
     private static async Task RoundAsync<T>(RouterHost router, bool succeeds = true) where T : SharedLoop =>

@@ -1,4 +1,3 @@
-using Mesh.Serving;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Router.Api.Features.Memory.Recall;
 using Router.Api.Features.Memory.Routes;
@@ -16,7 +15,7 @@ internal static class MemoryServices
             .TryAddKeyedSingleton<IStateStore>(IStateStore.Memories, (provider, _) => DaprState.ForFeedback(provider, isPrivate: true));
         services.AddSingleton(new MemoryLimits()).AddSingleton<MemoryTable>().AddSingleton<MemoryPages>().AddSingleton<MemoryWriter>();
         services.AddSingleton<MemoryFollower>().AddHostedService(provider => provider.GetRequiredService<MemoryFollower>());
-        services.AddSingleton<RecentAnswers>().AddSingleton<MemoryFinder>().AddSingleton<KeptMemories>().AddSingleton<IAnswerServer, RecallingServer>();
+        services.AddSingleton<RecentAnswers>().AddSingleton<MemoryFinder>().AddSingleton<KeptMemories>().AddSingleton<RecallingServer>();
         services.AddSingleton<MemoryFields>().AddSingleton<ICorrections, Corrections>();
     }
 }

@@ -5,7 +5,6 @@ using Router.Api.Http;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
 using Router.Api.Http.Security;
-using Router.Api.State;
 
 namespace Router.Api.Features.Owner;
 
@@ -18,48 +17,80 @@ internal static class KeyEndpoints
     public static void MapOwnerKeys(this IEndpointRouteBuilder app)
     {
         var routes = app.MapGroup("").AddEndpointFilter(OwnerSessions.RequireAsync).AddEndpointFilter(ExplainAsync);
-        routes.MapGet(Path, List).Describe(Tag, "Lists the names and roles of the API keys. Needs the owner's session.", 403, 409);
+        routes.MapGet(Path, ListAsync).Describe(Tag, "Lists the names, roles and limits of the API keys. Needs the owner's session.", 403, 409);
         routes.MapPost(Path, AddAsync).Accepts<AddKeyRequest>("application/json")
             .Describe(Tag, "Creates an API key and returns it once. Needs the owner's session.", 403, 409);
-        routes.MapDelete(Path, Revoke).Produces(StatusCodes.Status204NoContent)
+        routes.MapPut($"{Path}/limits", SetLimitsAsync).Accepts<KeyLimitsRequest>("application/json").Produces(StatusCodes.Status204NoContent)
+            .Describe(Tag, "Replaces all limits of the API key `name`. Its secret stays. Needs the owner's session.", 403, 404, 409);
+        routes.MapDelete(Path, RevokeAsync).Produces(StatusCodes.Status204NoContent)
             .Describe(Tag, "Revokes the API key `name`. Needs the owner's session.", 403, 404, 409);
     }
 
-    private static KeyList List(ApiKeys keys, IMeshNode node) => new(
-        [.. keys.Store.List().Select(key => new KeyView(key.Name, ApiKeyFile.NameOf(key.Role ?? ApiKeyRole.Admin), IsRevoked(node, key.Name)))],
-        keys.Store.FilePath, keys.Required ? "everywhere" : keys.AreInUse ? "network" : "nowhere");
-
-    private static async Task<NewKey> AddAsync(HttpContext context, ApiKeys keys, IMeshNode node, IConfiguration settings)
+    private static async Task<KeyList> ListAsync(HttpContext context, ApiKeys keys, IMeshNode node, TimeProvider time)
     {
-        RequireLoneRouter(settings);
-        var (name, role) = await RequestBody.ReadAsync(context,
-            body => (body.RequiredText("name", 64), body.OneOf("role", ("user", ApiKeyRole.User), ("admin", ApiKeyRole.Admin))));
+        var all = await StoreOf(context).ListAsync(context.RequestAborted);
+        return new([.. all.Select(one => ViewOf(one.Key, one.IsShared))], keys.Store.FilePath, keys.Required ? "everywhere" : keys.AreInUse ? "network" : "nowhere");
+
+        KeyView ViewOf(ApiKey key, bool isShared) => new(
+            key.Name, ApiKeyFile.NameOf(key.Role ?? ApiKeyRole.Admin), IsRevoked(node, key.Name), key.Limits.Models, key.Limits.TokensPerDay,
+            key.Limits.Expires?.UtcDateTime, key.Limits.Expires <= time.GetUtcNow(), isShared, Caller.IdOf(key));
+    }
+
+    private static async Task<NewKey> AddAsync(HttpContext context, IMeshNode node, TimeProvider time)
+    {
+        var (name, role, limits) = await RequestBody.ReadAsync(context, body =>
+            (body.RequiredText("name", 64), body.OneOf("role", ("user", ApiKeyRole.User), ("admin", ApiKeyRole.Admin)), ReadLimits(body, time)));
         if (IsRevoked(node, name))
             throw Conflict("revoked_name", $"A vote has revoked the name '{name}', so its key would not work. Choose another name.");
-        if (keys.Store.List().Count >= MaxKeys)
+        var store = StoreOf(context);
+        if ((await store.ListAsync(context.RequestAborted)).Count >= MaxKeys)
             throw Conflict("too_many_keys", $"There are already {MaxKeys} keys. Revoke one first.");
-        var key = keys.Store.Add(name, role ?? ApiKeyRole.User);
-        keys.Reload();
-        return new(name, key);
+        return new(name, await store.AddAsync(name, role ?? ApiKeyRole.User, limits, context.RequestAborted));
     }
 
-    private static IResult Revoke(ApiKeys keys, IConfiguration settings, string? name)
+    private static async Task<IResult> SetLimitsAsync(HttpContext context, TimeProvider time, string? name)
     {
-        RequireLoneRouter(settings);
-        if (keys.Required && keys.Store.List().All(key => key.Name == name))
+        // A misspelt field would lift its limit.
+        var limits = await RequestBody.ReadAsync(context, body =>
+            body.PropertyNames(16).FirstOrDefault(field => field is not ("models" or "tokens_per_day" or "expires")) is { } unknown
+                ? throw ApiErrors.Invalid(unknown, "The only limits are 'models', 'tokens_per_day' and 'expires'.", "unknown_parameter")
+                : ReadLimits(body, time));
+        return await StoreOf(context).SetLimitsAsync(name ?? "", limits, context.RequestAborted) ? Results.NoContent() : throw NoSuchKey();
+    }
+
+    private static async Task<IResult> RevokeAsync(HttpContext context, ApiKeys keys, string? name)
+    {
+        var store = StoreOf(context);
+        if (keys.Required && (await store.ListAsync(context.RequestAborted)).TrueForAll(one => one.Key.Name == name))
             throw Conflict("last_key", "The mesh cannot start without any key. Create another one first.");
-        if (!keys.Store.Revoke(name ?? ""))
-            throw ApiErrors.NotFound("There is no key with that name.", "name", "key_not_found");
-        keys.Reload();
-        return Results.NoContent();
+        return await store.RevokeAsync(name ?? "", context.RequestAborted) ? Results.NoContent() : throw NoSuchKey();
     }
 
-    private static void RequireLoneRouter(IConfiguration settings)
+    private static IKeyStore StoreOf(HttpContext context) => context.RequestServices.GetRequiredService<ApiKeys>() is var keys
+        && context.RequestServices.GetService<SharedKeys>() is { } shared ? new SharedKeyStore(keys.Store, shared) : new FileKeyStore(keys);
+
+    private static KeyLimits ReadLimits(in JsonFields body, TimeProvider time)
     {
-        if (SharedDatabase.IsSet(settings))
-            throw Conflict("keys_not_shared", "Each router reads its own copy of the keys, so a change here would reach only one. "
-                + "Change the file with `mesh api-keys`, and give it to all routers, as in their Secret. A vote can also revoke a key.");
+        var (models, expires) = (body.Array("models", KeyLimits.MaxModels, minimum: 1), body.Text("expires", 64));
+        return new(
+            models is { } names ? Field("models", () => KeyLimits.ParseModels(names.EnumerateArray().Select(name => JsonFields.TextOf(name, "models")))) : null,
+            body.Integer("tokens_per_day", 1, KeyLimits.MaxTokensPerDay),
+            expires is null ? null : Field("expires", () => KeyLimits.ParseExpiry(expires, time.GetUtcNow())));
     }
+
+    private static T Field<T>(string name, Func<T> parse)
+    {
+        try
+        {
+            return parse();
+        }
+        catch (ArgumentException fault)
+        {
+            throw ApiErrors.Invalid(name, fault.Message);
+        }
+    }
+
+    private static ApiException NoSuchKey() => ApiErrors.NotFound("There is no key with that name.", "name", "key_not_found");
 
     private static async ValueTask<object?> ExplainAsync(EndpointFilterInvocationContext context, EndpointFilterDelegate next)
     {

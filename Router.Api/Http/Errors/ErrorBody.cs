@@ -42,7 +42,10 @@ internal static class ErrorBody
         response.StatusCode = error.Status;
         response.ContentType = JsonResponse.ContentType;
         response.Headers[DoorErrors.Header] = error.Code ?? error.Type;
-        if (error.RetryAfter is { } wait)
+        var isSpent = error.Code == HttpErrors.QuotaSpent;
+        if (isSpent)
+            response.Headers["x-should-retry"] = "false";
+        if (error.RetryAfter is { } wait && !(isSpent && SleepsUntilRetry(context.Request)))
             response.Headers.RetryAfter = $"{Math.Max(1, (int)Math.Ceiling(wait.TotalSeconds))}";
         if (error.Status == StatusCodes.Status401Unauthorized)
             response.Headers.WWWAuthenticate = "Bearer";
@@ -54,4 +57,7 @@ internal static class ErrorBody
         json.Flush();
         await response.BodyWriter.FlushAsync(context.RequestAborted);
     }
+
+    /// <summary>OpenAI's client for .NET ignores <c>x-should-retry</c>, and obeys a <c>Retry-After</c> of any length. It would hang until midnight.</summary>
+    private static bool SleepsUntilRetry(HttpRequest request) => request.Headers.UserAgent.ToString().Contains("(.NET ", StringComparison.Ordinal);
 }

@@ -16,11 +16,28 @@ public sealed record SignatureRequest([property: Description("The text of an act
 
 public sealed record SignedText([property: Description("A signed note for the routes under /governance.")] string Note);
 
-public sealed record AddKeyRequest([property: MaxLength(64)] string Name, [property: AllowedValues("user", "admin")] string Role = "user");
+public record KeyLimitsRequest
+{
+    [Description("The only models that the key may use, by any of their names. Default: all."), MinLength(1), MaxLength(64)]
+    public IReadOnlyList<string>? Models { get; init; }
+
+    [Description("Prompt and answer tokens together, from midnight UTC. Default: no limit."), Range(1, 1e12)]
+    public long? TokensPerDay { get; init; }
+
+    [Description("A duration such as `12h` or `30d`, the last day in UTC, or a time of ISO 8601. Default: never.")]
+    public string? Expires { get; init; }
+}
+
+public sealed record AddKeyRequest([property: MaxLength(64)] string Name, [property: AllowedValues("user", "admin")] string Role = "user")
+    : KeyLimitsRequest;
 
 public sealed record NewKey(string Name, [property: Description("It cannot be read again.")] string Key);
 
-public sealed record KeyView(string Name, string Role, [property: Description("A vote has revoked this name.")] bool Revoked);
+public sealed record KeyView(
+    string Name, string Role, [property: Description("A vote has revoked this name.")] bool Revoked,
+    [property: Description("Null: all.")] IReadOnlyList<string>? Models, long? TokensPerDay, DateTime? Expires, bool Expired,
+    [property: Description("It is in the state store of several routers, and not in their file.")] bool Shared,
+    [property: Description("Its `user` in GET /mesh/usage.")] string User);
 
 public sealed record KeyList(
     IReadOnlyList<KeyView> Data, string File,

@@ -10,7 +10,7 @@ namespace Router.Api.Http.Security;
 
 /// <summary>
 /// The keys that open the API, of an <see cref="ApiKeyFile"/>. The file is read again when it changes; one that is missing or malformed then opens for nobody.
-/// A key that people revoked opens nothing, whatever the file says.
+/// A key that people revoked opens nothing, whatever the file says. Several routers also have the <see cref="SharedKeys"/>.
 /// </summary>
 internal sealed partial class ApiKeys
 {
@@ -21,11 +21,14 @@ internal sealed partial class ApiKeys
     private readonly IMeshNode _node;
     private readonly TimeProvider _time;
     private readonly ILogger<ApiKeys> _log;
+    private readonly SharedKeys? _shared;
     private volatile Snapshot _snapshot = new([], default, 0);
 
     /// <exception cref="SettingException">The file cannot be read, is malformed or holds no key.</exception>
-    public ApiKeys(IConfiguration configuration, IMeshNode node, TimeProvider time, ILogger<ApiKeys> log, NetworkEndpoint? network = null)
+    public ApiKeys(
+        IConfiguration configuration, IMeshNode node, TimeProvider time, ILogger<ApiKeys> log, NetworkEndpoint? network = null, SharedKeys? shared = null)
     {
+        _shared = shared;
         Required = !string.IsNullOrWhiteSpace(configuration[FileSetting]);
         (_file, _node, _time, _log) = (Required ? configuration[FileSetting] : network?.KeysFile, node, time, log);
         Store = new(_file ?? Path.Combine(GovernanceOptions.DataFolder(configuration), "api-keys"));
@@ -67,7 +70,10 @@ internal sealed partial class ApiKeys
     {
         if (key.Length is 0 or > 512)
             return null;
-        return Current().Keys.TryGetValue(ApiKeyFile.HashOf(key), out var known) && _node.Configuration?.Security?.IsRevoked(known.Name) != true ? known : null;
+        var hash = ApiKeyFile.HashOf(key);
+        var known = Current().Keys.GetValueOrDefault(hash);
+        known = _shared is null ? known : _shared.Find(hash, known);
+        return known is not null && _node.Configuration?.Security?.IsRevoked(known.Name) != true ? known : null;
     }
 
     public Caller CallerOf(ApiKey key) => Caller.IdOf(key) is var id && First.Contains(id) ? new(id) : new(id) { IsLaterKey = true };

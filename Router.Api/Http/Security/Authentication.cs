@@ -10,7 +10,7 @@ namespace Router.Api.Http.Security;
 /// <summary>Asks for a key on everything but health, where keys are in use: as <c>Authorization: Bearer</c>, or in a header of its own as Anthropic's and Azure's clients send it.</summary>
 internal sealed class Authentication(
     RequestDelegate next, ApiKeys keys, WrongKeys wrong, PageRules pages, OwnerSessions owners, IOptions<RouterOptions> options,
-    IConfiguration configuration)
+    IConfiguration configuration, TimeProvider time, SharedKeys? shared = null)
 {
     public const string ForeignHost = PageRules.ForeignHost, ForeignOrigin = PageRules.ForeignOrigin, WrongKey = "invalid_api_key";
     private const string Scheme = "Bearer ";
@@ -55,6 +55,18 @@ internal sealed class Authentication(
             return next(context);
         var key = KeyOf(context.Request.Headers)
             ?? throw HttpErrors.Unauthorized("You didn't provide an API key. Send it as 'Authorization: Bearer YOUR_KEY' or 'x-api-key: YOUR_KEY'.", null);
+        // A halt must get through whatever is down.
+        return shared is { IsRead: false } && !RateLimits.IsOfHalt(context.Request.Path) ? WaitForKeysAsync(context, key, isOwner) : CheckKeyAsync(context, key, isOwner);
+    }
+
+    private async Task WaitForKeysAsync(HttpContext context, string key, bool isOwner)
+    {
+        await shared!.WaitForFirstReadAsync(context.RequestAborted);
+        await CheckKeyAsync(context, key, isOwner);
+    }
+
+    private Task CheckKeyAsync(HttpContext context, string key, bool isOwner)
+    {
         if (keys.Find(key) is not { } known)
         {
             // Keys are 256 random bits, which nobody guesses: the right one never waits for others who share its address.
@@ -65,6 +77,8 @@ internal sealed class Authentication(
                     + "Please try again later.", wait);
             throw HttpErrors.Unauthorized("Incorrect API key provided.", WrongKey);
         }
+        if (known.Limits.Expires is { } expiry && expiry <= time.GetUtcNow())
+            throw HttpErrors.Unauthorized($"The API key '{known.Name}' expired at {KeyLimits.TextOf(expiry)}. Ask the mesh's operator to extend it.", WrongKey);
         context.Items.TryAdd(typeof(Caller), keys.CallerOf(known));
         return ServeAsync(context, isOwner ? known with { Role = ApiKeyRole.Admin } : known);
     }
@@ -92,7 +106,10 @@ internal sealed class Authentication(
     public static bool IsAdmin(HttpContext context) => context.Items[typeof(Authentication)] is not ApiKey { IsAdmin: false };
 
     /// <summary>Whose key or door it was; null where no key is needed.</summary>
-    public static string? KeyName(HttpContext context) => (context.Items[typeof(Authentication)] as ApiKey)?.Name;
+    public static string? KeyName(HttpContext context) => KeyOf(context)?.Name;
+
+    /// <inheritdoc cref="KeyName"/>
+    public static ApiKey? KeyOf(HttpContext context) => context.Items[typeof(Authentication)] as ApiKey;
 
     /// <summary>The first key that is shown: others are not looked at.</summary>
     private static string? KeyOf(IHeaderDictionary headers)

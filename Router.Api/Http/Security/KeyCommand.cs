@@ -4,37 +4,52 @@ using Mesh.Platform.Paths;
 namespace Router.Api.Http.Security;
 
 /// <summary>
-/// <c>keys add NAME | list | role NAME ROLE | revoke NAME</c>, each with <c>[--file FILE]</c>: makes API keys, says what they open, and takes them back. A new key is
-/// all that goes to standard output.
+/// <c>keys add | list | role | limit | revoke</c>: makes API keys, says what they open, and takes them back.
+/// A new key is all that goes to standard output.
 /// </summary>
 internal static class KeyCommand
 {
     private const string Usage = """
-        keys add NAME [--role ROLE] [--file FILE]   Create a key and print it once
-        keys list [--file FILE]                     List the names and roles of all keys
-        keys role NAME ROLE [--file FILE]           Change a key's role
-        keys revoke NAME [--file FILE]              Revoke a key
+        keys add NAME [--role ROLE] [LIMITS] [--file FILE]   Create a key and print it once
+        keys list [--file FILE]                              List the names, roles and limits of all keys
+        keys role NAME ROLE [--file FILE]                    Change a key's role
+        keys limit NAME LIMITS [--file FILE]                 Change a key's limits, and keep its secret
+        keys revoke NAME [--file FILE]                       Revoke a key
 
+        LIMITS are --models A,B (or all), --tokens-per-day N (or unlimited), and --expires 30d (or 12h, 2030-12-31, never).
         ROLE is 'user' (the default) or 'admin'. A user can request answers and view the mesh. An admin can also change
         experts, read the router's observations of its callers, and start runs of the self-improvement agent.
         FILE defaults to Mesh__ApiKeysFile, or else .mesh/api-keys. A running router picks up changes within a second.
         """;
 
     /// <returns>The exit code: 0, 1 when it could not be done, 2 when it was not understood.</returns>
-    public static int Run(string[] args, TextWriter output, TextWriter error)
+    public static int Run(string[] args, TextWriter output, TextWriter error, TimeProvider? time = null)
     {
         var rest = args[1..].ToList();
+        string? models = null, tokens = null, expires = null;
         var file = Environment.GetEnvironmentVariable("Mesh__ApiKeysFile") ?? Path.Combine(".mesh", "api-keys");
         var role = ApiKeyFile.NameOf(ApiKeyRole.User);
         if (!Take("--file", ref file) || rest is ["add", ..] && !Take("--role", ref role))
             return Misunderstood(error);
-        var keys = new ApiKeyFile(GivenPath.Here.Resolve(file));
+        if (rest is ["add" or "limit", ..] && !(Take("--models", ref models) && Take("--tokens-per-day", ref tokens) && Take("--expires", ref expires)))
+            return Misunderstood(error);
+        var (keys, now) = (new ApiKeyFile(GivenPath.Here.Resolve(file!)), (time ?? TimeProvider.System).GetUtcNow());
+        if (rest is ["limit", _] && (models ?? tokens ?? expires) is null)
+            return Misunderstood(error, "Name a limit to change: --models, --tokens-per-day or --expires.");
+        try
+        {
+            Limit(KeyLimits.None);
+        }
+        catch (ArgumentException fault)
+        {
+            return Misunderstood(error, fault.Message);
+        }
         try
         {
             switch (rest)
             {
                 case ["add", var name]:
-                    var key = keys.Add(name, RoleOf(role));
+                    var key = keys.Add(name, RoleOf(role!), Limit(KeyLimits.None));
                     error.WriteLine($"Created the key '{name}'. It is shown only once; its hash is in {keys.FilePath}. "
                         + $"To require keys, start the router with Mesh__ApiKeysFile={keys.FilePath}");
                     output.WriteLine(key);
@@ -44,10 +59,15 @@ internal static class KeyCommand
                     return 0;
                 case ["list"]:
                     foreach (var known in keys.List())
-                        output.WriteLine($"{known.Name}  {known.Hash[..12]}  {Describe(known)}");
+                        output.WriteLine($"{known.Name}  {known.Hash[..12]}  {Describe(known)}{Describe(known.Limits, now)}");
                     return 0;
                 case ["role", var name, var next]:
                     if (keys.SetRole(name, RoleOf(next)))
+                        return 0;
+                    error.WriteLine($"There is no key named '{name}' in {keys.FilePath}.");
+                    return 1;
+                case ["limit", var name]:
+                    if (keys.SetLimits(name, Limit))
                         return 0;
                     error.WriteLine($"There is no key named '{name}' in {keys.FilePath}.");
                     return 1;
@@ -66,8 +86,14 @@ internal static class KeyCommand
             return 1;
         }
 
+        // What no option names stays as it is.
+        KeyLimits Limit(KeyLimits old) => new(
+            models switch { null => old.Models, "all" => null, _ => KeyLimits.ParseModels(models.Split(',')) },
+            tokens switch { null => old.TokensPerDay, "unlimited" => null, _ => KeyLimits.ParseTokens(tokens) },
+            expires switch { null => old.Expires, "never" => null, _ => KeyLimits.ParseExpiry(expires, now) });
+
         // False: the option has no value.
-        bool Take(string option, ref string value)
+        bool Take(string option, ref string? value)
         {
             if (rest.IndexOf(option) is not (>= 0 and var at))
                 return true;
@@ -82,13 +108,16 @@ internal static class KeyCommand
     private static string Describe(ApiKey key) =>
         key.Role is { } role ? ApiKeyFile.NameOf(role) : $"admin (created before keys had roles; to restrict it: keys role {key.Name} user)";
 
+    private static string Describe(KeyLimits limits, DateTimeOffset now) =>
+        string.Concat(limits.ToWords().Select(word => $"  {word}")) + (limits.Expires <= now ? " (expired)" : "");
+
     /// <exception cref="ArgumentException">There is no such role.</exception>
     private static ApiKeyRole RoleOf(string name) =>
         ApiKeyFile.RoleOf(name) ?? throw new ArgumentException($"'{(Secrets.AreIn(name) ? "A key" : name)}' is not a valid role. Use 'user' or 'admin'.");
 
-    private static int Misunderstood(TextWriter error)
+    private static int Misunderstood(TextWriter error, string message = Usage)
     {
-        error.WriteLine(Usage);
+        error.WriteLine(message);
         return 2;
     }
 }

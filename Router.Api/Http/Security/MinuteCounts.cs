@@ -21,7 +21,12 @@ internal sealed class MinuteCounts(TimeProvider time)
 
     /// <summary>Counts one more, unless the caller has reached the limit.</summary>
     /// <returns>Null if it was counted, else how long the caller should wait.</returns>
-    public TimeSpan? TryAdd(string caller, int limit)
+    public TimeSpan? TryAdd(string caller, int limit) => TryAdd(caller, limit, out _, out _);
+
+    /// <inheritdoc cref="TryAdd(string, int)"/>
+    /// <param name="left">How many more the caller may do now.</param>
+    /// <param name="reset">Until nothing of the caller counts any more.</param>
+    public TimeSpan? TryAdd(string caller, int limit, out long left, out TimeSpan reset)
     {
         lock (_gate)
         {
@@ -31,10 +36,12 @@ internal sealed class MinuteCounts(TimeProvider time)
             foreach (var note in _others)
                 Sum(note.Counts.GetValueOrDefault(caller) ?? [], _segment - note.Segment);
             var total = 0L;
+            (left, reset) = (0, SegmentLength * (Segments - Array.FindIndex(sums, sum => sum > 0)));
             for (var age = 0; age < Segments; age++)
                 if ((total += sums[age]) >= limit)
                     return SegmentLength * (Segments - age);
             (own ?? Begin(caller))[0]++;
+            (left, reset) = (limit - total - 1, SegmentLength * Segments);
             return null;
 
             // What a clock that is ahead has counted is of now.

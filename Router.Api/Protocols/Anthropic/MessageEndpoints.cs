@@ -30,6 +30,7 @@ internal static class MessageEndpoints
     private static async Task CountAsync(HttpContext context, SettingsReader reader, ModelDirectory models, ModelServer server)
     {
         var request = await IgnoredFields.ReadAsync(context, body => MessageRequest.Read(body, reader));
+        ModelAccess.Of(context)?.Check(request.Settings);
         var needs = new ModelNeeds(ModelUse.Inspect, request.Settings.Ensemble?.Experts)
         {
             Requester = SettingsReader.RequesterOf(context),

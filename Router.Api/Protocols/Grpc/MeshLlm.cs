@@ -11,6 +11,7 @@ using Mesh.Pools.Experts;
 using Router.Api.Http;
 using Router.Api.Http.Apps;
 using Router.Api.Http.Security;
+using Router.Api.Protocols.Reading;
 
 namespace Router.Api.Protocols.Grpc;
 
@@ -47,7 +48,8 @@ internal sealed class MeshLlm(ExpertDirectory experts, IMeshNode node, MeshHalt 
 
     public override Task<GetRouterStatusResponse> GetRouterStatus(GetRouterStatusRequest request, ServerCallContext context)
     {
-        var peers = experts.List().Where(e => !experts.IsUnlisted(e.Id))
+        var access = ModelAccess.Of(context.GetHttpContext());
+        var peers = experts.List().Where(e => !experts.IsUnlisted(e.Id) && access?.Allows(e.Id) != false)
             .Where(e => e.State is ExpertState.Ready or ExpertState.Unloaded && !experts.IsOffline(e.Id)).ToArray();
         var answer = new GetRouterStatusResponse { OnlineExpertCount = (uint)peers.Length };
         answer.OnlineExpertIds.AddRange(peers.Select(p => p.Id.Value));

@@ -20,6 +20,7 @@ internal static class LlamaProps
     public static async Task GetAsync(HttpContext context, ModelDirectory models, IOptions<RouterOptions> limits, string? model = null)
     {
         var name = string.IsNullOrEmpty(model) ? ModelDirectory.Mixture : model;
+        ModelAccess.Of(context)?.Check(name);
         using var lease = await models.LeaseAsync(name, new(ModelUse.Inspect, Waits: false), context.RequestAborted);
         var (tokenizer, sees) = (lease.Tokenizer, models.Describe(models.Find(name)).Sees);
         await context.SendJsonAsync(json =>
@@ -46,8 +47,11 @@ internal static class LlamaProps
     }
 
     /// <summary>A slot is a place for an answer in the model's pool.</summary>
-    public static Task ListSlotsAsync(HttpContext context, ModelDirectory models, string? model = null) =>
-        WriteSlotsAsync(context, models, models.Describe(models.Find(string.IsNullOrEmpty(model) ? ModelDirectory.Mixture : model)));
+    public static Task ListSlotsAsync(HttpContext context, ModelDirectory models, string? model = null)
+    {
+        var name = string.IsNullOrEmpty(model) ? ModelDirectory.Mixture : model;
+        return WriteSlotsAsync(context, models, models.Describe(ModelAccess.Of(context)?.Check(name) ?? models.Find(name)));
+    }
 
     private static Task WriteSlotsAsync(HttpContext context, ModelDirectory models, ServedModel model) => context.SendJsonAsync(json =>
     {

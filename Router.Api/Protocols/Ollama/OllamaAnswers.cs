@@ -25,6 +25,7 @@ internal sealed class OllamaAnswers(
     {
         var began = time.GetTimestamp();
         var (settings, request, model, thinks) = await IgnoredFields.ReadAsync(context, body => Read(body, isChat), ignoresCase: true);
+        ModelAccess.Of(context)?.Check(settings);
         var format = new OllamaFormat(settings, isChat, hasContext: !isChat && request?.Input is not AnswerInput.Text, began, time);
         if (request is null && settings.KeepAlive == TimeSpan.Zero)
         {

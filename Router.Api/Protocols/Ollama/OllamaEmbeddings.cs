@@ -68,6 +68,7 @@ internal sealed class OllamaEmbeddings(ModelDirectory models, AnswerBuffers buff
     private async Task<Result> EmbedAsync(Request request, bool mayBeRaw, HttpContext context)
     {
         var cancellationToken = context.RequestAborted;
+        ModelAccess.Of(context)?.Check(request.Model);
         using var model = await models.LeaseAsync(request.Model, request.Needs, cancellationToken);
         model.OnAsked = LiveRequests.Follow(context);
         EmbeddingInputs.Warn(context, model, request.Inputs.Cut);

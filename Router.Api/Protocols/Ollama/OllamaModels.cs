@@ -8,6 +8,7 @@ using Mesh.Pools.Experts;
 using Mesh.Pools.Memory;
 using Router.Api.Http;
 using Router.Api.Http.Json;
+using Router.Api.Protocols.Reading;
 using Router.Api.Protocols.Writing;
 
 namespace Router.Api.Protocols.Ollama;
@@ -20,7 +21,7 @@ internal sealed class OllamaModels(ModelDirectory models, Residency residency, R
 
     public Task ListAsync(HttpContext context) => SendListAsync(context, json =>
     {
-        foreach (var model in models.List())
+        foreach (var model in ModelAccess.Filter(context, models.List()))
             foreach (var name in model.Aliases.Prepend(model.Name).Select(Tagged).Distinct())
             {
                 var tag = ModelLookup.TagOf(model.Tags, name);
@@ -33,7 +34,7 @@ internal sealed class OllamaModels(ModelDirectory models, Residency residency, R
     /// <summary>Experts only: an ensemble takes no memory of its own.</summary>
     public Task ListLoadedAsync(HttpContext context) => SendListAsync(context, json =>
     {
-        foreach (var model in models.List(withUnlisted: true))
+        foreach (var model in ModelAccess.Filter(context, models.List(withUnlisted: true)))
             if (model.Expert is { State: ExpertState.Ready, LoadsOnRequest: false, Model: { } card } expert)
             {
                 var (name, bytes) = (models.LastNameOf(model), expert.TotalBytes);
@@ -48,6 +49,7 @@ internal sealed class OllamaModels(ModelDirectory models, Residency residency, R
     public async Task ShowAsync(HttpContext context)
     {
         var (name, _) = await RequestBody.ReadAsync(context, body => OllamaFields.ReadModel(body, models));
+        ModelAccess.Of(context)?.Check(name);
         using var lease = await models.LeaseAsync(name, new(ModelUse.Inspect), context.RequestAborted);
         // By now the headers are read.
         var model = models.Describe(models.Find(name));

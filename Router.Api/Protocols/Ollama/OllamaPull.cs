@@ -12,6 +12,7 @@ using Router.Api.Http;
 using Router.Api.Http.Json;
 using Router.Api.Http.Security;
 using Router.Api.Http.Sending;
+using Router.Api.Protocols.Reading;
 using Router.Api.Settings;
 
 namespace Router.Api.Protocols.Ollama;
@@ -35,6 +36,8 @@ internal sealed partial class OllamaPull(
     {
         var path = experts.Named(name) is null ? HubPathOf(name) : null;
         var known = experts.Named(path ?? name);
+        if (known is not null)
+            ModelAccess.Of(context)?.Check(path ?? name);
         if (known is { Expert: null or { Model: not null, State: not ExpertState.Refused } })
         {
             await KeepAsync(context, known.Value.Expert?.Id);

@@ -5,6 +5,7 @@ using Mesh.Pools.Experts;
 using Router.Api.Http;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
+using Router.Api.Protocols.Reading;
 using Router.Api.Protocols.Writing;
 
 namespace Router.Api.Protocols.OpenAI;
@@ -24,7 +25,7 @@ internal static class ModelEndpoints
 
     private static Task ListAsync(HttpContext context, ModelDirectory models, RouterClock clock) => context.SendJsonAsync(json =>
     {
-        (string Name, ServedModel Model)[] listed = [.. models.List()
+        (string Name, ServedModel Model)[] listed = [.. ModelAccess.Filter(context, models.List())
             .Where(model => !(OtherMeshes.Sent(context.Request) && (model.Consensus is not null || models.PoolOf(model).Tokenizers is null)))
                 .SelectMany(model =>
             model.Aliases.Prepend(model.Name).DistinctBy(name => name.Contains(':') ? name : $"{name}:latest").Select(name => (name, model)))];
@@ -45,6 +46,7 @@ internal static class ModelEndpoints
     {
         // The server leaves an escaped slash as it came.
         var asked = id.Replace("%2F", "/", StringComparison.OrdinalIgnoreCase);
+        ModelAccess.Of(context)?.Check(asked);
         var model = models.Describe(models.Find(asked));
         if (model.Expert is { } expert && models.List(withUnlisted: true).All(listed => listed.Expert?.Id != expert.Id))
             throw ApiErrors.ModelNotFound(model.Name);

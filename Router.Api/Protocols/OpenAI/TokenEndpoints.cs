@@ -41,6 +41,7 @@ internal static class TokenEndpoints
             var (turns, needs) = (body.Has("messages") ? ChatMessages.Read(body) : [], new ModelNeeds(ModelUse.Inspect));
             if (turns.Any(turn => turn.Images.Count > 0))
                 needs = needs with { HasImages = true, OwnMachines = OwnMachines.AreDemanded(body, context.Request) };
+            ModelAccess.Of(context)?.Check(body.Text("model", 256));
             using var model = await models.LeaseAsync(body.Text("model", 256), needs, context.RequestAborted);
             tokenizer = model.RequireTokenizer();
             pieces = body.Flag("with_pieces");
@@ -83,6 +84,7 @@ internal static class TokenEndpoints
         var body = IgnoredFields.Watch(document);
         // Clients rely on this route to take any name, and to use the default tokenizer for one that it does not know.
         var name = body.TryGet("model", out var given) && given.ValueKind == JsonValueKind.String ? JsonFields.TextOf(given, "model") : null;
+        ModelAccess.Of(context)?.Check(name is null || experts.Named(name) is null ? null : name);
         using var model = await models.LeaseAsync(name is null || experts.Named(name) is null ? null : name, new(ModelUse.Inspect), context.RequestAborted);
         var tokenizer = model.RequireTokenizer();
         var tokens = TokenIds.Read(body.Array("tokens", TokenIds.Max) ?? throw ApiErrors.Missing("tokens"), "tokens", tokenizer.VocabularySize);

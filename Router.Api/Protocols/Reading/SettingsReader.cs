@@ -19,7 +19,7 @@ using Router.Api.Settings;
 namespace Router.Api.Protocols.Reading;
 
 /// <summary>Reads <see cref="CompletionSettings"/> from a request's body.</summary>
-internal sealed class SettingsReader(ModelDirectory models, IOptions<RouterOptions> limits)
+internal sealed class SettingsReader(ModelDirectory models, IOptions<RouterOptions> limits, IHttpContextAccessor http)
 {
     private const int MaxStops = 1024, MaxStopLength = 1024, MaxStopTokens = 256, MaxListed = 20, MaxUser = 4096;
     private const int MostHold = 256;   // for so many tokens the answers of the experts are kept
@@ -134,7 +134,7 @@ internal sealed class SettingsReader(ModelDirectory models, IOptions<RouterOptio
     public string ReadModel(in JsonFields body)
     {
         var model = body.HasSome("model") ? body.RequiredText("model", 256) : ModelDirectory.Mixture;
-        _ = models.Find(model);
+        _ = ModelAccess.Of(http.HttpContext)?.Check(model) ?? models.Find(model);
         return model;
     }
 

@@ -5,6 +5,7 @@ using Mesh.Serving.Requests;
 using Router.Api.Http;
 using Router.Api.Http.Security;
 using Router.Api.Http.Sending;
+using Router.Api.Protocols.Reading;
 
 namespace Router.Api.Protocols.Writing;
 
@@ -22,6 +23,7 @@ internal sealed class Responder(IAnswerServer server, AnswerBuffers buffers, ILo
     public async Task AnswerAsync(HttpContext context, AnswerRequest request, AnswerFormat format)
     {
         request = request with { Caller = Caller.Of(context).Id };
+        ModelAccess.Of(context)?.Check(request.Settings);
         if (request.Settings.Kind != RequestKind.Preview && context.Request.Headers[SessionHeader].ToString() is { Length: > 0 } session)
             request = session.Length <= MaxSession ? request with { Session = session } : throw ApiErrors.Invalid(SessionHeader,
                 $"Invalid '{SessionHeader}': string too long. Expected at most {MaxSession} characters, but got {session.Length} instead.", "string_above_max_length");

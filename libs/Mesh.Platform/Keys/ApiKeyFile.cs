@@ -4,15 +4,9 @@ using Mesh.Platform.Files;
 
 namespace Mesh.Platform.Keys;
 
-/// <summary>A key that opens the API: its name, and the SHA-256 of what the caller shows, in lower-case hex. Keys are random and long, so a plain hash suffices.</summary>
-/// <param name="Role">Null: it was made before there were roles, and opens what it always did, everything.</param>
-public sealed record ApiKey(string Name, string Hash, ApiKeyRole? Role)
-{
-    public bool IsAdmin => Role is not ApiKeyRole.User;
-}
-
 /// <summary>
-/// The file of API keys: a line <c>name hash role</c> for each, <c>#</c> starts a comment. The keys themselves are nowhere: one is shown once, when it is made.
+/// The file of API keys: a line <c>name hash role limits</c> for each, <c>#</c> starts a comment.
+/// The keys themselves are nowhere: one is shown once, when it is made.
 /// Changes replace the file whole, one at a time, readable by its owner alone; a router that uses it notices within a second.
 /// </summary>
 public sealed class ApiKeyFile(string path)
@@ -41,18 +35,30 @@ public sealed class ApiKeyFile(string path)
     /// <exception cref="ArgumentException">The name is a key, taken, or not 1 to 64 of letters, digits, '.', '_', '-' and '@'.</exception>
     /// <exception cref="InvalidDataException">A line of the file is malformed; nothing was changed.</exception>
     /// <exception cref="IOException">The file cannot be written, or somebody else is changing it.</exception>
-    public string Add(string name, ApiKeyRole role = ApiKeyRole.User)
+    public string Add(string name, ApiKeyRole role = ApiKeyRole.User, KeyLimits? limits = null)
     {
         RefuseKey(name);
-        if (!IsName(name))
-            throw new ArgumentException($"'{name}' is not a valid key name: use 1 to {MostNameCharacters} of letters, digits, '.', '_', '-' and '@'.");
+        var (key, line) = Create(name, role, limits ?? KeyLimits.None);
         using var turn = Lock();
         if (List().Any(k => k.Name == name))
-            throw new ArgumentException($"A key named '{name}' already exists. Revoke it first, or choose another name.");
-        var key = Prefix + RandomNumberGenerator.GetString(Alphabet, RandomCharacters);
-        Replace([.. Lines(), $"{name} {HashOf(key)} {NameOf(role)}"]);
+            throw NameTaken(name);
+        Replace([.. Lines(), line]);
         return key;
     }
+
+    /// <summary>Makes a key and its line, and stores nothing.</summary>
+    /// <exception cref="ArgumentException">The name is not valid, or the role does not allow these limits.</exception>
+    public static (string Key, string Line) Create(string name, ApiKeyRole role, KeyLimits limits)
+    {
+        if (Secrets.AreIn(name))
+            throw new ArgumentException("This is an API key, not the name of one.");
+        if (!IsName(name))
+            throw new ArgumentException($"'{name}' is not a valid key name: use 1 to {MostNameCharacters} of letters, digits, '.', '_', '-' and '@'.");
+        var key = Prefix + RandomNumberGenerator.GetString(Alphabet, RandomCharacters);
+        return (key, new ApiKey(name, HashOf(key), role) { Limits = limits }.ToLine());
+    }
+
+    public static ArgumentException NameTaken(string name) => new($"A key named '{name}' already exists. Revoke it first, or choose another name.");
 
     /// <summary>Takes every key of that name out; false when there is none.</summary>
     /// <exception cref="ArgumentException">It is a key; the message has its name.</exception>
@@ -74,21 +80,11 @@ public sealed class ApiKeyFile(string path)
     /// <exception cref="ArgumentException">It is a key; the message has its name.</exception>
     /// <exception cref="InvalidDataException">A line of the file is malformed; nothing was changed.</exception>
     /// <exception cref="IOException">The file cannot be written, or somebody else is changing it.</exception>
-    public bool SetRole(string name, ApiKeyRole role)
-    {
-        RefuseKey(name);
-        using var turn = Lock();
-        var (lines, found) = (Lines(), false);
-        for (var i = 0; i < lines.Length; i++)
-            if (Parse(lines[i], i) is { } key && key.Name == name)
-            {
-                lines[i] = $"{name} {key.Hash} {NameOf(role)}{(lines[i].IndexOf('#') is >= 0 and var comment ? "  " + lines[i][comment..] : "")}";
-                found = true;
-            }
-        if (found)
-            Replace(lines);
-        return found;
-    }
+    public bool SetRole(string name, ApiKeyRole role) => Change(name, key => key with { Role = role });
+
+    /// <summary>Gives every key of that name other limits; false when there is none.</summary>
+    /// <inheritdoc cref="SetRole"/>
+    public bool SetLimits(string name, Func<KeyLimits, KeyLimits> change) => Change(name, key => key with { Limits = change(key.Limits) });
 
     /// <summary>As files and commands have it.</summary>
     public static string NameOf(ApiKeyRole role) => role == ApiKeyRole.Admin ? "admin" : "user";
@@ -104,15 +100,33 @@ public sealed class ApiKeyFile(string path)
 
     private string[] Lines() => Path.Exists(FilePath) ? TextFile.ReadLines(FilePath) : [];
 
+    private bool Change(string name, Func<ApiKey, ApiKey> change)
+    {
+        RefuseKey(name);
+        using var turn = Lock();
+        var (lines, found) = (Lines(), false);
+        for (var i = 0; i < lines.Length; i++)
+            if (Parse(lines[i], i) is { } key && key.Name == name)
+            {
+                lines[i] = change(key).ToLine() + (lines[i].IndexOf('#') is >= 0 and var comment ? "  " + lines[i][comment..] : "");
+                found = true;
+            }
+        if (found)
+            Replace(lines);
+        return found;
+    }
+
     /// <summary>Null for a line without a key.</summary>
     private ApiKey? Parse(string line, int index)
     {
-        var parts = line.Split('#')[0].Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
-        if (parts.Length == 0)
-            return null;
-        return parts.Length is 2 or 3 && parts[1].Length == 64 && parts[1].All(char.IsAsciiHexDigit) && (parts.Length == 2 || RoleOf(parts[2]) is not null)
-            ? new(parts[0], parts[1].ToLowerInvariant(), parts.Length == 2 ? null : RoleOf(parts[2]))
-            : throw new InvalidDataException($"{FilePath}, line {index + 1}: expected a name, the SHA-256 of a key in 64 hex digits, and 'user' or 'admin'.");
+        try
+        {
+            return ApiKey.Parse(line);
+        }
+        catch (ArgumentException fault)
+        {
+            throw new InvalidDataException($"{FilePath}, line {index + 1}: {fault.Message}");
+        }
     }
 
     private FileStream Lock()
@@ -123,12 +137,15 @@ public sealed class ApiKeyFile(string path)
 
     private void Replace(string[] lines)
     {
-        var real = RealPath;
+        var (real, bytes) = (RealPath, Encoding.UTF8.GetBytes(string.Concat(lines.Select(l => l + "\n"))));
+        // A larger file could not be read again, and then no key would work.
+        if (bytes.Length > TextFile.MostBytes)
+            throw new IOException($"{FilePath} would be larger than {TextFile.MostBytes >> 20} MiB. Revoke some keys first.");
         var next = real + ".new";
         File.Delete(next);
         using (var stream = OwnerOnly.CreateFile(next))
         {
-            stream.Write(Encoding.UTF8.GetBytes(string.Concat(lines.Select(l => l + "\n"))));
+            stream.Write(bytes);
             stream.Flush(flushToDisk: true);
         }
         File.Move(next, real, overwrite: true);

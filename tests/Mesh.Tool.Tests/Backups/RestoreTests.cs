@@ -40,6 +40,16 @@ public sealed class RestoreTests(RestoreTests.Saved saved) : IClassFixture<Resto
     }
 
     [Fact]
+    public async Task Usage_comes_back_without_a_batch_that_was_half_written()
+    {
+        await RestoreAsync(Secret);
+        using var usage = new SqliteConnection($"Data Source={Path.Combine(Data, "nodes", "usage.db")};Pooling=false");
+        usage.Open();
+        using var read = new SqliteCommand("SELECT prompt FROM usage_counters", usage);
+        Assert.Equal(7L, read.ExecuteScalar());
+    }
+
+    [Fact]
     public async Task A_laptop_that_has_left_becomes_the_home_with_the_copies_that_it_had_fetched()
     {
         var copy = Put(Data, "joined/fetched/0123.gguf", "pulled.gguf");
@@ -175,6 +185,11 @@ public sealed class RestoreTests(RestoreTests.Saved saved) : IClassFixture<Resto
             var experts = new StoredExperts().With(ModelCatalog.FromFile(Put(disk, "pulled.gguf", "pulled.gguf")));
             write.Parameters.AddWithValue("$experts", JsonSerializer.Serialize(experts, JsonSerializerOptions.Web));
             write.ExecuteNonQuery();
+            using var usage = new SqliteConnection($"Data Source={Path.Combine(Data, "nodes", "usage.db")};Pooling=false");
+            usage.Open();
+            using var count = new SqliteCommand(
+                "CREATE TABLE usage_counters (prompt); INSERT INTO usage_counters VALUES (7); BEGIN; UPDATE usage_counters SET prompt = 8", usage);
+            count.ExecuteNonQuery();
             var ran = await new CommandLine("", Data).RunAsync([Secret, Secret], ["backup", Backup]);
             Assert.True(ran.Code == ExitCode.Ok, ran.Error);
             Assert.DoesNotContain("harbour", ran.Error + ran.Output);

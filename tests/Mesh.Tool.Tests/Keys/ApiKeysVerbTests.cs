@@ -27,6 +27,23 @@ public sealed class ApiKeysVerbTests : IDisposable
     }
 
     [Fact]
+    public async Task Limits_are_listed_and_changed_one_by_one_under_the_same_secret()
+    {
+        var added = await Cli.RunAsync("api-keys", "add", "ann", "--models", "mesh, qwen3", "--tokens-per-day", "500", "--expires", "2999-01-01");
+        Assert.EndsWith("user  models=mesh,qwen3  tokens-per-day=500  expires=2999-01-01T23:59:59Z", (await Cli.RunAsync("api-keys", "list")).Line);
+        await Cli.RunAsync("api-keys", "limit", "ann", "--models", "all", "--expires", "never");
+        Assert.Equal($"ann  {ApiKeyFile.HashOf(added.Line)[..12]}  user  tokens-per-day=500", (await Cli.RunAsync("api-keys", "list")).Line);
+        Assert.Equal(ExitCode.Refused, (await Cli.RunAsync("api-keys", "role", "ann", "admin")).Code);
+    }
+
+    [Theory, InlineData("--models", "a,,b"), InlineData("--tokens-per-day", "0"), InlineData("--tokens-per-day", "many"), InlineData("--expires", "30")]
+    public async Task A_wrong_limit_makes_no_key(string option, string value)
+    {
+        Assert.Equal(ExitCode.Usage, (await Cli.RunAsync("api-keys", "add", "ann", option, value)).Code);
+        Assert.Empty(Directory.GetFiles(_folder.Path, "api-keys"));
+    }
+
+    [Fact]
     public async Task Without_a_file_the_keys_are_in_the_data_folder()
     {
         await Cli.RunAsync("api-keys", "add", "bob");

@@ -2,6 +2,7 @@ using System.IO.Compression;
 using Mesh.Hosting.Starting;
 using Mesh.Platform.Files;
 using Mesh.Platform.Paths;
+using RouterFiles = global::Router.Api.State.RouterFiles;
 
 namespace Mesh.Tool.Backups;
 
@@ -68,6 +69,11 @@ internal sealed class Backup(string data, Terminal terminal)
             Include(name, Path.Combine(data, name));
         var settings = TakeSettings(given);
         var models = given.Remove(LastStart.Models, out var named) ? StartModels.Read(named, _files, terminal) : [];
+
+        // A router may be writing it, so a plain copy could be torn.
+        _files.Remove($"{RouterFiles.Usage}-journal");
+        if (_files.TryGetValue(RouterFiles.Usage, out var usage))
+            StateFile.Copy(usage, _files[RouterFiles.Usage] = work.PathOf("usage.db"));
 
         // Files come before the store. Then no witness has signed more than the copied ledger holds.
         foreach (var (name, path) in _files)

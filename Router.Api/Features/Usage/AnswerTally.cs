@@ -1,0 +1,44 @@
+using Mesh.Serving.Answers;
+using Router.Api.Features.Usage.Storage;
+
+namespace Router.Api.Features.Usage;
+
+/// <summary>The tokens of one request for text, with all members of a consensus. It reads them when asked, so a token costs nothing more.</summary>
+/// <param name="promptBytes">The size of the prompt, for another server, which tells its tokens only at the end of an answer.</param>
+internal sealed class AnswerTally(long promptBytes) : IAnswerObserver
+{
+    /// <summary>Usual for English text.</summary>
+    public const int BytesPerToken = 4;
+
+    private readonly HashSet<Completion> _completions = [];
+
+    public long PromptBytes => promptBytes;
+
+    public string Model { get; set; } = "";
+
+    /// <summary>The client got an error. Then the prompt counts only if some of the answer was written.</summary>
+    public bool HasFailed { get; set; }
+
+    public void OnStart(Completion completion)
+    {
+        lock (_completions)
+            _completions.Add(completion);
+    }
+
+    public IChoiceObserver? Observe(Completion completion, CompletionChoice choice)
+    {
+        OnStart(completion);
+        return null;
+    }
+
+    public (string Model, Counts Counts) Read()
+    {
+        lock (_completions)
+        {
+            var written = _completions.Sum(one => (long)one.CompletionTokens);
+            return (Model, _completions.Count == 0 ? default : new(1, HasFailed && written == 0 ? 0 : _completions.Sum(PromptOf), written));
+        }
+    }
+
+    private long PromptOf(Completion completion) => completion.PromptTokens is > 0 and var known ? known : promptBytes / BytesPerToken;
+}

@@ -1,0 +1,30 @@
+using Router.Api.Features.Usage.Storage;
+
+namespace Router.Api.Features.Usage;
+
+/// <summary>One request in the <see cref="UsageBook"/>, whose lock guards what can be set.</summary>
+/// <param name="limit">The tokens that its key may use in a day. Null: any number.</param>
+/// <param name="read">Says which model the request has used so far, and how much. It is called from any thread.</param>
+internal sealed class Charge(string user, string key, long? limit, Func<(string Model, Counts Counts)> read)
+{
+    public string User => user;
+
+    public string Key => key;
+
+    public long? Limit => limit;
+
+    /// <summary>The day on which its work began.</summary>
+    public int? Day { get; set; }
+
+    /// <summary>The most tokens that it may use in all.</summary>
+    public long Size { get; set; }
+
+    /// <summary>It has its reservation, but must still be admitted with its prompt.</summary>
+    public bool IsEarly { get; set; }
+
+    public Counts Counted { get; set; }
+
+    public long Reserved => Math.Max(0, Size - Counted.Tokens);
+
+    public (string Model, Counts Counts) Read() => read();
+}

@@ -1,0 +1,49 @@
+using Mesh.Contracts.Experts;
+using Mesh.Contracts.Records;
+using Mesh.Ensemble.Experts;
+using Mesh.Pools.Metering;
+using Router.Api.Features.Usage.Storage;
+
+namespace Router.Api.Features.Usage;
+
+/// <summary>The tokens of one request that embeds or ranks. They count once a replica has the texts, so also if the client leaves.</summary>
+/// <param name="next">The request's own meter.</param>
+/// <param name="estimate">Counts until the tokens are known. Another server tells them only with its reply.</param>
+internal sealed class EmbeddingTally(IRequestMeter? next, long estimate, Func<string, string> nameOf) : IRequestMeter
+{
+    private volatile string? _model;
+    private volatile bool _isAsked;
+    private volatile int _tokens = -1;
+
+    public Action<int>? OnKnown { get; set; }
+
+    /// <summary>The client got an error instead of vectors.</summary>
+    public bool HasFailed { get; set; }
+
+    public (string Model, Counts Counts) Read() => (_model ?? "", _isAsked ? new(1, HasFailed ? 0 : _tokens < 0 ? estimate : _tokens, 0) : default);
+
+    public void Begin(string model, TimeSpan? keepAlive)
+    {
+        _model ??= nameOf(model);
+        next?.Begin(model, keepAlive);
+    }
+
+    public void OnPrompt(int tokens, int? maxTokens)
+    {
+        _tokens = tokens;
+        OnKnown?.Invoke(tokens);
+        next?.OnPrompt(tokens, maxTokens);
+    }
+
+    public void OnAsked(ExpertPeer replica)
+    {
+        _isAsked = true;
+        next?.OnAsked(replica);
+    }
+
+    public void Count(RequestPhase phase, int change) => next?.Count(phase, change);
+
+    public void OnNeeded(ExpertId replica, LoadCause? load) => next?.OnNeeded(replica, load);
+
+    public void OnReleasing() => next?.OnReleasing();
+}

@@ -1,0 +1,32 @@
+namespace Mesh.Platform.Keys;
+
+/// <summary>A key that opens the API: its name, and the SHA-256 of what the caller shows, in lower-case hex. Keys are random and long, so a plain hash suffices.</summary>
+/// <param name="Role">Null: it was made before there were roles, and opens what it always did, everything.</param>
+public sealed record ApiKey(string Name, string Hash, ApiKeyRole? Role)
+{
+    public bool IsAdmin => Role is not ApiKeyRole.User;
+
+    public KeyLimits Limits { get; init; } = KeyLimits.None;
+
+    /// <summary>Reads <c>name hash role limits</c>. A key with a list of models or a budget is a user's, whatever the line says.</summary>
+    /// <returns>Null for a line without a key.</returns>
+    /// <exception cref="ArgumentException">The line is malformed.</exception>
+    public static ApiKey? Parse(string line)
+    {
+        var parts = line.Split('#')[0].Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
+        if (parts.Length == 0)
+            return null;
+        var role = parts.Length > 2 ? ApiKeyFile.RoleOf(parts[2]) : null;
+        if (parts is not [var name, { Length: 64 } hash, ..] || !hash.All(char.IsAsciiHexDigit) || (parts.Length > 2 && role is null))
+            throw new ArgumentException("expected a name, the SHA-256 of a key in 64 hex digits, and 'user' or 'admin'.");
+        var limits = KeyLimits.Parse(parts.Skip(3));
+        return new(name, hash.ToLowerInvariant(), limits.NeedsUserRole ? ApiKeyRole.User : role) { Limits = limits };
+    }
+
+    /// <summary>Limits are further words. Releases without limits refuse such a line, so they never take the key for an unlimited one.</summary>
+    /// <exception cref="ArgumentException">An admin's key has a list of models or a budget.</exception>
+    public string ToLine() => IsAdmin && Limits.NeedsUserRole
+        ? throw new ArgumentException(
+            $"The key '{Name}' cannot have both the role admin and a limit on models or tokens, because an admin could get around it. Use the role user.")
+        : string.Join(' ', [Name, Hash, ApiKeyFile.NameOf(Role ?? ApiKeyRole.Admin), .. Limits.ToWords()]);
+}
