@@ -10,13 +10,15 @@ namespace Router.Api.Http.Security;
 internal static class KeyCommand
 {
     private const string Usage = """
-        keys add NAME [--role ROLE] [LIMITS] [--file FILE]   Create a key and print it once
-        keys list [--file FILE]                              List the names, roles and limits of all keys
-        keys role NAME ROLE [--file FILE]                    Change a key's role
-        keys limit NAME LIMITS [--file FILE]                 Change a key's limits, and keep its secret
-        keys revoke NAME [--file FILE]                       Revoke a key
+        keys add NAME [--role ROLE] [--models NAMES] [--tokens-per-day TOKENS] [--expires WHEN] [--file FILE]
+                                                    Create a key and print it once
+        keys list [--file FILE]                     List the names, roles and limits of all keys
+        keys role NAME ROLE [--file FILE]           Change a key's role
+        keys limit NAME [--models NAMES] [--tokens-per-day TOKENS] [--expires WHEN] [--file FILE]
+                                                    Change a key's limits, and keep its secret
+        keys revoke NAME [--file FILE]              Revoke a key
 
-        LIMITS are --models A,B (or all), --tokens-per-day N (or unlimited), and --expires 30d (or 12h, 2030-12-31, never).
+        NAMES is a list such as A,B, or 'all'. TOKENS is a number, or 'unlimited'. WHEN is 12h, 30d, 2030-12-31, or 'never'.
         ROLE is 'user' (the default) or 'admin'. A user can request answers and view the mesh. An admin can also change
         experts, read the router's observations of its callers, and start runs of the self-improvement agent.
         FILE defaults to Mesh__ApiKeysFile, or else .mesh/api-keys. A running router picks up changes within a second.

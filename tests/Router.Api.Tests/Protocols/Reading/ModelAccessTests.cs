@@ -19,7 +19,7 @@ public sealed class ModelAccessTests(LimitedRouter router) : IClassFixture<Limit
         foreach (var model in new[] { "beta", "BETA", "beta:latest", "second", "mesh", "duo", "panel" })
         {
             var refused = await router.Host.CallAsync(key, path, $"'model': '{model}', {fields}");
-            Assert.True(refused.Status == 404 && refused.Text.Contains("It is limited to: FIRST."), $"{model}: {refused}");
+            Assert.True(refused.Status == 404 && refused.Text.Contains("It is limited to: FIRST."), $"{model}: {refused.Text}");
         }
         Assert.Empty(router.Host.Loop.Requests);
         var allowed = await router.Host.CallAsync(key, path, $"'model': 'alpha:latest', {fields}");
