@@ -70,7 +70,10 @@ internal sealed class Budgets(IUsageStore store, TimeProvider time, ILogger<Budg
             throw new StateStoreException($"This router cannot read how much of its budget the API key '{key}' has used.");
         if (_book.SpentBy(user) is var spent && spent >= limit)
             throw new ApiException(ErrorKind.Busy, $"The API key '{key}' has used {spent} of its {limit} tokens per day. "
-                + $"The budget resets at 00:00 UTC, in {LimitHeaders.Duration(UntilReset)}.", code: HttpErrors.QuotaSpent) { RetryAfter = UntilReset };
+                + $"The budget resets at 00:00 UTC, in {LimitHeaders.Duration(UntilReset)}.", code: HttpErrors.QuotaSpent)
+            {
+                RetryAfter = UntilReset,
+            };
     }
 
     /// <summary>Returns when the request may use <paramref name="size"/> tokens. <see cref="EndAsync"/> must follow.</summary>

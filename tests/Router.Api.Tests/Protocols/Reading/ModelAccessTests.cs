@@ -16,7 +16,7 @@ public sealed class ModelAccessTests(LimitedRouter router) : IClassFixture<Limit
     public async Task Every_api_goes_by_what_a_name_means(string path, string fields)
     {
         var key = router.Add(new(["FIRST"]));
-        foreach (var model in new[] { "beta", "BETA", "beta:latest", "second", "mesh", "duo", "panel" })
+        foreach (var model in new[] { "beta", "SECOND", "beta:latest", "second", "mesh", "duo", "panel" })
         {
             var refused = await router.Host.CallAsync(key, path, $"'model': '{model}', {fields}");
             Assert.True(refused.Status == 404 && refused.Text.Contains("It is limited to: FIRST."), $"{model}: {refused.Text}");
