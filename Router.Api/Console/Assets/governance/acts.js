@@ -9,9 +9,12 @@ const text = (act, body) => `mesh-${act}/v1\n${canonical(body)}\n`;
 /** A note must not have them, and JSON lets the last one through. */
 const plain = reason => reason.trim().replaceAll("\u007f", "");
 
-export const proposalText = (mesh, proposer, operation, reason, hours) => {
+export const proposalText = (mesh, proposer, operation, reason, hours, acceptsLoss = false) => {
   const created = now();
-  return text("proposal", { mesh, proposer, operation, reason: plain(reason), created, deadline: created + Math.round(hours * 3600), nonce: random(16) });
+  return text("proposal", {
+    mesh, proposer, operation, reason: plain(reason), created, deadline: created + Math.round(hours * 3600), nonce: random(16),
+    accepts_loss: acceptsLoss || undefined,
+  });
 };
 
 export const voteText = (mesh, proposal, choice, voter, reason) =>

@@ -6,13 +6,14 @@ import { act } from "./act.js";
 import { voteText, withdrawText } from "./acts.js";
 import { now, send } from "./api.js";
 import { canonical } from "./canonical.js";
+import { faultOf, showChecks } from "./checks.js";
 import { command } from "./commands.js";
 import { showDeployment } from "./deployment.js";
 import { showMemories } from "./memories.js";
 import { inWords } from "./operations.js";
 import { original } from "./original.js";
 import { awaitsOwner, decide } from "./owner.js";
-import { showPlan } from "./plan.js";
+import { showEnded, showPlan } from "./plan.js";
 import { fill } from "./render.js";
 import { has, heldMembers, member, signed, state } from "./state.js";
 import { countdown } from "./time.js";
@@ -22,20 +23,20 @@ const names = { deploy_minor: "minor deployment", deploy_major: "major deploymen
 const part = (card, name) => card.querySelector(`:scope > .${name}`);
 
 export function cardOf(proposal) {
-  const parts = ["badges", "meta", "reason", "offered", "plan", "votes", "deployment", "actions"].map(className => element("div", { className }));
+  const parts = ["badges", "meta", "reason", "offered", "plan", "votes", "checks", "deployment", "actions"].map(className => element("div", { className }));
   return element("li", { className: "card" }, element("h4", { tabIndex: -1, textContent: inWords(proposal.operation) }), ...parts, element("p", { className: "bad", role: "alert" }));
 }
 
 export function update(card, proposal) {
-  const { hash, status, tier, domain, effective, votes, voters, needed, outcome, effect } = proposal;
+  const { hash, status, tier, domain, effective, votes, voters, needed, outcome, effect, checks } = proposal;
   // What may be signed here is drawn from what its proposer signed.
   const { said, fault } = status === "open" ? original(proposal) : {};
-  const { operation, proposer, reason, deadline, label, trial } = said ?? proposal;
+  const { operation, proposer, reason, deadline, label, trial, accepts_loss: acceptsLoss } = said ?? proposal;
   const isTainted = label === "external" || label === "quarantined";
   const title = card.querySelector("h4");
   if (title.textContent !== inWords(operation)) title.textContent = inWords(operation);
-  fill(part(card, "badges"), [tier, domain, status, label, trial], () => [
-    trial && badge("trial"),
+  fill(part(card, "badges"), [tier, domain, status, label, trial, acceptsLoss, faultOf(checks)], () => [
+    trial && badge("trial"), faultOf(checks) && badge(faultOf(checks), "failed"), acceptsLoss && badge("accepts a loss", "failed"),
     isTainted && badge("contains untrusted text", "failed"), badge(names[tier] ?? tier), domain && domain !== "none" && badge(domain), badge(status, status),
   ]);
   fill(part(card, "meta"), [proposer, status, deadline, effective, hash], () => [
@@ -50,7 +51,8 @@ export function update(card, proposal) {
   showMemories(part(card, "offered"), status === "open" ? operation : null);
   fill(part(card, "votes"), [status, votes, voters, needed], () => votesOf(proposal));
   if (["open", "approved", "deploying"].includes(status)) showPlan(part(card, "plan"), operation, `Dry run of ${inWords(operation)}`);
-  else fill(part(card, "plan"), null, () => []);
+  else showEnded(part(card, "plan"), proposal, `Changes of ${inWords(operation)}`);
+  showChecks(part(card, "checks"), proposal, acceptsLoss);
   showDeployment(part(card, "deployment"), proposal.deployment);
   fill(part(card, "actions"), [status, member(), isOwner(), votes?.map(vote => vote.voter), said, fault], () => status !== "open" ? []
     : said ? actions(card, { ...proposal, proposer, deadline, domain: isTainted ? "none" : domain })

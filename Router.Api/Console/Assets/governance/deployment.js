@@ -11,12 +11,14 @@ import { countdown } from "./time.js";
 const wait = 20;   // seconds that governance may hold a question back until something changed
 const followed = new Set();
 
+export const isRunning = proposal => proposal?.status === "deploying" || proposal?.checks?.status === "running";
+
 /** Asks for the proposal's news until it runs no more, or nobody looks. */
 export async function follow({ hash }) {
   if (followed.has(hash) || followed.size >= 2) return;   // a browser has few connections to one place
   followed.add(hash);
   try {
-    while (!document.hidden && page() === "governance" && find(hash)?.status === "deploying") {
+    while (!document.hidden && page() === "governance" && isRunning(find(hash))) {
       const next = await get(`/governance/proposals/${hash}?wait=${wait}&after=${find(hash).revision}`);
       const at = state.proposals.findIndex(each => each.hash === hash);
       if (at >= 0 && next.revision > state.proposals[at].revision) {

@@ -13,10 +13,14 @@ const seconds = ({ from, until }) => ({ from: Date.parse(from) / 1000, until: Da
 /** The lines of a text that are not blank. */
 export const linesOf = (text = "") => text.split("\n").map(line => line.trim()).filter(Boolean);
 
-/** What the form offers: fields, and the operation that their values make. One that `hasPool` may also name a pool. */
+/**
+ * What the form offers: fields, and the operation that their values make. One that `hasPool` may also name a pool.
+ * One that `isChecked` is tried on the checks, as CheckRules.Covers says, and may accept a loss.
+ */
 export const forms = {
   set_ensemble: {
     label: "Change ensemble settings",
+    isChecked: true,
     hasPool: true,
     fields: settings,
     make: values => ({ kind: "set_ensemble", ensemble: values }),
@@ -26,9 +30,15 @@ export const forms = {
     fields: [{ id: "expert", ...name }, { id: "why", label: "Why", required: true, maxLength: 500 }],
     make: values => ({ kind: "quarantine_expert", ...values }),
   },
-  release_expert: { label: "Release an expert", fields: [{ id: "expert", ...name }], make: values => ({ kind: "release_expert", ...values }) },
+  release_expert: {
+    label: "Release an expert",
+    isChecked: true,
+    fields: [{ id: "expert", ...name }],
+    make: values => ({ kind: "release_expert", ...values }),
+  },
   admit_expert: {
     label: "Admit an expert",
+    isChecked: true,
     fields: [{ id: "id", label: "Name", required: true, maxLength: 64 },
       { id: "model", label: "GGUF file", required: true, maxLength: 1024, placeholder: "hf:OWNER/REPO/FILE.gguf or server:URL" }, replicas, examples],
     make: ({ id, model, replicas, examples }) => ({
@@ -43,12 +53,14 @@ export const forms = {
   },
   set_voters: {
     label: "Choose the voters of an ensemble",
+    isChecked: true,
     fields: [{ id: "experts", label: "Experts' ids (one per line; none lets the mesh choose)", type: "lines", maxLength: 1100 },
       { id: "ensemble", label: "Ensemble", maxLength: 256, placeholder: "mesh" }],
     make: ({ experts, ensemble = "mesh" }) => ({ kind: "set_voters", experts: linesOf(experts), ...(ensemble !== "mesh" && { ensemble }) }),
   },
   tune_models: {
     label: "Change how a model runs",
+    isChecked: true,
     fields: [{ id: "expert", ...name },
       { id: "keep_alive_seconds", label: "Keep-alive in seconds (-1: no limit)", number: { min: -1, max: 31_622_400, step: 1 } },
       { id: "context_length", label: "Context in tokens", number: { min: 16, max: 16_777_216, step: 1 } },
@@ -58,6 +70,7 @@ export const forms = {
   },
   untune_model: {
     label: "Remove a model's voted settings",
+    isChecked: true,
     fields: [{ id: "expert", ...name }],
     make: ({ expert }) => ({ kind: "tune_models", models: [{ expert }] }),
   },
@@ -69,6 +82,7 @@ export const forms = {
   remove_expert: { label: "Remove an expert", fields: [{ id: "expert", ...name }], make: values => ({ kind: "remove_expert", ...values }) },
   set_phase: {
     label: "Change the phase",
+    isChecked: true,
     hasPool: true,
     fields: [{ id: "phase", label: "Phase (0 to 3)", number: { min: 0, max: 3, step: 1 }, required: true }],
     make: values => ({ kind: "set_phase", ...values }),

@@ -1,13 +1,16 @@
 // Operations in words.
 
+import { count } from "../page/format.js";
 import { poolInWords } from "./pools.js";
 import { settings } from "./settings.js";
+import { state } from "./state.js";
 
 const labels = new Map(settings.map(({ id, label }) => [id, label]));
 const utc = seconds => new Date(seconds * 1000).toJSON()?.replace(".000", "") ?? String(seconds);
 const during = ({ from, until }) => `from ${utc(from)} to ${utc(until)}`;
 const memories = hashes => hashes?.length === 1 ? "a memory" : `${hashes?.length} memories`;
 const caller = key => key ? `the API key ${key}` : "every other caller";
+const checkSet = hash => [state.checks?.sets.find(set => set.hash === hash)?.name, `(${String(hash).slice(0, 12)})`].filter(Boolean).join(" ");
 
 const lasting = seconds => seconds < 0 ? "until memory is short" : seconds > 0 && seconds % 60 === 0 ? `${seconds / 60} min` : `${seconds} s`;
 
@@ -59,6 +62,8 @@ const sayings = {
   promote_value: ({ hash, purpose }) => `Promote the text ${String(hash).slice(0, 12)} for ${purpose}`,
   share_memories: ({ hashes }) => `Share ${memories(hashes)} with everybody`,
   unshare_memories: ({ hashes }) => `Stop sharing ${memories(hashes)}`,
+  add_checks: ({ name, questions }) => `Add ${count(Number(questions), "check")} as the set ${name}`,
+  remove_checks: ({ hash }) => `Remove the set of checks ${checkSet(hash)}`,
   lift_domain: ({ domain }) => `Lift the read-only domain ${domain}`,
 };
 

@@ -3,6 +3,7 @@
 import { proposalText, resumeText, voteText } from "./acts.js";
 import { get, now, send } from "./api.js";
 import { parse } from "./note.js";
+import { track } from "./sent.js";
 import { heldMembers, member, signed, state } from "./state.js";
 
 export const defaultReason = "Decided by the owner in the console.";
@@ -26,13 +27,14 @@ export async function decide(hash, choice) {
   for (const name of names)
     await send(`/governance/proposals/${hash}/votes`, await signed(voteText(state.configuration.mesh, proposal, choice, name, ""), name));
   return names.length < missing ? "You have voted, but it also needs members whose keys are elsewhere."
-    : choice === "approve" ? "Approved." : "Rejected.";
+    : choice !== "approve" ? "Rejected." : proposal.checks ? "Approved. The checks come before it takes effect." : "Approved.";
 }
 
-/** Proposes and approves. The review and the canary follow as usual. */
-export async function apply(operation, reason) {
-  const text = proposalText(state.configuration.mesh, member().name, operation, reason.trim() || defaultReason, voteHours);
+/** Proposes and approves. The review, the checks and the canary follow as usual, and the Governance page tells of them. */
+export async function apply(operation, reason, acceptsLoss = false) {
+  const text = proposalText(state.configuration.mesh, member().name, operation, reason.trim() || defaultReason, voteHours, acceptsLoss);
   const { hash } = await send("/governance/proposals", await signed(text));
+  track(hash);
   return decide(hash, "approve");
 }
 

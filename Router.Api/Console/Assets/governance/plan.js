@@ -27,6 +27,14 @@ export async function showPlan(node, operation, caption) {
   return plan;
 }
 
+/** What a proposal that has ended changed. One that never took effect has no difference of its own, so a dry run stands in. */
+export async function showEnded(node, { status, operation, diff = [] }, caption) {
+  const isUnmade = diff.length === 0 && status !== "promoted";
+  const changes = isUnmade ? (await dryRun(operation).catch(() => ({}))).diff ?? [] : diff;
+  fill(node, [isUnmade, changes], () => changes.length === 0 ? [] : [
+    isUnmade && element("p", { className: "hint", textContent: "It would change this in today's configuration:" }), changeTable(changes, caption)]);
+}
+
 function describe({ failure, refused, diff = [], blast_radius: blast }, caption) {
   if (failure) return [element("p", { className: "hint", textContent: `No dry run: ${failure}` })];
   return [

@@ -1,14 +1,15 @@
 // Proposals: those that wait for this browser's member, the other open ones, and those that ended lately.
 
 import { isOwner } from "../owner/session.js";
-import { $ } from "../page/dom.js";
+import { $, announce } from "../page/dom.js";
 import { wanted } from "../page/pages.js";
 import { now } from "./api.js";
 import { cardOf, update } from "./card.js";
+import { inWords } from "./operations.js";
 import { awaitsOwner } from "./owner.js";
 import { keep } from "./render.js";
 import { has, member, state } from "./state.js";
-import { follow } from "./deployment.js";
+import { follow, isRunning } from "./deployment.js";
 
 const live = ["open", "approved", "deploying"];
 const ended = 10;   // that are listed
@@ -26,14 +27,24 @@ export const isWaiting = proposal => isOwner() ? awaitsOwner(proposal)
   : proposal.status === "open" && has("approver") && proposal.proposer !== member().name && proposal.deadline > now()
   && !proposal.votes?.some(vote => vote.voter === member().name);
 
+/** A card that was in view must not vanish into the closed list as if all had gone well. */
+function tellOfStopped() {
+  for (const { hash, status, operation } of state.proposals)
+    if (status === "failed" && cards.get(hash)?.closest("#waiting, #open")) {
+      $("ended-part").open = true;
+      announce(`${inWords(operation)}: it did not take effect.`);
+    }
+}
+
 function draw() {
+  tellOfStopped();
   const [waiting, open] = [state.proposals.filter(isWaiting), state.proposals.filter(each => live.includes(each.status) && !isWaiting(each))];
   list("waiting", waiting);
   list("open", open);
   const over = state.proposals.filter(each => !live.includes(each.status));
   list("ended", over.filter((each, i) => i < ended || each.hash === wanted()));
   $("ended-part").hidden = $("ended").children.length === 0;
-  for (const proposal of state.proposals.filter(each => each.status === "deploying")) follow(proposal);
+  for (const proposal of state.proposals.filter(isRunning)) follow(proposal);
 }
 
 /** Brings a proposal's card into view and the focus to it. */

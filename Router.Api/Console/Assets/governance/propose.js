@@ -13,6 +13,7 @@ import { apply } from "./owner.js";
 import { showPlan } from "./plan.js";
 import { otherPools, poolInWords } from "./pools.js";
 import { fill } from "./render.js";
+import { track } from "./sent.js";
 import { member, signed, state } from "./state.js";
 
 let checked = null;   // the operation whose dry run is shown
@@ -21,6 +22,7 @@ export function startPropose() {
   $("kind").replaceChildren(...Object.entries(forms).map(([kind, form]) => new Option(form.label, kind)));
   $("kind").addEventListener("input", showFields);
   $("propose").addEventListener("input", event => { if (event.target.closest("#kind, #fields")) forgetPlan(); });
+  $("fields").addEventListener("input", offerLoss);
   $("propose").addEventListener("submit", event => { event.preventDefault(); (event.submitter === $("sign-proposal") ? submit : check)(); });
   document.addEventListener("governance", () => {
     showPools();
@@ -60,6 +62,17 @@ function showFields() {
   forgetPlan();
   $("fields").replaceChildren(...forms[$("kind").value].fields.map(field => element("label", { title: field.help ?? "" }, field.label, input(field))));
   showPools();
+  $("propose-loss").checked = false;
+  offerLoss();
+}
+
+/** Phase 0 protects, so it waits for no checks. */
+const isChecked = () => Boolean(forms[$("kind").value].isChecked) && operation().phase !== 0;
+
+const acceptsLoss = () => isChecked() && $("propose-loss").checked;
+
+function offerLoss() {
+  $("propose-loss").closest("label").hidden = !isChecked();
 }
 
 /** Pools come and go while the form is open. A mesh of one family has nothing to choose. */
@@ -109,8 +122,9 @@ async function check() {
 }
 
 async function propose() {
-  const text = proposalText(state.status.mesh, member().name, checked, $("propose-reason").value, Number($("propose-hours").value));
+  const text = proposalText(state.status.mesh, member().name, checked, $("propose-reason").value, Number($("propose-hours").value), acceptsLoss());
   const { hash } = await send("/governance/proposals", await signed(text));
+  track(hash);
   return `Proposed${hash ? ` as ${hash.slice(0, 12)}` : ""}.`;
 }
 
@@ -127,7 +141,7 @@ async function checkNames({ expert, machines = [] }) {
 
 const submit = () => attempt($("sign-proposal"), $("propose-failure"), async () => {
   if ($("kind").value === "tune_models") await checkNames(operation().models[0]);
-  const outcome = await (isOwner() ? apply(operation(), $("propose-reason").value) : propose());
+  const outcome = await (isOwner() ? apply(operation(), $("propose-reason").value, acceptsLoss()) : propose());
   $("propose").reset();
   showFields();
   $("propose-reason").focus();

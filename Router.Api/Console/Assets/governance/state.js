@@ -6,7 +6,7 @@ import { isAble, load } from "./keys.js";
 import { sign } from "./note.js";
 import { readPools } from "./pools.js";
 
-export const state = { status: null, configuration: null, proposals: [], history: [], labels: null, audits: null, failure: "", signer: null, isAble: true };
+export const state = { status: null, configuration: null, proposals: [], history: [], labels: null, audits: null, checks: null, failure: "", signer: null, isAble: true };
 
 export const changed = () => document.dispatchEvent(new Event("governance"));
 
@@ -50,13 +50,14 @@ export async function refresh() {
 
 async function ask() {
   try {
+    const checks = get("/governance/checks").catch(() => null);   // governance of an earlier release has none
     const [status, { proposals }, labels, audits] = await Promise.all(["status", "proposals", "labels", "audits"].map(part => get(`/governance/${part}`)).concat(readPools()));
     if (state.configuration?.version !== status.version || state.history.length === 0) {
       askOwner();   // the members may have changed
       const [configuration, { history }] = await Promise.all([get("/governance/configuration?machines=false"), get("/governance/history")]);
       Object.assign(state, { configuration, history });
     }
-    Object.assign(state, { status, proposals, labels, audits, failure: "" });
+    Object.assign(state, { status, proposals, labels, audits, checks: await checks, failure: "" });
   } catch (error) {
     state.failure = words(error);
   }

@@ -3,6 +3,7 @@
 import { $, element } from "../page/dom.js";
 import { page, wanted, whileShown } from "../page/pages.js";
 import { startAudits } from "./audits.js";
+import { startChecks } from "./checks.js";
 import { startHalt } from "./halt.js";
 import { startHistory } from "./history.js";
 import { startIdentity } from "./identity.js";
@@ -10,6 +11,7 @@ import { startLabels } from "./labels.js";
 import { reveal, startProposals } from "./proposals.js";
 import { startPropose } from "./propose.js";
 import { startResume } from "./resume.js";
+import { startSent } from "./sent.js";
 import { startSituation } from "./situation.js";
 import { changed, loadSigner, refresh, state } from "./state.js";
 import { tick } from "./time.js";
@@ -17,7 +19,9 @@ import { tick } from "./time.js";
 const every = 3000;   // ms between two looks
 
 export function startGovernance() {
-  for (const start of [startIdentity, startProposals, startPropose, startLabels, startAudits, startHistory, startSituation, startHalt, startResume]) start();
+  for (const start of [
+    startIdentity, startProposals, startPropose, startSent, startChecks, startLabels, startAudits, startHistory, startSituation, startHalt, startResume,
+  ]) start();
   document.addEventListener("governance", () => {
     $("governance-failure").textContent = state.failure && `Governance is unavailable: ${state.failure}`;
   });

@@ -4,6 +4,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Mesh.Governance;
+using Mesh.Governance.Checks;
 using Mesh.Governance.Configurations;
 using Mesh.Governance.Members;
 using Mesh.Ledger.Entries;
@@ -49,6 +50,9 @@ internal sealed class FakeGovernance
     /// <summary>What routers told of experts' answers, and who was found wrong.</summary>
     public JsonObject Audits { get; set; } = Object(new { reports = Array.Empty<object>(), breaches = Array.Empty<object>() });
 
+    /// <summary>The sets of checks that members have added.</summary>
+    public object[] CheckSets { get; set; } = [];
+
     /// <summary>Every note that was taken, by its path.</summary>
     public ConcurrentQueue<(string Path, JsonElement Act, IReadOnlyList<string> Signers)> Taken { get; } = [];
 
@@ -66,11 +70,14 @@ internal sealed class FakeGovernance
     public void Enroll(string key, params Role[] roles) =>
         Configuration = Configuration with { Version = Configuration.Version + 1, Members = [.. Configuration.Members, new(VerifierKey.Parse(key).Name, key, roles)] };
 
-    public JsonObject Propose(string proposer, object operation, string reason, string status = "open", double hours = 24)
+    public JsonObject Propose(string proposer, object operation, string reason, string status = "open", double hours = 24, bool acceptsLoss = false)
     {
         var now = DateTimeOffset.UtcNow.ToUnixTimeSeconds();
         var deadline = now + (long)(hours * 3600);
-        var note = SignedNote.Sign($"mesh-proposal/v1\n{CanonicalJson.Of(Object(new { mesh = Mesh, proposer, operation, reason, created = now, deadline, nonce = $"{Proposals.Count}" }).ToJsonString())}\n", _log);
+        var act = Object(new { mesh = Mesh, proposer, operation, reason, created = now, deadline, nonce = $"{Proposals.Count}" });
+        if (acceptsLoss)
+            act["accepts_loss"] = true;
+        var note = SignedNote.Sign($"mesh-proposal/v1\n{CanonicalJson.Of(act.ToJsonString())}\n", _log);
         var hash = Hash(note.Text);
         Append("proposal", $"proposal/{hash}", Object(new { note = note.ToString(), hash, tier = "deploy_minor" }));
         var proposal = Object(new
@@ -90,6 +97,16 @@ internal sealed class FakeGovernance
         {
             proposal["deployment"] = Object(deployment);
             proposal["revision"] = RevisionOf(proposal) + 1;
+        }
+    }
+
+    /// <summary>News of a proposal's checks.</summary>
+    public void Report(JsonObject proposal, CheckReport checks, string status = "open", string? outcome = null)
+    {
+        lock (Proposals)
+        {
+            proposal["checks"] = JsonSerializer.SerializeToNode(checks, CheckJson.Default.CheckReport);
+            (proposal["status"], proposal["outcome"], proposal["revision"]) = (status, outcome, RevisionOf(proposal) + 1);
         }
     }
 
@@ -125,6 +142,7 @@ internal sealed class FakeGovernance
         all.MapGet("/governance/configuration", () => Json(Document(Configuration)));
         all.MapGet("/governance/labels", () => Json(Labels.DeepClone().AsObject()));
         all.MapGet("/governance/audits", () => Json(Audits.DeepClone().AsObject()));
+        all.MapGet("/governance/checks", () => Json(Object(new { sets = CheckSets })));
         all.MapGet("/governance/history", () => Json(new JsonObject { ["history"] = History.DeepClone() }));
         all.MapGet("/governance/proposals", () => Json(new JsonObject { ["proposals"] = new JsonArray([.. Copies()]) }));
         all.MapGet("/governance/proposals/{hash}", Follow);
@@ -194,8 +212,8 @@ internal sealed class FakeGovernance
                     Find(act.GetProperty("proposal").GetString()!)["status"] = "withdrawn";
                 return Json(new JsonObject());
             case "mesh-proposal/v1":
-                Propose(signers[0], JsonSerializer.Deserialize<JsonElement>(act.GetProperty("operation").GetRawText()), act.GetProperty("reason").GetString()!);
-                return Json(Object(new { hash = Hash(note.Text) }), 202);
+                var made = Propose(signers[0], JsonSerializer.Deserialize<JsonElement>(act.GetProperty("operation").GetRawText()), act.GetProperty("reason").GetString()!);
+                return Json(Object(new { hash = made["hash"]!.GetValue<string>() }), 202);
             case "mesh-halt/v1":
                 Halted?.Invoke(note.ToString()).Wait();
                 Halts.Enqueue(Object(new { id = Hash(note.Text), requester = signers[0], reason = act.GetProperty("reason").GetString(), time = act.GetProperty("time").GetInt64() }));

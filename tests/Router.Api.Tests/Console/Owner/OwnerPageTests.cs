@@ -55,8 +55,12 @@ public sealed class OwnerPageTests(Browser browser, ServedMesh mesh) : ConsoleTe
         await page.Locator("#unfold-propose").ClickAsync();
         await page.Locator("#kind").SelectOptionAsync("set_voters");
         await page.Locator("#fields textarea").FillAsync("generalist");
+        await page.GetByLabel("Accept a loss").CheckAsync();
         await Button(page, "Apply").ClickAsync();
+        await Expect(page.Locator("#sent")).ToContainTextAsync("it has taken effect", new() { Timeout = (float)ServedMesh.Limit.TotalMilliseconds });
         await Expect(page.Locator("#history")).ToContainTextAsync("proposed by ada · ben: approve · cleo: approve");
+        await Expect(page.Locator("#ended .card").First).ToContainTextAsync("This proposal accepts a loss");
+        await Expect(page.Locator("#ended .checks table").First).ToContainTextAsync("Right answers");
         await page.Locator("#kind").SelectOptionAsync("tune_models");
         foreach (var (field, right) in ((string, string)[])[("expert", "generalist"), ("machines", "worker-1")])
         {
