@@ -1,5 +1,6 @@
 using Mesh.Bench.Busy;
 using Mesh.Bench.Bytes;
+using Mesh.Bench.Checks;
 using Mesh.Bench.Decoding;
 using Mesh.Bench.Distance;
 using Mesh.Bench.Durability;
@@ -62,6 +63,7 @@ internal static class Program
         new("replicas", "[rounds] [part...]", "Two machines with the same model: speed, choice, prompt cache and failover.", ReplicasBench.Help, ReplicasBench.RunAsync),
         new("durability", "[seeds] [first] [part...]", "Workflows while their app or sidecar is killed with SIGKILL.", DurabilityBench.Help, DurabilityBench.RunAsync),
         new("governance", "[percent] [part...]", "Halts of 64 streams, ledger appends and proofs, rules and approvals.", GovernanceBench.Help, GovernanceBench.RunAsync),
+        new("checks", "[number...]", "Damaged models and harmless changes, each proposed, approved and tried on the checks.", ChecksBench.Help, ChecksBench.RunAsync),
         new("sidecars", "[rounds] [part...]", "Workflows, actor calls, invocation and publishing on daprd and the embedded sidecar.", SidecarHelp, SidecarBench.RunAsync),
         new("windows", "[model]", "Tokens per second of batch window policies on real experts, in turns.", WindowsBench.Help, WindowsBench.RunAsync),
         new("clocks", "", "The time per token with oscillators on their own thread, and in lock-step with the tokens.", ClocksBench.Help, _ => ClocksBench.RunAsync()),
