@@ -18,6 +18,9 @@ internal sealed class FairLine
     /// <summary>The slots that the waiting requests ask for.</summary>
     public int Waiting { get; private set; }
 
+    /// <summary>Of <see cref="Waiting"/>, those of flex requests that were paused.</summary>
+    public int PausedFlex => _waiting.Where(share => share.Requester.IsFlex).Sum(share => share.Line.Sum(one => one.Starts > 0 ? one.Count : 0));
+
     /// <summary>Null: nobody waits.</summary>
     public Ticket? Next
     {
@@ -54,13 +57,15 @@ internal sealed class FairLine
     }
 
     /// <summary>A caller that has not been waiting saves up nothing: it starts at the least count of those who wait, or else of those who run.</summary>
+    /// <remarks>Their prompts do not count yet: what the cache has is taken back from them, and would stay with this caller.</remarks>
     public void Lift(CallerShare share)
     {
         if (share.Line.Count == 0 && (LeastOf(_waiting) ?? LeastOf(_shares.Values.Where(other => other.Running > 0))) is { } least)
             share.Served = Math.Max(share.Served, least);
 
         long? LeastOf(IEnumerable<CallerShare> shares) =>
-            shares.Where(other => other != share && other.Requester.IsFlex == share.Requester.IsFlex).Min(other => (long?)other.Served);
+            shares.Where(other => other != share && other.Requester.IsFlex == share.Requester.IsFlex)
+                .Min(other => (long?)(other.Served - other.Unsettled));
     }
 
     public void Add(Ticket ticket)
@@ -86,11 +91,11 @@ internal sealed class FairLine
     public List<Ticket>? Displaced(Ticket newcomer, int needed)
     {
         var lines = _waiting.ToDictionary(share => share.Requester, share => share.Line.FindAll(one => one.Starts == 0 && one != newcomer));
-        var displaced = new List<Ticket>();
+        var (displaced, requester) = (new List<Ticket>(), newcomer.Arrival.Requester);
         while (needed > 0)
         {
-            var sizes = lines.Select(line => (line.Key, line.Value.Sum(one => one.Count)));
-            if (Crowding.WhoGivesWay(sizes, newcomer.Arrival.Requester) is not { } most)
+            var sizes = lines.Select(line => (line.Key, line.Value.Sum(one => one.Count) + (line.Key == requester ? newcomer.Count - 1 : 0)));
+            if (Crowding.WhoGivesWay(sizes, requester) is not { } most)
                 return null;
             displaced.Add(lines[most][^1]);
             lines[most].RemoveAt(lines[most].Count - 1);

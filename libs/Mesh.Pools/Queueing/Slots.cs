@@ -56,13 +56,17 @@ internal sealed class Slots(QueueLimits limits, IExpertPool? replicas, TimeProvi
         }
     }
 
-    /// <summary>Counts tokens as served. A negative number takes some back.</summary>
+    /// <summary>Counts tokens as served, if anybody waits: idle room makes no debt. A negative number takes back some of the prompt's.</summary>
     public void Charge(Ticket ticket, int tokens)
     {
         lock (_gate)
         {
-            ticket.Share?.Served += tokens;
             ticket.Slice += Math.Max(tokens, 0);
+            if (ticket.Share is not { } share)
+                return;
+            var settled = tokens < 0 ? Math.Min(-tokens, ticket.Unsettled) : ticket.Unsettled;
+            share.Served += tokens < 0 ? -settled : _waiting > 0 ? tokens : 0;
+            Settle(ticket, settled);
         }
     }
 
@@ -136,6 +140,8 @@ internal sealed class Slots(QueueLimits limits, IExpertPool? replicas, TimeProvi
     {
         var now = Limits;
         var excess = _line.Waiting - now.MaxQueued;
+        if (excess > 0 && !newcomer.IsFlex)
+            excess -= _line.PausedFlex;
         if (excess <= 0)
             return;
         var refused = _line.Displaced(newcomer, Math.Min(excess, newcomer.Count))
@@ -148,8 +154,15 @@ internal sealed class Slots(QueueLimits limits, IExpertPool? replicas, TimeProvi
         Admit();
     }
 
+    private static void Settle(Ticket ticket, int tokens)
+    {
+        ticket.Unsettled -= tokens;
+        ticket.Share?.Unsettled -= tokens;
+    }
+
     private void Vacate(Ticket ticket)
     {
+        Settle(ticket, ticket.Unsettled);
         if (ticket.State == TicketState.Waiting)
             _line.Remove(ticket);
         else if (ticket.State == TicketState.Running)
@@ -166,19 +179,26 @@ internal sealed class Slots(QueueLimits limits, IExpertPool? replicas, TimeProvi
     private void Admit()
     {
         var most = Limits.MaxConcurrent;
-        while (_line.Next is { } next && Math.Min(next.Count, most) is var places && places <= most - _running)
+        while (_line.Next is { } next && Math.Min(next.Count, most) is var places && places <= most - _running - KeptFrom(next, most))
         {
             _line.Remove(next);
             _holders.Add(next);
             _running += places;
             next.Share!.Running += places;
-            if (next.Starts++ == 0)
-                next.Share.Served += next.Arrival.PromptTokens;
+            if (next.Starts++ == 0 && _line.Waiting > 0)
+            {
+                next.Unsettled = next.Arrival.PromptTokens;
+                (next.Share.Served, next.Share.Unsettled) = (next.Share.Served + next.Unsettled, next.Share.Unsettled + next.Unsettled);
+            }
+            next.IsStepping = false;
             (next.State, next.Places, next.Slice, next.Since) = (TicketState.Running, places, 0, time.GetTimestamp());
             next.Turn!.SetResult(true);
         }
         _waiting = _line.Waiting;
     }
+
+    /// <summary>A flex request that cannot be paused, such as one on another server, leaves half of the slots to others.</summary>
+    private int KeptFrom(Ticket ticket, int most) => ticket is { IsFlex: true, Arrival.CanPause: false } && _running > 0 ? most / 2 : 0;
 
     /// <summary>Lets waiting requests start when replicas come. It ends with the first change that finds nobody waiting.</summary>
     private async Task WatchAsync(IExpertPool pool)

@@ -33,6 +33,9 @@ internal sealed class Ticket(int count, Arrival arrival)
     /// <summary>How often it has got its slots.</summary>
     public int Starts { get; set; }
 
+    /// <summary>The prompt tokens that it was charged. Until its first token, they may turn out to be cached.</summary>
+    public int Unsettled { get; set; }
+
     /// <summary>Its caller had other requests here when it came.</summary>
     public bool HasSiblings { get; set; }
 
@@ -62,6 +65,9 @@ internal sealed class CallerShare(Requester requester)
 
     /// <summary>Its virtual token counter. Only differences between callers mean anything.</summary>
     public long Served { get; set; }
+
+    /// <summary>Of <see cref="Served"/>, the sum of its tickets' <see cref="Ticket.Unsettled"/>.</summary>
+    public long Unsettled { get; set; }
 
     /// <summary>The slots that it holds.</summary>
     public int Running { get; set; }

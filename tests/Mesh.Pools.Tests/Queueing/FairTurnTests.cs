@@ -55,6 +55,48 @@ public sealed class FairTurnTests : IHaltSwitch, IDisposable
     }
 
     [Fact]
+    public async Task A_newcomer_does_not_pay_for_the_prompts_that_a_flood_finds_in_the_cache()
+    {
+        Open(slots: 1);
+        var first = await Enter("script");
+        var (second, _) = (Enter("script", prompt: 4000), Enter("script", prompt: 4000));
+        first.Dispose();
+        var (running, _) = (await second, Enter("person"));
+        running.Charge(-3990);
+        Assert.True(Step(running));
+    }
+
+    [Fact]
+    public async Task Room_that_nobody_waited_for_makes_no_debt()
+    {
+        Open(slots: 2);
+        var (_, batch) = (await Enter("slow"), await Enter("person", prompt: 100_000));
+        batch.Charge(100_000);
+        batch.Dispose();
+        var (running, _, _) = (await Enter("script"), Enter("script"), Enter("person"));
+        Assert.True(Step(running));
+    }
+
+    [Fact]
+    public async Task Flex_requests_that_cannot_be_paused_leave_half_of_the_slots()
+    {
+        Open(slots: 4);
+        var flex = Enumerable.Range(0, 4).Select(_ => _queue.EnterAsync(1, default, new(new("batch", IsFlex: true)))).ToArray();
+        await Task.WhenAll(flex[0], flex[1], Enter("person"), Enter("person"));
+        Assert.Equal((4, 2), (_queue.Running, _queue.Waiting));
+    }
+
+    [Fact]
+    public async Task A_large_request_displaces_no_caller_who_has_less_waiting()
+    {
+        Open(slots: 4, queued: 4);
+        await _queue.EnterAsync(4, default, new(new("server")));
+        var others = "abcd".Select(caller => Enter($"{caller}")).ToArray();
+        await RefusedAsync(Enter("large", count: 4));
+        Assert.DoesNotContain(others, one => one.IsCompleted);
+    }
+
+    [Fact]
     public async Task Requests_that_waited_elsewhere_keep_the_order_of_their_arrival()
     {
         Open(slots: 1);

@@ -34,7 +34,8 @@ public sealed class SlotsTests
             var tickets = traffic.Open.ConvertAll(one => one.Ticket);
             var waiting = tickets.FindAll(one => one.State == TicketState.Waiting);
             Assert.Equal((tickets.Sum(one => one.Places), waiting.Sum(one => one.Count)), (traffic.Slots.Running, traffic.Slots.Waiting));
-            Assert.InRange(traffic.Slots.Running, waiting.Count == 0 ? 0 : most - waiting.Max(one => one.Count) + 1, most);
+            var kept = waiting.TrueForAll(one => one.IsFlex) && waiting.Exists(one => !one.Arrival.CanPause) ? most / 2 : 0;
+            Assert.InRange(traffic.Slots.Running, waiting.Count == 0 ? 0 : most - kept - waiting.Max(one => one.Count) + 1, most);
             Assert.InRange(waiting.Where(one => one.Starts == 0).Sum(one => one.Count), 0, queued + most);
         }
         Assert.Equal((0, 0), (traffic.Slots.Running, traffic.Slots.Waiting));
