@@ -90,6 +90,9 @@ internal sealed partial class Outbox(
     private async Task<long?> StepAsync(CancellationToken stop)
     {
         var (committed, view) = (ledger.Committed, ledger.View);
+        // The clock was ahead when this receiver was first set. The entry that has caused this step must count.
+        if (_state.Since > Now)
+            Update(state => state with { Since = Math.Min(Now, view.State.Time) });
         if (view.Milestones.Forgotten is { } lost && lost.Index >= _state.Cursor && lost.Time >= _state.Since && lost.Index < view.Milestones.Recent[0].Index)
         {
             LogOverflow(Name, Milestones.MaxCount);

@@ -10,7 +10,7 @@ internal sealed class Retries
     /// <summary>After so many refusals, later messages may pass a message.</summary>
     private const int PassAfter = 3;
 
-    /// <summary>After so many, a message is dropped if it is refused right after another was taken.</summary>
+    /// <summary>After so many, a message is dropped if it is refused right after another was taken, or times out.</summary>
     private const int DropAfter = 10;
 
     private static readonly TimeSpan FirstPause = TimeSpan.FromSeconds(1), MaxPause = TimeSpan.FromMinutes(15), MaxAge = TimeSpan.FromDays(3);
@@ -39,9 +39,11 @@ internal sealed class Retries
     /// <returns>Whether the message is given up.</returns>
     public bool OnFailed(Milestone message, AttemptResult result, long now)
     {
-        var isRefused = result == AttemptResult.Refused;
+        var isRefused = result is AttemptResult.Refused or AttemptResult.TimedOut;
         var refusals = _refusals[Wording.IdOf(message)] += isRefused ? 1 : 0;
-        var isHopeless = (isRefused && _hasJustDelivered && refusals >= DropAfter) || now - message.Time > MaxAge.TotalMilliseconds;
+        // A slow receiver may take every copy. And the first failures after a long pause may be those of a network that is still waking.
+        var isHopeless = (isRefused && refusals >= DropAfter && (_hasJustDelivered || result == AttemptResult.TimedOut))
+            || (now - message.Time > MaxAge.TotalMilliseconds && Failures >= DropAfter);
         NotBefore = now + (long)Math.Min(FirstPause.TotalMilliseconds * Math.Pow(2, Failures), MaxPause.TotalMilliseconds);
         (Failures, _hasJustDelivered) = (Failures + 1, false);
         return isHopeless;

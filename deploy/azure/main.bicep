@@ -43,8 +43,11 @@ param serviceBusConnection string
 @description('What governance and agent ask of their callers. Random, and the same in every deployment: a replica that runs keeps the old one.')
 param appToken string
 
-@description('Who is told of votes and halts. Each key is a setting after Mesh__Notify__, such as Slack. Its value is the URL of a Key Vault secret that pullIdentity may read.')
+@description('Who is told of votes and halts. Each key is a setting after Mesh__Notify__, such as Slack. Its value is the URL of a Key Vault secret that notifyIdentity may read.')
 param notify object = {}
+
+@description('The id of a user-assigned identity that may read the secrets of notify. Only governance gets it.')
+param notifyIdentity string = ''
 
 resource storage 'Microsoft.Storage/storageAccounts@2023-05-01' existing = { name: storageAccount }
 resource environment 'Microsoft.App/managedEnvironments@2024-03-01' existing = { name: environmentName }
@@ -110,6 +113,8 @@ var data = { name: 'data', storageType: 'AzureFile', storageName: 'data', mountO
 // Downloaded models are links.
 var modelFiles = { name: 'models', storageType: 'AzureFile', storageName: 'models', mountOptions: 'uid=1654,gid=1654,mfsymlinks,nobrl' }
 var identity = empty(pullIdentity) ? { type: 'None' } : { type: 'UserAssigned', userAssignedIdentities: { '${pullIdentity}': {} } }
+var ofGovernance = filter(union([pullIdentity], [notifyIdentity]), id => !empty(id))
+var governanceIdentity = empty(ofGovernance) ? identity : { type: 'UserAssigned', userAssignedIdentities: toObject(ofGovernance, id => id, id => {}) }
 var registries = empty(pullIdentity) ? [] : [{ server: split(registry, '/')[0], identity: pullIdentity }]
 var probes = [
   { type: 'Startup', httpGet: { path: '/alive', port: 8080 }, periodSeconds: 12, failureThreshold: 10 }
@@ -222,11 +227,11 @@ module governance 'app-with-dapr.bicep' = {
     location: location
     environmentId: environment.id
     image: '${registry}mesh-governance:${tag}'
-    identity: identity
+    identity: governanceIdentity
     registries: registries
     daprVersion: daprVersion
     env: concat(settings, [{ name: 'Mesh__Governance__Service__ApiKeyFile', value: '/keys/own' }, { name: 'Mesh__Notify__PublicUrl', value: routerUrl }])
-    vaultSettings: map(items(notify), one => { variable: 'Mesh__Notify__${one.key}', name: 'notify-${toLower(one.key)}', url: one.value, identity: pullIdentity })
+    vaultSettings: map(items(notify), one => { variable: 'Mesh__Notify__${one.key}', name: 'notify-${toLower(one.key)}', url: one.value, identity: notifyIdentity })
     volumes: [data]
     probes: probes
     apiKey: governanceApiKey

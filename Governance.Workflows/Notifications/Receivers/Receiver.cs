@@ -15,6 +15,9 @@ internal enum AttemptResult
     /// <summary>The message itself may be the cause.</summary>
     Refused,
 
+    /// <summary>As <see cref="Refused"/>, but the message may have arrived.</summary>
+    TimedOut,
+
     /// <summary>The receiver wants no more messages.</summary>
     Gone,
 }
@@ -47,7 +50,7 @@ internal abstract class Receiver(string name, string identity, TimeProvider time
         }
         catch (OperationCanceledException) when (deadline.HasPassed)
         {
-            return new(AttemptResult.Refused, $"It did not answer within {AttemptTimeout.TotalSeconds:0} s.");
+            return new(AttemptResult.TimedOut, $"It did not answer within {AttemptTimeout.TotalSeconds:0} s.");
         }
     }
 

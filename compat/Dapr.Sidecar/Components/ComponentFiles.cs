@@ -13,6 +13,8 @@ internal static class ComponentFiles
     public static IReadOnlyList<Component> Read(IEnumerable<string> folders)
     {
         var (components, faults) = ReadAll(folders);
+        // A binding serves only its callers, who are told that there is none.
+        components.RemoveAll(c => c.Type.StartsWith("bindings.", StringComparison.Ordinal));
         faults.AddRange(components.Where(c => !Known.Contains(c.Type)).Select(c =>
             $"The component '{c.Name}' is of type '{c.Type}', which the embedded sidecar lacks (it has {string.Join(", ", Known)}). Run real Dapr: Mesh__Sidecar=daprd."));
         faults.AddRange(components.GroupBy(c => c.Name).Where(g => g.Count() > 1).Select(g => $"There are {g.Count()} components named '{g.Key}'."));

@@ -118,6 +118,35 @@ public sealed class DeliveryTests : NotifyFacts
     }
 
     [Fact]
+    public async Task An_old_message_outlasts_the_first_failures_after_a_long_pause()
+    {
+        await StartAsync();
+        Inbox.AnswerWith(_ => Inbox.Attempts.Length <= 3 ? 503 : 200);
+        await Lab.HaltAsync();
+        await Eventually.HoldsAsync(() => Lab.Clock.HasPause);
+        Lab.Clock.Advance(TimeSpan.FromDays(4));
+        await Lab.Clock.EndPauseAsync();
+        await Lab.Clock.EndPauseAsync();
+        Assert.Single(await ToldAsync());
+    }
+
+    [Fact]
+    public async Task A_receiver_that_is_always_too_slow_gets_at_most_ten_copies()
+    {
+        await StartAsync();
+        Inbox.Hang();
+        await Lab.HaltAsync();
+        for (var attempt = 1; attempt <= 10; attempt++)
+        {
+            if (attempt > 1)
+                await Lab.Clock.EndPauseAsync();
+            await Eventually.HoldsAsync(() => Inbox.Attempts.Length == attempt);
+            Lab.Clock.Advance(Receiver.AttemptTimeout);
+        }
+        await Lab.LoggedAsync("Gave up the message");
+    }
+
+    [Fact]
     public async Task Messages_keep_their_order_through_an_outage()
     {
         var port = Ports.Free(1)[0];
