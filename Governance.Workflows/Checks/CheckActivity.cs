@@ -5,6 +5,7 @@ using Governance.Workflows.Ledger;
 using Mesh.Governance.Canaries;
 using Mesh.Governance.Checks;
 using Mesh.Governance.State;
+using Mesh.Governance.Tiers;
 using Mesh.Ledger.Artifacts;
 
 namespace Governance.Workflows.Checks;
@@ -13,7 +14,8 @@ namespace Governance.Workflows.Checks;
 public sealed record CheckVerdict(Verdict Verdict, string Reason, string? Report = null);
 
 /// <summary>Says whether an approved change may go on, by its checks. It waits a few seconds for them, so it is called again and again.</summary>
-internal sealed class CheckActivity(GovernanceLedger ledger, CheckRuns runs, ArtifactStore artifacts) : WorkflowActivity<string, CheckVerdict>
+internal sealed class CheckActivity(GovernanceLedger ledger, CheckRuns runs, ArtifactStore artifacts, TimeProvider time)
+    : WorkflowActivity<string, CheckVerdict>
 {
     public static readonly TimeSpan Wait = TimeSpan.FromSeconds(3);
 
@@ -28,6 +30,12 @@ internal sealed class CheckActivity(GovernanceLedger ledger, CheckRuns runs, Art
             return new(Verdict.Fail, state.IsHalted ? "The mesh was halted during the checks." : "The proposal is no longer approved.");
         if (await runs.AwaitAsync(proposal, Wait) is not { } report)
             return new(Verdict.Wait, "");
+        // Its own canary would have to wait for that one, whose change would then make this result stale.
+        if (report.HasPassed && TierTable.NeedsCanary(proposal.Act.Operation) && ledger.State.Configuration!.Canary is not null)
+        {
+            await Task.Delay(Wait, time);
+            return new(Verdict.Wait, "");
+        }
         var bytes = JsonSerializer.SerializeToUtf8Bytes(report, CheckJson.Default.CheckReport);
         var stored = await artifacts.PutAsync(bytes, NamedArtifacts.Of(ledger.State).Contains, CancellationToken.None);
         return report.HasPassed ? new(Verdict.Pass, report.Summary, stored)

@@ -21,17 +21,16 @@ internal sealed class CheckClient(MeshNodes nodes, IMeshNode node, IHttpClientFa
     public async Task<CheckReport> RunAsync(
         Operation operation, MeshConfiguration configuration, Func<CheckReport, bool> onProgress, CancellationToken cancellationToken)
     {
-        var (result, skipped) = (Unavailable("No router has an address."), default(CheckReport));
+        CheckReport? result = null;
         foreach (var router in nodes.RouterUrls)
         {
             var request = new CheckRequest(configuration.Mesh, node.Name, operation, configuration.Version, time.GetUtcNow().ToUnixTimeSeconds());
             var answer = await AskAsync(router, node.Sign(SignedAct.TextOf(request))!.ToString(), onProgress, cancellationToken);
-            if (answer is null)
-                skipped = CheckReport.Without(CheckStatus.Skipped, "It was not checked, because the routers are of an earlier release.");
-            else if ((result = answer).Status != CheckStatus.Unavailable)
+            if ((result = answer ?? result) is { Status: not CheckStatus.Unavailable })
                 return result;
         }
-        return skipped ?? result;
+        return result ?? (nodes.Router is null ? Unavailable("No router has an address.")
+            : CheckReport.Without(CheckStatus.Skipped, "It was not checked, because the routers are of an earlier release."));
     }
 
     /// <returns>Null: the router does not know checks.</returns>

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Governance.Workflows.Ledger;
+using Mesh.Contracts.Experts;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Checks;
 using Mesh.Governance.Operations;
@@ -16,6 +17,9 @@ internal sealed class CheckRuns(
     GovernanceLedger ledger, CheckClient routers, ArtifactStore artifacts, IHostApplicationLifetime life, TimeProvider time) : IDisposable
 {
     private const int MaxKept = 512;
+
+    /// <summary>The change itself may be what ends a worker.</summary>
+    private const int MaxInterruptions = 5;
 
     /// <summary>Files and machines change without a vote, so an older result is only for approvers to read.</summary>
     private static readonly TimeSpan Validity = TimeSpan.FromMinutes(10);
@@ -114,9 +118,10 @@ internal sealed class CheckRuns(
     private string BasisOf(Operation operation)
     {
         var (state, mesh) = (ledger.State, ledger.State.Configuration!);
+        var loads = mesh.Tunings.Where(one => !ModelTuning.LoadAlike(one, null)).Select(one => one with { KeepAliveSeconds = null, Machines = null });
         object?[] parts = operation is TuneModels tuned
-            ? [state.Checks, mesh.Routing.Experts.Admitted, mesh.Tunings.IntersectBy(tuned.Models.Select(one => one.Expert), one => one.Expert)]
-            : [state.Checks, mesh.Routing, mesh.Pools, mesh.Voters, mesh.EnsembleVoters];
+            ? [state.Checks, mesh.Routing.Experts.Admitted, loads.IntersectBy(tuned.Models.Select(one => one.Expert), one => one.Expert)]
+            : [state.Checks, mesh.Routing, mesh.Pools, mesh.Voters, mesh.EnsembleVoters, loads];
         return JsonSerializer.Serialize(parts);
     }
 
@@ -151,13 +156,18 @@ internal sealed class CheckRuns(
 
     private async Task RunAsync(ProposalState proposal, Run run, CancellationToken cancellationToken)
     {
+        var (interruptions, hasBegun) = (0, false);
         for (long? firstFault = null; IsWanted(); await Task.Delay(RetryPause, time, cancellationToken))
         {
+            hasBegun = false;
             var (basis, isApproved) = (BasisOf(proposal.Act.Operation), ledger.State.Find(proposal.Hash).Status == ProposalStatus.Approved);
             var result = await routers.RunAsync(proposal.Act.Operation, ledger.State.Configuration!, OnProgress, cancellationToken);
             if (!IsWanted())
                 break;
-            if (result.Status != CheckStatus.Unavailable || time.GetElapsedTime(firstFault ??= time.GetTimestamp()) > RetryTimeout)
+            if (hasBegun)
+                (firstFault, interruptions) = (null, interruptions + 1);
+            if (result.Status != CheckStatus.Unavailable || interruptions == MaxInterruptions
+                || time.GetElapsedTime(firstFault ??= time.GetTimestamp()) > RetryTimeout)
             {
                 (run.Basis, run.HasRetried, run.Ended, run.Report) = (basis, isApproved, time.GetTimestamp(), result);
                 return;
@@ -173,7 +183,7 @@ internal sealed class CheckRuns(
 
         bool OnProgress(CheckReport progress)
         {
-            run.Report = progress;
+            (run.Report, hasBegun) = (progress, true);
             return IsWanted();
         }
     }

@@ -30,13 +30,22 @@ public enum CheckStatus
 /// <param name="Lost">Right before, and wrong after.</param>
 public sealed record CheckScore(string Set, int Questions, int Before, int After, int Lost)
 {
+    /// <summary>The name of the questions that every mesh has.</summary>
+    public const string BuiltIn = "built-in";
+
     private const double Level = 0.05;
 
     /// <summary>The sign test needs five lost answers, which a small set does not have.</summary>
     private const int MinHalved = 3;
 
     /// <summary>More are lost than won beyond chance, by the exact one-sided sign test (McNemar 1947). Or half of the right ones are gone.</summary>
-    public bool IsLoss => Tails.Binomial(0.5, Lost + Won, Lost) <= Level || (Before - After >= MinHalved && 2 * After <= Before);
+    public bool IsLoss => Counts && (Tails.Binomial(0.5, Lost + Won, Lost) <= Level || (Before - After >= MinHalved && 2 * After <= Before));
+
+    /// <summary>A toy or a specialist gets only a few built-in questions right, and losing those does not show that it is broken.</summary>
+    internal bool Counts => Set != BuiltIn || IsSound(Before);
+
+    /// <summary>Whether so many right answers are at least a quarter.</summary>
+    public bool IsSound(int right) => 4 * right >= Questions;
 
     private int Won => After - Before + Lost;
 }
@@ -51,7 +60,10 @@ public sealed record WorseAnswer(string Question, IReadOnlyList<string> Accept, 
 public sealed record ModelResult(
     string Model, IReadOnlyList<CheckScore> Scores, IReadOnlyList<WorseAnswer> Worse, double? SpeedBefore = null, double? SpeedAfter = null)
 {
-    public CheckScore Total => new("all", Scores.Sum(s => s.Questions), Scores.Sum(s => s.Before), Scores.Sum(s => s.After), Scores.Sum(s => s.Lost));
+    /// <summary>Of the sets that count. If none does, that of the built-in one.</summary>
+    public CheckScore Total => Scores.Where(score => score.Counts).ToList() is [_, ..] sets
+        ? new("all", sets.Sum(s => s.Questions), sets.Sum(s => s.Before), sets.Sum(s => s.After), sets.Sum(s => s.Lost))
+        : Scores[0];
 
     /// <summary>Each set also counts alone. So questions that a bad model gets right cannot hide a loss, and adding a set needs no vote.</summary>
     [JsonIgnore]
@@ -89,6 +101,7 @@ public sealed record CheckReport(CheckStatus Status, string Summary, IReadOnlyLi
     {
         var score = model.Loss ?? model.Total;
         var set = score == model.Total ? "" : $" in '{score.Set}'";
-        return $"Right answers of '{model.Model}'{set}: {score.Before} of {score.Questions} before, {score.After} after.";
+        return $"Right answers of '{model.Model}'{set}: {score.Before} of {score.Questions} before, {score.After} after."
+            + (score.Counts || score.IsSound(score.After) ? "" : " It knows too few of these questions to be judged by them.");
     }
 }

@@ -31,6 +31,7 @@ internal static class CheckEntries
         AddChecks add when !SignedAct.IsHash(add.Hash) => "Checks must be given as their SHA-256, 64 lowercase hex digits.",
         AddChecks add when add.Name.Length is 0 or > MaxName || add.Name.Any(char.IsControl) =>
             $"The name of a set of checks must have 1 to {MaxName} printable characters.",
+        AddChecks { Name: CheckScore.BuiltIn } => $"The name '{CheckScore.BuiltIn}' is taken. Choose another.",
         AddChecks add when state.Checks.Find(set => set.Hash == add.Hash) is { } same => $"The mesh already has these checks, as '{same.Name}'.",
         AddChecks when state.Checks.Count >= MaxSets => $"The mesh has {MaxSets} sets of checks, which is the limit. Remove one first.",
         AddChecks add when CheckFile.MaxQuestions - state.Checks.Sum(set => set.Questions) is var room && (add.Questions < 1 || add.Questions > room) =>

@@ -17,7 +17,7 @@ public enum UpdateVerdict
 public interface IUpdateCheck
 {
     /// <param name="version">See <see cref="ExpertSpec.StagedVersion"/>.</param>
-    /// <param name="acceptsLoss">It may give fewer right answers. It must still load.</param>
+    /// <param name="acceptsLoss">It is refused only if it fails to load.</param>
     /// <returns>With the verdict, its reason for people.</returns>
     /// <exception cref="Contracts.Requests.ApiException">The mesh was halted, or the router is stopping.</exception>
     Task<(UpdateVerdict Verdict, string Summary)> CheckAsync(ExpertId expert, string version, bool acceptsLoss, CancellationToken cancellationToken);

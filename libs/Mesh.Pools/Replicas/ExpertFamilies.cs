@@ -47,7 +47,8 @@ public sealed class ExpertFamilies
         if (successors.Count > 0)
             Unlisted = [.. wanted.Bundled.SelectMany(groups.ReplicasOf)];
         // Nobody chose the order of pulls, so they count as one folder.
-        var (eligible, folders) = successors.Count == 0 ? (usable, wanted.Folders) : (successors, [successors.ConvertAll(row => row.Id.Name)]);
+        var (eligible, folders) = successors.Count == 0 ? (usable.FindAll(row => !wanted.OnTrial.Contains(row.Expert)), wanted.Folders)
+            : (successors, [successors.ConvertAll(row => row.Id.Name)]);
         var first = given ?? (wanted.IsComplete ? Elect(eligible, folders, grace, time) : null) ?? before.All[0];
         foreach (var empty in _known.Values.Where(family => family != first && !members.Contains(family)).SkipLast(MaxEmpty).ToArray())
             _known.Remove((empty.Key, empty.IsOnServer));

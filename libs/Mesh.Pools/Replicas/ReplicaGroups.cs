@@ -23,7 +23,8 @@ public sealed class ReplicaGroups
     /// <param name="all">In the order of the catalogue.</param>
     /// <param name="sharesOwn">See <see cref="ReplicaOptions.UntrustedReplicas"/>.</param>
     /// <param name="before">A peer that has not changed stays the same object.</param>
-    internal ReplicaGroups(IReadOnlyList<Replica> all, bool sharesOwn, ReplicaGroups before)
+    /// <param name="onTrial">No machine's model becomes a replica of these, since users could no longer ask it.</param>
+    internal ReplicaGroups(IReadOnlyList<Replica> all, bool sharesOwn, ReplicaGroups before, IReadOnlySet<ExpertId>? onTrial = null)
     {
         var joined = all.Where(row => row is { IsJoined: true, IsOnServer: false }).OrderBy(row => row.IsUntrusted).ToList();
         var brought = joined.Select(row => row.Card).Where(card => card?.Digest is not null).Select(card => ModelTraits.Of(card!)).ToHashSet();
@@ -36,7 +37,7 @@ public sealed class ReplicaGroups
                 continue;
             }
             group = Add(new(own), own);
-            if (own.Card is not { } card || ModelTraits.Of(card) is var traits && !brought.Contains(traits))
+            if (onTrial?.Contains(own.Expert) == true || own.Card is not { } card || ModelTraits.Of(card) is var traits && !brought.Contains(traits))
                 continue;
             Compared.Add(own.Id);
             if (own.Digest is not { } digest)

@@ -36,6 +36,10 @@ public sealed class CheckReportTests
         Assert.Contains("'mesh' in 'built-in': 40 of 52 before, 10 after", report.Summary);
     }
 
+    [Theory, InlineData(12, CheckStatus.Passed), InlineData(13, CheckStatus.Loss)]
+    public void The_built_in_questions_judge_only_a_model_that_knew_a_quarter_of_them(int before, CheckStatus status) =>
+        Assert.Equal(status, CheckReport.Of([new("mesh", [new("built-in", 52, before, 0, before)], [])], []).Status);
+
     [Fact]
     public void Small_losses_in_several_sets_add_up() => Assert.Equal(
         CheckStatus.Loss, CheckReport.Of([new("mesh", [new("a", 20, 20, 17, 3), new("b", 20, 20, 17, 3)], [])], []).Status);

@@ -1,3 +1,4 @@
+using Mesh.Governance.Checks;
 using Mesh.Serving.Grading;
 
 namespace Router.Api.Features.Governance.Checks;
@@ -8,7 +9,7 @@ internal static class BuiltInChecks
     /// <summary>A reply names the answer in its first sentence or two.</summary>
     private const int MaxTokens = 40;
 
-    public static QuestionSet Set => field ??= new("built-in", [.. Rows.Select(row => new LabelledQuestion("", row[0], row[1..]))], MaxTokens);
+    public static QuestionSet Set => field ??= new(CheckScore.BuiltIn, [.. Rows.Select(row => new LabelledQuestion("", row[0], row[1..]))], MaxTokens);
 
     /// <summary>Each is a question, and then its accepted answers.</summary>
     private static string[][] Rows =>

@@ -52,8 +52,10 @@ internal sealed class ChangeCheck(
             case SetVoters { Ensemble: { } name } when experts.Named(name)?.Ensemble is null:
                 run.Notes.Add($"The mesh has no ensemble '{name}'.");
                 break;
-            case SetVoters { Ensemble: { } name }:
-                await runner.CompareAsync(run, name, before with { Model = name }, after with { Model = name });
+            case SetVoters { Ensemble: var ensemble, Experts: var voters }:
+                RequireOne(run, voters, runner.ModelsOf(after));
+                var model = ensemble ?? ModelDirectory.Mixture;
+                await runner.CompareAsync(run, model, before with { Model = model }, after with { Model = model });
                 break;
             case PoolOperation { Pool: { } family } when family != models.Default.Family:
                 await ComparePoolAsync(run, family, before, after);
@@ -62,6 +64,15 @@ internal sealed class ChangeCheck(
                 await runner.CompareAsync(run, ModelDirectory.Mixture, before, after);
                 break;
         }
+    }
+
+    /// <summary>Others answer for voters that are away, so those would pass without a question.</summary>
+    private static void RequireOne(CheckRun run, IReadOnlyList<ExpertId> voters, ModelDirectory proposed)
+    {
+        var away = voters.Except(proposed.List(withUnlisted: true).Select(model => model.Expert?.Id).OfType<ExpertId>()).ToList();
+        if (away.Count > 0 && away.Count == voters.Count)
+            throw ApiErrors.NoExperts($"'{away[0]}' cannot answer now.");
+        run.Notes.AddRange(away.Select(voter => $"'{voter}' cannot answer now, so it is not checked."));
     }
 
     private async Task ComparePoolAsync(CheckRun run, string family, Side before, Side after)
@@ -83,6 +94,8 @@ internal sealed class ChangeCheck(
             {
                 if (trials.RefusalOf(spec.Id) is not null)
                     run.Notes.Add($"'{spec.Id}' was refused.");
+                else if (TakesOver(spec.Id))
+                    await runner.CompareAsync(run, ModelDirectory.Mixture, before, after with { Model = spec.Id.Value, OnTrial = spec.Id });
                 else
                     await CompareMixturesAsync(run, spec.Id, before, after with { OnTrial = spec.Id });
             }, run.OnProgress, run.Cancellation);
@@ -91,6 +104,10 @@ internal sealed class ChangeCheck(
         else
             await runner.CompareAsync(run, spec.Id, TrialExperts.CopyOf(spec, tuning));
     }
+
+    /// <summary>The workers' first model that writes sets the family of the default ensemble, in place of servers and joined machines.</summary>
+    private bool TakesOver(ExpertId expert) => experts.Find(expert) is { Model.EmbeddingsOnly: false } && models.PoolOf(expert) != models.Default
+        && !experts.Now.Own.Any(row => row is { Source.RunsOnWorker: true, Card.EmbeddingsOnly: false } && !experts.IsOnTrial(row.Id.Name));
 
     /// <summary>Each ensemble that the expert is a member of with the change.</summary>
     private async Task CompareMixturesAsync(CheckRun run, ExpertId expert, Side before, Side after)

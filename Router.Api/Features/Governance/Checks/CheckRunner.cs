@@ -109,11 +109,16 @@ internal sealed class CheckRunner(
             var changed = await AskAsync(after, "with");
             // An outage that is over by now must not make every answer look like a gain.
             old ??= await TryAsync(before);
-            if (changed.Fallback is { } fallback && fallback != old?.Fallback && old is not null)
+            if (changed.Fallback is { } fallback && fallback != old?.Fallback)
                 throw ApiErrors.NoExperts($"'{fallback.Leader}' cannot answer now.");
+            var result = ResultOf(name, run.Sets, old, changed);
+            // While the usual model is away, nonsense would be no loss. Where there is none, nothing can get worse.
+            var isMissed = old is null ? HasModel(before) : old.Fallback is not null && changed.Fallback is null;
+            if (isMissed && !result.Scores[0].IsSound(result.Scores[0].After))
+                throw ApiErrors.NoExperts($"'{old?.Fallback?.Leader ?? name}' cannot answer now, and few answers are right with the change.");
             if (old is null)
                 run.Notes.Add($"'{name}' does not answer without the change.");
-            run.Models.Add(ResultOf(name, run.Sets, old, changed));
+            run.Models.Add(result);
         }
         finally
         {
@@ -144,6 +149,10 @@ internal sealed class CheckRunner(
     }
 
     public void Dispose() => _turns.Dispose();
+
+    private bool HasModel(Side side) => experts.Named(side.Model) is { } target && (target.Expert is { } expert
+        ? trials.RefusalOf(expert.Id) is null
+        : ModelsOf(side).Describe(target).Members.Count > 0);
 
     private static bool IsStop(ApiException fault) => fault.Code is ApiErrors.MeshHalted or ApiErrors.ShuttingDown;
 

@@ -52,7 +52,7 @@ internal sealed class TrialExperts(ExpertDirectory experts, PoolGovernance gover
         }
     }
 
-    /// <returns>Why a replica of it was refused, if none is ready. Otherwise null.</returns>
+    /// <returns>Why a replica of the expert was refused, if none is ready. Otherwise null.</returns>
     public string? RefusalOf(ExpertId id)
     {
         var replicas = experts.ReplicasOf(id).Select(experts.Find).OfType<ExpertStatus>().ToList();

@@ -5,7 +5,7 @@ using Mesh.Pools.Experts;
 namespace Router.Api.Features.Governance.Checks;
 
 /// <summary>Loads a pulled update as a copy, and compares it with the version that serves.</summary>
-internal sealed class UpdateCheck(CheckRunner runner, ChangeCheck changes, ExpertDirectory experts) : IUpdateCheck
+internal sealed class UpdateCheck(CheckRunner runner, ChangeCheck changes, TrialExperts trials, ExpertDirectory experts) : IUpdateCheck
 {
     public async Task<(UpdateVerdict Verdict, string Summary)> CheckAsync(
         ExpertId expert, string version, bool acceptsLoss, CancellationToken cancellationToken)
@@ -13,7 +13,7 @@ internal sealed class UpdateCheck(CheckRunner runner, ChangeCheck changes, Exper
         if (changes.WhyNoCopy(expert) is { } reason)
             return (UpdateVerdict.Accepted, reason);
         // An old version that cannot run is not worth keeping.
-        if (experts.Find(expert) is not { State: not ExpertState.Refused } || experts.UntunedSpecOf(expert) is not { } spec)
+        if (trials.RefusalOf(expert) is not null || experts.UntunedSpecOf(expert) is not { } spec)
             return (UpdateVerdict.Accepted, "");
         // The projector that the name means is the old version's, and no check has an image.
         var copy = TrialExperts.CopyOf(spec with { StagedVersion = version, ProjectorPath = ExpertSpec.NoProjector }, experts.SpecOf(expert)?.Tuning);
@@ -21,9 +21,8 @@ internal sealed class UpdateCheck(CheckRunner runner, ChangeCheck changes, Exper
         return report.Status switch
         {
             CheckStatus.Broken => (UpdateVerdict.Broken, report.Summary),
-            CheckStatus.Loss when !acceptsLoss => (UpdateVerdict.Refused, $"{report.Summary} `mesh pull --accept-loss` takes it all the same."),
-            CheckStatus.Unavailable => (UpdateVerdict.Refused, report.Summary),
-            _ => (UpdateVerdict.Accepted, report.Summary),
+            _ when report.HasPassed || acceptsLoss => (UpdateVerdict.Accepted, report.Summary),
+            _ => (UpdateVerdict.Refused, $"{report.Summary} `mesh pull --accept-loss` takes it all the same."),
         };
     }
 }

@@ -19,7 +19,7 @@ internal static class CheckView
             yield return scores;
             if (model.Worse.Count == 0)
                 continue;
-            var worse = Tables.Table($"got worse ({model.Worse.Count} of {model.Total.Lost})", "accepted", "before", "after");
+            var worse = Tables.Table($"got worse ({model.Worse.Count} of {model.Scores.Sum(score => score.Lost)})", "accepted", "before", "after");
             foreach (var answer in model.Worse)
                 worse.AddRow(Tables.Cells(answer.Question, string.Join(", ", answer.Accept), answer.Before, answer.After));
             yield return worse;
