@@ -159,10 +159,10 @@ public static class RouterApi
     private static ModelServer CreateServer(IServiceProvider provider) => new(
         provider.GetRequiredService<ModelDirectory>(),
         [
+            provider.GetRequiredService<BudgetFilter>(),
             ActivatorUtilities.CreateInstance<ReceiptFilter>(provider),
             ActivatorUtilities.CreateInstance<LabelFilter>(provider),
             ActivatorUtilities.CreateInstance<ObservationFilter>(provider),
-            provider.GetRequiredService<BudgetFilter>(),
             ActivatorUtilities.CreateInstance<LiveRequestFilter>(provider),
         ],
         [

@@ -47,7 +47,7 @@ internal sealed class AnswerPlanner(ModelDirectory models, IRoutingFilter[] filt
         {
             var readers = new HashSet<ExpertPeer>();
             request = await AwaitModelAsync(RepairAsync(request, model, readers, cancellationToken), sink, cancellationToken);
-            var maxTokens = request.Settings.MaxTokens ?? Math.Min(request.DefaultMaxTokens, defaultTokens);
+            var maxTokens = Math.Min(request.Settings.MaxTokens ?? Math.Min(request.DefaultMaxTokens, defaultTokens), request.TokenCeiling);
             request = AddedTextCheck.Apply(request, model, maxTokens);
             if (model.Tokenizer is null)
             {

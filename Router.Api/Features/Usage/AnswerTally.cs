@@ -19,6 +19,9 @@ internal sealed class AnswerTally(long promptBytes) : IAnswerObserver
     /// <summary>The client got an error. Then the prompt counts only if some of the answer was written.</summary>
     public bool HasFailed { get; set; }
 
+    /// <summary>Before, an estimated prompt counts only once the answer has begun. The server may still refuse it.</summary>
+    public bool HasEnded { get; set; }
+
     public void OnStart(Completion completion)
     {
         lock (_completions)
@@ -36,9 +39,9 @@ internal sealed class AnswerTally(long promptBytes) : IAnswerObserver
         lock (_completions)
         {
             var written = _completions.Sum(one => (long)one.CompletionTokens);
-            return (Model, _completions.Count == 0 ? default : new(1, HasFailed && written == 0 ? 0 : _completions.Sum(PromptOf), written));
+            var estimate = HasEnded || written > 0 ? promptBytes / BytesPerToken : 0;
+            var read = _completions.Sum(one => one.PromptTokens is > 0 and var known ? known : estimate);
+            return (Model, _completions.Count == 0 ? default : new(1, HasFailed && written == 0 ? 0 : read, written));
         }
     }
-
-    private long PromptOf(Completion completion) => completion.PromptTokens is > 0 and var known ? known : promptBytes / BytesPerToken;
 }

@@ -15,6 +15,9 @@ internal sealed class Budgets(IUsageStore store, TimeProvider time, ILogger<Budg
 {
     private const int MaxWaiting = 512;
 
+    /// <summary>By so many tokens, a request's prompts may exceed what is left. So a usual request can spend the last of a budget.</summary>
+    private const int MaxPromptExcess = 8192;
+
     private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(10), StoreTimeout = TimeSpan.FromSeconds(5), RetryAfter = TimeSpan.FromSeconds(5);
 
     private readonly TimeProvider _time = time;
@@ -71,6 +74,17 @@ internal sealed class Budgets(IUsageStore store, TimeProvider time, ILogger<Budg
         if (_book.SpentBy(user) is var spent && spent >= limit)
             throw new ApiException(ErrorKind.Busy, $"The API key '{key}' has used {spent} of its {limit} tokens per day. "
                 + $"The budget resets at 00:00 UTC, in {LimitHeaders.Duration(UntilReset)}.", code: HttpErrors.QuotaSpent)
+            {
+                RetryAfter = UntilReset,
+            };
+    }
+
+    /// <exception cref="ApiException">Busy: the request's prompts alone would overshoot its budget by far.</exception>
+    public void RequireRoom(Charge charge, long promptTokens)
+    {
+        if (charge.Limit is { } limit && LeftOf(charge.User, limit) is { } left && promptTokens > left + MaxPromptExcess)
+            throw new ApiException(ErrorKind.Busy, $"This request has {promptTokens} prompt tokens, but the API key '{charge.Key}' has only "
+                + $"{left} of its {limit} tokens per day left. Send less at once. The budget resets at 00:00 UTC.", code: HttpErrors.QuotaSpent)
             {
                 RetryAfter = UntilReset,
             };
@@ -147,7 +161,7 @@ internal sealed class Budgets(IUsageStore store, TimeProvider time, ILogger<Budg
     }
 
     /// <summary>Without the store, a router has all that it knows to be left.</summary>
-    private bool TryAdmit(Charge charge, long size, Admission admission)
+    public bool TryAdmit(Charge charge, long size, Admission admission)
     {
         var isAdmitted = _book.TryAdmit(charge, size, admission, needsGrant: store.IsShared && !IsFailing);
         if (_isResting)

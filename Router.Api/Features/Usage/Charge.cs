@@ -22,6 +22,9 @@ internal sealed class Charge(string user, string key, long? limit, Func<(string 
     /// <summary>It has its reservation, but must still be admitted with its prompt.</summary>
     public bool IsEarly { get; set; }
 
+    /// <summary>It has its whole reservation.</summary>
+    public bool IsAdmitted { get; set; }
+
     public Counts Counted { get; set; }
 
     public long Reserved => Math.Max(0, Size - Counted.Tokens);

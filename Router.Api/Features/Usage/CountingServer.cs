@@ -14,6 +14,9 @@ internal sealed class CountingServer(
     IAnswerServer next, Budgets budgets, BudgetFilter filter, UsageMiddleware usage, ModelDirectory models, IHttpContextAccessor http,
     IOptions<RouterOptions> options) : IAnswerServer
 {
+    /// <summary>Several answers wait for running requests rather than be cut at fewer tokens each.</summary>
+    private const int MinShare = 4096;
+
     public async Task AnswerAsync(AnswerRequest request, IAnswerSink sink, CancellationToken cancellationToken)
     {
         var (context, settings) = (http.HttpContext!, request.Settings);
@@ -28,7 +31,15 @@ internal sealed class CountingServer(
                 if (members * settings.Candidates * ((request.Input as AnswerInput.Text)?.Texts.Count ?? 1) is > 1 and var answers)
                     request = await ShareAsync(request, charge, answers, sink, cancellationToken);
             }
-            await next.AnswerAsync(request, sink, cancellationToken);
+            try
+            {
+                await next.AnswerAsync(request, sink, cancellationToken);
+            }
+            catch (BudgetReservedException reserved)
+            {
+                await AdmitAsync(charge, reserved.Size, Admission.Any, sink, cancellationToken);
+                await next.AnswerAsync(request, sink, cancellationToken);
+            }
         }
         catch (ApiException)
         {
@@ -37,6 +48,7 @@ internal sealed class CountingServer(
         }
         finally
         {
+            tally.HasEnded = true;
             await budgets.EndAsync(charge);
         }
     }
@@ -58,12 +70,11 @@ internal sealed class CountingServer(
     /// <summary>One answer may overshoot a budget, but many may not. So each gets at most its share of what is left.</summary>
     private async Task<AnswerRequest> ShareAsync(AnswerRequest request, Charge charge, int answers, IAnswerSink sink, CancellationToken cancellationToken)
     {
-        var each = request.Settings.MaxTokens ?? Math.Min(request.DefaultMaxTokens, options.Value.MaxTokens);
-        await budgets.AdmitAsync(
-            charge, (long)answers * each, Admission.Early, () => sink.WriteAsync(new AnswerEvent.Loading(), cancellationToken).AsTask(), cancellationToken);
-        var share = (int)Math.Clamp((budgets.LeftOf(charge.User, charge.Limit!.Value)!.Value + answers - 1) / answers, 1, int.MaxValue);
-        return share >= each ? request
-            : request.Settings.MaxTokens is null ? request with { DefaultMaxTokens = share }
-            : request with { Settings = request.Settings with { MaxTokens = share } };
+        long each = request.Settings.MaxTokens ?? options.Value.MaxTokens;
+        await AdmitAsync(charge, answers * each, new(Early: answers * Math.Min(each, MinShare)), sink, cancellationToken);
+        return request with { TokenCeiling = (int)Math.Max(1, (charge.Size + answers - 1) / answers) };
     }
+
+    private ValueTask AdmitAsync(Charge charge, long size, Admission admission, IAnswerSink sink, CancellationToken cancellationToken) =>
+        budgets.AdmitAsync(charge, size, admission, () => sink.WriteAsync(new AnswerEvent.Loading(), cancellationToken).AsTask(), cancellationToken);
 }

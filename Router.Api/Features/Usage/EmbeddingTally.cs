@@ -15,6 +15,7 @@ internal sealed class EmbeddingTally(IRequestMeter? next, long estimate, Func<st
     private volatile bool _isAsked;
     private volatile int _tokens = -1;
 
+    /// <summary>Gets the tokens if they are known before the work. It may refuse the request.</summary>
     public Action<int>? OnKnown { get; set; }
 
     /// <summary>The client got an error instead of vectors.</summary>
@@ -30,9 +31,13 @@ internal sealed class EmbeddingTally(IRequestMeter? next, long estimate, Func<st
 
     public void OnPrompt(int tokens, int? maxTokens)
     {
-        _tokens = tokens;
-        OnKnown?.Invoke(tokens);
         next?.OnPrompt(tokens, maxTokens);
+        // A server that does not tell reports 0.
+        if (tokens == 0)
+            return;
+        _tokens = tokens;
+        if (!_isAsked)
+            OnKnown?.Invoke(tokens);
     }
 
     public void OnAsked(ExpertPeer replica)

@@ -3,13 +3,13 @@ using Router.Api.Features.Usage.Storage;
 namespace Router.Api.Features.Usage;
 
 /// <summary>What a request needs of its key's budget.</summary>
-internal enum Admission
+/// <param name="Early">
+/// Set for several answers, before their prompt is known. So many tokens must be free, unless nothing is reserved. It gets no more than is free.
+/// </param>
+internal readonly record struct Admission(long? Early)
 {
     /// <summary>Some of it must be free. So only the last request that is admitted can overshoot it.</summary>
-    Any,
-
-    /// <summary>For several answers, before their prompt is known. All must fit, unless nothing else of the key runs here.</summary>
-    Early,
+    public static Admission Any => default;
 }
 
 /// <summary>One router's view of all usage: what the store last said, what is not yet written, and what runs. No I/O. Safe for concurrent use.</summary>
@@ -68,11 +68,13 @@ internal sealed class UsageBook(TimeProvider time)
                 // Early requests do not wait for each other, or none of them would start.
                 var reserved = account.Running.Where(one => !(charge.IsEarly && one.IsEarly)).Sum(one => one.Reserved);
                 var free = (needsGrant && !charge.IsEarly ? CeilingOf(charge.User, account, limit) : limit) - Spent(charge.User) - reserved;
-                if (free <= 0 || (admission == Admission.Early && reserved > 0 && size > free))
+                var held = reserved + (needsGrant ? StandingOf(charge.User).Others : 0);
+                var left = limit - Spent(charge.User) - held;
+                if (free <= 0 || (held > 0 && admission.Early > left))
                     return false;
-                charge.Size = Math.Min(size, limit);
+                charge.Size = Math.Min(size, admission.Early is null ? limit : left);
             }
-            charge.IsEarly = admission == Admission.Early;
+            (charge.IsEarly, charge.IsAdmitted) = (admission.Early is not null, admission.Early is null);
             account.Running.Add(charge);
             return true;
         }

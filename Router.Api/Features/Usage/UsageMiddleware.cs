@@ -53,7 +53,11 @@ internal sealed class UsageMiddleware(Budgets budgets, ExpertDirectory experts, 
         await budgets.AdmitAsync(charge, long.MaxValue, Admission.Any, null, context.RequestAborted);
         try
         {
-            tally.OnKnown = tokens => budgets.Shrink(charge, tokens);
+            tally.OnKnown = tokens =>
+            {
+                budgets.RequireRoom(charge, tokens);
+                budgets.Shrink(charge, tokens);
+            };
             context.Features.Set<IRequestMeter>(tally);
             context.Response.OnStarting(() => budgets.EndAsync(charge));
             await next(context);

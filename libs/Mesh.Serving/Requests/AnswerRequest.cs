@@ -21,6 +21,9 @@ public sealed record AnswerRequest(string IdPrefix, AnswerInput Input, Completio
     /// <summary>Most tokens of an answer where the settings name none.</summary>
     public int DefaultMaxTokens { get; init; } = int.MaxValue;
 
+    /// <summary>Most tokens of an answer, whatever the settings or a Modelfile name.</summary>
+    public int TokenCeiling { get; init; } = int.MaxValue;
+
     /// <summary>The memories that the router has put into <see cref="Input"/>.</summary>
     public AddedTexts? Added { get; init; }
 

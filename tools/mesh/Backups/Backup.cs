@@ -59,6 +59,23 @@ internal sealed class Backup(string data, Terminal terminal)
         }
     }
 
+    /// <summary>A router may be writing it, so a plain copy could be torn.</summary>
+    private void CopyUsage(WorkFolder work)
+    {
+        _files.Remove($"{RouterFiles.Usage}-journal");
+        if (!_files.Remove(RouterFiles.Usage, out var usage))
+            return;
+        try
+        {
+            StateFile.Copy(usage, work.PathOf("usage.db"));
+            _files[RouterFiles.Usage] = work.PathOf("usage.db");
+        }
+        catch (IOException fault)
+        {
+            terminal.Say($"The backup lacks the keys' usage. {fault.Message}");
+        }
+    }
+
     private void Pack(ZipArchive zip, WorkFolder work, CancellationToken cancellationToken)
     {
         var given = LastStart.Read(data) ?? RestoredFolder.ReadSettings(data);
@@ -70,10 +87,7 @@ internal sealed class Backup(string data, Terminal terminal)
         var settings = TakeSettings(given);
         var models = given.Remove(LastStart.Models, out var named) ? StartModels.Read(named, _files, terminal) : [];
 
-        // A router may be writing it, so a plain copy could be torn.
-        _files.Remove($"{RouterFiles.Usage}-journal");
-        if (_files.TryGetValue(RouterFiles.Usage, out var usage))
-            StateFile.Copy(usage, _files[RouterFiles.Usage] = work.PathOf("usage.db"));
+        CopyUsage(work);
 
         // Files come before the store. Then no witness has signed more than the copied ledger holds.
         foreach (var (name, path) in _files)

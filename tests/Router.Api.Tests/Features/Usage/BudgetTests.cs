@@ -115,6 +115,39 @@ public sealed class BudgetTests(LimitedRouter router) : IClassFixture<LimitedRou
         Assert.All(await Task.WhenAll(calls), reply => Assert.Equal(200, reply.Status));
     }
 
+    [Theory, InlineData("/v1/embeddings", "input"), InlineData("/v1/completions", "prompt")]
+    public async Task Many_texts_in_one_request_do_not_get_around_a_budget(string path, string field)
+    {
+        var key = router.Add(new(TokensPerDay: 1000));
+        var texts = string.Join(',', Enumerable.Repeat($"[{string.Join(',', Enumerable.Repeat(300, 100))}]", 100));
+        var refused = await Host.CallAsync(key, path, $"'model': 'alpha', '{field}': [{texts}]");
+        Assert.Equal(429, refused.Status);
+        Assert.Contains("has only 1000 of its 1000 tokens per day left", refused.Text);
+        Assert.Equal(0, await Host.SpentAsync(key));
+    }
+
+    [Fact]
+    public async Task Several_answers_start_beside_a_running_request_while_most_of_the_budget_is_free()
+    {
+        var (key, goOn) = (router.Add(new(TokensPerDay: 100_000)), new TaskCompletionSource());
+        Host.Loop.Before = (_, stop) => goOn.Task.WaitAsync(stop);
+        var first = Host.CallAsync(key, Chat, Hi);
+        await Eventually.HoldsAsync(() => Host.Loop.Requests.Count == 1);
+        var several = Host.CallAsync(key, Chat, Hi + ", 'n': 3");
+        await Eventually.HoldsAsync(() => Host.Loop.Requests.Count > 1);
+        goOn.SetResult();
+        Assert.All(await Task.WhenAll(first, several), reply => Assert.Equal(200, reply.Status));
+    }
+
+    [Fact]
+    public void Texts_are_not_free_on_a_server_that_reports_no_tokens()
+    {
+        var tally = new EmbeddingTally(null, estimate: 25, name => name);
+        tally.OnAsked(null!);
+        tally.OnPrompt(0, null);
+        Assert.Equal(25, tally.Read().Counts.Tokens);
+    }
+
     [Fact, Trait("Tier", "Full")]
     public async Task A_router_that_finds_only_the_files_of_a_killed_one_knows_what_was_spent()
     {
