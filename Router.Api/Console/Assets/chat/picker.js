@@ -45,9 +45,9 @@ function list() {
   // Earlier releases kept an expert's id. A choice that is gone stays: another model must not get the question unnoticed.
   const kept = names.includes(chosen) ? chosen : expertOf(chosen)?.name ?? chosen;
   const labels = new Map([...names, kept].map(name => [name, name === "mesh" ? "mesh (automatic)" : name]));
-  // With one model, "mesh" is only another name for it.
+  // With one model, "mesh" is only another name for it. A key with limits may have the model, but not that name.
   const [only, ...others] = names.filter(name => name !== "mesh");
-  if (others.length === 0 && expertOf(only)?.in_mesh?.role === "leader") {
+  if (others.length === 0 && listed.has("mesh") && expertOf(only)?.in_mesh?.role === "leader") {
     labels.set("mesh", only);
     labels.delete(kept === "mesh" ? only : "mesh");
   }

@@ -1,4 +1,4 @@
-// The page of API keys at #keys, for the owner. A new key is shown once and kept nowhere.
+// The page at #keys: the API keys for the owner, and usage for everyone. A new key is shown once and kept nowhere.
 
 import { attempt } from "../governance/act.js";
 import { command, quote, typed } from "../governance/commands.js";
@@ -9,8 +9,10 @@ import { openHint } from "../owner/mark.js";
 import { isOwner } from "../owner/session.js";
 import { call, get, post } from "../page/client.js";
 import { copyButton } from "../page/clipboard.js";
-import { $, element, set } from "../page/dom.js";
+import { $, element, isComposing, set } from "../page/dom.js";
 import { whileShown } from "../page/pages.js";
+import { limitFields, limitLines } from "./limits.js";
+import { tokensToday, usageSection } from "./usage.js";
 
 const path = "/mesh/owner/keys", every = 5000;
 const services = ["mesh-governance", "mesh-selfprompt"];   // they would make a revoked key again
@@ -23,7 +25,8 @@ const name = element("input", { maxLength: 64, required: true, autocomplete: "of
 const role = element("select", {}, new Option("user: asks", "user"), new Option("admin: also changes models", "admin"));
 const made = element("div", { id: "new-key" }), list = element("ul", { id: "key-list", className: "entries" });
 const use = element("div"), status = hint(), revokeFailure = failureLine();
-let begun = 0;
+const limits = limitFields();
+let begun = 0, keys = [];
 
 export function startKeys() {
   const button = element("button", { className: "primary", textContent: "Create key" }), failure = failureLine();
@@ -31,15 +34,18 @@ export function startKeys() {
     event.preventDefault();
     attempt(button, failure, create, look);
   };
-  const form = element("form", { id: "add-key", className: "row", onsubmit },
-    element("label", {}, "Key name", name), element("label", {}, "Role", role), button);
-  $("keys").append(element("h2", { className: "hidden", textContent: "Keys" }), openHint("create and revoke keys"),
+  const form = element("form", { className: "key-form", onsubmit },
+    element("div", { id: "add-key", className: "row" }, element("label", {}, "Key name", name), element("label", {}, "Role", role)),
+    limits.node, failure, element("div", { className: "row" }, button));
+  $("keys").append(element("h2", { className: "hidden", textContent: "Keys" }), openHint("create, limit and revoke keys"),
     element("div", { className: "not-for-owner" }, section("key-commands", "API keys",
       element("p", {}, "From a terminal on the mesh's computer: ", typed(command("api-keys", "add", "NAME"))))),
     element("div", { className: "part only-owner" },
-      section("add-key", "Create a key", form, failure, made), section("keys", "All keys", use, revokeFailure, list, status)));
+      section("add-key", "Create a key", form, made), section("keys", "All keys", use, revokeFailure, list, status)),
+    usageSection());
   $("keys-title").tabIndex = -1;
   addEventListener("hashchange", hide);
+  document.addEventListener("experts", () => isOwner() && limits.list());
   const lookAgain = whileShown("keys", look);
   document.addEventListener("owner", () => isOwner() ? lookAgain() : hide());
 }
@@ -50,12 +56,13 @@ async function look() {
   if (!isOwner()) return every;
   const mine = ++begun;
   try {
-    const { data, required, file } = await get(path);
+    const [{ data, required, file }, today] = await Promise.all([get(path), tokensToday().catch(() => null)]);
     if (mine !== begun) return every;
+    keys = data;
     fill(use, [required, file], () => [hint(uses[required]), ...required !== "nowhere" ? [] : [
       hint("To let other devices in with a key, start it with ", typed(command("serve", "--host", "0.0.0.0"))),
       hint("To require keys here too, set ", typed(`Mesh__ApiKeysFile=${quote(file)}`))]]);
-    keep(list, data, key => key.name, () => element("li"), (row, key) => fill(row, key, () => partsOf(key)), $("keys-title"));
+    keep(list, data, key => key.name, rowOf, (row, key) => describe(row, key, today ? today.get(key.user) ?? 0 : undefined), $("keys-title"));
     set(status, data.length > 0 ? "" : "No keys yet.");
   } catch (error) {
     set(status, error.message);
@@ -63,17 +70,49 @@ async function look() {
   return every;
 }
 
-function partsOf({ name, role, revoked }) {
-  const isService = services.includes(name);
-  const button = element("button", { type: "button", className: "small", textContent: "Revoke", ariaLabel: `Revoke the key ${name}` });
-  button.onclick = () => attempt(button, revokeFailure, () => revoke(name), look);
-  const facts = [role, revoked && "revoked by a vote", isService && "used by the mesh itself"].filter(Boolean).join(" · ");
-  return [element("div", {}, element("strong", { textContent: name }), hint(facts)), !isService && button];
+/** Only its first child is drawn again, so new counts disturb no open form. */
+function rowOf({ name }) {
+  const small = (textContent, ariaLabel, onclick) => element("button", { type: "button", className: "small", textContent, ariaLabel, onclick });
+  const edit = small("Limits", `Limits of the key ${name}`, () => toggle(edit.ariaExpanded !== "true"));
+  const drop = small("Revoke", `Revoke the key ${name}`, () => attempt(drop, revokeFailure, () => revoke(name), look));
+  const row = element("li", {}, element("div"), services.includes(name) ? null : element("div", { className: "row" }, edit, drop));
+  edit.ariaExpanded = "false";
+  return row;
+
+  function toggle(isOpen) {
+    edit.ariaExpanded = String(isOpen);
+    row.querySelector("form")?.remove();
+    if (isOpen) row.append(limitsForm(keys.find(key => key.name === name), () => toggle(false)));
+    (isOpen ? row.querySelector("input") : edit).focus();
+  }
+}
+
+function describe(row, key, used) {
+  const facts = [key.role, key.revoked && "revoked by a vote", services.includes(key.name) && "used by the mesh itself"].filter(Boolean).join(" · ");
+  fill(row.firstChild, [key, used], () => [element("strong", { textContent: key.name }), hint(facts), ...limitLines(key, used)]);
+}
+
+function limitsForm(key, close) {
+  const fields = limitFields(key), failure = failureLine(), button = element("button", { className: "primary", textContent: "Save limits" });
+  const onsubmit = event => {
+    event.preventDefault();
+    attempt(button, failure, save, () => {});
+  };
+  const onkeydown = event => { if (event.key === "Escape" && !isComposing(event)) close(); };
+  return element("form", { className: "key-form", ariaLabel: `Limits of ${key.name}`, onsubmit, onkeydown }, fields.node, failure,
+    element("div", { className: "row" }, button, element("button", { type: "button", textContent: "Cancel", onclick: close })));
+
+  async function save() {
+    await fields.send(body => call(`${path}/limits?${new URLSearchParams({ name: key.name })}`, { method: "PUT", body: JSON.stringify(body) }));
+    await look();   // else the form could open again with the old limits
+    close();
+    return `Saved the limits of ${key.name}.`;
+  }
 }
 
 async function create() {
-  const answer = await (await post(path, { name: name.value.trim(), role: role.value })).json();
-  $("add-key").reset();
+  const answer = await (await limits.send(body => post(path, { name: name.value.trim(), role: role.value, ...body }))).json();
+  name.form.reset();
   const copy = copyButton("Copy the key", () => answer.key);
   made.dataset.name = answer.name;
   made.replaceChildren(element("h4", { textContent: `Key for ${answer.name}` }), hint("Copy it now. It is shown only once."),

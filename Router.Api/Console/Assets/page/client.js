@@ -24,6 +24,8 @@ export async function call(path, { type = "application/json", ...options } = {})
   onResponse(response);
   if (response.ok) return response;
   const error = new ApiError(response.status, await response.json().catch(() => null));
+  // An expired key has the code of a wrong one. But it may be extended, and without the status no page says that a key is missing.
+  if (error.code === "invalid_api_key" && error.message.includes("' expired at ")) throw new Error(error.message);
   if (error.code === "invalid_api_key") onRefused(key);
   throw error.status === 401 && isSignedOut() ? new Error("This sign-in link is no longer valid. Open a new one.") : error;
 }
