@@ -20,6 +20,7 @@ using Router.Api.Features.Memory.Routes;
 using Router.Api.Features.Owner;
 using Router.Api.Features.Requests;
 using Router.Api.Features.Requests.Observing;
+using Router.Api.Features.Requests.Running;
 using Router.Api.Features.Usage;
 using Router.Api.Fleets;
 using Router.Api.Http;
@@ -144,6 +145,7 @@ public static class RouterApi
         app.MapLearning();
         app.MapLabs();
         app.MapRequests();
+        app.MapRunningRequests();
         app.MapUsage();
         app.MapObservations();
         app.MapLabels();

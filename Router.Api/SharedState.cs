@@ -5,6 +5,7 @@ using Router.Api.Features.Labels;
 using Router.Api.Features.Learning.Storage;
 using Router.Api.Features.Memory.Recall;
 using Router.Api.Features.Requests.Observing;
+using Router.Api.Features.Requests.Running;
 using Router.Api.Features.Requests.Storage;
 using Router.Api.Http.Security;
 using Router.Api.State;
@@ -24,6 +25,7 @@ internal static class SharedState
         services.TryAddKeyedSingleton<IStateStore>(IStateStore.Access, (provider, _) => DaprState.ForFeedback(provider, isPrivate: true));
         services.AddLoop<SharedKeys>();
         services.AddLoop<SharedCounts>().AddLoop<SharedFirstKeys>().AddLoop<SharedAccess>().AddLoop<SharedRatings>().AddLoop<JournalWriter>();
+        services.AddLoop<SharedRunning>();
         services.AddSingleton<IFeedbackStore>(provider => provider.GetRequiredService<SharedRatings>());
         services.AddSingleton<ISharedRatings>(provider => provider.GetRequiredService<SharedRatings>());
         services.AddSingleton(provider => ActivatorUtilities.CreateInstance<SharedRequests>(

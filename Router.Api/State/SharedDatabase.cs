@@ -73,6 +73,12 @@ internal sealed partial class SharedDatabase(string connectionString, TimeProvid
     public Task PublishAsync(string topic, string json, TimeSpan lifetime, CancellationToken cancellationToken) =>
         ExchangeAsync(topic, json, lifetime, 0, cancellationToken);
 
+    /// <summary>An exchange that writes nothing.</summary>
+    public async Task<IReadOnlyList<string>> ReadNotesAsync(string topic, CancellationToken cancellationToken) =>
+        await UseAsync((connection, token) => new Sql(connection).QueryAsync(
+            $"SELECT note FROM router_notes WHERE topic = {topic} AND router <> {_router} AND expires > now() LIMIT {MaxRouters}",
+            row => row.GetString(0), token), cancellationToken);
+
     public override void Dispose()
     {
         base.Dispose();

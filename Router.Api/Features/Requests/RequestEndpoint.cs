@@ -3,6 +3,7 @@ using Mesh.Governance.Http;
 using Mesh.Governance.Http.Hosting;
 using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Router.Api.Features.Requests.Running;
 using Router.Api.Features.Requests.Storage;
 using Router.Api.Http;
 using Router.Api.Http.OpenApi;
@@ -22,7 +23,7 @@ internal static class RequestEndpoint
                 GovernanceOptions.DataFolder(provider.GetRequiredService<IConfiguration>()), "requests",
                 provider.GetRequiredService<IMeshNode>().Name),
             provider.GetRequiredService<TimeProvider>(), provider.GetRequiredService<ILogger<RequestFile>>()));
-        services.AddSingleton<RequestLog>()
+        services.AddSingleton<RequestLog>().AddSingleton<RunningRequests>()
             .AddSingleton<RequestRecorder>().AddSingleton<IAnswerRecorder>(provider => provider.GetRequiredService<RequestRecorder>());
     }
 

@@ -6,13 +6,15 @@ using Mesh.Pools.Memory;
 using Mesh.Pools.Metering;
 using Mesh.Serving.Requests;
 using Router.Api.Features.Requests.Measuring;
+using Router.Api.Features.Requests.Running;
+using Router.Api.Http.Live;
 using Router.Api.Http.Security;
 
 namespace Router.Api.Features.Requests;
 
 /// <summary>Gives each request a recording, and ends that before the client has the end of its answer.</summary>
-internal sealed class RequestRecorder(RequestLog log, ExpertDirectory experts, Residency residency, IMeshNode node, TimeProvider time)
-    : IAnswerRecorder
+internal sealed class RequestRecorder(
+    RequestLog log, RunningRequests running, ExpertDirectory experts, Residency residency, IMeshNode node, TimeProvider time) : IAnswerRecorder
 {
     private readonly PromptHistory _history = new(time);
 
@@ -30,7 +32,7 @@ internal sealed class RequestRecorder(RequestLog log, ExpertDirectory experts, R
                 recording.End(null, hasLeft: false);
             return Task.CompletedTask;
         });
-        return RunAsync(recording, () => next(context), context.RequestAborted);
+        return running.FollowAsync(context, recording, cancellation => RunAsync(recording, () => next(context), cancellation, context.RequestAborted));
     }
 
     public Task RecordAsync(HttpContext? context, AnswerRequest request, Func<IRequestMeter?, Task> answer)
@@ -40,14 +42,27 @@ internal sealed class RequestRecorder(RequestLog log, ExpertDirectory experts, R
         var recording = context?.Features.Get<IRequestMeter>() as Recording ?? Create(context);
         recording.Kind = request.Settings.Kind;
         recording.Begin(request.Settings.Model, request.Settings.KeepAlive);
-        return RunAsync(recording, () => answer(recording), context?.RequestAborted ?? default);
+        var cancellation = context?.Features.Get<RequestCancellation>();
+        return RunAsync(recording, async () =>
+        {
+            await answer(recording);
+            // An answer that was cancelled with its last token gets no normal end either.
+            if (cancellation is { IsByAdmin: true })
+                throw new OperationCanceledException();
+        }, cancellation, context?.RequestAborted ?? default);
     }
 
-    private async Task RunAsync(Recording recording, Func<Task> work, CancellationToken aborted)
+    private async Task RunAsync(Recording recording, Func<Task> work, RequestCancellation? cancellation, CancellationToken aborted)
     {
         try
         {
             await work();
+        }
+        catch (Exception) when (cancellation is { IsByAdmin: true })
+        {
+            var error = RequestCancellation.Error();
+            recording.End(error, hasLeft: false);
+            throw error;
         }
         catch (Exception fault)
         {

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Mesh.Contracts.Records;
 using Mesh.Contracts.Requests;
 using Router.Api.Http;
 using Router.Api.Http.Errors;
@@ -23,7 +24,7 @@ internal sealed class MessageErrors : IErrorFormat
         json.WriteStartObject(Names.Error);
         json.WriteString(Names.Type, TypeOf(error.Status));
         json.WriteString(Names.Message, error.Overflow?.ForAnthropic() ?? error.Message);
-        if (error.Code is ApiErrors.MeshHalted or ApiErrors.QuarantinedValue)
+        if (error.Code is ApiErrors.MeshHalted or ApiErrors.QuarantinedValue or RunningRequest.CancelledCode)
             json.WriteString(Names.Code, error.Code);   // Anthropic's types have no word for them
         json.WriteEndObject();
         json.WriteString("request_id"u8, context.Response.Headers["x-request-id"].ToString());

@@ -15,10 +15,10 @@ internal static class LlamaEmbeddings
         var (name, inputs, isRaw, needs) = await IgnoredFields.ReadAsync(context, body => (
             reader.ReadModel(body), EmbeddingInputs.Read(body, body.Has("input") ? "input" : "content"), EmbeddingInputs.ReadIsRaw(body),
             SettingsReader.ReadNeeds(ModelUse.Embed, body, context.Request)));
-        using var model = await models.LeaseAsync(name, needs, context.RequestAborted);
+        using var model = await models.LeaseAsync(name, needs, RequestCancellation.TokenOf(context));
         model.OnAsked = LiveRequests.Follow(context);
         EmbeddingInputs.Warn(context, model, inputs.Cut);
-        var (vectors, tokens) = await inputs.EmbedAsync(model, isRaw, context.RequestAborted);
+        var (vectors, tokens) = await inputs.EmbedAsync(model, isRaw, RequestCancellation.TokenOf(context));
         DoorUsage.Count(context, tokens);
         await buffers.SendWholeAsync(context, json =>
         {

@@ -7,6 +7,7 @@ using Mesh.Serving.Requests;
 using Microsoft.Extensions.Options;
 using Router.Api.Http;
 using Router.Api.Http.Json;
+using Router.Api.Http.Live;
 using Router.Api.Protocols.Reading;
 using Router.Api.Protocols.Writing;
 using Router.Api.Settings;
@@ -38,9 +39,9 @@ internal sealed class OllamaAnswers(
         if (model.Expert?.Model?.EmbeddingsOnly == true)
             throw OllamaErrors.Lacks(settings.Model, isChat ? "chat" : "generate");
         if (thinks)
-            await RequireAsync(settings, Capabilities.Thinking, meter, context.RequestAborted);
+            await RequireAsync(settings, Capabilities.Thinking, meter, RequestCancellation.TokenOf(context));
         if (request?.Input is AnswerInput.Infill)
-            await RequireAsync(settings, Capabilities.Insert, meter, context.RequestAborted);
+            await RequireAsync(settings, Capabilities.Insert, meter, RequestCancellation.TokenOf(context));
         if (request is not null)
         {
             await responder.AnswerAsync(context, request, format);
@@ -52,8 +53,8 @@ internal sealed class OllamaAnswers(
             OwnMachines = atHome,
             Requester = SettingsReader.RequesterOf(context, settings.Tier),
         };
-        using (var lease = await models.LeaseAsync(settings.Model, needs with { Meter = meter }, context.RequestAborted))
-            await lease.LoadAsync(0, 0, context.RequestAborted);
+        using (var lease = await models.LeaseAsync(settings.Model, needs with { Meter = meter }, RequestCancellation.TokenOf(context)))
+            await lease.LoadAsync(0, 0, RequestCancellation.TokenOf(context));
         await context.SendJsonAsync(json => format.WriteEmpty(json, "load"));
     }
 

@@ -67,7 +67,7 @@ internal sealed class OllamaEmbeddings(ModelDirectory models, AnswerBuffers buff
     /// <param name="mayBeRaw">The older route does not normalise the vectors of some models, and indexes that were built on it compare distances.</param>
     private async Task<Result> EmbedAsync(Request request, bool mayBeRaw, HttpContext context)
     {
-        var cancellationToken = context.RequestAborted;
+        var cancellationToken = RequestCancellation.TokenOf(context);
         ModelAccess.Of(context)?.Check(request.Model);
         using var model = await models.LeaseAsync(request.Model, request.Needs, cancellationToken);
         model.OnAsked = LiveRequests.Follow(context);

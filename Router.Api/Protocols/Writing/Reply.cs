@@ -3,6 +3,7 @@ using Mesh.Serving;
 using Mesh.Serving.Answers;
 using Mesh.Serving.Requests;
 using Router.Api.Http;
+using Router.Api.Http.Live;
 using Router.Api.Http.Security;
 using Router.Api.Http.Sending;
 
@@ -25,7 +26,7 @@ internal class Reply(HttpContext context, AnswerFormat format, AnswerBuffers buf
 
     public virtual async Task SendAsync(IAnswerServer server, AnswerRequest request)
     {
-        await server.AnswerAsync(request, this, context.RequestAborted);
+        await server.AnswerAsync(request, this, RequestCancellation.TokenOf(context));
         await buffers.SendWholeAsync(context, json => format.WriteWhole(json, Completion), Completion.Halted);
     }
 

@@ -5,6 +5,7 @@ using Mesh.Serving;
 using Mesh.Serving.Answers;
 using Mesh.Serving.Requests;
 using Router.Api.Http;
+using Router.Api.Http.Live;
 using Router.Api.Http.Security;
 using Router.Api.Http.Sending;
 
@@ -26,7 +27,7 @@ internal sealed partial class StreamedReply(
         Exception? fault = null;
         try
         {
-            await server.AnswerAsync(request, this, Context.RequestAborted);
+            await server.AnswerAsync(request, this, RequestCancellation.TokenOf(Context));
         }
         catch (Exception e) when (_wire is not null)
         {

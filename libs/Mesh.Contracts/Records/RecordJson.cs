@@ -6,7 +6,7 @@ namespace Mesh.Contracts.Records;
 /// <summary>How records and reports are written.</summary>
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
-[JsonSerializable(typeof(RequestList)), JsonSerializable(typeof(WaitReport))]
+[JsonSerializable(typeof(RequestList)), JsonSerializable(typeof(RunningList)), JsonSerializable(typeof(WaitReport))]
 public sealed partial class RecordJson : JsonSerializerContext;
 
 public sealed class RecordEnum<T>() : JsonStringEnumConverter<T>(JsonNamingPolicy.SnakeCaseLower) where T : struct, Enum;

@@ -81,7 +81,7 @@ public enum RequestOutcome
     /// <summary>The token limit or the context ended it.</summary>
     Length,
 
-    /// <summary>The client left.</summary>
+    /// <summary>The client left, or an admin cancelled it: then its error is <see cref="RunningRequest.CancelledCode"/>.</summary>
     Abandoned,
 
     /// <summary>The queue was full, the wait too long, or the prompt too large.</summary>

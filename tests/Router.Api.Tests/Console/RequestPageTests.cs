@@ -1,5 +1,7 @@
+using System.Text.RegularExpressions;
 using Microsoft.Playwright;
 using Router.Api.Tests.Admin;
+using Router.Api.Tests.Features.Requests;
 using static Microsoft.Playwright.Assertions;
 
 namespace Router.Api.Tests.Console;
@@ -31,5 +33,25 @@ public sealed class RequestPageTests(Browser browser) : ConsoleTest(browser)
         await Expect(page.Locator("#request-list [open]")).ToContainTextAsync("Cure: In the client");
         Assert.True(await page.Locator("#requests").EvaluateAsync<bool>("sheet => sheet.scrollWidth <= sheet.clientWidth"));
         await CheckAsync(page, "requests");
+    }
+
+    [SkippableFact]
+    public async Task A_running_request_is_shown_and_its_button_ends_it()
+    {
+        Loop.Stall();
+        var asked = Router.Client.BeginAsync();
+        var page = await OpenAsync(width: 390, height: 800);
+        await page.GetByRole(AriaRole.Link, new() { Name = "Requests", Exact = true }).ClickAsync();
+        var id = (await Router.Client.ListedAsync()).Id;
+        await Expect(page.Locator("#running-list li")).ToContainTextAsync(new Regex($"alpha.*running.*3 out.*{id}"));
+        await Expect(page.Locator("#requests")).Not.ToContainTextAsync("private");
+        await CheckAsync(page, "running-requests");
+
+        await Button(page, $"End request {id[..12]} for alpha").PressAsync("Enter");
+
+        await RouterHost.ErrorAsync(await asked, 499);
+        await Expect(page.Locator("#requests")).ToContainTextAsync("No request runs or waits.");
+        await Expect(page.Locator("#running-title")).ToBeFocusedAsync();
+        await Expect(page.Locator("#request-list")).ToContainTextAsync("cancelled by an admin");
     }
 }

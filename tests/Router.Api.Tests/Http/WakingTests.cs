@@ -25,7 +25,7 @@ public sealed class WakingTests : IAsyncLifetime
     public async Task DisposeAsync() => await _router.DisposeAsync();
 
     [Theory, InlineData("/health"), InlineData("/alive"), InlineData("/metrics")]
-    [InlineData("/mesh/requests"), InlineData("/mesh/observations?wake=false")]
+    [InlineData("/mesh/requests"), InlineData("/mesh/requests/running"), InlineData("/mesh/observations?wake=false")]
     [InlineData("/mesh/map?wake=false"), InlineData("/mesh/machines?wake=false"), InlineData("/mesh/status?wake=false")]
     public async Task A_probe_is_answered_in_the_sleep(string path)
     {

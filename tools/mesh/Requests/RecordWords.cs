@@ -46,6 +46,7 @@ internal static class RecordWords
     private static string? Outcome(RequestRecord record) => record.Outcome switch
     {
         RequestOutcome.Length => "token limit",
+        RequestOutcome.Abandoned when record.Error == RunningRequest.CancelledCode => "cancelled by an admin",
         RequestOutcome.Abandoned => "client left",
         RequestOutcome.Refused => $"refused {record.Error}".Trim(),
         RequestOutcome.Failed => $"failed {record.Error}".Trim(),

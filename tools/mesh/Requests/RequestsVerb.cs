@@ -18,24 +18,31 @@ internal static class RequestsVerb
         var model = new Option<string?>("--model") { Description = "Only requests for this model." };
         var key = new Option<string?>("--key") { Description = "Only requests with the API key of this name." };
         var slowest = new Option<bool>("--slowest") { Description = "List the slowest instead of the newest." };
+        var running = new Option<bool>("--running") { Description = "List the requests that run or wait now. It needs the admin role." };
         var command = new Verb("requests", "List recent requests with their times, and tokens by key and day.", "mesh requests --slowest")
         {
-            limit, since, model, key, slowest,
+            limit, since, model, key, slowest, running, RunningVerbs.Cancel(terminal),
         };
         var mesh = new MeshOptions(command, terminal);
         command.Does(terminal, async (arguments, cancellationToken) =>
         {
             if (arguments.GetValue(limit) is < 1 or > MaxLimit)
                 throw ToolException.Usage($"--limit must be 1 to {MaxLimit}.");
+            var isRunning = arguments.GetValue(running);
+            Option[] ofRecords = [limit, since, model, key, slowest];
+            if (isRunning && Array.Find(ofRecords, option => arguments.GetResult(option) is { Implicit: false }) is { } other)
+                throw ToolException.Usage($"--running cannot be used with {other.Name}.");
             using var router = await new MeshAccess(mesh, arguments, terminal).OpenRouterAsync(cancellationToken);
             router.Service = Problem.Router;
             var query = Query(
                 ("limit", $"{arguments.GetValue(limit)}"), ("since", Ago(arguments.GetValue(since), terminal)),
                 ("model", arguments.GetValue(model)),
                 ("key", arguments.GetValue(key)), ("order", arguments.GetValue(slowest) ? "slowest" : null));
-            var raw = await router.GetAsync($"mesh/requests?{query}", cancellationToken);
+            var raw = await router.GetAsync(isRunning ? "mesh/requests/running" : $"mesh/requests?{query}", cancellationToken);
             if (mesh.IsJson(arguments))
                 terminal.Print(raw.GetRawText());
+            else if (isRunning)
+                RunningVerbs.Show(router.Read(raw, RecordJson.Default.RunningList), terminal);
             else
                 Show(router.Read(raw, RecordJson.Default.RequestList), terminal);
             return ExitCode.Ok;

@@ -9,6 +9,7 @@ import { whileShown } from "../page/pages.js";
 import { table } from "../page/tables.js";
 import { causesOf } from "./causes.js";
 import { rowOf } from "./rows.js";
+import { startRunning } from "./running.js";
 import { number, phases, secondsOf } from "./words.js";
 
 const size = 25, every = 3000, shownDays = 60;
@@ -24,7 +25,7 @@ export function startRequests() {
   const legend = element("p", { className: "phases" },
     ...Object.entries(phases).map(([phase, name]) => element("span", {}, element("span", { "data-phase": phase }), name)));
   const filters = element("div", { className: "filters" }, element("label", {}, "Period", period), element("label", {}, "Order", order), legend);
-  $("requests").append(element("h2", { className: "hidden", textContent: "Requests" }), failure,
+  $("requests").append(element("h2", { className: "hidden", textContent: "Requests" }), failure, startRunning(),
     element("div", { className: "part" },
       section("causes", "Why requests waited", causes), section("request-list", "Recent requests", filters, list, status, paging)),
     element("div", { className: "part" }, section("days", "Tokens by key and day", days)));

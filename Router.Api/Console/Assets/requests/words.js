@@ -17,7 +17,9 @@ const misses = {
   other_machine: "cache on another machine", off: "cache off", no_cache: "no cache",
 };
 
-export const notesOf = record => [outcomes[record.outcome], record.error, misses[record.cache_miss?.reason],
+const endOf = record => record.error === "request_cancelled" ? ["cancelled by an admin"] : [outcomes[record.outcome], record.error];
+
+export const notesOf = record => [...endOf(record), misses[record.cache_miss?.reason],
   record.replicas.some(work => work.load === "no_worker") ? "waited for a worker" : undefined];
 
 export const machinesOf = record => [...new Set(record.replicas.flatMap(work =>

@@ -17,12 +17,14 @@ internal sealed class PhaseClock(TimeProvider time)
     /// <summary>A model has got the prompt.</summary>
     public bool HasRead { get; private set; }
 
+    public RequestPhase Current => (RequestPhase)Math.Max(0, _inside.AsSpan().LastIndexOfAnyExcept(0));
+
     private TimeSpan this[RequestPhase phase] => _spent[(int)phase];
 
     /// <inheritdoc cref="IRequestMeter.Count"/>
     public void Count(RequestPhase phase, int change)
     {
-        _spent[Math.Max(0, _inside.AsSpan().LastIndexOfAnyExcept(0))] += time.GetElapsedTime(_since, _since = time.GetTimestamp());
+        _spent[(int)Current] += time.GetElapsedTime(_since, _since = time.GetTimestamp());
         _inside[(int)phase] += change;
         HasRead |= phase == RequestPhase.Read;
     }

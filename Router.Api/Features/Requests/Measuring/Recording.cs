@@ -99,6 +99,22 @@ internal sealed class Recording(
 
     public void OnEnd(Completion completion, Ending ending, TimeSpan held) => (_completion, _ending) = (completion, ending);
 
+    /// <summary>Null before it has named a known model, and once it has ended.</summary>
+    public RunningRequest? DescribeRunning()
+    {
+        lock (_gate)
+            return _hasEnded || _clock is null || (_name ??= ListedName()) is not { } name ? null : new(_record.Id, _record.At, name, StateOf(_clock))
+            {
+                AnswerId = showsId ? _completion?.Id : null,
+                Key = _record.Key,
+                Door = _record.Door,
+                Background = Kind == RequestKind.Background,
+                Seconds = Math.Round(time.GetElapsedTime(_arrived).TotalSeconds, 3),
+                PromptTokens = _record.PromptTokens,
+                CompletionTokens = _choices.Keys.Sum(choice => choice.TokenCount),
+            };
+    }
+
     /// <summary>Makes the record, once. A request that has named no known model leaves none.</summary>
     /// <param name="error">What the client is told.</param>
     /// <param name="hasLeft">The client is gone.</param>
@@ -132,6 +148,15 @@ internal sealed class Recording(
         }
     }
 
+    private static RequestState StateOf(PhaseClock clock) => clock.Current switch
+    {
+        RequestPhase.Load => RequestState.Loading,
+        RequestPhase.Queue => RequestState.Waiting,
+        RequestPhase.Prepare when !clock.HasRead => RequestState.Waiting,
+        RequestPhase.Client or RequestPhase.QueueAgain => RequestState.Paused,
+        _ => RequestState.Running,
+    };
+
     private string? ListedName() => experts.Named(_record.Model) is not { } target ? null
         : target.Expert is { } expert ? experts.NameOf(expert.Id) : target.Ensemble?.Name ?? ModelDirectory.Mixture;
 
@@ -151,6 +176,8 @@ internal sealed class Recording(
     {
         null when hasLeft && (_completion is not { IsFinished: true } || _ending != Ending.Finished) => RequestOutcome.Abandoned,
         null => _completion?.Best.Any(one => one.Finish == FinishReason.Length) == true ? RequestOutcome.Length : RequestOutcome.Finished,
+        // Released commands cannot read a new outcome, and this one does not count against the mesh.
+        { Code: RunningRequest.CancelledCode } => RequestOutcome.Abandoned,
         { Kind: ErrorKind.Unavailable } when !_clock!.HasRead && (_replicas.AreSound || error.Code == ApiErrors.MeshHalted) =>
             RequestOutcome.Refused,
         { Kind: ErrorKind.Unavailable or ErrorKind.Internal } => RequestOutcome.Failed,

@@ -22,7 +22,8 @@ internal sealed class RequestWatch(RequestDelegate next, RecentAccess access)
     }
 
     private static bool ReadsRecords(HttpContext context) =>
-        context is { Request.Path.Value: "/mesh/requests" or "/mesh/why" or "/mesh/demand", Response.StatusCode: StatusCodes.Status200OK };
+        context.Request.Path.Value is "/mesh/requests" or "/mesh/requests/running" or "/mesh/why" or "/mesh/demand"
+        && context.Response.StatusCode == StatusCodes.Status200OK;
 
     private static string? KindOf(ApiException error) => error switch
     {

@@ -27,10 +27,10 @@ internal static class EmbeddingEndpoint
         var (base64, dimensions, name, inputs, isRaw, needs) = await IgnoredFields.ReadAsync(context, body => (
             body.HasSome("encoding_format") && body.Name("encoding_format", "float", "base64") == "base64", (int)(body.Integer("dimensions", 0, int.MaxValue) ?? 0),
             reader.ReadModel(body), EmbeddingInputs.Read(body, "input"), EmbeddingInputs.ReadIsRaw(body), SettingsReader.ReadNeeds(ModelUse.Embed, body, context.Request)));
-        using var model = await models.LeaseAsync(name, needs, context.RequestAborted);
+        using var model = await models.LeaseAsync(name, needs, RequestCancellation.TokenOf(context));
         model.OnAsked = LiveRequests.Follow(context);
         EmbeddingInputs.Warn(context, model, inputs.Cut);
-        var (whole, tokens) = await inputs.EmbedAsync(model, isRaw, context.RequestAborted);
+        var (whole, tokens) = await inputs.EmbedAsync(model, isRaw, RequestCancellation.TokenOf(context));
         DoorUsage.Count(context, tokens);
         if (dimensions > whole[0].Length)
             WarningHeader.Add(context.Response, ["dimensions"]);

@@ -49,13 +49,13 @@ internal static class RerankEndpoint
             cut = TextCut.Read(body, isRanking: true);
             IgnoredFields.Warn(context, body);
         }
-        using var model = await models.LeaseAsync(name, needs, context.RequestAborted);
+        using var model = await models.LeaseAsync(name, needs, RequestCancellation.TokenOf(context));
         model.OnAsked = LiveRequests.Follow(context);
         EmbeddingInputs.Warn(context, model, cut);
         var (scores, tokens) = model.Tokenizer is null
             ? await EmbeddingInputs.AtServerAsync(
-                ScoreAtServerAsync(model, query, documents, raw, cut is not null, context.RequestAborted), documents, field)
-            : await ScoreAsync(model, query, documents, field, raw, cut, context.RequestAborted);
+                ScoreAtServerAsync(model, query, documents, raw, cut is not null, RequestCancellation.TokenOf(context)), documents, field)
+            : await ScoreAsync(model, query, documents, field, raw, cut, RequestCancellation.TokenOf(context));
         DoorUsage.Count(context, tokens);
         var ranked = scores.Select((score, i) => (Index: i, Score: score)).OrderByDescending(r => r.Score).ThenBy(r => r.Index).Take(most);
         var shown = repeat ? documents : null;

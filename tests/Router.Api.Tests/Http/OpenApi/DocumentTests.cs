@@ -18,6 +18,7 @@ public sealed class DocumentTests
                 "/v1/chat/completions", "/v1/completions", "/v1/models", "/v1/models/{id}", "/v1/responses", "/v1/responses/{id}", "/v1/responses/{id}/input_items",
                 "/v1/messages", "/v1/messages/count_tokens", "/v1/tokenize", "/v1/detokenize", "/api/chat", "/api/tags", "/api/pull",
                 "/mesh/status", "/mesh/observations", "/mesh/requests", "/mesh/experts", "/mesh/experts/{id}", "/mesh/machines",
+                "/mesh/requests/running", "/mesh/requests/{id}/cancel",
             },
             paths.ToHashSet());
     }
