@@ -38,6 +38,8 @@ internal static class Program
             DistanceBench.Help, DistanceBench.RunAsync),
         new("workday", "[model...]", "Long conversations beside llama-server, with its defaults and tuned: -b 32 and a restored slot.",
             WorkdayBench.Help, WorkdayBench.RunAsync),
+        new("fairness", "[option...]", "One key floods and a second asks short questions, beside llama-server with the same 16 slots.",
+            FairnessBench.Help, FairnessBench.RunAsync),
         new("switch", "[rounds] [first] [second]", "Switching between two models, against starting llama-server on each.", SwitchBench.Help, SwitchBench.RunAsync),
         new("images", "[rounds]", "The first token after an image, against llama-server with the same projector.", ImageBench.Help, ImageBench.RunAsync),
         new("split", "[model] [MB] [parts...]", "A model in two stages, against the whole model and llama-server's RPC.", SplitBench.Help, SplitBench.RunAsync),
