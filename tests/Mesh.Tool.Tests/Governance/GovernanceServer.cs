@@ -14,6 +14,7 @@ namespace Mesh.Tool.Tests.Governance;
 /// <summary>A mesh over HTTP, as a router shows it: its rules and signatures are the real ones.</summary>
 internal sealed class GovernanceServer : IAsyncDisposable
 {
+    private int _meanwhiles;
     private readonly WebApplication _app;
 
     private GovernanceServer(GovernedMesh mesh, WebApplication app) => (Mesh, _app) = (mesh, app);
@@ -71,7 +72,7 @@ internal sealed class GovernanceServer : IAsyncDisposable
         _app.MapGet("/governance/proposals", (string? status, string? waiting_for) => Results.Json(ServerViews.Proposals(Mesh.State, status, waiting_for)));
         _app.MapGet("/governance/proposals/{hash}", async (string hash) =>
         {
-            await Meanwhile(hash);
+            await RunMeanwhileAsync(hash);
             return Results.Json(ServerViews.Proposal(Mesh.State, Mesh.State.Find(hash)));
         });
         _app.MapPost("/governance/proposals", ProposeAsync);
@@ -114,6 +115,20 @@ internal sealed class GovernanceServer : IAsyncDisposable
         _app.MapGet("/ledger/proof/{**id}", async (string id) => await Mesh.Log.FindAsync(id, default) is { } found
             ? Results.Text((await Mesh.Log.ProveAsync(found.Index, Mesh.Head, default)).ToString())
             : Results.Problem($"There is no entry {id}.", statusCode: 404, extensions: new Dictionary<string, object?> { ["code"] = ActCode.NotFound }));
+    }
+
+    /// <summary>A vote that is cast meanwhile reads the proposal too, and must not start it again.</summary>
+    private async Task RunMeanwhileAsync(string hash)
+    {
+        try
+        {
+            if (Interlocked.Increment(ref _meanwhiles) == 1)
+                await Meanwhile(hash);
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _meanwhiles);
+        }
     }
 
     private async Task<IResult> ProposeAsync(HttpRequest request)

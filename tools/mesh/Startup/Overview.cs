@@ -11,7 +11,7 @@ internal static class Overview
         ("Models and answers", "chat remember experts models requests cache verify"),
         ("Hosting", "up service api-keys usage backup restore"),
         ("Several machines", "join leave pair invite machines revoke fleet"),
-        ("Proposals and votes", "status propose waiting show approve reject withdraw notify phase selfprompt"),
+        ("Proposals and votes", "status propose waiting show approve reject withdraw checks notify phase selfprompt"),
         ("Keys, halts and the ledger", "init member keys sign halt resume override ledger"),
         ("Measuring and training", "eval train learn fieldprint simulate"),
     ];
