@@ -1,6 +1,7 @@
 using Mesh.Contracts.Labels;
 using Mesh.Contracts.Requests;
 using Mesh.Pools.Metering;
+using Mesh.Serving.Answers;
 using Mesh.Serving.Requests;
 using Router.Api.Http.Security;
 
@@ -70,4 +71,10 @@ internal interface ICorrections
 
     /// <summary>Whether the answer with this id may contain the text of a memory.</summary>
     bool MayRepeatMemory(Caller caller, string completion);
+}
+
+/// <summary>Answers a request whose recording has begun.</summary>
+internal interface IMeteredServer
+{
+    Task AnswerAsync(AnswerRequest request, IRequestMeter? meter, IAnswerSink sink, CancellationToken cancellationToken);
 }

@@ -1,6 +1,7 @@
 using System.Text;
 using Mesh.Contracts.Requests;
 using Mesh.Pools;
+using Mesh.Pools.Metering;
 using Mesh.Serving;
 using Mesh.Serving.Answers;
 using Mesh.Serving.Requests;
@@ -11,8 +12,8 @@ namespace Router.Api.Features.Usage;
 
 /// <summary>Counts every request for text, however it ends. It refuses a key whose budget is spent before any model is loaded.</summary>
 internal sealed class CountingServer(
-    IAnswerServer next, Budgets budgets, BudgetFilter filter, UsageMiddleware usage, ModelDirectory models, IHttpContextAccessor http,
-    IOptions<RouterOptions> options) : IAnswerServer
+    IMeteredServer next, IAnswerRecorder recorder, Budgets budgets, BudgetFilter filter, UsageMiddleware usage, ModelDirectory models,
+    IHttpContextAccessor http, IOptions<RouterOptions> options) : IAnswerServer
 {
     /// <summary>Several answers wait for running requests rather than be cut at fewer tokens each.</summary>
     private const int MinShare = 4096;
@@ -25,21 +26,7 @@ internal sealed class CountingServer(
         filter.Current.Value = new(charge, tally, members);
         try
         {
-            if (charge.Limit is { } limit)
-            {
-                await budgets.RequireAsync(charge.User, charge.Key, limit, cancellationToken);
-                if (members * settings.Candidates * ((request.Input as AnswerInput.Text)?.Texts.Count ?? 1) is > 1 and var answers)
-                    request = await ShareAsync(request, charge, answers, sink, cancellationToken);
-            }
-            try
-            {
-                await next.AnswerAsync(request, sink, cancellationToken);
-            }
-            catch (BudgetReservedException reserved)
-            {
-                await AdmitAsync(charge, reserved.Size, Admission.Any, sink, cancellationToken);
-                await next.AnswerAsync(request, sink, cancellationToken);
-            }
+            await recorder.RecordAsync(context, request, AnswerWithinBudgetAsync);
         }
         catch (ApiException)
         {
@@ -50,6 +37,25 @@ internal sealed class CountingServer(
         {
             tally.HasEnded = true;
             await budgets.EndAsync(charge);
+        }
+
+        async Task AnswerWithinBudgetAsync(IRequestMeter? meter)
+        {
+            if (charge.Limit is { } limit)
+            {
+                await budgets.RequireAsync(charge.User, charge.Key, limit, cancellationToken);
+                if (members * settings.Candidates * ((request.Input as AnswerInput.Text)?.Texts.Count ?? 1) is > 1 and var answers)
+                    request = await ShareAsync(request, charge, answers, sink, cancellationToken);
+            }
+            try
+            {
+                await next.AnswerAsync(request, meter, sink, cancellationToken);
+            }
+            catch (BudgetReservedException reserved)
+            {
+                await AdmitAsync(charge, reserved.Size, Admission.Any, sink, cancellationToken);
+                await next.AnswerAsync(request, meter, sink, cancellationToken);
+            }
         }
     }
 

@@ -14,13 +14,10 @@ namespace Router.Api.Features.Memory.Recall;
 
 /// <summary>Offers the caller's memories with a request, and names those that the planner has put into the prompt.</summary>
 internal sealed class RecallingServer(
-    ModelServer server, KeptMemories kept, MemoryTable table, RecentAnswers recent, IHttpContextAccessor http, IAnswerRecorder recorder,
-    IKnownLabels labels, ModelDirectory models, SearchModels encoders) : IAnswerServer
+    ModelServer server, KeptMemories kept, MemoryTable table, RecentAnswers recent, IHttpContextAccessor http,
+    IKnownLabels labels, ModelDirectory models, SearchModels encoders) : IMeteredServer
 {
-    public Task AnswerAsync(AnswerRequest request, IAnswerSink sink, CancellationToken cancellationToken) =>
-        recorder.RecordAsync(http.HttpContext, request, meter => RecallAsync(request, meter, sink, cancellationToken));
-
-    private async Task RecallAsync(AnswerRequest request, IRequestMeter? meter, IAnswerSink sink, CancellationToken cancellationToken)
+    public async Task AnswerAsync(AnswerRequest request, IRequestMeter? meter, IAnswerSink sink, CancellationToken cancellationToken)
     {
         var context = http.HttpContext!;
         var isOff = MemoryHeaders.TurnOff(context.Request) || request.Settings.SkipsMemory;

@@ -111,6 +111,8 @@ public sealed class BudgetTests(LimitedRouter router) : IClassFixture<LimitedRou
         await Eventually.HoldsAsync(() => Host.Loop.Requests.Count == 3);
         calls.AddRange(Enumerable.Range(0, 3).Select(_ => Host.CallAsync(key, Chat, Hi + ", 'max_tokens': 400")));
         await Eventually.HoldsAsync(() => Host.Services.GetRequiredService<Budgets>().Waiting > 0);
+        await Eventually.AnswersAsync(
+            async () => (await Host.CallAsync(router.Admin, "/mesh/requests/running")).Json.GetProperty("total").GetInt32() == 6, "all are listed");
         goOn.SetResult();
         Assert.All(await Task.WhenAll(calls), reply => Assert.Equal(200, reply.Status));
     }
