@@ -25,8 +25,8 @@ internal sealed class ExpertViews(ExpertDirectory experts, ModelDirectory models
     /// <inheritdoc cref="ExpertView.HostName"/>
     public string? HostOf(ExpertStatus status) => MachineOf(status.Id) ?? (status.Worker is { } worker ? HostOf(worker) : null);
 
-    /// <summary>A bundled model that has stepped aside is shown only while it takes memory.</summary>
-    public bool IsShown(ExpertStatus status) => !experts.IsUnlisted(status.Id) || IsLoaded(status);
+    /// <summary>A bundled model that has stepped aside is shown only while it takes memory. What only the checks ask is not shown.</summary>
+    public bool IsShown(ExpertStatus status) => !experts.IsOnTrial(status.Id) && (!experts.IsUnlisted(status.Id) || IsLoaded(status));
 
     public string? SourceOf(ExpertId id) => experts.SpecOf(id)?.ModelPath is { } path ? ModelOrigin.Of(path, experts.NameOf(id)) : null;
 
@@ -58,6 +58,7 @@ internal sealed class ExpertViews(ExpertDirectory experts, ModelDirectory models
             : node.IsHalted && status is { State: ExpertState.Loading, Progress: 0, Model: not null } ? ("halted", "The mesh is halted; it will be loaded afterwards.")
             : status.State is ExpertState.Ready or ExpertState.Unloaded && !routing.Current.Control.Experts.Admits(voted, status.Id)
             ? routing.Current.Candidate?.Brings.Contains(voted) == true ? ("canary", "It serves only canary sessions.")
+                : experts.IsOnTrial(status.Id) ? ("canary", "Only the checks of a change ask it.")
                 : ("quarantined", "It was quarantined by a vote. "
                     + (experts.Now.Groups.ServingReplicasOf(status.Id).Count(id => !IsOnFleet(id)) > 1 ? "Its other replicas go on." : "It answers nothing."))
             : status is { State: ExpertState.Unloaded, Server: { } server } ? ("connected", server.Models.Count == 0 ? "It lists no models." : null)

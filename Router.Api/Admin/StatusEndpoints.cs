@@ -26,14 +26,16 @@ internal static class StatusEndpoints
     {
         var member = models.Describe(models.Find(model ?? ModelDirectory.Mixture)).Members.FirstOrDefault(e => e is { Model: not null, State: not ExpertState.Refused })
             ?? throw ApiErrors.NotFound("The model is in no pool, because none of its experts can answer. GET /mesh/experts says why.", "model", "pool_not_found");
-        return TypedResults.Json(View(models.PoolOf(member.Id), pools, MembersOf(experts.List(), models)), MeshJson.Default.PoolView);
+        var members = MembersOf([.. experts.List().Where(expert => !experts.IsOnTrial(expert.Id))], models);
+        return TypedResults.Json(View(models.PoolOf(member.Id), pools, members), MeshJson.Default.PoolView);
     }
 
     /// <summary>Counts are of all pools; limits, tokenizer, gate and phase are those of the mixture's.</summary>
     private static JsonHttpResult<MeshStatus> Get(
         ExpertDirectory experts, ModelDirectory models, ExpertViews views, PoolGovernance pools, IMeshNode node, IOptions<GovernanceOptions> governance, RouterClock clock)
     {
-        var (pool, peers, known) = (models.Default, models.Ready.ToList(), experts.List().Where(views.IsShown).ToList());
+        var (pool, known) = (models.Default, experts.List().Where(views.IsShown).ToList());
+        var peers = models.Ready.Where(peer => !experts.IsOnTrial(peer.Replica.Name)).ToList();
         var (ready, members) = (peers.Where(peer => !peer.OnlyByName).Select(peer => peer.Id).ToHashSet(), MembersOf(known, models));
         var unloaded = known.Where(e => e.State == ExpertState.Unloaded && views.StateOf(e).State == "unloaded" && !experts.IsOnlyByName(e.Id))
             .Select(e => experts.ExpertOf(e.Id)).Except(ready).Count();

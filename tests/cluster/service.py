@@ -121,12 +121,12 @@ def door() -> None:
 
 
 def canary() -> None:
-    """a canary wakes the fleet, outlives a router, and admits a model of the hub, which a worker without the volume downloads"""
+    """the checks wake the fleet and outlive a router, and a canary admits a model of the hub, which a worker without the volume downloads"""
     leaving, _ = resize(routers=2, workers=0)
     name = f"sums-{secrets.token_hex(2)}"
     with hub.serving("arithmetic.gguf") as readers:
         proposal = deployment.approved("propose", "admit-expert", name, "--model", f"hf:lab/{name}/{hub.FILE}")
-        until("the canary asks for a worker", lambda: demand()["requests"])
+        until("the checks ask for a worker", lambda: demand()["requests"])
         kubectl("delete", "pod", leaving.name, "--wait=false")
         resize(routers=2, workers=1)
         deployment.await_promotion(proposal)

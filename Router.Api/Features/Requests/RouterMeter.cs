@@ -27,9 +27,11 @@ internal sealed class RouterMeter
         meter.CreateObservableGauge("mesh.router.waiting", () => models.Pools.Sum(p => p.Queue.Waiting), "{completion}", "Answers waiting in the queue.");
         meter.CreateObservableGauge("mesh.router.background_waiting", () => models.Default.Queue.Background.Waiting, "{round}",
             "Background tokens and texts waiting for user requests to finish.");
-        meter.CreateObservableGauge("mesh.router.experts", () => Count(experts.List().GroupBy(e => experts.ExpertOf(e.Id), (_, replicas) => replicas.MinBy(Rank)!)), "{expert}",
+        meter.CreateObservableGauge("mesh.router.experts", () => Count(Listed().GroupBy(e => experts.ExpertOf(e.Id), (_, replicas) => replicas.MinBy(Rank)!)), "{expert}",
             "Experts by the state of their most available replica.");
-        meter.CreateObservableGauge("mesh.router.replicas", () => Count(experts.List()), "{replica}", "Replicas by state.");
+        meter.CreateObservableGauge("mesh.router.replicas", () => Count(Listed()), "{replica}", "Replicas by state.");
+
+        IEnumerable<ExpertStatus> Listed() => experts.List().Where(expert => !experts.IsOnTrial(expert.Id));
     }
 
     /// <summary>How many have ended, background ones too.</summary>

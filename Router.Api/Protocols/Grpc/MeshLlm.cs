@@ -49,7 +49,7 @@ internal sealed class MeshLlm(ExpertDirectory experts, IMeshNode node, MeshHalt 
     public override Task<GetRouterStatusResponse> GetRouterStatus(GetRouterStatusRequest request, ServerCallContext context)
     {
         var access = ModelAccess.Of(context.GetHttpContext());
-        var peers = experts.List().Where(e => !experts.IsUnlisted(e.Id) && access?.Allows(e.Id) != false)
+        var peers = experts.List().Where(e => !experts.IsUnlisted(e.Id) && !experts.IsOnTrial(e.Id) && access?.Allows(e.Id) != false)
             .Where(e => e.State is ExpertState.Ready or ExpertState.Unloaded && !experts.IsOffline(e.Id)).ToArray();
         var answer = new GetRouterStatusResponse { OnlineExpertCount = (uint)peers.Length };
         answer.OnlineExpertIds.AddRange(peers.Select(p => p.Id.Value));

@@ -38,6 +38,9 @@ public sealed class Resident : IDisposable
 
     internal ExpertId Id { get; }
 
+    /// <summary>It is there only for a change's checks. No cure could name it, so it is not blamed for an eviction.</summary>
+    internal bool IsOnTrial { get; set; }
+
     internal Decision Decision => new(new(Id), Wanted, Obstacle, IsClosed);
 
     /// <summary>The one that it is a replica of.</summary>
@@ -222,7 +225,7 @@ public sealed class Resident : IDisposable
 
     /// <summary>Leaves its room to the first of the others. With a keep-alive of 0 it would have left anyway.</summary>
     internal void LeaveFor(IEnumerable<Resident> needy) => Leave(KeepAlive == TimeSpan.Zero ? new(LoadReason.Expired)
-        : needy.OrderBy(r => r.IsReady).FirstOrDefault(r => r != this) is { } other ? new(LoadReason.Evicted, other.Expert) : default);
+        : needy.OrderBy(r => r.IsReady).FirstOrDefault(r => r != this) is { IsOnTrial: false } other ? new(LoadReason.Evicted, other.Expert) : default);
 
     internal void Grant(Hold hold)
     {

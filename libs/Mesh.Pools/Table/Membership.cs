@@ -74,7 +74,7 @@ internal sealed class Membership(Rows rows, HostChoice hosts, Residency residenc
     {
         var row = new Replica(spec) { HeardAt = time.GetTimestamp() };
         var (isOwn, isAwaited) = (row.IsJoined ? !wanted.Untrusted.Contains(spec.Id) : options.OwnWorkers, wanted.Awaited.Contains(spec.Id));
-        residency.Add(spec.Id, spec.KeepAlive, spec.ReplicaOf);
+        residency.Add(spec.Id, spec.KeepAlive, spec.ReplicaOf).IsOnTrial = wanted.OnTrial.Contains(row.Expert);
         if (spec.ReplicaOf is { } expert && wanted.FleetWorkers.Where(one => one.Tag == FleetWorker.TagIn(spec.Id)).ToList() is [var worker]
             && worker.ReplicaOf(expert) == spec.Id)
             return row.On(worker.Name) with { FleetWorker = worker, Standing = new() { IsOwn = true } };

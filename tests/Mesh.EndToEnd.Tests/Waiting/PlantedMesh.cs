@@ -117,6 +117,10 @@ internal sealed class PlantedMesh : IAsyncDisposable
         var proposal = Regex.Match(said, "mesh show ([0-9a-f]+)");
         Assert.True(proposal.Success, said);
         await Home.RunAsync("approve", proposal.Groups[1].Value, "--yes");
+        // The checks ask each model twice.
+        await Eventually.HoldsAsync(async () =>
+            !(await Home.AskAsync("/governance/proposals?status=open") + await Home.AskAsync("/governance/proposals?status=approved"))
+                .Contains(proposal.Groups[1].Value, StringComparison.Ordinal), "it is checked", TimeSpan.FromMinutes(15));
         await Home.RunAsync("show", proposal.Groups[1].Value, "--wait");
     }
 

@@ -11,6 +11,15 @@ public sealed class LoadCauseTests : IDisposable
     public void Dispose() => _machine.Dispose();
 
     [Fact]
+    public void A_copy_for_the_checks_is_not_blamed_for_an_eviction()
+    {
+        _machine.Residency.Of(new(B)).IsOnTrial = true;
+        foreach (var model in new[] { "a", "b", "a" })
+            _machine.Use(model);
+        Assert.NotEqual(LoadReason.Evicted, _machine.Residency.LoadOf(A).Cause.Reason);
+    }
+
+    [Fact]
     public void A_busy_model_is_evicted_by_the_one_that_waited_and_a_stop_by_hand_forgets_that()
     {
         var busy = _machine.Ask("a");

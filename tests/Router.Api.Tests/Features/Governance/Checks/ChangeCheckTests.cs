@@ -61,6 +61,7 @@ public sealed class ChangeCheckTests : ICheckSource
             Assert.Equal(HttpStatusCode.OK, await AskAsync(router, "mesh", new { k = 4, gate = "uniform" }));
             Assert.Equal(0, router.Experts.Toys.Single(toy => toy.Expert == delta.Id).Steps);
             Assert.DoesNotContain("delta", await router.Client.GetStringAsync("/v1/models"));
+            Assert.DoesNotContain("delta", await router.Client.GetStringAsync("/mesh/experts"));
             await router.GovernAsync(Configurations.Of(4, new() { Experts = new() { Removed = [delta.Id] } }));
         }, _ => { }, default);
         await Eventually.HoldsAsync(() => router.Directory.Find(delta.Id) is null, "delta is gone");
