@@ -25,7 +25,8 @@ internal static class ProposalEndpoints
         return TypedResults.Accepted($"/governance/proposals/{receipt.Hash}", receipt);
     }
 
-    private static async Task<Ok<ProposalList>> ListAsync(GovernanceLedger ledger, ProposalViews views, string? status, string? waiting_for, int? limit, CancellationToken cancellationToken)
+    private static async Task<Ok<ProposalList>> ListAsync(
+        GovernanceLedger ledger, ProposalViews views, string? status, string? waiting_for, int? limit, CancellationToken cancellationToken)
     {
         var (state, shown) = (await ledger.RefreshAsync(cancellationToken), new List<ProposalView>());
         foreach (var view in views.List(state, status, waiting_for, limit ?? 100))

@@ -68,7 +68,8 @@ internal sealed class ProposalViews(Trials trials, CheckRuns runs, Revisions rev
         var change = ChangeOf(state, proposal);
         var deployment = Deployment(state, proposal);
         var checks = runs.Show(proposal, change);
-        var mark = $"{checks?.Summary} {proposal.Status} {proposal.Votes.Count} {proposal.Reason} {proposal.Effect} {deployment?.Control.Sessions} {deployment?.Candidate.Sessions} {deployment?.Reason}";
+        var mark = $"{checks?.Summary} {proposal.Status} {proposal.Votes.Count} {proposal.Reason} {proposal.Effect} "
+            + $"{deployment?.Control.Sessions} {deployment?.Candidate.Sessions} {deployment?.Reason}";
         return new(
             proposal.Hash, revisions.Of(proposal.Hash, mark), proposal.Status, proposal.Tier, TierTable.Of(act.Operation).Domain, act.Proposer, act.Operation, act.Reason,
             act.Created, act.Deadline, proposal.ReviewEnds / 1000, proposal.Index, state.Tally(proposal).Needed,
