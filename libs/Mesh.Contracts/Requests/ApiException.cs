@@ -28,6 +28,9 @@ public class ApiException(ErrorKind kind, string message, string? parameter = nu
     /// <summary>It is the mesh's own work that was refused, and no user.</summary>
     public bool IsBackground { get; init; }
 
+    /// <summary>The model is loaded, but fails to compute.</summary>
+    public bool IsModelFault { get; init; }
+
     /// <summary>Set where the prompt is too long.</summary>
     public Overflow? Overflow { get; init; }
 

@@ -93,7 +93,12 @@ internal sealed partial class Generation
     private void Wake(long at) => _timer.Change(
         at == long.MaxValue ? Timeout.InfiniteTimeSpan : TimeSpan.FromTicks(Math.Clamp(at - Now, TimeSpan.TicksPerMillisecond, TimeSpan.TicksPerDay)), Timeout.InfiniteTimeSpan);
 
-    private NoExpertException NoExpert() => new(_fault = _request.Only is { } only
-        ? $"Expert '{only}' did not answer within {_routing.Options.NoExpertGrace.TotalSeconds:0.#} s."
-        : $"No expert answered within {_routing.Options.NoExpertGrace.TotalSeconds:0.#} s.");
+    private NoExpertException NoExpert()
+    {
+        if (_roster.Lanes is [var first, ..] lanes && lanes.TrueForAll(static lane => lane.FailsToCompute))
+            return new(_fault = $"Expert '{first.Peer.Id}' {NoExpertException.ModelFault}") { IsModelFault = true };
+        return new(_fault = _request.Only is { } only
+            ? $"Expert '{only}' did not answer within {_routing.Options.NoExpertGrace.TotalSeconds:0.#} s."
+            : $"No expert answered within {_routing.Options.NoExpertGrace.TotalSeconds:0.#} s.");
+    }
 }

@@ -229,7 +229,14 @@ public sealed record ExpertVote(ExpertId Expert, float Weight, float? LogProbabi
     public ReplicaId Replica { get; init; } = ReplicaId.FirstOf(Expert);
 }
 
-public sealed class NoExpertException(string message) : Exception(message);
+public sealed class NoExpertException(string message) : Exception(message)
+{
+    /// <summary>Follows the model's name.</summary>
+    public const string ModelFault = "fails to compute a token. Its file may be damaged. The worker's log has the cause.";
+
+    /// <summary>All experts are there, but each fails to compute.</summary>
+    public bool IsModelFault { get; init; }
+}
 
 public sealed class ContextLengthException(int promptTokens, int limit)
     : Exception($"The prompt has {promptTokens} tokens; the context window of the experts that would answer holds {limit}.")

@@ -89,6 +89,9 @@ internal sealed class Lane
     /// <summary>Its last step brought nothing that can be used.</summary>
     public bool HasFailed => _failures > 0;
 
+    /// <summary>The expert itself has replied that its last step failed, for example with logits that are not finite.</summary>
+    public bool FailsToCompute { get => field && HasFailed; private set; }
+
     /// <summary>The text's window has not slid since the last question.</summary>
     public bool KnowsWindow => _epoch == _text.Epoch;
 
@@ -270,6 +273,7 @@ internal sealed class Lane
     public void Drop(string reason, long now)
     {
         (State, Dropped, HasMoved) = (LaneState.Dropped, reason, false);
+        FailsToCompute = reason == DropReason.Failed && Step.Failure is null;
         Peer.Load.OnFailed(now);
         if (reason == DropReason.Unreachable)
             _wasUnreachable = _asked == Peer;

@@ -17,7 +17,7 @@ public enum CheckStatus
     /// <summary>Clearly fewer answers are right.</summary>
     Loss,
 
-    /// <summary>The changed model cannot be loaded.</summary>
+    /// <summary>The changed model cannot be loaded, or fails to compute.</summary>
     Broken,
 
     /// <summary>A router or a model did not answer, so nothing is known.</summary>

@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Steps;
 using Mesh.Ensemble.Experts;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Simulation.Experts;
@@ -69,6 +70,19 @@ public sealed class UnreachableTests : DelayedExperts
             return Task.CompletedTask;
         }));
         Assert.InRange(_events.Count, 5, 6);
+    }
+
+    [Theory]
+    [InlineData(true, "Expert 'a' fails to compute a token.")]
+    [InlineData(false, "No expert answered within 5 s.")]
+    public void The_models_are_blamed_only_if_each_of_them_fails_to_compute(bool isEach, string message)
+    {
+        var (a, b) = (Add("a", Always(20)), Add("b", Always(20)));
+        a.Answering = b.Answering = (request, reply) => reply.Reset(request.Session, request.Turn, StepStatus.Failed);
+        b.Failure = isEach ? null : new IOException("The connection broke.");
+        var fault = Assert.Throws<NoExpertException>(() => Run(new() { NoExpertGrace = TimeSpan.FromSeconds(5) }));
+        Assert.StartsWith(message, fault.Message);
+        Assert.Equal(isEach, fault.IsModelFault);
     }
 
     /// <summary>Each question to one that is cut off takes seconds to fail, so that one of them is always under way: none of them is there all the same.</summary>

@@ -11,6 +11,14 @@ public static class DamagedModel
         return bytes;
     }
 
+    /// <summary>It loads, and its logits are not numbers.</summary>
+    public static byte[] WithoutNumbers(string path)
+    {
+        var bytes = File.ReadAllBytes(path);
+        bytes.AsSpan(bytes.Length * 2 / 3).Fill(0xFF);
+        return bytes;
+    }
+
     /// <summary>llama.cpp misses a tensor when it loads this.</summary>
     public static byte[] WithoutTensor(string path)
     {

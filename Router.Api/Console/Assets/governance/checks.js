@@ -8,7 +8,7 @@ import { fill } from "./render.js";
 import { state } from "./state.js";
 import { date } from "./time.js";
 
-const faults = new Map([["loss", "clear loss"], ["broken", "does not load"], ["unavailable", "not checked"]]);
+const faults = new Map([["loss", "clear loss"], ["broken", "does not run"], ["unavailable", "not checked"]]);
 
 /** Why a proposal did not pass its checks, in a few words; undefined if it did, or has no result yet. */
 export const faultOf = checks => faults.get(checks?.status);

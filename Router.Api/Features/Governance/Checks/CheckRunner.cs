@@ -1,6 +1,7 @@
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Requests;
 using Mesh.Ensemble.Gating;
+using Mesh.Ensemble.TokenLoop;
 using Mesh.Governance.Checks;
 using Mesh.Governance.Configurations;
 using Mesh.Governance.Http;
@@ -35,7 +36,7 @@ internal sealed record Side(string Model, MeshConfiguration? Configuration, IRea
     public ExpertId? OnTrial { get; init; }
 }
 
-/// <summary>The changed model cannot be loaded. The message says why, for people.</summary>
+/// <summary>The changed model cannot be loaded, or fails to compute. The message says why, for people.</summary>
 internal sealed class BrokenModelException(string message) : Exception(message);
 
 /// <summary>Asks a model the checks with and without a change. No user's request meets the change meanwhile. Safe for concurrent use.</summary>
@@ -99,6 +100,7 @@ internal sealed class CheckRunner(
 
     /// <param name="name">What people call the model.</param>
     /// <exception cref="ApiException">It did not answer with the change.</exception>
+    /// <exception cref="BrokenModelException">It fails to compute with the change.</exception>
     public async Task CompareAsync(CheckRun run, string name, Side before, Side after)
     {
         run.OnProgress("It waits for other checks.");
@@ -119,6 +121,10 @@ internal sealed class CheckRunner(
             if (old is null)
                 run.Notes.Add($"'{name}' does not answer without the change.");
             run.Models.Add(result);
+        }
+        catch (ApiException fault) when (fault.IsModelFault)
+        {
+            throw new BrokenModelException($"With the change, '{name}' {NoExpertException.ModelFault}");
         }
         finally
         {

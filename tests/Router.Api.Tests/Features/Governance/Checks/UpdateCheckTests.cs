@@ -14,14 +14,16 @@ public sealed class UpdateCheckTests : PullingTest
 
     private string[] Blobs => Directory.GetFiles(Path.Combine(Folder.Path, "hub", "models--ada--chat", "blobs"));
 
-    [Fact]
-    public async Task An_update_that_cannot_be_loaded_leaves_the_old_file_serving_even_if_a_loss_is_accepted()
+    [Theory]
+    [InlineData(false, "cannot (be loaded|run here)")]
+    [InlineData(true, "fails to compute a token")]
+    public async Task A_broken_update_leaves_the_old_file_serving_even_if_a_loss_is_accepted(bool loads, string cause)
     {
         Publish('a', Model);
         Assert.Contains("success", await PullAsync());
         var old = await AskAsync("How do I list files?");
-        Publish('b', DamagedModel.WithoutTensor(Checkout.Model("unix")));
-        Assert.Matches("cannot (be loaded|run here).*The old version stays", await PullAsync(acceptsLoss: true));
+        Publish('b', loads ? DamagedModel.WithoutNumbers(Checkout.Model("unix")) : DamagedModel.WithoutTensor(Checkout.Model("unix")));
+        Assert.Matches($"{cause}.*The old version stays", await PullAsync(acceptsLoss: true));
         Assert.Equal(old, await AskAsync("How do I list files?"));
         Assert.Single(Blobs);
         Assert.DoesNotContain("check-", await Client.GetStringAsync("/mesh/experts"));
