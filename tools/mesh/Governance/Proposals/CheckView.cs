@@ -21,10 +21,14 @@ internal static class CheckView
                 continue;
             var worse = Tables.Table($"got worse ({model.Worse.Count} of {model.Scores.Sum(score => score.Lost)})", "accepted", "before", "after");
             foreach (var answer in model.Worse)
-                worse.AddRow(Tables.Cells(answer.Question, string.Join(", ", answer.Accept), answer.Before, answer.After));
+                worse.AddRow(Tables.Cells(
+                    OneLine(answer.Question), string.Join(", ", answer.Accept), OneLine(answer.Before), OneLine(answer.After)));
             yield return worse;
         }
     }
+
+    /// <summary>A cell would show a line break as its code.</summary>
+    private static string OneLine(string text) => text.ReplaceLineEndings(" ");
 
     private static string SpeedOf(double? speed) => speed is { } tokens ? $"{tokens:0.#} tokens/s" : "-";
 }
