@@ -88,6 +88,7 @@ internal sealed class Accounts(TimeProvider time, TimerCallback onExpiry, Action
         foreach (var account in _changed)
         {
             account.IsChanged = false;
+            account.Restore();
             account.Trim();
             account.CheckRoom();
             if (!_isDisposed)

@@ -125,6 +125,22 @@ internal sealed class MachineAccount(string name, TimeProvider time, TimerCallba
                     .ForEach(r => r.LeaveFor(Staying(budget).OrderByDescending(other => other.LastTicket)));
     }
 
+    /// <summary>Loads again what the checks have pushed out, once their copies are freed. It takes only free memory.</summary>
+    public void Restore()
+    {
+        if (Copies.Count > 0 || _residents.Exists(static r => r.IsOnTrial))
+            return;
+        foreach (var resident in _residents)
+            if (resident is { Displaced: { } was, TakesMemory: false })
+            {
+                resident.Displaced = null;
+                if (!resident.CanLoad || !HasRoomFor(resident))
+                    continue;
+                resident.Enter();
+                resident.AskedKeepAlive = was.KeepAlive;
+            }
+    }
+
     /// <summary>Unloads the experts whose time is up, and sets the timer for the next.</summary>
     public void Expire()
     {

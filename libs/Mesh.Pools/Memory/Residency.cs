@@ -105,8 +105,11 @@ public sealed class Residency : IDisposable
     /// <summary>Unloads them, with their further replicas, as soon as they answer nothing.</summary>
     public void Unload(IEnumerable<ExpertId> experts) => Change(() =>
     {
-        foreach (var resident in Find(experts).SelectMany(r => (_further.GetValueOrDefault(r.Id) ?? []).Prepend(r)).Where(r => r.IsIn))
+        foreach (var resident in Find(experts).SelectMany(r => (_further.GetValueOrDefault(r.Id) ?? []).Prepend(r)))
         {
+            resident.Displaced = null;
+            if (!resident.IsIn)
+                continue;
             (resident.AskedKeepAlive, resident.IsStopped) = (TimeSpan.Zero, true);
             _accounts.Open(resident);
         }

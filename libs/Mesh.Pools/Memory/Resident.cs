@@ -41,6 +41,9 @@ public sealed class Resident : IDisposable
     /// <summary>It is there only for a change's checks. No cure could name it, so it is not blamed for an eviction.</summary>
     internal bool IsOnTrial { get; set; }
 
+    /// <summary>It has left for one that <see cref="IsOnTrial"/>, and comes back when that has gone.</summary>
+    internal Displacement? Displaced { get; set; }
+
     internal Decision Decision => new(new(Id), Wanted, Obstacle, IsClosed);
 
     /// <summary>The one that it is a replica of.</summary>
@@ -193,7 +196,7 @@ public sealed class Resident : IDisposable
     {
         if (IsIn || !CanLoad)
             return;
-        (OpenUntil, IdleSince, LacksMemory) = (long.MaxValue, _residency.Now, false);
+        (OpenUntil, IdleSince, LacksMemory, Displaced) = (long.MaxValue, _residency.Now, false, null);
         Become(WantedState.Loaded);
     }
 
@@ -224,8 +227,13 @@ public sealed class Resident : IDisposable
     }
 
     /// <summary>Leaves its room to the first of the others. With a keep-alive of 0 it would have left anyway.</summary>
-    internal void LeaveFor(IEnumerable<Resident> needy) => Leave(KeepAlive == TimeSpan.Zero ? new(LoadReason.Expired)
-        : needy.OrderBy(r => r.IsReady).FirstOrDefault(r => r != this) is { IsOnTrial: false } other ? new(LoadReason.Evicted, other.Expert) : default);
+    internal void LeaveFor(IEnumerable<Resident> needy)
+    {
+        var (other, expires) = (needy.OrderBy(r => r.IsReady).FirstOrDefault(r => r != this), KeepAlive == TimeSpan.Zero);
+        if (other is { IsOnTrial: true } && !expires && !IsSpare)
+            Displaced = new(AskedKeepAlive);
+        Leave(expires ? new(LoadReason.Expired) : other is { IsOnTrial: false } ? new(LoadReason.Evicted, other.Expert) : default);
+    }
 
     internal void Grant(Hold hold)
     {
@@ -292,4 +300,7 @@ public sealed class Resident : IDisposable
             (PeakTokens, AskedKeepAlive, IsReady, WasReady, HadImages, IsStopped) = (0, null, false, false, false, false);
         _residency.OnChanged(this);
     }
+
+    /// <param name="KeepAlive">Its <see cref="AskedKeepAlive"/> when it left.</param>
+    internal readonly record struct Displacement(TimeSpan? KeepAlive);
 }
