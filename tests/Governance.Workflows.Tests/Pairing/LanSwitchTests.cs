@@ -1,7 +1,11 @@
+using Governance.Workflows.Ledger;
 using Governance.Workflows.Pairing;
+using Governance.Workflows.Settings;
 using Mesh.Governance.Acts;
 using Mesh.Testing;
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Options;
 
 namespace Governance.Workflows.Tests.Pairing;
 
@@ -51,6 +55,17 @@ public sealed class LanSwitchTests : IDisposable
     {
         Start("true", "192.0.2.1").Remember(hasMachines: true);
         Assert.Equal((true, false), (Start(null, "192.0.2.1").IsOn, Start(null).IsOn));
+    }
+
+    [Fact]
+    public async Task A_closed_start_is_remembered_even_if_its_ledger_never_opens()
+    {
+        Start("true").Remember(hasMachines: true);
+        await using var ledger = new GovernanceLedger(Options.Create(new ServiceOptions()), TimeProvider.System, new());
+        using var recorder = new LanRecorder(Start("false"), ledger, NullLogger<LanRecorder>.Instance);
+        await recorder.StartAsync(CancellationToken.None);
+        await recorder.StopAsync(CancellationToken.None);
+        Assert.False(Start(null).IsOn);
     }
 
     private LanSwitch Start(string? setting, string? address = null) => new(new ConfigurationBuilder()
