@@ -42,7 +42,8 @@ public sealed class ChangeCheckTests : ICheckSource
     public async Task An_expert_on_trial_meets_no_user_and_no_other_check_and_is_gone_afterwards()
     {
         await using var router = await StartAsync();
-        var delta = new ExpertSpec { Id = ExpertId.Parse("delta"), ModelPath = "delta.gguf" };
+        // With another specification, the version that brings delta back would replace the one on trial.
+        var delta = router.Directory.SpecOf(ExpertId.Parse("delta"))!;
         await router.GovernAsync(Configurations.Of(2, new() { Experts = new() { Removed = [delta.Id] } }));
         await Eventually.HoldsAsync(() => router.Directory.Find(delta.Id) is null, "delta is removed");
         var (runner, admitted) = (router.Services.GetRequiredService<CheckRunner>(), Configurations.Of(3));
