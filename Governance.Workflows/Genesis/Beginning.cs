@@ -29,7 +29,7 @@ internal sealed partial class Beginning(
         try
         {
             var genesis = await ReadAsync(path, stoppingToken);
-            var key = SigningKey.Load(Path.Combine(Path.GetDirectoryName(path)!, LogKey));
+            var key = SigningKey.Load(Path.Combine(Path.GetDirectoryName(path)!, LogKey), isMounted: options.Value.NodeKeyFile.Length > 0);
             if (key.Verifier.Text != genesis.Log)
                 throw new InvalidDataException($"log.key beside {path} is not the key of this mesh's log.");
             seeds.Open(key);

@@ -13,6 +13,7 @@ internal sealed partial class AgentKeys
     public const string ApiKeyName = "mesh-selfprompt";
 
     private readonly OwnApiKey? _apiKey;
+    private readonly bool _isMounted;
     private readonly ILogger<AgentKeys> _log;
 
     public AgentKeys(IOptions<SelfPromptOptions> options, IOptions<GovernanceOptions> governance, IConfiguration configuration, ILogger<AgentKeys> log)
@@ -21,6 +22,8 @@ internal sealed partial class AgentKeys
         _log = log;
         Member = self.Member;
         KeyFile = self.KeyFile is { Length: > 0 } file ? file : Path.Combine(people.MemberKeysPath(configuration), self.Member + ".key");
+        // A development mesh runs on a person's computer, where no container keeps other users out.
+        _isMounted = self.KeyFile is { Length: > 0 } && !people.Development;
         _apiKey = self.ApiKeyFile is { Length: > 0 } given ? new(ApiKeyName, given, null)
             : people.Development && configuration["Mesh:ApiKeysFile"] is { Length: > 0 } keys
                 // It reads what the router observed.
@@ -35,7 +38,7 @@ internal sealed partial class AgentKeys
 
     /// <summary>Read when it signs, so that another key takes no restart.</summary>
     /// <exception cref="IOException">It is not there, or others may read it.</exception>
-    public SigningKey Load() => SigningKey.Load(KeyFile);
+    public SigningKey Load() => SigningKey.Load(KeyFile, _isMounted);
 
     /// <summary>Null: the router is asked without one.</summary>
     public string? ApiKey

@@ -46,6 +46,8 @@ internal static class ChorusEndpoints
         chorus.MapPost("/configuration", ConfigureAsync);
         chorus.MapPost("/entries", ReadAsync);
         chorus.MapPost("/follow", (HttpRequest request, FollowEndpoint follow) => follow.AnswerAsync(request));
+        chorus.MapPost("/witnessed", async (HttpRequest request, GovernedNode node, TimeProvider clock) => TypedResults.Text(
+            node.SayWitnessed(Parsed(WitnessedNote.CheckNonce, await Bodies.ReadTextAsync(request, WitnessedNote.NonceLength, clock))).ToString()));
     }
 
     private static async Task<ContentHttpResult> AddCheckpointAsync(HttpRequest request, GovernedNode node, TimeProvider clock)

@@ -93,6 +93,13 @@ public sealed class NodeClient(HttpClient http, TimeSpan deadline, TimeProvider 
     internal Task<SignedNews> FollowAsync(Uri node, string note, CancellationToken cancellationToken) =>
         AskAsync(HttpMethod.Post, node, "follow", Text(note), FleetJson.Default.SignedNews, cancellationToken);
 
+    /// <summary>Asks a witness what it cosigned last. The answer is a <see cref="WitnessedNote"/>, and not verified yet.</summary>
+    internal async Task<string> WitnessedAsync(Uri node, string nonce, CancellationToken cancellationToken)
+    {
+        var (status, body) = await SendAsync(HttpMethod.Post, node, "witnessed", Text(nonce), cancellationToken);
+        return status == HttpStatusCode.OK ? body : throw Refused(status, body);
+    }
+
     private async Task<T> AskAsync<T>(HttpMethod method, Uri node, string path, HttpContent? content, JsonTypeInfo<T> type, CancellationToken cancellationToken)
     {
         var (status, body) = await SendAsync(method, node, path, content, cancellationToken);

@@ -7,7 +7,7 @@ using Microsoft.Extensions.Options;
 
 namespace Mesh.Governance.Http.Fleets;
 
-/// <summary>A replica's calls to the witnesses.</summary>
+/// <summary>Calls to the witnesses, by a replica or by a witness that recovers.</summary>
 internal sealed class WitnessCalls(IOptions<GovernanceOptions> options, TimeProvider clock) : IDisposable
 {
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(2);
@@ -24,6 +24,9 @@ internal sealed class WitnessCalls(IOptions<GovernanceOptions> options, TimeProv
 
     public Task<SignedNews> FollowAsync(Uri witness, string note, CancellationToken cancellationToken) =>
         new NodeClient(_http, FleetNews.MaxWait + 2 * CallTimeout, clock).FollowAsync(witness, note, cancellationToken);
+
+    public Task<string> WitnessedAsync(Uri witness, string nonce, CancellationToken cancellationToken) =>
+        new NodeClient(_http, CallTimeout, clock).WitnessedAsync(witness, nonce, cancellationToken);
 
     /// <summary>Tells all witnesses, and returns when the first has stored the order.</summary>
     /// <exception cref="NodeRefusedException">None has.</exception>

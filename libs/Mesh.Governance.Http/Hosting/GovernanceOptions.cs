@@ -24,6 +24,10 @@ public sealed class GovernanceOptions
     /// <summary>The trust root. Default: <c>governance/genesis.json</c> in the data folder.</summary>
     public string Genesis { get; set; } = "";
 
+    /// <summary>This node's private key, from <c>mesh init --for</c>. Default: the node makes its own.</summary>
+    /// <remarks>It marks a deployment whose keys are mounted secrets, so the log's key may have any file mode too.</remarks>
+    public string NodeKeyFile { get; set; } = "";
+
     /// <summary>Overrides node addresses: <c>name=url;name=url</c>. AppHost sets it.</summary>
     public string NodeUrls { get; set; } = "";
 

@@ -41,7 +41,7 @@ public static class MeshNodeHosting
         if (isReplica)
             AddReplica(services, name);
         else
-            services.AddSingleton<FollowEndpoint>().AddSingleton(_ => new NodeFiles(Path.Combine(GovernanceOptions.DataFolder(configuration), "nodes", name), name));
+            AddWitness(services, configuration, name);
         services.AddSingleton(provider => new GovernedNode(kind, provider.GetService<NodeFiles>(), provider.GetRequiredService<NodeSleep>(),
             provider.GetRequiredService<IOptions<GovernanceOptions>>(), provider.GetRequiredService<TimeProvider>(), provider.GetRequiredService<ILogger<GovernedNode>>(),
             provider.GetService<ReplicaSetup>()));
@@ -75,6 +75,15 @@ public static class MeshNodeHosting
         // A replica hears of halts from the witnesses. Each subscription would stay in the broker after it has gone.
         if (!node.IsReplica)
             app.MapHaltTopic();
+    }
+
+    private static void AddWitness(IServiceCollection services, IConfiguration configuration, string name)
+    {
+        var givenKey = configuration[$"{GovernanceOptions.Section}:{nameof(GovernanceOptions.NodeKeyFile)}"] ?? "";
+        services.AddSingleton<FollowEndpoint>()
+            .AddSingleton(_ => new NodeFiles(Path.Combine(GovernanceOptions.DataFolder(configuration), "nodes", name), name, givenKey));
+        if (givenKey.Length > 0)
+            services.AddSingleton<WitnessCalls>().AddHostedService<WitnessRecovery>();
     }
 
     private static void AddReplica(IServiceCollection services, string name)

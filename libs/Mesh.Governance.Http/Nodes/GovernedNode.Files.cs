@@ -2,11 +2,29 @@ using Mesh.Governance.Configurations;
 using Mesh.Governance.Http.Configurations;
 using Mesh.Governance.Http.Genesis;
 using Mesh.Ledger.Checkpoints;
+using Mesh.Ledger.Signing;
+using Mesh.Ledger.Witnesses;
 
 namespace Mesh.Governance.Http.Nodes;
 
 internal sealed partial class GovernedNode
 {
+    /// <summary>Its key was given to it, and its disk does not say what that key has signed.</summary>
+    public bool NeedsRecovery => _options.NodeKeyFile.Length > 0 && _files?.Witness.Exists == false;
+
+    /// <summary>Lets it sign again, and only trees that extend this one.</summary>
+    /// <param name="last">Null: no witness has signed anything.</param>
+    /// <exception cref="IOException">It could not be made durable.</exception>
+    public void Recover(Witnessed? last)
+    {
+        _files!.Witness.Write(last is null ? [] : [last]);
+        _witness = new(_files.Key, [_genesis!.LogKey], _files.Witness, _clock);
+    }
+
+    /// <summary>What it cosigned last, signed for a witness that recovers.</summary>
+    /// <exception cref="NodeRefusedException">There is no genesis yet.</exception>
+    public SignedNote SayWitnessed(string nonce) => Sign(WitnessedNote.TextOf(RequireGenesis().Mesh, nonce, _witness?.LastOf(_genesis!.LogKey.Name)))!;
+
     /// <summary>Reads what the node kept before it was started again.</summary>
     /// <returns>The version that it ran.</returns>
     private MeshConfiguration Open(NodeFiles files, GenesisDocument genesis)
@@ -18,7 +36,8 @@ internal sealed partial class GovernedNode
         var configuration = Path.Exists(files.Configuration) ? Kept(files, genesis) : genesis.Configuration;
         try
         {
-            _witness = new(files.Key, [genesis.LogKey], files.Witness, _clock);
+            if (!NeedsRecovery)
+                _witness = new(files.Key, [genesis.LogKey], files.Witness, _clock);
         }
         catch (InvalidDataException lost)
         {

@@ -129,7 +129,9 @@ internal sealed partial class GovernedNode : IMeshNode, IDisposable
     public WitnessAnswer Cosign(AddCheckpoint asked)
     {
         RequireGenesis();
-        var witness = _witness ?? throw new NodeRefusedException(503, "witness_lost", "This node lost its record of what it signed and has stopped signing.");
+        var witness = _witness ?? throw new NodeRefusedException(503, "witness_lost", NeedsRecovery
+            ? "This node has a new disk. It signs once the other witnesses have told it what they signed."
+            : "This node lost its record of what it signed and has stopped signing.");
         try
         {
             return witness.Add(asked);

@@ -14,9 +14,10 @@ internal sealed class NodeFiles : IDisposable
 
     private readonly FileStream _lock;
 
+    /// <param name="givenKey">The file of a key that was made elsewhere; empty: the node makes its own.</param>
     /// <exception cref="IOException">It cannot be written, or another process is this node.</exception>
     /// <exception cref="InvalidDataException">A file in it is damaged.</exception>
-    public NodeFiles(string folder, string name)
+    public NodeFiles(string folder, string name, string givenKey = "")
     {
         Folder = folder;
         if (!IsName(name))
@@ -33,7 +34,7 @@ internal sealed class NodeFiles : IDisposable
         try
         {
             Witness = new(PathOf("witness.json"));
-            Key = OpenKey(name);
+            Key = OpenKey(name, givenKey);
             Lamport = OpenClock();
         }
         catch
@@ -76,20 +77,28 @@ internal sealed class NodeFiles : IDisposable
     }
 
     /// <summary>A new key has signed nothing, so its witness begins at zero; the memory is there before the key is, so that a key without one has lost it.</summary>
-    private SigningKey OpenKey(string name)
+    /// <remarks>A given key may have signed on another disk, so it gets no memory here. <see cref="WitnessRecovery"/> makes one.</remarks>
+    private SigningKey OpenKey(string name, string givenKey)
     {
         var path = PathOf("node.key");
+        using var given = givenKey.Length > 0 ? SigningKey.Load(givenKey, isMounted: true) : null;
+        if (given is not null && given.Name != name)
+            throw new InvalidDataException($"{givenKey} is the key of '{given.Name}', not of '{name}'.");
         if (!Path.Exists(path))
         {
-            Witness.Create();
+            if (given is null)
+                Witness.Create();
             var unfinished = path + ".new";
             File.Delete(unfinished);
-            using (var key = SigningKey.Create(name))
-                key.Save(unfinished);
+            using (var made = given is null ? SigningKey.Create(name) : null)
+                (given ?? made!).Save(unfinished);
             File.Move(unfinished, path);
             DurableFile.FlushFolder(Folder);
         }
         var kept = SigningKey.Load(path);
+        if (given is not null && given.Verifier.Text != kept.Verifier.Text)
+            throw new InvalidDataException($"{Folder} belongs to another key than {givenKey}. "
+                + "Give the node its old key, or, if the mesh was recreated, remove that folder first.");
         return kept.Name == name ? kept : throw new InvalidDataException($"{path} is the key of '{kept.Name}', not of '{name}'.");
     }
 

@@ -34,6 +34,13 @@ public sealed class Witness
             return _memory.SizeOf(origin);
     }
 
+    /// <summary>The last cosigned tree; null before the first.</summary>
+    public Witnessed? LastOf(string origin)
+    {
+        lock (_lock)
+            return _memory.LastOf(origin);
+    }
+
     /// <exception cref="IOException">What it was about to sign could not be written; it did not sign.</exception>
     public WitnessAnswer Add(AddCheckpoint asked)
     {

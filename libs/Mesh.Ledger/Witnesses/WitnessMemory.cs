@@ -11,6 +11,8 @@ internal sealed class WitnessMemory(IWitnessStore store)
     /// <summary>Of the last cosigned tree; 0 before the first.</summary>
     public long SizeOf(string origin) => _logs.TryGetValue(origin, out var last) ? last.Size : 0;
 
+    public Witnessed? LastOf(string origin) => _logs.GetValueOrDefault(origin);
+
     /// <summary>Whether the witness may cosign; if so, that it does is durable before this returns.</summary>
     /// <exception cref="IOException">It is not known to be durable: nothing may be signed.</exception>
     public WitnessStatus Advance(long oldSize, IReadOnlyList<Hash> proof, Checkpoint next)
