@@ -14,6 +14,8 @@ internal sealed class GovernanceMeter
 
     private readonly Counter<long> _refused = Meter.CreateCounter<long>("mesh.governance.votes_refused", "{vote}", "Votes that did not count, by the reason.");
 
+    private readonly Gauge<int> _witnesses = Meter.CreateGauge<int>("mesh.governance.witnesses", "{witness}", "Witnesses that were signing or silent in the last round.");
+
     public void OnCommitted(TimeSpan elapsed) => _commit.Record(elapsed.TotalSeconds);
 
     public void OnRound(TimeSpan elapsed, bool isQuorum)
@@ -21,6 +23,12 @@ internal sealed class GovernanceMeter
         _quorum.Record(elapsed.TotalSeconds);
         if (!isQuorum)
             _lost.Add(1);
+    }
+
+    public void OnCosigned(int signers, int witnesses)
+    {
+        _witnesses.Record(signers, new KeyValuePair<string, object?>("state", "signing"));
+        _witnesses.Record(witnesses - signers, new KeyValuePair<string, object?>("state", "silent"));
     }
 
     public void OnVoteRefused(string code) => _refused.Add(1, new KeyValuePair<string, object?>("code", code));

@@ -105,6 +105,7 @@ internal sealed partial class Cosigning(
                 await committed.KeepChangeAsync(change.Index, byThem, cancellationToken);
         }
         meter.OnRound(time.GetElapsedTime(started), isQuorum);
+        meter.OnCosigned(policy.Cosigned(cosigned).Count, witnesses.Count);
         Explain(head.Checkpoint.Size, witnesses, policy);
         if (isQuorum != _hasQuorum)
             LogQuorum(_hasQuorum = isQuorum, policy.Cosigned(cosigned).Count, policy.Quorum, witnesses.Count);

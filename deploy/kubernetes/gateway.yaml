@@ -1,9 +1,4 @@
-# Where machines join. Nothing listens there until the config map `gateway` is made (docs/deployment.md).
-apiVersion: v1
-kind: Service
-metadata: { name: gateway }
-spec: { selector: { statefulset.kubernetes.io/pod-name: worker-1 }, ports: [{ name: gateway, port: 8443, targetPort: 8443 }] }
----
+# deploy/render wrote this from deploy/helm.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata: { name: gateway }
@@ -12,3 +7,11 @@ spec:
   policyTypes: [Ingress]
   ingress:
     - ports: [{ port: 8443 }]
+---
+# Where machines join. They can once the config map `gateway` names its public host (docs/manifests.md).
+apiVersion: v1
+kind: Service
+metadata: { name: gateway }
+spec:
+  selector: { statefulset.kubernetes.io/pod-name: worker-1 }
+  ports: [{ name: gateway, port: 8443, targetPort: 8443 }]

@@ -1,13 +1,24 @@
-# Governance, and the agent that looks for improvements. Until `mesh init` has made a genesis the mesh answers ungoverned.
+# deploy/render wrote this from deploy/helm.
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: { name: governance-data }
+spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Gi } } }
+---
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: { name: selfprompt-data }
+spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Gi } } }
+---
+# Governance, and the agent that looks for improvements. Without a genesis from `mesh init`, the mesh answers ungoverned.
 apiVersion: v1
 kind: Service
 metadata: { name: governance }
 spec: { clusterIP: None, publishNotReadyAddresses: true, selector: { app: governance }, ports: [{ name: http, port: 8080 }] }
 ---
 apiVersion: v1
-kind: PersistentVolumeClaim
-metadata: { name: governance-data }
-spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Gi } } }
+kind: Service
+metadata: { name: selfprompt }
+spec: { clusterIP: None, publishNotReadyAddresses: true, selector: { app: selfprompt }, ports: [{ name: http, port: 8080 }] }
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -20,11 +31,11 @@ spec:
       labels: { app: governance, app.kubernetes.io/part-of: mesh }
       annotations:
         dapr.io/enabled: "true"
-        dapr.io/app-id: governance
+        dapr.io/app-health-check-path: "/alive"
+        dapr.io/app-id: "governance"
         dapr.io/app-port: "8080"
-        dapr.io/max-body-size: 16Mi
         dapr.io/enable-app-health-check: "true"
-        dapr.io/app-health-check-path: /alive
+        dapr.io/max-body-size: "16Mi"
         dapr.io/api-token-secret: dapr-api-token
         dapr.io/app-token-secret: app-api-token
         dapr.io/env-from-secret: REDIS_PASSWORD=redis:password
@@ -54,16 +65,6 @@ spec:
         - { name: tmp, emptyDir: {} }
         - { name: keys, secret: { secretName: mesh-keys } }
 ---
-apiVersion: v1
-kind: Service
-metadata: { name: selfprompt }
-spec: { clusterIP: None, publishNotReadyAddresses: true, selector: { app: selfprompt }, ports: [{ name: http, port: 8080 }] }
----
-apiVersion: v1
-kind: PersistentVolumeClaim
-metadata: { name: selfprompt-data }
-spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Gi } } }
----
 apiVersion: apps/v1
 kind: Deployment
 metadata: { name: selfprompt }
@@ -75,11 +76,11 @@ spec:
       labels: { app: selfprompt, app.kubernetes.io/part-of: mesh }
       annotations:
         dapr.io/enabled: "true"
-        dapr.io/app-id: selfprompt
+        dapr.io/app-health-check-path: "/alive"
+        dapr.io/app-id: "selfprompt"
         dapr.io/app-port: "8080"
-        dapr.io/max-body-size: 16Mi
         dapr.io/enable-app-health-check: "true"
-        dapr.io/app-health-check-path: /alive
+        dapr.io/max-body-size: "16Mi"
         dapr.io/api-token-secret: dapr-api-token
         dapr.io/app-token-secret: app-api-token
         dapr.io/env-from-secret: REDIS_PASSWORD=redis:password

@@ -1,3 +1,4 @@
+# deploy/render wrote this from deploy/helm.
 # The mesh's pods speak to each other and to Redis, which nobody else may; people reach the router's port alone.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy

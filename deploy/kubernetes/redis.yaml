@@ -1,14 +1,15 @@
+# deploy/render wrote this from deploy/helm.
 # The store and broker of components/containers. It keeps what it acknowledged: the ledger lies there.
+# Redis exits when its disk is full. Stored images take up to 512 MiB, and a rewrite of the log needs three times the data.
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: { name: redis-data }
+spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 8Gi } } }
+---
 apiVersion: v1
 kind: Service
 metadata: { name: redis }
 spec: { clusterIP: None, publishNotReadyAddresses: true, selector: { app: redis }, ports: [{ name: redis, port: 6379 }] }
----
-apiVersion: v1
-kind: PersistentVolumeClaim
-metadata: { name: redis-data }
-# Redis exits when its disk is full. Stored images take up to 512 MiB, and a rewrite of the log needs three times the data.
-spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 8Gi } } }
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -1,3 +1,9 @@
+# deploy/render wrote this from deploy/helm.
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: { name: router-data }
+spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Gi } } }
+---
 # The router. People reach it by the service `mesh`, the other nodes by its own name, whether it is ready or not: a halt has to come through.
 apiVersion: v1
 kind: Service
@@ -8,11 +14,6 @@ apiVersion: v1
 kind: Service
 metadata: { name: router }
 spec: { clusterIP: None, publishNotReadyAddresses: true, selector: { app: router }, ports: [{ name: http, port: 8080 }] }
----
-apiVersion: v1
-kind: PersistentVolumeClaim
-metadata: { name: router-data }
-spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Gi } } }
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -25,18 +26,17 @@ spec:
       labels: { app: router, app.kubernetes.io/part-of: mesh }
       annotations:
         dapr.io/enabled: "true"
-        dapr.io/app-id: router
+        dapr.io/app-health-check-path: "/alive"
+        dapr.io/app-id: "router"
         dapr.io/app-port: "8080"
-        dapr.io/max-body-size: 16Mi
+        dapr.io/block-shutdown-duration: "10s"
         dapr.io/enable-app-health-check: "true"
-        dapr.io/app-health-check-path: /alive
-        # The sidecar outlives the 5 s in which answers finish.
-        dapr.io/block-shutdown-duration: 10s
+        dapr.io/max-body-size: "16Mi"
         dapr.io/api-token-secret: dapr-api-token
         dapr.io/app-token-secret: app-api-token
         dapr.io/env-from-secret: REDIS_PASSWORD=redis:password
     spec:
-      # The program gives up after 30 s.
+      # Answers get 5 s to finish, and the program gives up after 30 s.
       terminationGracePeriodSeconds: 40
       enableServiceLinks: false
       securityContext: { runAsNonRoot: true, runAsUser: 1654, runAsGroup: 1654, fsGroup: 1654, fsGroupChangePolicy: OnRootMismatch, seccompProfile: { type: RuntimeDefault } }

@@ -1,3 +1,4 @@
+# deploy/render wrote this from deploy/helm.
 # The pods worker-1 and worker-2. They are one StatefulSet because Dapr's operator keeps one service for an app id, and that can have one owner.
 # Each has a folder of its own, with the key that names it in the governed mesh. A third one needs a replica, a service, and its address in settings.yaml.
 apiVersion: v1
@@ -41,18 +42,17 @@ spec:
       labels: { app: worker, app.kubernetes.io/part-of: mesh }
       annotations:
         dapr.io/enabled: "true"
-        dapr.io/app-id: expert-worker
+        dapr.io/app-health-check-path: "/alive"
+        dapr.io/app-id: "expert-worker"
         dapr.io/app-port: "8080"
-        dapr.io/max-body-size: 16Mi
+        dapr.io/block-shutdown-duration: "10s"
         dapr.io/enable-app-health-check: "true"
-        dapr.io/app-health-check-path: /alive
-        # The sidecar outlives the 8 s in which answers move or finish.
-        dapr.io/block-shutdown-duration: 10s
+        dapr.io/max-body-size: "16Mi"
         dapr.io/api-token-secret: dapr-api-token
         dapr.io/app-token-secret: app-api-token
         dapr.io/env-from-secret: REDIS_PASSWORD=redis:password
     spec:
-      # The program gives up after 30 s.
+      # Answers get 8 s to move or finish, and the program gives up after 30 s.
       terminationGracePeriodSeconds: 40
       enableServiceLinks: false
       securityContext: { runAsNonRoot: true, runAsUser: 1654, runAsGroup: 1654, fsGroup: 1654, fsGroupChangePolicy: OnRootMismatch, seccompProfile: { type: RuntimeDefault } }

@@ -1,4 +1,4 @@
-"""What docs/deployment.md and docs/fleets.md have people do. Keys are files in the folder `work`, so that a later run finds them."""
+"""What docs/manifests.md and docs/fleets.md have people do. Keys are files in the folder `work`, so that a later run finds them."""
 import http.client
 import json
 import os
@@ -18,7 +18,7 @@ from node import DEADLINE, KEPT_LOGS, STAGE, WORK, Json, Pod, apply, clear, expe
 
 HOME = WORK / "home"
 GENESIS = HOME / "genesis" / "genesis.json"
-MEMBERS = {"ann": "admin,approver,deployer", "bob": "approver,oncall", "eve": "approver,oncall", "agent": "deployer"}
+MEMBERS = {"ann": "admin,approver,deployer", "bob": "approver,oncall", "eve": "approver,oncall"}
 WITNESSES = {"governance": "deployment/governance", "worker-1": "worker-1", "worker-2": "worker-2"}
 # The role and the Deployment of each fleet.
 FLEETS = {"routers": ("router", "router"), "gpu": ("worker", "gpu")}
@@ -92,6 +92,18 @@ def joined(token: str, name: str, port: int) -> Iterator[None]:
             machine.kill()
 
 
+@contextmanager
+def paused(worker: str) -> Iterator[None]:
+    """Stops the process of worker-1 or worker-2 for a while."""
+    container = next(pod for pod in pods("worker") if pod.name == worker).containers["worker"]
+    run("ctr", "task", "kill", "--signal=SIGSTOP", container)
+    try:
+        yield
+    finally:
+        # The kubelet may have replaced it.
+        subprocess.run(["ctr", "task", "kill", "--signal=SIGCONT", container], capture_output=True, check=False)
+
+
 def set_secret(name: str, **values: str) -> None:
     apply([named("Secret", name, stringData=values)])
 
@@ -129,22 +141,27 @@ def publish_for_fleets() -> None:
     apply([named("ConfigMap", "genesis", data={"genesis.json": GENESIS.read_text()})])
 
 
-def prepare(version: str, settings: dict[str, str]) -> None:
-    """An empty cluster with Dapr's control plane and the secrets."""
+def empty(version: str, settings: dict[str, str]) -> None:
+    """A cluster that has only the images."""
     clear()
     service_url.cache_clear()
     shutil.rmtree(HOME, ignore_errors=True)
     (HOME / "api").mkdir(parents=True)
     manifests.import_image()
-    apply([*manifests.control_plane(), *manifests.image_settings(version, settings)])
+    apply(manifests.image_settings(version, settings))
+
+
+def prepare(version: str, settings: dict[str, str]) -> None:
+    """An empty cluster with Dapr's control plane and the secrets."""
+    empty(version, settings)
+    apply(manifests.control_plane())
     for name, role in (("me", "admin"), ("governance", "user"), ("selfprompt", "admin")):
         add_api_key(name, role, version)
     publish_api_keys()
     for name in ("dapr-api-token", "app-api-token"):
         set_secret(name, token=secrets.token_hex(32))
     set_secret("redis", password=secrets.token_hex(32))
-    password = secrets.token_hex(32)
-    set_secret("postgres", password=password, connection=f"Host=postgres;Username=mesh;Password={password};Database=mesh")
+    set_secret("postgres", password=secrets.token_hex(32))
 
 
 def install(version: str, folder: str) -> None:
@@ -164,12 +181,18 @@ def put(target: str, file: Path, folder: str = "/data/governance") -> None:
     kubectl("exec", "-i", target, "--", "sh", "-c", script, folder, file.name, given=file.read_text())
 
 
+def init_words(members: dict[str, str], version: str = "today") -> list[str]:
+    """Makes the members' keys, and returns the `mesh init` that names them."""
+    (HOME / "policy.json").write_text(json.dumps({"major_review_seconds": 1, "canary_share": 0.5, "canary_sessions": 5}))
+    words = ["init", "--mesh", "lab", "--out", str(GENESIS.parent), "--policy", str(HOME / "policy.json")]
+    for name, roles in members.items():
+        words += ["--member", f"{name}={mesh('keys', 'new', name, '--out', HOME / f'{name}.key', version=version)}:{roles}"]
+    return words
+
+
 def found(nodes: dict[str, str], more: list[str], version: str = "today") -> None:
     """Makes a genesis of the keys that the nodes log, and gives it to them."""
-    (HOME / "policy.json").write_text(json.dumps({"major_review_seconds": 1, "canary_share": 0.5, "canary_sessions": 5}))
-    words = ["init", "--mesh", "lab", "--out", str(GENESIS.parent), "--policy", str(HOME / "policy.json"), *more]
-    for name, roles in MEMBERS.items():
-        words += ["--member", f"{name}={mesh('keys', 'new', name, '--out', HOME / f'{name}.key', version=version)}:{roles}"]
+    words = init_words(MEMBERS | {"agent": "deployer"}, version) + more
     for name, target in nodes.items():
         said = until(f"{name} logs its key", lambda: re.search(r"with the key (\S+) is not governed", kubectl("logs", target)))
         words += ["--node", f"{name}={said[1]}:{name.split('-')[0]}"]
@@ -194,6 +217,13 @@ def await_models() -> None:
     until("the models are listed", lists_models)
 
 
+def await_experts() -> None:
+    """After a pause of the fixed workers, which host the experts' actors."""
+    for router in resize():
+        until(f"{router.name} reaches the experts", lambda: all(
+            expert["state"] in ("ready", "unloaded") for expert in read("/mesh/experts", url=router.url)["experts"]))
+
+
 def settle_all() -> None:
     for workload in ("deployment/governance", "statefulset/worker", "deployment/router", "deployment/selfprompt"):
         settle(workload)
@@ -211,7 +241,7 @@ def deploy_fixed(version: str = "today") -> None:
 
 def deploy_fleets(settings: dict[str, str]) -> None:
     prepare("today", settings)
-    install("today", "kubernetes-fleets")
+    install("today", "helm")
     found(WITNESSES, [word for fleet, (role, _) in FLEETS.items() for word in ("--fleet", f"{role}={new_fleet_key(fleet)}")])
     publish_for_fleets()
     settle_all()

@@ -94,14 +94,15 @@ def expect_old_record() -> None:
 
 def database() -> None:
     """the old router moves its records to PostgreSQL"""
-    objects = [item for item in manifests.load("today", "kubernetes-fleets")
+    objects = [item for item in manifests.load("today", "helm")
                if item["metadata"]["name"] in ("postgres", "postgres-data") and item["kind"] != "NetworkPolicy"]
     manifests.provide_volumes(objects)
     apply(objects)
     settle("deployment/postgres")
     until("postgres has a name", lambda: kubectl("exec", "deployment/redis", "--", "getent", "hosts", "postgres"))
-    setting = {"name": "Mesh__Database", "valueFrom": {"secretKeyRef": {"name": "postgres", "key": "connection"}}}
-    patch = {"spec": {"template": {"spec": {"containers": [{"name": "router", "env": [setting]}]}}}}
+    settings = [{"name": "Mesh__Database", "value": "Host=postgres;Username=mesh;Database=mesh"},
+                {"name": "PGPASSWORD", "valueFrom": {"secretKeyRef": {"name": "postgres", "key": "password"}}}]
+    patch = {"spec": {"template": {"spec": {"containers": [{"name": "router", "env": settings}]}}}}
     kubectl("patch", "deployment/router", "--patch", json.dumps(patch))
     settle("deployment/router")
     await_leases([*WITNESSES, "router"])
@@ -110,7 +111,7 @@ def database() -> None:
 
 def switch() -> None:
     """the fleets take over, and a vote removes the old router"""
-    deployment.install("today", "kubernetes-fleets")
+    deployment.install("today", "helm")
     settle_all()
     await_leases(list(WITNESSES))
     deployment.vote("propose", "node", "remove", "router")

@@ -1,4 +1,4 @@
-"""deploy/kubernetes-fleets under steady streams. Each step first scales the fleets to what it needs, so it can run alone."""
+"""The chart's fleets under steady streams. Each step first scales the fleets to what it needs, so it can run alone."""
 import json
 import math
 import re
@@ -11,7 +11,7 @@ from deployment import FLEETS, HOME, call, demand, lists_models, mesh, metric, r
 from node import Pod, apply, expect, kubectl, pods, restart, scale, settle, until
 from streams import MODEL, SUM, Answer, Streams, difference, expect_halted, question, receipt, references, steady, verify
 
-# In place of keda.yaml's 8, so that two cores can carry the streams that ask for three workers.
+# In place of the chart's 8, so that two cores can carry the streams that ask for three workers.
 TARGET, MAX_WORKERS = 2, 3
 
 
@@ -278,7 +278,7 @@ def new_keys() -> None:
 
 def start_worker_of(fleet: str) -> Pod:
     """A copy of the Deployment `gpu` with one worker and the key of this fleet."""
-    workload = next(item for item in manifests.load("today", "kubernetes-fleets") if (item["kind"], item["metadata"]["name"]) == ("Deployment", "gpu"))
+    workload = next(item for item in manifests.load("today", "helm") if (item["kind"], item["metadata"]["name"]) == ("Deployment", "gpu"))
     workload["metadata"]["name"], workload["spec"]["replicas"] = fleet, 1
     workload["spec"]["selector"]["matchLabels"] = workload["spec"]["template"]["metadata"]["labels"] = {"app": fleet}
     volume = next(volume for volume in workload["spec"]["template"]["spec"]["volumes"] if volume["name"] == "fleet")

@@ -3,6 +3,7 @@ import json
 import os
 import re
 import shutil
+import sys
 import tempfile
 from pathlib import Path
 
@@ -16,6 +17,7 @@ PROGRAMS = {
     "mesh-selfprompt": ("SelfPrompt.Agent", "SelfPrompt.Agent.dll"),
     "mesh-tool": ("tools/mesh", "mesh.dll"),
 }
+CHART = STAGE / "today" / "deploy" / "helm"
 # It is empty. Each container mounts this machine's /usr and its own program, so no pod waits for layers.
 IMAGE = "localhost/empty:1"
 # The flag of daprd for each annotation, where the names differ.
@@ -46,9 +48,20 @@ def import_image() -> None:
     run("bash", "-c", 'image "$@"', "image", IMAGE, root, "/bin/false")
 
 
-def read(version: str, folder: str) -> list[Json]:
-    text = kubectl("create", "--dry-run=client", "--output=json", "--kustomize", STAGE / version / "deploy" / folder)
+def parse(*source: str | Path, given: str = "") -> list[Json]:
+    text = kubectl("create", "--dry-run=client", "--output=json", *source, given=given)
     return json.loads("[" + re.sub(r"^}\n{", "},{", text, flags=re.MULTILINE) + "]")
+
+
+def read(version: str, folder: str) -> list[Json]:
+    """The chart is rendered for an installed Dapr, and for Secrets that were made by hand."""
+    if folder != "helm":
+        return parse("--kustomize", STAGE / version / "deploy" / folder)
+    values = {"existingSecrets": True, "dapr": {"installed": True}, "sharedModels": {"enabled": True},
+              "routers": {"replicas": 1}, "fleets": {"gpu": {"replicas": 0}}}
+    text = run("helm", "template", "mesh", CHART, "--skip-tests", "--values=-", given=json.dumps(values))
+    # The node does not know Dapr's kinds.
+    return parse("--filename=-", given="\n---\n".join(part for part in text.split("\n---\n") if "kind: Component" not in part))
 
 
 def image_settings(version: str, settings: dict[str, str]) -> list[Json]:
@@ -74,7 +87,7 @@ def dapr_container(pod: Json, name: str, arguments: list[str]) -> Json:
 
 def inject(pod: Json, annotations: dict[str, str], version: str) -> None:
     """Adds the sidecar as Dapr's injector would. An annotation that daprd does not know stops the sidecar."""
-    asked = {name.removeprefix("dapr.io/"): value for name, value in annotations.items() if name != "dapr.io/enabled"}
+    asked = {name.removeprefix("dapr.io/"): value for name, value in annotations.items() if re.match("dapr.io/(?!enabled)", name)}
     variable, secret, key = re.split("[=:]", asked.pop("env-from-secret"))
     secrets = [("DAPR_API_TOKEN", asked.pop("api-token-secret"), "token"), ("APP_API_TOKEN", asked.pop("app-token-secret"), "token"), (variable, secret, key)]
     pod["containers"][0]["env"] += [{"name": "DAPR_HTTP_PORT", "value": "3500"}, {"name": "DAPR_GRPC_PORT", "value": "50001"}]
@@ -89,27 +102,40 @@ def inject(pod: Json, annotations: dict[str, str], version: str) -> None:
     mount(pod, sidecar, STAGE / version / "components" / "containers", "/components")
 
 
-def adapt(template: Json, version: str) -> None:
-    pod = template["spec"]
-    container = pod["containers"][0]
+def adapt(pod: Json, container: Json, version: str) -> None:
     image, container["image"] = container["image"], IMAGE
+    # All pods share one small node, which would otherwise refuse some.
+    container.pop("resources", None)
+    if image.startswith("daprio/"):
+        expect(container["command"] == [f"/{re.split('[/:]', image)[1]}"], f"The image {image} has no {container['command']}.")
+        container["command"] = [f"/dapr{container['command'][0]}"]
+        mount(pod, container, STAGE / "dapr", "/dapr")
+        return
+    image = image.split(":")[0]
     mount(pod, container, Path("/usr"), "/usr")
     path = "/usr/bin"
     if image in PROGRAMS:
         mount(pod, container, STAGE / version / image, "/app")
         container.setdefault("command", ["dotnet", f"/app/{PROGRAMS[image][1]}"])
         container["workingDir"] = "/app"
-        container["envFrom"].insert(0, {"configMapRef": {"name": f"image-{image}"}})
-    elif image.startswith("postgres:"):
+        container.setdefault("envFrom", []).insert(0, {"configMapRef": {"name": f"image-{image}"}})
+    elif image == "postgres":
         container["command"] = ["bash", "-ec", POSTGRES]
         path = f"{max(Path('/usr/lib/postgresql').glob('*/bin'))}:{path}"
     else:
-        expect(image.startswith("redis:"), f"The walk has no program for the image {image}.")
-    container["env"].append({"name": "PATH", "value": path})
-    # All pods share one small node, which would otherwise refuse some.
-    container.pop("resources", None)
-    if annotations := template["metadata"].get("annotations"):
-        inject(pod, annotations, version)
+        expect(image == "redis", f"The walk has no program for the image {image}.")
+    container.setdefault("env", []).append({"name": "PATH", "value": path})
+
+
+def adapt_all(objects: list[Json], version: str) -> list[Json]:
+    for item in (item for item in objects if item["kind"] in ("Deployment", "StatefulSet", "Pod")):
+        template = item["spec"].get("template", item)
+        pod, annotations = template["spec"], template["metadata"].get("annotations", {})
+        for container in pod["containers"] + pod.get("initContainers", []):
+            adapt(pod, container, version)
+        if "dapr.io/enabled" in annotations:
+            inject(pod, annotations, version)
+    return objects
 
 
 def control_plane() -> list[Json]:
@@ -123,11 +149,7 @@ def control_plane() -> list[Json]:
 
 
 def load(version: str, folder: str) -> list[Json]:
-    objects = read(version, folder)
-    for workload in objects:
-        if workload["kind"] in ("Deployment", "StatefulSet"):
-            adapt(workload["spec"]["template"], version)
-    return objects
+    return adapt_all(read(version, folder), version)
 
 
 def provide_volumes(objects: list[Json]) -> None:
@@ -149,3 +171,14 @@ def provide_volumes(objects: list[Json]) -> None:
             "nodeAffinity": {"required": {"nodeSelectorTerms": [{"matchExpressions": [{"key": "kubernetes.io/hostname", "operator": "Exists"}]}]}}}))
     if volumes:
         apply(volumes)
+
+
+def post_render() -> None:
+    """Helm's post-renderer: it gets the chart's objects, and gives back those that run here."""
+    objects = adapt_all(parse("--filename=-", given=sys.stdin.read()), "today")
+    provide_volumes(objects)
+    print("\n---\n".join(map(json.dumps, objects)))
+
+
+if __name__ == "__main__":
+    post_render()

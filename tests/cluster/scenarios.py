@@ -7,6 +7,7 @@ import traceback
 from typing import Callable
 
 import bench
+import chart
 import fixed
 import fleets
 import service
@@ -19,8 +20,8 @@ def by_name(steps: list[Step]) -> dict[str, Step]:
     return {step.__name__.replace("_", "-"): step for step in steps}
 
 
-SCENARIOS = {"fleets": by_name(fleets.STEPS), "service": by_name(service.STEPS), "upgrade": fixed.UPGRADE,
-             "fixed": by_name(fixed.FIXED), "bench": by_name(bench.STEPS)}
+SCENARIOS = {"helm": by_name(chart.STEPS), "fleets": by_name(fleets.STEPS), "service": by_name(service.STEPS),
+             "upgrade": fixed.UPGRADE, "fixed": by_name(fixed.FIXED), "bench": by_name(bench.STEPS)}
 
 
 def offer_shell() -> None:

@@ -11,7 +11,7 @@ namespace Router.Api.Features.Requests;
 internal static class ObservationEndpoint
 {
     public static void AddObservations(this IServiceCollection services) => services.AddSingleton<ObservedPeriod>()
-        .AddSingleton<RecentAccess>().AddSingleton<UnsureAnswers>().AddSingleton<RouterMeter>().AddSingleton<HomeAnswers>();
+        .AddSingleton<RecentAccess>().AddSingleton<UnsureAnswers>().AddSingleton<RouterMeter>().AddSingleton<RequestMetrics>().AddSingleton<HomeAnswers>();
 
     public static void MapObservations(this IEndpointRouteBuilder app) =>
         app.MapGet("/mesh/observations", ReadAsync).ForAdmins().Describe<RouterObservations>("Mesh",

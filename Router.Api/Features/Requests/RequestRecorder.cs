@@ -7,6 +7,7 @@ using Mesh.Pools.Metering;
 using Mesh.Serving.Requests;
 using Router.Api.Features.Requests.Measuring;
 using Router.Api.Features.Requests.Running;
+using Router.Api.Features.Requests.Storage;
 using Router.Api.Http.Live;
 using Router.Api.Http.Security;
 
@@ -14,7 +15,8 @@ namespace Router.Api.Features.Requests;
 
 /// <summary>Gives each request a recording, and ends that before the client has the end of its answer.</summary>
 internal sealed class RequestRecorder(
-    RequestLog log, RunningRequests running, ExpertDirectory experts, Residency residency, IMeshNode node, TimeProvider time) : IAnswerRecorder
+    RequestLog log, RequestMetrics metrics, RunningRequests running, ExpertDirectory experts, Residency residency, IMeshNode node, TimeProvider time)
+    : IAnswerRecorder
 {
     private readonly PromptHistory _history = new(time);
 
@@ -89,6 +91,12 @@ internal sealed class RequestRecorder(
             Door = door is not null,
             Owner = context is null ? "" : Caller.Of(context).Id,
         };
-        return new(blank, context?.Request.Path.StartsWithSegments("/v1") ?? true, log.Add, experts, residency, _history, time);
+        return new(blank, context?.Request.Path.StartsWithSegments("/v1") ?? true, Keep, experts, residency, _history, time);
+    }
+
+    private void Keep(StoredRequest request)
+    {
+        log.Add(request);
+        metrics.OnEnd(request.Record);
     }
 }

@@ -15,6 +15,9 @@ public sealed class ClusterWalkTests(ITestOutputHelper output)
     public Task One_router_and_fixed_workers_answer_vote_and_halt() => WalkAsync("fixed");
 
     [SkippableFact]
+    public Task Helm_installs_tests_upgrades_and_rolls_back_a_governed_mesh() => WalkAsync("helm");
+
+    [SkippableFact]
     public Task Fleets_scale_and_are_updated_without_losing_an_answer() => WalkAsync("fleets");
 
     [SkippableFact]

@@ -6,7 +6,7 @@ using Mesh.Testing.Sidecars;
 
 namespace AppHost.Tests.Containers;
 
-/// <summary>deploy/kubernetes, and then its overlays for GPUs and for fleets, at a real API server, which has no nodes.</summary>
+/// <summary>deploy/kubernetes, then its overlay for GPUs, and then the chart with all its parts, at a real API server, which has no nodes.</summary>
 [Trait("Tier", "Full")]
 public sealed class ManifestTests
 {
@@ -43,9 +43,15 @@ public sealed class ManifestTests
         var worker = Assert.Single(pod.All("containers"));
         Assert.Equal(("mesh-worker-gpu", "1"), (worker.Text("image"), $"{worker.At("resources.limits")!["nvidia.com/gpu"]}"));
         Assert.Equal("nvidia.com/gpu", Assert.Single(pod.All("tolerations")).Text("key"));
-        changes = await KubectlAsync("apply", "--namespace=mesh", "--validate=strict", "--warnings-as-errors", "-k", $"{manifests}-fleets-gpu");
+        var (_, chart) = await Chart.TemplateAsync("""
+            { fleets: { a100: { gpus: 1 } }, ingress: { host: llm.example, tlsSecret: tls }, gateway: { host: join.example },
+              sharedModels: { enabled: true }, hubSecret: hub, image: { pullSecrets: [registry] } }
+            """);
+        // No controller runs here that would make it for the test's pod.
+        await KubectlAsync("create", "--namespace=mesh", "serviceaccount", "default");
+        changes = await KubectlAsync("apply", "--namespace=mesh", "--validate=strict", "--warnings-as-errors", "-f", folder.Write("chart.yaml", chart));
         Assert.Contains("deployment.apps/router configured", changes);
-        Assert.Contains("deployment.apps/gpu created", changes);
+        Assert.Contains("deployment.apps/a100 created", changes);
 
         async Task<string> KubectlAsync(params string[] words)
         {

@@ -32,6 +32,21 @@ public sealed class TelemetryTests
     }
 
     [Fact]
+    public async Task A_request_counts_by_its_outcome_and_its_first_token_takes_at_least_its_wait()
+    {
+        await using var router = await RouterHost.StartRealAsync(["arithmetic"]);
+        var meters = router.Services.GetRequiredService<IMeterFactory>();
+        using MetricCollector<double> wait = new(meters, "Mesh.Router", "mesh.router.wait"), first = new(meters, "Mesh.Router", "mesh.router.first_token");
+        using var requests = new MetricCollector<long>(meters, "Mesh.Router", "mesh.router.requests");
+        await AskAsync(router, traceparent: null);
+        requests.RecordObservableInstruments();
+        var counts = requests.GetMeasurementSnapshot().ToDictionary(count => $"{count.Tags["outcome"]}", count => count.Value);
+        Assert.Equal((1, 0, 1), (counts["finished"] + counts["length"], counts["failed"], counts.Values.Sum()));
+        Assert.True(Assert.Single(first.GetMeasurementSnapshot()).Value >= Assert.Single(wait.GetMeasurementSnapshot()).Value);
+        Assert.Equal("mesh", first.LastMeasurement!.Tags["model"]);
+    }
+
+    [Fact]
     public async Task Metrics_need_the_key_where_keys_are_in_use()
     {
         var file = Path.Combine(Path.GetTempPath(), $"mesh-keys-{Guid.NewGuid():n}");

@@ -4,6 +4,7 @@ using Mesh.Governance.Members;
 using Mesh.Ledger.Signing;
 using Mesh.Platform.Keys;
 using Mesh.Testing;
+using Mesh.Testing.Npm;
 
 namespace Mesh.Tool.Tests.Governance.Founding;
 
@@ -48,6 +49,16 @@ public sealed class DeploymentFolderTests : IDisposable
             if (!OperatingSystem.IsWindows())
                 Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(file));
         }
+    }
+
+    [SkippableFact]
+    public async Task The_chart_takes_the_values()
+    {
+        Skip.IfNot((Environment.GetEnvironmentVariable("PATH") ?? "").Split(':').Any(folder => File.Exists(Path.Combine(folder, "helm"))), "helm is not installed.");
+        await _cli.RunAsync(_init);
+        string[] words = ["lint", "--strict", "deploy/helm", "--values", PathOf("values.json"), "--set=models={qwen3.5:4b}"];
+        var (code, said) = await Programs.RunAsync("helm", words, Checkout.Root);
+        Assert.True(code == 0, said);
     }
 
     [Fact]

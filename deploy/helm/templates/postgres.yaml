@@ -1,13 +1,11 @@
-# The routers' tables: request records and usage. The ledger stays in Redis. With a database of your own, leave this file out.
+{{- if and .Values.fleets (not .Values.store.postgres.host) }}
+# The routers' tables: request records and usage. The ledger stays in Redis.
 apiVersion: v1
 kind: Service
 metadata: { name: postgres }
 spec: { selector: { app: postgres }, ports: [{ name: postgres, port: 5432 }] }
 ---
-apiVersion: v1
-kind: PersistentVolumeClaim
-metadata: { name: postgres-data }
-spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 8Gi } } }
+{{ include "mesh.claim" (list . "postgres-data" "8Gi") }}
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -31,7 +29,7 @@ spec:
             # PostgreSQL must own its folder, and the volume belongs to root.
             - { name: PGDATA, value: /data/postgres }
           ports: [{ name: postgres, containerPort: 5432 }]
-          securityContext: { allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: { drop: [ALL] } }
+          {{ include "mesh.restricted" . }}
           readinessProbe: { exec: { command: [pg_isready, --host=127.0.0.1, --username=mesh] }, periodSeconds: 5, timeoutSeconds: 5 }
           volumeMounts:
             - { name: data, mountPath: /data }
@@ -41,3 +39,14 @@ spec:
         - { name: data, persistentVolumeClaim: { claimName: postgres-data } }
         - { name: run, emptyDir: {} }
         - { name: tmp, emptyDir: {} }
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: { name: postgres }
+spec:
+  podSelector: { matchLabels: { app: postgres } }
+  policyTypes: [Ingress]
+  ingress:
+    - from: [{ podSelector: { matchLabels: { app: router } } }]
+      ports: [{ port: 5432 }]
+{{- end }}

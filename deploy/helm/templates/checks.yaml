@@ -1,0 +1,46 @@
+{{- /* What the schema cannot say, or not in plain words. */ -}}
+{{- $v := .Values }}
+{{- if and (not $v.secrets) (not $v.existingSecrets) }}
+{{- fail "This mesh has no keys. Run `mesh init --for helm`, and pass its values.json with --values." }}
+{{- end }}
+{{- if and $v.secrets $v.existingSecrets }}
+{{- fail "Give either `secrets` or `existingSecrets: true`." }}
+{{- end }}
+{{- if and (or $v.secrets $v.genesis) (not (and $v.genesis $v.fleets)) }}
+{{- fail "The values lack `genesis` or `fleets`. Pass the whole values.json of `mesh init --for helm`." }}
+{{- end }}
+{{- range $name, $fleet := $v.fleets }}
+{{- if and $v.secrets (not (hasKey $v.secrets.fleetKeys $name)) }}
+{{- fail (printf "The fleet %s has no key. Repeat your `mesh init --for helm` with `--fleet %s`." $name $name) }}
+{{- end }}
+{{- if gt (int $fleet.minReplicas) (int ($fleet.maxReplicas | default 3)) }}
+{{- fail (printf "fleets.%s.minReplicas is above its maxReplicas." $name) }}
+{{- end }}
+{{- end }}
+{{- if not $v.sharedModels.enabled }}
+{{- if not $v.models }}
+{{- fail "Name a model, such as --set 'models={qwen3.5:4b}'." }}
+{{- end }}
+{{- if $v.sharedModels.existingClaim }}
+{{- fail "sharedModels.existingClaim needs sharedModels.enabled." }}
+{{- end }}
+{{- range $v.models }}
+{{- if hasPrefix "/" . }}
+{{- fail (printf "The model %s is a file, so it needs sharedModels.enabled." .) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- if and $v.store.postgres.host (not $v.store.postgres.passwordSecret) }}
+{{- fail "store.postgres.host needs store.postgres.passwordSecret: the name of a Secret with the key `password`." }}
+{{- end }}
+{{- if and $v.keda.enabled (not $v.fleets) }}
+{{- fail "KEDA scales fleets, and this mesh has none." }}
+{{- end }}
+{{- /* Another store would be empty, and the witnesses would refuse its ledger. */ -}}
+{{- $running := lookup "v1" "PersistentVolumeClaim" .Release.Namespace "redis-data" }}
+{{- if and $running $v.store.postgres.host }}
+{{- fail "The ledger is in the claim redis-data, and would not move to store.postgres.host. For a new mesh, use a new namespace." }}
+{{- end }}
+{{- if and (not $running) (not $v.store.postgres.host) (lookup "v1" "PersistentVolumeClaim" .Release.Namespace "governance-data") }}
+{{- fail "This namespace has a mesh whose ledger is not in the claim redis-data. Set store.postgres as before, or restore that claim." }}
+{{- end }}
