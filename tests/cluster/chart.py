@@ -22,9 +22,12 @@ def helm(*words: str | Path, given: str = "") -> str:
     return run("helm", *words, given=given, environment=os.environ | {"HELM_PLUGINS": str(WORK / "plugins")})
 
 
-def release(*words: str, **values: object) -> str:
-    return helm(*words, "mesh", manifests.CHART, "--values", VALUES, "--values=-", "--post-renderer=node", "--wait", f"--timeout={2 * DEADLINE}s",
-                given=json.dumps(values))
+def release(command: str, **values: object) -> str:
+    notes = helm(command, "mesh", manifests.CHART, "--values", VALUES, "--values=-", "--post-renderer=node", "--wait", f"--timeout={2 * DEADLINE}s",
+                 given=json.dumps(values))
+    deployment.service_url.cache_clear()
+    until("kube-proxy knows the routers", lambda: call("/alive").status == 200)
+    return notes
 
 
 def prepare() -> None:
@@ -40,7 +43,6 @@ def prepare() -> None:
 
 
 def expect_governed() -> None:
-    deployment.service_url.cache_clear()
     # Only a governed router signs a receipt.
     receipt()
     await_leases(list(WITNESSES))
