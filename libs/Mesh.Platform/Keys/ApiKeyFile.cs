@@ -46,6 +46,18 @@ public sealed class ApiKeyFile(string path)
         return key;
     }
 
+    /// <summary>Makes a key that was made elsewhere the only one of this name, with the role user. One that is there keeps its role and limits.</summary>
+    /// <exception cref="InvalidDataException">A line of the file is malformed; nothing was changed.</exception>
+    /// <exception cref="IOException">The file cannot be written, or somebody else is changing it.</exception>
+    public void Set(string name, string key)
+    {
+        var given = new ApiKey(name, HashOf(key), ApiKeyRole.User);
+        if (List().Where(k => k.Name == name).Select(k => k.Hash).SequenceEqual([given.Hash]))
+            return;
+        using var turn = Lock();
+        Replace([.. Lines().Where((line, i) => Parse(line, i)?.Name != name), given.ToLine()]);
+    }
+
     /// <summary>Makes a key and its line, and stores nothing.</summary>
     /// <exception cref="ArgumentException">The name is not valid, or the role does not allow these limits.</exception>
     public static (string Key, string Line) Create(string name, ApiKeyRole role, KeyLimits limits)

@@ -16,6 +16,8 @@ internal static class NamedSettings
         new("Mesh__Deterministic", "`false`", "The same request always gets the same tokens. Slower. AppHost and `mesh serve` only."),
         new("Mesh__Sidecar", "", "`embedded` or `daprd`. Default: `daprd` if it is found and starts. AppHost only."),
         new("Mesh__Host", "", "Address or name at which `mesh serve` also serves other devices, like `--host`."),
+        new("Mesh__HostApiKey", "", "An API key for that address, with the role `user`, in place of the sign-in link. "
+            + "22 to 512 random characters. Never logged."),
         new("Mesh__CertificateFile", "", "PEM or PFX certificate for that address, like `--cert`."),
         new("Mesh__CertificateKeyFile", "", "Its PEM key, like `--cert-key`."),
         new("Mesh__CertificatePassword", "", "Password of the PFX file or the key."),

@@ -69,8 +69,11 @@ internal sealed class ServeHost : IDisposable
         if (network is not null)
         {
             host._network = network.EndpointOf(mesh, configuration);
-            host._link = SignInLink.Publish(host._network, network.Names, mesh.Data, configuration);
+            var hasKey = HostApiKey.Apply(host._network.KeysFile, configuration);
+            host._link = hasKey ? SignInLink.None(host._network, network.Names) : SignInLink.Publish(host._network, network.Names, mesh.Data, configuration);
         }
+        else if (configuration[HostApiKey.Setting] is { Length: > 0 })
+            throw new StartException($"{HostApiKey.Name} needs --host with a network address.");
         // The sidecar, Dapr's clients and the child all read these from the environment.
         foreach (var (name, value) in MeshStart.MakeTokens(configuration).Append((StatusLine.Variable, "true")))
             Environment.SetEnvironmentVariable(name, value);

@@ -19,8 +19,7 @@ internal sealed record SignInLink(IReadOnlyList<string> Lines, IReadOnlyList<str
     /// <exception cref="StartException">A file cannot be read or written.</exception>
     public static SignInLink Publish(NetworkEndpoint endpoint, string[] names, string data, IConfiguration configuration)
     {
-        var scheme = endpoint.Certificate is null ? Uri.UriSchemeHttp : Uri.UriSchemeHttps;
-        var addresses = Array.ConvertAll(names, name => new UriBuilder(scheme, name, endpoint.Port).Uri.GetLeftPart(UriPartial.Authority));
+        var addresses = AddressesOf(endpoint, names);
         try
         {
             var (secret, key) = ReadKey(endpoint.KeysFile, data);
@@ -30,7 +29,7 @@ internal sealed record SignInLink(IReadOnlyList<string> Lines, IReadOnlyList<str
             var elsewhere = configuration["Mesh:ApiKeysFile"] is { Length: > 0 } ? $" --file \"{endpoint.KeysFile}\"" : "";
             return new(
             [
-                $"  Network:   {string.Join(", ", addresses)} (needs an API key)",
+                NetworkLine(addresses),
                 $"  Phone:     {(isLogged ? $"the sign-in link and its QR code are in {file}" : link)}",
                 $"Anyone with the link is signed in as {(key.IsAdmin ? "an admin" : "a user")}. "
                     + $"`mesh api-keys revoke {key.Name}{elsewhere}` ends that.",
@@ -42,6 +41,18 @@ internal sealed record SignInLink(IReadOnlyList<string> Lines, IReadOnlyList<str
             throw new StartException($"Cannot make the sign-in link: {fault.Message}");
         }
     }
+
+    /// <summary>Only the addresses, for a mesh that was given its key.</summary>
+    public static SignInLink None(NetworkEndpoint endpoint, string[] names) =>
+        new([NetworkLine(AddressesOf(endpoint, names)), .. Warnings(endpoint.Certificate, names[0])], []);
+
+    private static string[] AddressesOf(NetworkEndpoint endpoint, string[] names)
+    {
+        var scheme = endpoint.Certificate is null ? Uri.UriSchemeHttp : Uri.UriSchemeHttps;
+        return Array.ConvertAll(names, name => new UriBuilder(scheme, name, endpoint.Port).Uri.GetLeftPart(UriPartial.Authority));
+    }
+
+    private static string NetworkLine(string[] addresses) => $"  Network:   {string.Join(", ", addresses)} (needs an API key)";
 
     private static (string Secret, ApiKey Key) ReadKey(string keysFile, string data)
     {
