@@ -25,7 +25,8 @@ public static class MeshStart
         RestoredFolder.Apply(configuration, root, Console.Out);
         var mesh = MeshSettings.Read(configuration, root);
         await BranchPresets.ApplyAsync(mesh, Path.Combine(root, "models"), Environment.GetEnvironmentVariable, Console.Out, time);
-        mesh.Models = await NamedModels.ToFilesAsync(mesh.Models, Environment.GetEnvironmentVariable, Console.Out, !Console.IsOutputRedirected);
+        var keepsNames = string.Equals(configuration["Mesh:KeepModelNames"], "true", StringComparison.OrdinalIgnoreCase);
+        mesh.Models = await NamedModels.ToFilesAsync(mesh.Models, Environment.GetEnvironmentVariable, Console.Out, !Console.IsOutputRedirected, keepsNames);
         try
         {
             foreach (var spec in ModelCatalog.Read(mesh.Models, Environment.CurrentDirectory).Where(s => ModelName.IsOfHub(s.ModelPath)))

@@ -11,8 +11,10 @@ internal static class NamedModels
 {
     /// <param name="models">Entries, separated by ';'. Paths stay as they are.</param>
     /// <param name="variable">Of the environment.</param>
+    /// <param name="keepsNames">Only presets are replaced. Clients that were told a name such as <c>hf:OWNER/REPO:Q8_0</c> can then ask for it.</param>
     /// <exception cref="StartException">There is no such model, or nobody can say; the message says what to do.</exception>
-    public static async Task<string> ToFilesAsync(string models, Func<string, string?> variable, TextWriter screen, bool isTerminal)
+    public static async Task<string> ToFilesAsync(
+        string models, Func<string, string?> variable, TextWriter screen, bool isTerminal, bool keepsNames = false)
     {
         var entries = models.Split(';', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
         if (!Array.Exists(entries, IsNamed))
@@ -33,6 +35,7 @@ internal static class NamedModels
             throw new StartException($"Mesh__Models: {fault.Message}");
         }
 
-        bool IsNamed(string entry) => ModelName.Is(entry) || HubAddress.Is(entry, variable(HubAddress.EndpointVariable));
+        bool IsNamed(string entry) =>
+            keepsNames ? ModelName.IsOfPreset(entry) : ModelName.Is(entry) || HubAddress.Is(entry, variable(HubAddress.EndpointVariable));
     }
 }

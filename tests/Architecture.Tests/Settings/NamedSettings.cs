@@ -23,6 +23,8 @@ internal static class NamedSettings
         new("Mesh__CertificatePassword", "", "Password of the PFX file or the key."),
         new("Mesh__GrpcPort", "", "The router's gRPC port. AppHost picks a free one."),
         new("Mesh__ModelRoots", "", "Folders that workers may load from. Default: those of `Models`, `models` in the data folder, and files named to `mesh run` or `mesh pull`."),
+        new("Mesh__KeepModelNames", "`false`", "`true`: a download in `Mesh__Models` answers to the name that it has there, "
+            + "such as `hf:OWNER/REPO:Q8_0`. AppHost and `mesh serve` only."),
         new("Mesh__Instance", "", "This node's name. AppHost sets it."),
         new("Mesh__Database", "", "PostgreSQL that several routers share: `Host=HOST;Username=USER;Password=PASSWORD;Database=NAME`. Never logged."),
         new("Mesh__StreamAddress", "`127.0.0.1`", "Address on which a worker listens for routers."),

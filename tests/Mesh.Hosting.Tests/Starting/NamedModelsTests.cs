@@ -47,6 +47,13 @@ public sealed class NamedModelsTests : IDisposable
     public async Task Without_names_nothing_is_asked_or_changed() => Assert.Equal(@"C:\models; D:\x.gguf", await ToFilesAsync(@"C:\models; D:\x.gguf", "no address"));
 
     [Fact]
+    public async Task Names_that_are_kept_need_no_hub()
+    {
+        const string Models = "hf:ada/tiny-GGUF:Q8_0;qwen3.5:4b";
+        Assert.Equal(Models, await NamedModels.ToFilesAsync(Models, Variables("no address").GetValueOrDefault, TextWriter.Null, false, keepsNames: true));
+    }
+
+    [Fact]
     public async Task What_cannot_be_had_ends_the_start_with_what_to_do()
     {
         await using var hub = await StandInHub.StartAsync();
