@@ -29,6 +29,26 @@ jobs:
           path: artifacts/archives
           compression-level: 0
 
+  packages:
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-dotnet@v5
+        with:
+          global-json-file: global.json
+      # The Aspire package runs the tool of its own version, so they are released together.
+      - run: tests/pack artifacts/packages
+        env:
+          PackagePlatform: all
+      - uses: actions/upload-artifact@v4
+        with:
+          name: packages
+          path: artifacts/packages/first
+          compression-level: 0
+
   install:
     needs: archives
     strategy:
@@ -51,7 +71,7 @@ jobs:
         run: ./install.ps1 .; & "$env:LOCALAPPDATA/Programs/mesh/mesh.exe" doctor
 
   release:
-    needs: install
+    needs: [install, packages]
     runs-on: ubuntu-latest
     timeout-minutes: 15
     permissions:
@@ -60,6 +80,9 @@ jobs:
       - uses: actions/download-artifact@v5
         with:
           name: archives
+      - uses: actions/download-artifact@v5
+        with:
+          name: packages
       - run: gh release create "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" --verify-tag --generate-notes ./*
         env:
           GH_TOKEN: ${{ github.token }}

@@ -7,9 +7,12 @@ internal static class Repository
 {
     public static string Root { get; } = FindRoot();
 
+    /// <summary>Without the samples: they use the packages, as other people's projects do.</summary>
     public static IReadOnlyList<Project> Projects { get; } =
         [.. Directory.GetFiles(Root, "*.csproj", SearchOption.AllDirectories)
-            .Where(f => !f.Contains("node_modules") && !f.StartsWith(Path.Combine(Root, "artifacts"), StringComparison.Ordinal)).Select(Project.Read).OrderBy(p => p.Path)];
+            .Where(f => !f.Contains("node_modules") && !IsIn(f, "artifacts") && !IsIn(f, "samples")).Select(Project.Read).OrderBy(p => p.Path)];
+
+    private static bool IsIn(string file, string folder) => file.StartsWith(Path.Combine(Root, folder), StringComparison.Ordinal);
 
     private static string FindRoot()
     {

@@ -27,7 +27,7 @@ public sealed class PlatformPackageTests
     [SkippableFact]
     public void The_package_that_people_install_names_that_of_each_platform()
     {
-        using var zip = ZipFile.OpenRead(Directory.GetFiles(_packages.Feed).Single(file => !AllPackages.Platforms.Any(file.Contains)));
+        using var zip = ZipFile.OpenRead(Directory.GetFiles(_packages.Feed, "Mesh.Tool.*").Single(file => !AllPackages.Platforms.Any(file.Contains)));
         using var settings = zip.Entries.Single(entry => entry.Name == "DotnetToolSettings.xml").Open();
         Assert.Equal(
             AllPackages.Platforms.Select(platform => $"{platform} Mesh.Tool.{platform}"),
