@@ -34,7 +34,7 @@ public static class MeshBuilder
 
     /// <summary>Adds a model, and downloads it if the cache lacks it. <c>WaitFor</c> waits until it can answer.</summary>
     /// <param name="name">Of the resource, and so of its connection string.</param>
-    /// <param name="model">A short name such as <c>qwen3.5:4b</c>, <c>hf:OWNER/REPO[:QUANT]</c>, or a GGUF file's path from the AppHost's folder.</param>
+    /// <param name="model">A short name, <c>hf:OWNER/REPO[:QUANT]</c>, or a GGUF file's path from the AppHost's folder.</param>
     /// <exception cref="ArgumentException">A name is malformed, or another file of this mesh has the same name.</exception>
     public static IResourceBuilder<MeshModelResource> AddModel(this IResourceBuilder<MeshResource> mesh, [ResourceName] string name, string model)
     {

@@ -21,7 +21,8 @@ public sealed class MeshBuilderTests : IDisposable
         var mesh = Create().AddMesh("llm").WithEndpoint("http", endpoint => endpoint.AllocatedEndpoint = new(endpoint, "127.0.0.1", 4321));
         var model = mesh.AddModel(given).Resource;
         var connection = new DbConnectionStringBuilder { ConnectionString = await model.ConnectionStringExpression.GetValueAsync(default) };
-        Assert.Equal([resource, "http://127.0.0.1:4321/v1", "unused", asked], [model.Name, connection["Endpoint"], connection["Key"], connection["Model"]]);
+        Assert.Equal(
+            [resource, "http://127.0.0.1:4321/v1", "unused", asked], [model.Name, connection["Endpoint"], connection["Key"], connection["Model"]]);
         Assert.Equal(["Endpoint", "Uri", "Key", "ModelName"], ((IResourceWithConnectionString)model).GetConnectionProperties().Select(one => one.Key));
     }
 
@@ -46,7 +47,8 @@ public sealed class MeshBuilderTests : IDisposable
     [Fact]
     public void The_installed_command_comes_before_the_tool_of_this_version()
     {
-        Assert.StartsWith(TestAppHost.BuiltTool, Create($"--PATH={_folder.Path}{Path.PathSeparator}{TestAppHost.BuiltTool}").AddMesh("llm").Resource.Command);
+        var mesh = Create($"--PATH={_folder.Path}{Path.PathSeparator}{TestAppHost.BuiltTool}").AddMesh("llm");
+        Assert.StartsWith(TestAppHost.BuiltTool, mesh.Resource.Command);
         var tool = MeshCommand.Find(_folder.Path);
         var version = typeof(Checkout).Assembly.GetName().Version!.ToString(3);
         Assert.StartsWith($"dotnet tool exec Mesh.Tool@{version}", string.Join(' ', [tool.Program, .. tool.Arguments]));
@@ -65,7 +67,8 @@ public sealed class MeshBuilderTests : IDisposable
     {
         var manifest = await TestAppHost.PublishAsync(_folder.Path, builder =>
         {
-            var mesh = builder.AddMesh("llm").WithEnvironment("Mesh__Gpu", "off").WithPublishedContainer(image => image.WithImageRegistry("example.org"));
+            var mesh = builder.AddMesh("llm").WithEnvironment("Mesh__Gpu", "off")
+                .WithPublishedContainer(image => image.WithImageRegistry("example.org"));
             var chat = mesh.AddModel("chat", "qwen3.5:4b");
             mesh.AddModel("own/sums.gguf");
             builder.AddContainer("app", "app").WithReference(chat).WaitFor(chat).WithReference(mesh);

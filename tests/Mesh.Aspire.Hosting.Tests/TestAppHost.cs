@@ -13,7 +13,8 @@ internal static class TestAppHost
 {
     /// <summary>The folder of the <c>mesh</c> that was built with these tests.</summary>
     public static string BuiltTool { get; } = Path.Combine(
-        Checkout.Root, "tools", "mesh", Path.GetRelativePath(Path.Combine(Checkout.Root, "tests", "Mesh.Aspire.Hosting.Tests"), AppContext.BaseDirectory));
+        Checkout.Root, "tools", "mesh",
+        Path.GetRelativePath(Path.Combine(Checkout.Root, "tests", "Mesh.Aspire.Hosting.Tests"), AppContext.BaseDirectory));
 
     public static IDistributedApplicationBuilder Create(string folder, params string[] arguments)
     {

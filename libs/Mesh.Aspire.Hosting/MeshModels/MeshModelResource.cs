@@ -1,6 +1,6 @@
 namespace Aspire.Hosting.MeshModels;
 
-/// <summary>A model of a mesh. It is <c>Running</c> while it can answer, and <c>FailedToStart</c> with the cause in its log if it cannot be had.</summary>
+/// <summary>A model of a mesh. It is <c>Running</c> while it can answer. After <c>FailedToStart</c>, its log has the cause.</summary>
 /// <remarks>It is no <see cref="IResourceWithParent"/>: Aspire would copy a container's state to it, and release its waiters too early.</remarks>
 public sealed class MeshModelResource(string name, string model, MeshRouter router) : Resource(name), IResourceWithConnectionString
 {

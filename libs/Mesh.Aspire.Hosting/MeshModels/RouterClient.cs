@@ -62,7 +62,8 @@ internal sealed class RouterClient(MeshRouter router, TimeProvider time)
         cancellationToken);
 
     private async Task<T> CallAsync<T>(
-        HttpMethod method, string path, HttpContent? body, Func<HttpContent, CancellationTokenSource, Task<T>> read, CancellationToken cancellationToken)
+        HttpMethod method, string path, HttpContent? body, Func<HttpContent, CancellationTokenSource, Task<T>> read,
+        CancellationToken cancellationToken)
     {
         using var deadline = new CancellationTokenSource(CallTimeout, time);
         await using var link = cancellationToken.Register(deadline.Cancel);

@@ -7,7 +7,7 @@ namespace Aspire.Hosting.MeshServe;
 /// <summary>A mesh keeps what was pulled. So a model whose line was deleted from the AppHost would still be loaded at every start.</summary>
 internal static partial class DroppedModels
 {
-    /// <summary>Removes the models that only an earlier run has named. Their downloads stay, and so do models that people pulled themselves.</summary>
+    /// <summary>Removes the models that only an earlier run has named. Their downloads stay, and so do models that people pulled.</summary>
     /// <param name="folder">Holds the note of the last run's models.</param>
     public static async Task RemoveAsync(MeshResource mesh, string folder, IServiceProvider services, CancellationToken cancellationToken)
     {
@@ -23,8 +23,8 @@ internal static partial class DroppedModels
                 if (!earlier.Complete)
                     return;
                 // An old name and a new one may mean the same model.
-                var needed = (await router.FindAsync(mesh.Models.Select(model => model.Model), cancellationToken)).Experts.Select(expert => expert.Id);
-                foreach (var id in earlier.Experts.Where(expert => expert.Kept).Select(expert => expert.Id).Except(needed))
+                var needed = (await router.FindAsync(mesh.Models.Select(model => model.Model), cancellationToken)).Experts;
+                foreach (var id in earlier.Experts.Where(expert => expert.Kept).Select(expert => expert.Id).Except(needed.Select(one => one.Id)))
                 {
                     await router.RemoveAsync(id, cancellationToken);
                     LogRemoved(log, id);

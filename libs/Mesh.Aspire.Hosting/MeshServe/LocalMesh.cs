@@ -14,9 +14,12 @@ internal static class LocalMesh
     [
         "Models", "ModelRoots", "GateFile", "Tokenizer", "Sidecar", "Lan", "Gateway:Address", "Gateway:Host", "Host", "HostApiKey",
         "CertificateFile", "CertificateKeyFile", "ApiKeysFile", "Database", "Governance:Genesis", "Governance:MemberKeys",
-        "Governance:Service:ApiKeyFile", "SelfPrompt:KeyFile", "SelfPrompt:ApiKeyFile", "SelfPrompt:Tasks:CasesFolder",
-        "Inference:PromptCacheFolder", "Inference:AnchorsFolder", "Notify",
+        "Governance:Service:ApiKeyFile", "SelfPrompt:KeyFile", "SelfPrompt:ApiKeyFile", "Notify",
     ];
+
+    /// <summary>Empty ones would be refused, or turn the cache off. So these get their usual places in the data folder.</summary>
+    private static readonly (string Variable, string Folder)[] Folders =
+        [("Mesh__Data", ""), ("Mesh__SelfPrompt__Tasks__CasesFolder", "self-prompt"), ("Mesh__Inference__PromptCacheFolder", "anchors")];
 
     public static IResourceBuilder<MeshResource> Run(IResourceBuilder<MeshResource> mesh, MeshCommand command)
     {
@@ -40,7 +43,8 @@ internal static class LocalMesh
     private static void Configure(MeshResource mesh, EnvironmentCallbackContext context)
     {
         var variables = context.EnvironmentVariables;
-        variables["Mesh__Data"] = Path.Combine(FolderOf(mesh, context.ExecutionContext.Services), "data");
+        foreach (var (variable, folder) in Folders)
+            variables[variable] = Path.Combine(FolderOf(mesh, context.ExecutionContext.Services), "data", folder);
         variables["AllowedHosts"] = AllowedHosts;
         // The API may not name a file. Downloads are pulled instead, because one wrong entry here would end the whole mesh.
         if (mesh.Models.Select(model => model.FilePath).Where(File.Exists).Distinct().ToArray() is [_, ..] files)

@@ -9,7 +9,7 @@ using Mesh.Testing.Sidecars;
 
 namespace Mesh.Aspire.Hosting.Tests.Packed;
 
-/// <summary>The package as people have it who have no checkout. The sample's model is the bundled one for arithmetic, on a stand-in for the hub.</summary>
+/// <summary>The package as people have it who have no checkout. A stand-in for the hub gives the bundled model for arithmetic.</summary>
 [Trait("Tier", "Full")]
 public sealed class SampleTests(PackedSample sample) : IClassFixture<PackedSample>, IAsyncLifetime
 {
@@ -40,8 +40,8 @@ public sealed class SampleTests(PackedSample sample) : IClassFixture<PackedSampl
         SkipElsewhere();
         using var package = ZipFile.OpenRead(Directory.GetFiles(sample.Feed, "Mesh.Aspire.Hosting.*").Single());
         using var manifest = package.GetEntry("Mesh.Aspire.Hosting.nuspec")!.Open();
-        Assert.Equal(
-            ["Aspire.Hosting"], XElement.Load(manifest).Descendants().Where(one => one.Name.LocalName == "dependency").Select(one => one.Attribute("id")!.Value));
+        var dependencies = XElement.Load(manifest).Descendants().Where(one => one.Name.LocalName == "dependency");
+        Assert.Equal(["Aspire.Hosting"], dependencies.Select(one => one.Attribute("id")!.Value));
     }
 
     [SkippableFact]
@@ -70,7 +70,8 @@ public sealed class SampleTests(PackedSample sample) : IClassFixture<PackedSampl
 
         // The image's program as a process, with a folder for the volume.
         var container = manifest.GetProperty("llm");
-        var start = new ProcessStartInfo(Path.Combine(TestAppHost.BuiltTool, "mesh"), container.GetProperty("args").EnumerateArray().Select(word => $"{word}"));
+        var start = new ProcessStartInfo(
+            Path.Combine(TestAppHost.BuiltTool, "mesh"), container.GetProperty("args").EnumerateArray().Select(word => $"{word}"));
         foreach (var variable in container.GetProperty("env").EnumerateObject())
             start.Environment[variable.Name] = $"{variable.Value}".Replace(container.At("volumes/0/target"), _home.Path).Replace("{llm-key.value}", Key);
         (start.Environment["Mesh__Port"], start.Environment["HF_ENDPOINT"]) = ($"{port}", _hub.Url);
@@ -101,8 +102,9 @@ public sealed class SampleTests(PackedSample sample) : IClassFixture<PackedSampl
         using var appHost = new StartedProgram(start);
 
         // Any answer shows that the API has started. WaitFor must have held it back until its first question can be answered.
-        await appHost.UntilAsync(async () => (await _http.GetAsync($"http://localhost:{sample.Port}/none")).StatusCode == HttpStatusCode.NotFound, "the API runs");
-        Assert.Contains(Question.Answer, await _http.GetStringAsync($"http://localhost:{sample.Port}/?question={Uri.EscapeDataString(Question.Text)}"));
+        var api = $"http://localhost:{sample.Port}";
+        await appHost.UntilAsync(async () => (await _http.GetAsync($"{api}/none")).StatusCode == HttpStatusCode.NotFound, "the API runs");
+        Assert.Contains(Question.Answer, await _http.GetStringAsync($"{api}/?question={Uri.EscapeDataString(Question.Text)}"));
         Assert.Contains(OwnProcesses(), line => line.Contains(command));
 
         await PackedSample.RunAsync(new("kill", ["-TERM", $"{appHost.Id}"]));

@@ -32,7 +32,8 @@ internal sealed class RunningApp : IAsyncDisposable
     /// <summary>A failure ends the wait.</summary>
     public async Task ShowsAsync(string resource, string state)
     {
-        await Eventually.HoldsAsync(() => StateOf(resource) is var now && (now == state || now == "FailedToStart"), $"{resource} is {state}", Limit, Seen);
+        await Eventually.HoldsAsync(
+            () => StateOf(resource) is var now && (now == state || now == "FailedToStart"), $"{resource} is {state}", Limit, Seen);
         Assert.True(StateOf(resource) == state, Seen());
     }
 
@@ -77,7 +78,10 @@ internal sealed class RunningApp : IAsyncDisposable
     }
 
     private string Seen() => string.Join('\n',
-        [.. _newest.Keys.Select(name => $"{name} is {StateOf(name)}"), .. _lines.Select(line => $"{line.Resource} | {line.Text}"), $"{_running.Exception}"]);
+    [
+        .. _newest.Keys.Select(name => $"{name} is {StateOf(name)}"), .. _lines.Select(line => $"{line.Resource} | {line.Text}"),
+        $"{_running.Exception}",
+    ]);
 
     private async Task WatchAsync()
     {
