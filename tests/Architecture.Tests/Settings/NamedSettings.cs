@@ -16,11 +16,15 @@ internal static class NamedSettings
         new("Mesh__Deterministic", "`false`", "The same request always gets the same tokens. Slower. AppHost and `mesh serve` only."),
         new("Mesh__Sidecar", "", "`embedded` or `daprd`. Default: `daprd` if it is found and starts. AppHost only."),
         new("Mesh__Host", "", "Address or name at which `mesh serve` also serves other devices, like `--host`."),
+        new("Mesh__HostApiKey", "", "An API key for that address, with the role `user`, in place of the sign-in link. "
+            + "22 to 512 random characters. Never logged."),
         new("Mesh__CertificateFile", "", "PEM or PFX certificate for that address, like `--cert`."),
         new("Mesh__CertificateKeyFile", "", "Its PEM key, like `--cert-key`."),
         new("Mesh__CertificatePassword", "", "Password of the PFX file or the key."),
         new("Mesh__GrpcPort", "", "The router's gRPC port. AppHost picks a free one."),
         new("Mesh__ModelRoots", "", "Folders that workers may load from. Default: those of `Models`, `models` in the data folder, and files named to `mesh run` or `mesh pull`."),
+        new("Mesh__KeepModelNames", "`false`", "`true`: a download in `Mesh__Models` answers to the name that it has there, "
+            + "such as `hf:OWNER/REPO:Q8_0`. AppHost and `mesh serve` only."),
         new("Mesh__Instance", "", "This node's name. AppHost sets it."),
         new("Mesh__Database", "", "PostgreSQL that several routers share: `Host=HOST;Username=USER;Password=PASSWORD;Database=NAME`. Never logged."),
         new("Mesh__StreamAddress", "`127.0.0.1`", "Address on which a worker listens for routers."),
