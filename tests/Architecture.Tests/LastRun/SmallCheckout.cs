@@ -28,7 +28,7 @@ internal sealed class SmallCheckout : IDisposable
         Write("AppHost/AppHost.csproj", """
             <Project Sdk="Microsoft.NET.Sdk">
               <PropertyGroup><OutputType>Exe</OutputType></PropertyGroup>
-              <ItemGroup><ProjectReference Include="../libs/Library/Library.csproj" /></ItemGroup>
+              <ItemGroup><ProjectReference Include="../libs/*/*.csproj" /></ItemGroup>
             </Project>
             """);
         Write("AppHost/Program.cs", """
@@ -50,6 +50,8 @@ internal sealed class SmallCheckout : IDisposable
             </Project>
             """);
         Write("libs/Library/Library.cs", "public class Library;\n#if SWEET\npublic class Sweet;\n#endif");
+        // With several references, MSBuild uses several processes.
+        Write("libs/Other/Other.csproj", """<Project Sdk="Microsoft.NET.Sdk" />""");
         Write("docs/note.md", "note");
         Pack(1);
         Pack(2);
