@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Clones a commit and runs `dotnet run --project AppHost` in it. Seconds from the command; packages are cached. It needs Linux."""
 import argparse
+import contextlib
 import http.client
 import json
 import os
@@ -23,9 +24,9 @@ CHECKOUT = Path(__file__).resolve().parents[2]
 POLL_SECONDS, TIMEOUT_SECONDS, STOP_SECONDS = 0.1, 1200, 60
 SERVERS = ("VBCSCompiler", "/nodemode:")
 # A user has none of these. They turn on analyzers, tune the runtime, or turn off the build servers.
-NOT_A_USERS = re.compile(r"CI$|Mesh__|DOTNET_(Tiered|TC_|gc|ReadyToRun|CLI_USE_MSBUILD_SERVER)|MSBUILDDISABLENODEREUSE", re.IGNORECASE)
+NOT_A_USERS = re.compile(r"CI$|Mesh__(?!Sidecar)|DOTNET_(Tiered|TC_|gc|ReadyToRun|CLI_USE_MSBUILD_SERVER)|MSBUILDDISABLENODEREUSE", re.IGNORECASE)
 RESTORED = re.compile(r"\s*(Restored |All projects are up-to-date|\d+ of \d+ projects are up-to-date)")
-PROGRAMS = {"AppHost": r"/net[\d.]+/AppHost ", "orchestrator": r"/dcp start-apiserver", "sidecar": r"Dapr\.Sidecar\.dll|/daprd ",
+PROGRAMS = {"AppHost": r"/net[\d.]+/AppHost ", "orchestrator": r"/dcp start-apiserver", "sidecar": r"Dapr\.Sidecar\.dll", "daprd": r"/daprd ",
             "router": r"Router\.Api\.dll", "workers": r"Expert\.Worker\.dll", "governance": r"Governance\.Workflows\.dll",
             "dashboard": r"Aspire\.Dashboard"}
 ANSWER, PROCESSOR, READY = "first answer", "processor time until then", "the address is printed"
@@ -34,8 +35,11 @@ EDITED = "Router.Api/Program.cs"
 
 
 def free_port() -> int:
-    with socket.create_server(("127.0.0.1", 0)) as probe:
-        return int(probe.getsockname()[1])
+    """Below those that the system hands out, since one of these could be taken during the build."""
+    for port in range(18080, 18180):
+        with contextlib.suppress(OSError), socket.create_server(("127.0.0.1", port)):
+            return port
+    sys.exit("No port is free.")
 
 
 def answers(port: int) -> bool:
@@ -56,7 +60,8 @@ class Start:
     def __init__(self, clone: Path) -> None:
         self.times: Timeline = {}
         self.lines: list[str] = []
-        self.seen: set[tuple[int, str]] = set()
+        self.listening: set[int] = set()
+        self.has_crashed = False
         self.port = free_port()
         self.used, self.began = processes.processor_seconds(), time.monotonic()
         # With -v m the build says when it has restored.
@@ -74,31 +79,35 @@ class Start:
                 self.note("restore is done")
             elif "Press Ctrl+C" in line:
                 self.note(READY)
+            elif " exited with code " in line:
+                self.has_crashed = True
 
     def ask(self) -> None:
         while self.run.poll() is None:
-            if answers(self.port):
+            if "router: listening" in self.times and answers(self.port):
                 self.times[PROCESSOR] = processes.processor_seconds() - self.used
                 self.note(ANSWER)
                 return
             time.sleep(POLL_SECONDS)
 
     def watch(self) -> None:
-        """Of the two workers, the later one counts."""
+        """Of a program's processes, the first to start and the last to listen count."""
         sockets = processes.listening_sockets()
         for process in processes.descendants():
             name = next((name for name, pattern in PROGRAMS.items() if re.search(pattern, process.command)), None)
-            started = "build is done" if name == "AppHost" else f"{name}: started"
-            for event in (started, f"{name}: listening") if name else ():
-                if (process.id, event) not in self.seen and (event == started or process.listens(sockets)):
-                    self.seen.add((process.id, event))
-                    self.note(event)
+            if name is None:
+                continue
+            if (started := "build is done" if name == "AppHost" else f"{name}: started") not in self.times:
+                self.note(started)
+            if process.id not in self.listening and process.listens(sockets):
+                self.listening.add(process.id)
+                self.note(f"{name}: listening")
 
     def measure(self) -> Timeline:
         for work in (self.read, self.ask):
             threading.Thread(target=work, daemon=True).start()
         while ANSWER not in self.times or READY not in self.times:
-            if self.run.poll() is not None or time.monotonic() - self.began > TIMEOUT_SECONDS:
+            if self.has_crashed or self.run.poll() is not None or time.monotonic() - self.began > TIMEOUT_SECONDS:
                 sys.exit("The mesh did not start:\n" + "".join(self.lines[-30:]))
             self.watch()
             time.sleep(POLL_SECONDS)
@@ -132,20 +141,22 @@ def main() -> None:
     parser.add_argument("--rounds", type=int, default=3, help="of each later start; the table has the medians")
     options = parser.parse_args()
     commit = subprocess.check_output(["git", "rev-parse", "--short", f"{options.commit}^{{commit}}"], cwd=CHECKOUT, text=True).strip()
+    heading = f"seconds at {commit}"
     if any("VBCSCompiler" in processes.read(name) for name in Path("/proc").glob("[0-9]*/comm")):
-        commit += ", with a compiler server that ran before and whose processor time is not counted"
+        heading += ", with a compiler server that ran before and whose processor time is not counted"
     processes.adopt_orphans()
+    signal.signal(signal.SIGTERM, signal.default_int_handler)
     with tempfile.TemporaryDirectory(prefix="mesh-start-") as folder:
         try:
             subprocess.run(["git", "clone", "--quiet", "--no-checkout", CHECKOUT, folder], check=True)
-            subprocess.run(["git", "checkout", "--quiet", commit.split(",")[0]], cwd=folder, check=True)
+            subprocess.run(["git", "checkout", "--quiet", commit], cwd=folder, check=True)
             starts = measure(Path(folder), options.rounds)
         finally:
             processes.end_descendants()
     first = starts["fresh clone"][0]
     events = [*sorted(first.keys() - {PROCESSOR}, key=first.__getitem__), PROCESSOR]
     rows = [[event, *(median(timelines, event) for timelines in starts.values())] for event in events]
-    for row in [[f"seconds at {commit}", *starts], ["---"] * (len(starts) + 1), *rows]:
+    for row in [[heading, *starts], ["---"] * (len(starts) + 1), *rows]:
         print("| " + " | ".join(row) + " |")
 
 
