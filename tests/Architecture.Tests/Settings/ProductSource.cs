@@ -31,7 +31,7 @@ internal static partial class ProductSource
     /// <summary>The build's properties that it compares with the empty string, to see whether the user gave them.</summary>
     public static IEnumerable<string> BuildProperties => Find(
         Repository.Projects.SelectMany(project => Files(project, "*.targets")).Concat(Directory.GetFiles(Repository.Root, "*.targets")).Select(File.ReadAllText), BuildProperty())
-        .Except(["MeshRegistry", "MeshArchive"]);   // the build and deploy/archive set them
+        .Except(["MeshRegistry", "MeshRestoredFile", "MeshArchive"]);   // the build and deploy/archive set them
 
     /// <summary>The members of the enum of this name; none for another type.</summary>
     public static IEnumerable<string> ValuesOf(string type) =>
