@@ -1,28 +1,28 @@
 // A service with workflows: one replica that holds all of Dapr, which speaks to nobody outside it. Others reach the service by its address.
+import { data, probes } from 'common.bicep'
+
 param name string
 param location string
 param environmentId string
 param image string
 param identity object
+param identitySettings array = []
 param registries array
 param daprVersion string
 param env array
 @description('Variables whose values are in a Key Vault.')
 param vaultSettings array = []
-param volumes array
-param probes array
 @secure()
-param apiKey string
-@secure()
-param appToken string
-@secure()
-param postgresConnection string
-@secure()
-param serviceBusConnection string
+@description('By name, each with a value or its place in a Key Vault. Among them are app-token, postgres and servicebus.')
+param secrets object
+@description('The secrets that are files in /keys.')
+param files array
+@description('In place of the image\'s entrypoint. It may keep files in /replica for as long as the replica lives.')
+param command string[] = []
 
 var none = json('0.25')
 
-resource app 'Microsoft.App/containerApps@2024-03-01' = {
+resource app 'Microsoft.App/containerApps@2025-07-01' = {
   name: name
   location: location
   identity: identity
@@ -31,13 +31,12 @@ resource app 'Microsoft.App/containerApps@2024-03-01' = {
     workloadProfileName: 'Consumption'
     configuration: {
       registries: registries
+      identitySettings: identitySettings
       // Plain HTTP within the environment; the token says who asks.
       ingress: { external: false, targetPort: 8080, transport: 'http', allowInsecure: true }
-      secrets: concat(map(vaultSettings, one => { name: one.name, keyVaultUrl: one.url, identity: one.identity }), [
-        { name: 'own', value: apiKey }
-        { name: 'app-token', value: appToken }
-        { name: 'postgres', value: postgresConnection }
-        { name: 'servicebus', value: serviceBusConnection }
+      secrets: [
+        ...map(items(secrets), one => { name: one.key, ...one.value })
+        ...map(vaultSettings, one => { name: one.name, keyVaultUrl: one.url, identity: one.identity })
         // Files without a secret, in the one kind of volume that takes text.
         #disable-next-line use-secure-value-for-secure-inputs
         { name: 'statestore', value: loadTextContent('../../components/azure/statestore.yaml') }
@@ -45,12 +44,14 @@ resource app 'Microsoft.App/containerApps@2024-03-01' = {
         { name: 'pubsub', value: loadTextContent('../../components/azure/pubsub.yaml') }
         #disable-next-line use-secure-value-for-secure-inputs
         { name: 'environment', value: loadTextContent('../../components/azure/secrets.yaml') }
-      ])
+      ]
     }
     template: {
       scale: { minReplicas: 1, maxReplicas: 1 }
-      volumes: concat(volumes, [
-        { name: 'keys', storageType: 'Secret', secrets: [{ secretRef: 'own', path: 'own' }] }
+      volumes: [
+        data
+        { name: 'keys', storageType: 'Secret', secrets: files }
+        ...(empty(command) ? [] : [{ name: 'replica', storageType: 'EmptyDir' }])
         {
           name: 'components'
           storageType: 'Secret'
@@ -62,11 +63,12 @@ resource app 'Microsoft.App/containerApps@2024-03-01' = {
         }
         // Timers that are lost with a replica are set again by the service.
         { name: 'timers', storageType: 'EmptyDir' }
-      ])
+      ]
       containers: [
         {
           name: name
           image: image
+          command: empty(command) ? null : command
           resources: { cpu: json('0.5'), memory: '1Gi' }
           probes: probes
           env: concat(env, map(vaultSettings, one => { name: one.variable, secretRef: one.name }), [
@@ -76,7 +78,11 @@ resource app 'Microsoft.App/containerApps@2024-03-01' = {
             { name: 'DAPR_HTTP_PORT', value: '3500' }
             { name: 'DAPR_GRPC_PORT', value: '50001' }
           ])
-          volumeMounts: [{ volumeName: 'data', mountPath: '/data', subPath: name }, { volumeName: 'keys', mountPath: '/keys' }]
+          volumeMounts: [
+            { volumeName: 'data', mountPath: '/data', subPath: name }
+            { volumeName: 'keys', mountPath: '/keys' }
+            ...(empty(command) ? [] : [{ volumeName: 'replica', mountPath: '/replica' }])
+          ]
         }
         {
           name: 'daprd'

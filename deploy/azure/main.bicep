@@ -1,4 +1,6 @@
 // The mesh on Azure Container Apps. Router and worker have the platform's Dapr; it has no workflows, so governance and agent bring a Dapr of their own.
+import { data, hardware, modelFiles, probes } from 'common.bicep'
+
 param location string = resourceGroup().location
 
 @description('Where the images are, such as "example.azurecr.io/".')
@@ -49,51 +51,15 @@ param notify object = {}
 @description('The id of a user-assigned identity that may read the secrets of notify. Only governance gets it.')
 param notifyIdentity string = ''
 
-resource storage 'Microsoft.Storage/storageAccounts@2023-05-01' existing = { name: storageAccount }
 resource environment 'Microsoft.App/managedEnvironments@2024-03-01' existing = { name: environmentName }
 
-resource shares 'Microsoft.App/managedEnvironments/storages@2024-03-01' = [for share in ['models', 'data']: {
-  parent: environment
-  name: share
-  properties: {
-    azureFile: {
-      accountName: storage.name
-      accountKey: storage.listKeys().keys[0].value
-      shareName: share
-      accessMode: 'ReadWrite'
-    }
-  }
-}]
-
-resource statestore 'Microsoft.App/managedEnvironments/daprComponents@2024-03-01' = {
-  parent: environment
-  name: 'statestore'
-  properties: {
-    componentType: 'state.postgresql'
-    version: 'v2'
-    secrets: [{ name: 'connection', value: postgresConnection }]
-    metadata: [
-      { name: 'connectionString', secretRef: 'connection' }
-      { name: 'tablePrefix', value: 'mesh_' }
-      { name: 'actorStateStore', value: 'true' }
-    ]
-    scopes: ['router', 'expert-worker']
-  }
-}
-
-resource pubsub 'Microsoft.App/managedEnvironments/daprComponents@2024-03-01' = {
-  parent: environment
-  name: 'pubsub'
-  properties: {
-    componentType: 'pubsub.azure.servicebus.topics'
-    version: 'v1'
-    secrets: [{ name: 'connection', value: serviceBusConnection }]
-    metadata: [
-      { name: 'connectionString', secretRef: 'connection' }
-      { name: 'consumerID', value: '{uuid}' }
-      { name: 'autoDeleteOnIdleInSec', value: '3600' }
-    ]
-    scopes: ['router', 'expert-worker']
+module stores 'stores.bicep' = {
+  params: {
+    environmentName: environmentName
+    storageAccount: storageAccount
+    appIds: ['router', 'expert-worker']
+    postgresConnection: postgresConnection
+    serviceBusConnection: serviceBusConnection
   }
 }
 
@@ -108,26 +74,21 @@ var settings = [
   { name: 'Mesh__SelfPrompt__Enabled', value: 'true' }
 ]
 var one = { minReplicas: 1, maxReplicas: 1 }
-// Private keys are refused that others than their owner may read. No "nobrl": a lock has to keep a second replica out of a node's folder.
-var data = { name: 'data', storageType: 'AzureFile', storageName: 'data', mountOptions: 'uid=1654,gid=1654,dir_mode=0700,file_mode=0600' }
-// Downloaded models are links.
-var modelFiles = { name: 'models', storageType: 'AzureFile', storageName: 'models', mountOptions: 'uid=1654,gid=1654,mfsymlinks,nobrl' }
 var identity = empty(pullIdentity) ? { type: 'None' } : { type: 'UserAssigned', userAssignedIdentities: { '${pullIdentity}': {} } }
 var ofGovernance = filter(union([pullIdentity], [notifyIdentity]), id => !empty(id))
 var governanceIdentity = empty(ofGovernance) ? identity : { type: 'UserAssigned', userAssignedIdentities: toObject(ofGovernance, id => id, id => {}) }
 var registries = empty(pullIdentity) ? [] : [{ server: split(registry, '/')[0], identity: pullIdentity }]
-var probes = [
-  { type: 'Startup', httpGet: { path: '/alive', port: 8080 }, periodSeconds: 12, failureThreshold: 10 }
-  // Not /health: a halt has to come through to a node that is not ready, and there is no other replica.
-  { type: 'Readiness', httpGet: { path: '/alive', port: 8080 }, timeoutSeconds: 5 }
-  { type: 'Liveness', httpGet: { path: '/alive', port: 8080 }, timeoutSeconds: 5, failureThreshold: 6 }
-]
+var ofServices = {
+  'app-token': { value: appToken }
+  postgres: { value: postgresConnection }
+  servicebus: { value: serviceBusConnection }
+}
 
 resource router 'Microsoft.App/containerApps@2024-03-01' = {
   name: 'router'
   location: location
   identity: identity
-  dependsOn: [shares, statestore, pubsub]
+  dependsOn: [stores]
   properties: {
     environmentId: environment.id
     workloadProfileName: 'Consumption'
@@ -163,22 +124,15 @@ resource router 'Microsoft.App/containerApps@2024-03-01' = {
   }
 }
 
-// A replica on a GPU profile has one card, and at most these cores and this memory.
-var hardware = {
-  none: { profile: 'Consumption', imageSuffix: '', resources: { cpu: json('4.0'), memory: '8Gi' } }
-  T4: { profile: 'gpu-t4', imageSuffix: '-gpu', resources: { cpu: json('8.0'), memory: '56Gi' } }
-  A100: { profile: 'gpu-a100', imageSuffix: '-gpu', resources: { cpu: json('24.0'), memory: '220Gi' } }
-}[gpu]
-
 // One replica: streams go to the worker that has the expert, and only an app can be addressed. TCP, because HTTP ingress cuts long streams.
 resource worker 'Microsoft.App/containerApps@2024-03-01' = {
   name: 'worker-1'
   location: location
   identity: identity
-  dependsOn: [shares, statestore, pubsub]
+  dependsOn: [stores]
   properties: {
     environmentId: environment.id
-    workloadProfileName: hardware.profile
+    workloadProfileName: hardware[gpu].profile
     configuration: {
       registries: registries
       ingress: {
@@ -199,8 +153,8 @@ resource worker 'Microsoft.App/containerApps@2024-03-01' = {
       volumes: [data, modelFiles]
       containers: [{
         name: 'worker'
-        image: '${registry}mesh-worker${hardware.imageSuffix}:${tag}'
-        resources: hardware.resources
+        image: '${registry}mesh-worker${hardware[gpu].imageSuffix}:${tag}'
+        resources: hardware[gpu].resources
         probes: probes
         env: concat(settings, [
           { name: 'Mesh__Instance', value: 'worker-1' }
@@ -232,14 +186,10 @@ module governance 'app-with-dapr.bicep' = {
     daprVersion: daprVersion
     env: concat(settings, [{ name: 'Mesh__Governance__Service__ApiKeyFile', value: '/keys/own' }, { name: 'Mesh__Notify__PublicUrl', value: routerUrl }])
     vaultSettings: map(items(notify), one => { variable: 'Mesh__Notify__${one.key}', name: 'notify-${toLower(one.key)}', url: one.value, identity: notifyIdentity })
-    volumes: [data]
-    probes: probes
-    apiKey: governanceApiKey
-    appToken: appToken
-    postgresConnection: postgresConnection
-    serviceBusConnection: serviceBusConnection
+    secrets: { ...ofServices, own: { value: governanceApiKey } }
+    files: [{ secretRef: 'own', path: 'own' }]
   }
-  dependsOn: [shares]
+  dependsOn: [stores]
 }
 
 module selfprompt 'app-with-dapr.bicep' = {
@@ -252,14 +202,10 @@ module selfprompt 'app-with-dapr.bicep' = {
     registries: registries
     daprVersion: daprVersion
     env: concat(settings, [{ name: 'Mesh__SelfPrompt__Router', value: routerUrl }, { name: 'Mesh__SelfPrompt__ApiKeyFile', value: '/keys/own' }])
-    volumes: [data]
-    probes: probes
-    apiKey: agentApiKey
-    appToken: appToken
-    postgresConnection: postgresConnection
-    serviceBusConnection: serviceBusConnection
+    secrets: { ...ofServices, own: { value: agentApiKey } }
+    files: [{ secretRef: 'own', path: 'own' }]
   }
-  dependsOn: [shares]
+  dependsOn: [stores]
 }
 
 output url string = routerUrl

@@ -13,12 +13,51 @@ internal static partial class Bicep
     public const string Domain = "apps.test";
 
     private const string Package = "azure.bicep.commandline.linux-x64", Version = "0.49.2";
-    public static readonly string Main = Path.Combine(Checkout.Root, "deploy", "azure", "main.bicep");
+    public static readonly string Folder = Path.Combine(Checkout.Root, "deploy", "azure");
+    private static readonly Lazy<Task<string>> Compiler = new(FetchAsync);
 
-    /// <summary>Fetches the compiler, or skips the test. It must have nothing to say.</summary>
-    public static async Task RunAsync(TemporaryFolder folder, params string[] arguments)
+    /// <summary>Fetches the compiler, or skips the test. It must have nothing to say, so a warning of a wrong property fails too.</summary>
+    public static async Task RunAsync(params string[] arguments)
+    {
+        var (code, output) = await Programs.RunAsync(await Compiler.Value, arguments, Folder);
+        Assert.True(code == 0 && output.Trim() == "", output);
+    }
+
+    /// <summary>
+    /// What a deployment with these parameters would make, by the last word of the type. Needed texts that are not given have their own name as value.
+    /// </summary>
+    /// <param name="replacements">Of the source, for what only Azure knows.</param>
+    public static async Task<ILookup<string, JsonNode>> ResourcesAsync(
+        Dictionary<string, object> parameters, string template = "main.bicep", params (string Old, string New)[] replacements)
+    {
+        using var folder = new TemporaryFolder();
+        // The compiler leaves open what is secret, so it gets a copy in which nothing is.
+        replacements = [.. replacements, ("@secure()", ""), ("environment.properties.defaultDomain", $"'{Domain}'")];
+        foreach (var file in SourceFiles())
+        {
+            var copy = Path.Combine(folder.Path, Path.GetRelativePath(Checkout.Root, file));
+            Directory.CreateDirectory(Path.GetDirectoryName(copy)!);
+            await File.WriteAllTextAsync(copy, replacements.Aggregate(File.ReadAllText(file), (text, one) => text.Replace(one.Old, one.New)));
+        }
+        folder.Write("bicepconfig.json", """{ "analyzers": { "core": { "enabled": false } } }""");
+        foreach (Match needed in NeededParameter().Matches(await File.ReadAllTextAsync(Path.Combine(Folder, template))))
+            parameters.TryAdd(needed.Groups[1].Value, needed.Groups[1].Value);
+        folder.Write("values.json", JsonPaths.Node(parameters).ToString());
+        var lines = parameters.Keys.Select(name => $"param {name} = any(loadJsonContent('values.json').{name})");
+        var main = folder.Write("mesh.bicepparam", string.Join('\n', lines.Prepend($"using 'deploy/azure/{template}'")));
+        await RunAsync("snapshot", main, "--location", "here", "--resource-group", "mesh", "--subscription-id", $"{Guid.Empty}");
+        var snapshot = JsonNode.Parse(await File.ReadAllTextAsync(Path.Combine(folder.Path, "mesh.snapshot.json")))!;
+        return snapshot.All("predictedResources").ToLookup(resource => resource.Text("type").Split('/')[^1]);
+    }
+
+    private static IEnumerable<string> SourceFiles() =>
+        new[] { "*.bicep", "*.sh" }.SelectMany(kind => Directory.GetFiles(Folder, kind, SearchOption.AllDirectories))
+            .Concat(Directory.GetFiles(Path.Combine(Checkout.Root, "components", "azure")));
+
+    private static async Task<string> FetchAsync()
     {
         Skip.IfNot(OperatingSystem.IsLinux() && RuntimeInformation.OSArchitecture == Architecture.X64, "The compiler is fetched for Linux x64.");
+        using var folder = new TemporaryFolder();
         var packages = Path.Combine(Checkout.Root, "artifacts", "bicep");
         folder.Write("Directory.Build.props", "<Project />");
         folder.Write("fetch.csproj", $"""
@@ -32,39 +71,9 @@ internal static partial class Bicep
         var bicep = Path.Combine(packages, Package, Version, "tools", "bicep");
         if (!OperatingSystem.IsWindows())
             File.SetUnixFileMode(bicep, UnixFileMode.UserRead | UnixFileMode.UserExecute);
-        (code, output) = await Programs.RunAsync(bicep, arguments, folder.Path);
-        Assert.True(code == 0 && output.Trim() == "", output);
-    }
-
-    /// <summary>What a deployment with these parameters would make, by the last word of the type. Needed parameters that are not given have their own name as value.</summary>
-    public static async Task<ILookup<string, JsonNode>> ResourcesAsync(Dictionary<string, string> parameters)
-    {
-        using var folder = new TemporaryFolder();
-        foreach (Match needed in NeededParameter().Matches((await File.ReadAllTextAsync(Main)).ReplaceLineEndings("\n")))
-            parameters.TryAdd(needed.Groups[1].Value, needed.Groups[1].Value);
-        var lines = parameters.Select(p => $"param {p.Key} = '''{p.Value}'''").Prepend($"using '{Path.GetRelativePath(folder.Path, Main)}'");
-        var file = folder.Write("mesh.bicepparam", string.Join('\n', lines));
-        await RunAsync(folder, "snapshot", file, "--location", "here", "--resource-group", "mesh", "--subscription-id", $"{Guid.Empty}");
-        // The compiler leaves open what is secret, and what only Azure knows.
-        var text = DefaultDomain().Replace(await File.ReadAllTextAsync(Path.Combine(folder.Path, "mesh.snapshot.json")), $"'{Domain}'");
-        while (Format().IsMatch(text))
-            text = Format().Replace(text, call => $"'{call.Groups[1].Value.Replace("{0}", call.Groups[2].Value)}'");
-        text = Secret().Replace(Literal().Replace(text, "$1"), secret => JsonValue.Create(parameters[secret.Groups[1].Value]).ToJsonString());
-        return JsonNode.Parse(text)!.All("predictedResources").ToLookup(resource => resource.Text("type").Split('/')[^1]);
+        return bicep;
     }
 
     [GeneratedRegex(@"^param (\w+) string$", RegexOptions.Multiline)]
     private static partial Regex NeededParameter();
-
-    [GeneratedRegex(@"reference\([^)]+\)\.defaultDomain")]
-    private static partial Regex DefaultDomain();
-
-    [GeneratedRegex(@"format\('([^']*)', '([^']*)'\)")]
-    private static partial Regex Format();
-
-    [GeneratedRegex(@"\['([^']*)'\]")]
-    private static partial Regex Literal();
-
-    [GeneratedRegex(@"""\[parameters\('(\w+)'\)\]""")]
-    private static partial Regex Secret();
 }

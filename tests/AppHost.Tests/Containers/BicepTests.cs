@@ -1,18 +1,11 @@
 using System.Globalization;
-using Mesh.Testing;
 
 namespace AppHost.Tests.Containers;
 
+/// <summary>deploy/azure/main.bicep, for existing resources.</summary>
 [Trait("Tier", "Full")]
 public sealed class BicepTests
 {
-    [SkippableFact]
-    public async Task It_compiles_without_a_warning()
-    {
-        using var folder = new TemporaryFolder();
-        await Bicep.RunAsync(folder, "build", Bicep.Main, "--outfile", Path.Combine(folder.Path, "main.json"));
-    }
-
     /// <summary>Rules of Container Apps that the compiler does not know.</summary>
     [SkippableFact]
     public async Task Every_app_keeps_to_the_platforms_limits_and_can_pull_its_image()

@@ -11,7 +11,7 @@ namespace AppHost.Tests.Containers;
 public abstract partial class PlatformContract(Podman podman, ITestOutputHelper output)
 {
     /// <summary>The pod of the people, and of the machine that joins.</summary>
-    protected const string Outside = "outside";
+    internal const string Outside = "outside";
 
     private const string Home = "/home/app";
     private readonly Stopwatch _clock = Stopwatch.StartNew();
@@ -38,7 +38,7 @@ public abstract partial class PlatformContract(Podman podman, ITestOutputHelper 
     public async Task The_mesh_answers_is_governed_takes_a_machine_in_and_outlives_its_replicas()
     {
         Skip.If(Podman.Missing is not null, Podman.Missing);
-        foreach (var program in new[] { "haproxy", "nft" })
+        foreach (var program in new[] { "haproxy", "nft", "ip" })
             Skip.IfNot(Podman.IsThere(program), $"{program} is not installed.");
         await using var network = Network = new(podman);
         network.AddressOf(Outside);
@@ -77,11 +77,11 @@ public abstract partial class PlatformContract(Podman podman, ITestOutputHelper 
     /// <summary>A replica of each app, on the volumes of the one before.</summary>
     protected abstract Task StartAppsAsync();
 
-    protected static JsonNode DaprContainer(string name, params string[] arguments) =>
+    internal static JsonNode DaprContainer(string name, params string[] arguments) =>
         JsonPaths.Node(new { name, image = $"daprio/{name}:{Deployment.DaprVersion}", command = arguments.Prepend($"./{name}") });
 
     /// <summary>A platform that adds one tells the app where it is.</summary>
-    protected static void AddSidecar(JsonNode pod, JsonNode sidecar)
+    internal static void AddSidecar(JsonNode pod, JsonNode sidecar)
     {
         var app = pod.All("containers")[0];
         app.Append("env", new { name = "DAPR_HTTP_PORT", value = "3500" });
@@ -89,10 +89,10 @@ public abstract partial class PlatformContract(Podman podman, ITestOutputHelper 
         pod.Append("containers", sidecar);
     }
 
-    protected static JsonNode PodOf(params JsonNode[] containers) => JsonPaths.Node(new { containers });
+    internal static JsonNode PodOf(params JsonNode[] containers) => JsonPaths.Node(new { containers });
 
     /// <summary>Gives a container of a pod a folder of this host.</summary>
-    protected static void Mount(JsonNode pod, JsonNode container, string path, string mountPath)
+    internal static void Mount(JsonNode pod, JsonNode container, string path, string mountPath)
     {
         var name = $"folder-{pod.All("volumes").Length}";
         pod.Append("volumes", new { name, hostPath = new { path } });

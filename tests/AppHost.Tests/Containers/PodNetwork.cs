@@ -15,6 +15,7 @@ public sealed class PodNetwork(Podman podman) : IAsyncDisposable
     private readonly string _prefix = $"198.19.{Random.Shared.Next(256)}";
     private readonly List<string> _pods = [];
     private ChildProcess? _proxy;
+    private int _hostAddresses;
 
     /// <summary>For volumes.</summary>
     public TemporaryFolder Files { get; } = new();
@@ -32,6 +33,15 @@ public sealed class PodNetwork(Podman podman) : IAsyncDisposable
         if (!_pods.Contains(pod))
             _pods.Add(pod);
         return $"{_prefix}.{10 + _pods.IndexOf(pod)}";
+    }
+
+    /// <summary>A further address of this host, for an ingress that is told from others by its address.</summary>
+    public async Task<string> NewHostAddressAsync()
+    {
+        var address = $"{_prefix}.{200 + _hostAddresses++}";
+        var bridge = (await podman.RunAsync("podman", "network", "inspect", "--format={{.NetworkInterface}}", Name)).Trim();
+        await podman.RunAsync("ip", "address", "add", $"{address}/24", "dev", bridge);
+        return address;
     }
 
     /// <summary>A folder for a volume, with what was put there before.</summary>

@@ -1,0 +1,25 @@
+// What main.bicep and the templates of `azd up` have in common.
+
+// Private keys are refused that others than their owner may read. No "nobrl": a lock has to keep a second replica out of a node's folder.
+@export()
+var data = { name: 'data', storageType: 'AzureFile', storageName: 'data', mountOptions: 'uid=1654,gid=1654,dir_mode=0700,file_mode=0600' }
+
+// Downloaded models are links.
+@export()
+var modelFiles = { name: 'models', storageType: 'AzureFile', storageName: 'models', mountOptions: 'uid=1654,gid=1654,mfsymlinks,nobrl' }
+
+@export()
+var probes = [
+  { type: 'Startup', httpGet: { path: '/alive', port: 8080 }, periodSeconds: 12, failureThreshold: 10 }
+  // Not /health: a halt has to come through to a node that is not ready, and there is no other replica.
+  { type: 'Readiness', httpGet: { path: '/alive', port: 8080 }, timeoutSeconds: 5 }
+  { type: 'Liveness', httpGet: { path: '/alive', port: 8080 }, timeoutSeconds: 5, failureThreshold: 6 }
+]
+
+// A replica on a GPU profile has one card, and at most these cores and this memory.
+@export()
+var hardware = {
+  none: { profile: 'Consumption', type: 'Consumption', imageSuffix: '', resources: { cpu: 4, memory: '8Gi' } }
+  T4: { profile: 'gpu-t4', type: 'Consumption-GPU-NC8as-T4', imageSuffix: '-gpu', resources: { cpu: 8, memory: '56Gi' } }
+  A100: { profile: 'gpu-a100', type: 'Consumption-GPU-NC24-A100', imageSuffix: '-gpu', resources: { cpu: 24, memory: '220Gi' } }
+}

@@ -1,0 +1,63 @@
+// The first layer of `azd up`: a Key Vault with all that `mesh init --for azure` wrote into this folder, and the identity that may read it.
+// Its parameters are no .bicepparam file, because `azd --debug` prints those.
+param location string = resourceGroup().location
+
+@description('Do not type this. Stop, and run: mesh init --for azure --out deploy/azure/keys')
+param genesis string
+
+@secure()
+@description('Written by the same command.')
+param secrets object
+
+var values = {
+  genesis: genesis
+  'log-key': secrets.logKey
+  'agent-key': secrets.agentKey
+  'node-governance': secrets.nodeKeys.governance
+  'node-worker-1': secrets.nodeKeys['worker-1']
+  'node-worker-2': secrets.nodeKeys['worker-2']
+  'fleet-routers': secrets.fleetKeys.routers
+  'fleet-gpu': secrets.fleetKeys.gpu
+  'api-keys': secrets.apiKeysFile
+  'api-key-governance': secrets.apiKeys.governance
+  'api-key-selfprompt': secrets.apiKeys.selfprompt
+  'api-key-scaler': secrets.apiKeys.scaler
+  'app-token': secrets.appToken
+  // Azure asks for three kinds of characters, and hex has two.
+  'postgres-password': 'Pg-${secrets.postgresPassword}'
+}
+
+resource vault 'Microsoft.KeyVault/vaults@2024-11-01' = {
+  name: 'mesh-${uniqueString(resourceGroup().id)}'
+  location: location
+  properties: {
+    tenantId: tenant().tenantId
+    sku: { family: 'A', name: 'standard' }
+    enableRbacAuthorization: true
+    // The next layer reads PostgreSQL's password.
+    enabledForTemplateDeployment: true
+  }
+}
+
+resource stored 'Microsoft.KeyVault/vaults/secrets@2024-11-01' = [for name in objectKeys(values): {
+  parent: vault
+  name: name
+  properties: { value: values[name] }
+}]
+
+resource identity 'Microsoft.ManagedIdentity/userAssignedIdentities@2023-01-31' = {
+  name: 'mesh'
+  location: location
+}
+
+// Key Vault Secrets User.
+var reader = subscriptionResourceId('Microsoft.Authorization/roleDefinitions', '4633458b-17de-408a-b874-0445c86b69e6')
+
+resource mayRead 'Microsoft.Authorization/roleAssignments@2022-04-01' = {
+  scope: vault
+  name: guid(vault.id, identity.id, reader)
+  properties: { roleDefinitionId: reader, principalId: identity.properties.principalId, principalType: 'ServicePrincipal' }
+}
+
+output MESH_VAULT string = vault.name
+output MESH_IDENTITY string = identity.name

@@ -1,0 +1,41 @@
+using System.Text.Json.Nodes;
+
+namespace AppHost.Tests.Containers;
+
+/// <summary>What the three layers of azure.yaml would make in an empty resource group.</summary>
+internal static class AzdLayers
+{
+    /// <summary>Where podman has the images of deploy/local-images.</summary>
+    public const string Registry = "localhost";
+
+    /// <param name="parameters">Those in the file of <c>mesh init --for azure</c>.</param>
+    /// <param name="replacements">Of the source, before those for what only Azure knows.</param>
+    public static async Task<ILookup<string, JsonNode>> ResourcesAsync(
+        JsonNode parameters, string gpu, string postgresHost, string serviceBus, params (string, string)[] replacements)
+    {
+        var keys = await Bicep.ResourcesAsync(parameters.AsObject().ToDictionary(one => one.Key, object (one) => one.Value!["value"]!), "keys/main.bicep");
+        var (vault, identity) = (keys["vaults"].Single().Text("name"), keys["userAssignedIdentities"].Single().Text("name"));
+        var password = SecretAt($"https://{vault}.vault.azure.net/secrets/postgres-password", keys);
+        var platform = await Bicep.ResourcesAsync(
+            new() { ["vaultName"] = vault, ["identityName"] = identity, ["gpu"] = gpu, ["postgresPassword"] = password }, "platform/main.bicep",
+            [.. replacements, ("${postgres.outputs.host}", postgresHost), ("serviceBus::dapr.listKeys().primaryConnectionString", $"'{serviceBus}'")]);
+        var apps = await Bicep.ResourcesAsync(
+            new()
+            {
+                ["vaultName"] = vault,
+                ["identityName"] = identity,
+                ["domain"] = Bicep.Domain,
+                ["registry"] = Registry,
+                ["tag"] = "latest",
+                ["gpu"] = gpu,
+                ["models"] = "/models",
+                ["gateFile"] = "",
+            },
+            "apps/main.bicep", ("environment().suffixes.keyvaultDns", "'.vault.azure.net'"));
+        return new[] { keys, platform, apps }.SelectMany(layer => layer).SelectMany(kind => kind, (kind, resource) => (kind.Key, resource))
+            .ToLookup(one => one.Key, one => one.resource);
+    }
+
+    public static string SecretAt(string url, ILookup<string, JsonNode> resources) => Assert.Single(
+        resources["secrets"], secret => url == $"https://{secret.Text("name").Replace("/", ".vault.azure.net/secrets/")}").Text("properties.value");
+}

@@ -1,0 +1,119 @@
+using System.Globalization;
+using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+using Mesh.Testing;
+
+namespace AppHost.Tests.Containers;
+
+/// <summary>azure.yaml and its layers, with the rules of azd and Azure that the compiler does not know.</summary>
+public sealed partial class AzdTemplateTests
+{
+    private const string Secret = "0123abcd";
+
+    private static readonly JsonNode[] Layers =
+        JsonPaths.Node(Deployment.Yaml(Path.Combine(Checkout.Root, "azure.yaml")).Single()).All("infra.layers");
+
+    private static readonly Lazy<Task<ILookup<string, JsonNode>>> Resources = new(() => AzdLayers.ResourcesAsync(
+        JsonNode.Parse("""
+            { "genesis": { "value": "{}" }, "secrets": { "value": {
+              "logKey": "*", "agentKey": "*", "nodeKeys": { "governance": "*", "worker-1": "*", "worker-2": "*" },
+              "fleetKeys": { "routers": "*", "gpu": "*" }, "apiKeysFile": "*", "apiKeys": { "governance": "*", "selfprompt": "*", "scaler": "*" },
+              "appToken": "*", "postgresPassword": "*" } } }
+            """.Replace("*", Secret))!,
+        "T4", "postgres.test", Secret));
+
+    [SkippableFact]
+    public Task The_linter_has_nothing_to_say() => Bicep.RunAsync("lint", "--pattern", "**/main.bicep*");
+
+    [Fact]
+    public void A_layer_reads_only_what_azd_the_user_or_an_earlier_layer_has_set()
+    {
+        HashSet<string> known = ["AZURE_SUBSCRIPTION_ID", "AZURE_RESOURCE_GROUP", "MESH_GPU", "MESH_EXPERTS", "MESH_GATE"];
+        foreach (var (index, layer) in Layers.Index())
+        {
+            Assert.Equal(Layers.Take(index).TakeLast(1).Select(before => before.Text("name")), layer.All("dependsOn").Select(name => $"{name}"));
+            Assert.Subset(known, Found(ReadByParameters(), layer, "main.bicepparam"));
+            known.UnionWith(Found(Output(), layer, "main.bicep"));
+            if (layer.At("hooks.postprovision.run") is { } hook)
+                known.UnionWith(Found(SetByHook(), layer, $"{hook}"));
+        }
+        Assert.Contains("MESH_URL", known);
+    }
+
+    /// <summary>azd writes outputs to a plain file, and Azure keeps them in the deployment's history.</summary>
+    [Fact]
+    public void The_outputs_are_names_and_addresses() => Assert.Equal(
+        ["MESH_DOMAIN", "MESH_GPU", "MESH_IDENTITY", "MESH_REGISTRY", "MESH_STORAGE", "MESH_URL", "MESH_VAULT"],
+        Layers.SelectMany(layer => Found(Output(), layer, "main.bicep")).Order());
+
+    [Fact]
+    public void Both_templates_pin_the_Dapr_of_Compose() => Assert.Contains(
+        $"param daprVersion string = '{Deployment.DaprVersion}'", File.ReadAllText(Path.Combine(Bicep.Folder, "apps", "main.bicep")));
+
+    [SkippableFact]
+    public async Task An_app_has_its_secrets_from_the_vault_and_its_containers_cannot_read_others()
+    {
+        var resources = await Resources.Value;
+        Assert.All(resources["containerApps"], app =>
+        {
+            Assert.DoesNotContain(Secret, app.ToJsonString());
+            foreach (var secret in app.All("properties.configuration.secrets").Where(secret => secret["value"] is null))
+                Assert.NotEmpty(AzdLayers.SecretAt(secret.Text("keyVaultUrl"), resources));
+            Assert.Equal("None", Assert.Single(app.All("properties.configuration.identitySettings")).Text("lifecycle"));
+        });
+        var keys = resources["containerApps"].SelectMany(app => app.All("properties.configuration.secrets")).Select(secret => secret.Text("name"));
+        Assert.Distinct(keys.Where(name => name.Contains("key") || name.StartsWith("node-") || name.StartsWith("fleet-")));
+    }
+
+    [SkippableFact]
+    public async Task Only_the_fleet_gpu_has_a_GPU_and_only_it_scales_to_zero()
+    {
+        var resources = await Resources.Value;
+        var profiles = resources["managedEnvironments"].Single().All("properties.workloadProfiles")
+            .ToDictionary(profile => profile.Text("name"), profile => profile.Text("workloadProfileType"));
+        Assert.Equal(
+            [
+                "governance 1-1 Consumption", "gpu 0-3 Consumption-GPU-NC8as-T4", "router 1-3 Consumption",
+                "selfprompt 1-1 Consumption", "worker-1 1-1 Consumption", "worker-2 1-1 Consumption",
+            ],
+            resources["containerApps"].Select(app => $"{app["name"]} {app.At("properties.template.scale.minReplicas")}-"
+                + $"{app.At("properties.template.scale.maxReplicas")} {profiles[app.Text("properties.workloadProfileName")]}").Order());
+        var gpu = resources["containerApps"].Single(app => app.Text("name") == "gpu");
+        Assert.Equal($"{AzdLayers.Registry}/mesh-worker-gpu:latest", gpu.All("properties.template.containers").Single().Text("image"));
+        Assert.Null(gpu.At("properties.configuration.dapr"));
+    }
+
+    [SkippableFact]
+    public async Task Sizes_names_and_the_password_keep_to_Azures_limits()
+    {
+        var resources = await Resources.Value;
+        Assert.All(resources["containerApps"].Where(app => app.Text("properties.workloadProfileName") == "Consumption"), app =>
+        {
+            var containers = app.All("properties.template.containers");
+            var cores = containers.Sum(one => (double)one.At("resources.cpu")!);
+            Assert.InRange(cores, 0.25, 4);
+            Assert.Equal(2 * cores, containers.Sum(one => double.Parse(one.Text("resources.memory")[..^2], CultureInfo.InvariantCulture)));
+        });
+        Assert.Distinct(resources["containerApps"].Select(app => app.Text("properties.configuration.dapr.appId")).Where(id => id != ""));
+        Assert.Matches("^[a-z0-9]{3,24}$", resources["storageAccounts"].Single().Text("name"));
+        Assert.Matches("^[a-z0-9]{5,50}$", resources["registries"].Single().Text("name"));
+        Assert.Matches("^[a-z][a-z0-9-]{1,22}[a-z0-9]$", resources["vaults"].Single().Text("name"));
+        var password = resources["flexibleServers"].Single().Text("properties.administratorLoginPassword");
+        Assert.All(["[A-Z]", "[a-z]", "[0-9]"], kind => Assert.Matches(kind, password));
+    }
+
+    private static HashSet<string> Found(Regex pattern, JsonNode layer, string file) =>
+    [
+        .. Directory.GetFiles(Path.Combine(Checkout.Root, layer.Text("path")), file)
+            .SelectMany(path => pattern.Matches(File.ReadAllText(path))).Select(match => match.Groups[1].Value),
+    ];
+
+    [GeneratedRegex(@"readEnvironmentVariable\('(\w+)'")]
+    private static partial Regex ReadByParameters();
+
+    [GeneratedRegex(@"^output (\w+)", RegexOptions.Multiline)]
+    private static partial Regex Output();
+
+    [GeneratedRegex(@"""env"", ""set"", ""(\w+)""")]
+    private static partial Regex SetByHook();
+}
