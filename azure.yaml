@@ -6,6 +6,7 @@ requiredVersions:
 infra:
   provider: bicep
   layers:
+    # `mesh init --for azure --out deploy/azure/keys` writes this layer, which deploys deploy/azure/vault.bicep.
     - name: keys
       path: deploy/azure/keys
     - name: platform

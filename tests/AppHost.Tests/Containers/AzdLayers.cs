@@ -5,15 +5,15 @@ namespace AppHost.Tests.Containers;
 /// <summary>What the three layers of azure.yaml would make in an empty resource group.</summary>
 internal static class AzdLayers
 {
-    /// <summary>Where podman has the images of deploy/local-images.</summary>
-    public const string Registry = "localhost";
+    public const string Registry = "images.test";
 
     /// <param name="parameters">Those in the file of <c>mesh init --for azure</c>.</param>
     /// <param name="replacements">Of the source, before those for what only Azure knows.</param>
     public static async Task<ILookup<string, JsonNode>> ResourcesAsync(
         JsonNode parameters, string gpu, string postgresHost, string serviceBus, params (string, string)[] replacements)
     {
-        var keys = await Bicep.ResourcesAsync(parameters.AsObject().ToDictionary(one => one.Key, object (one) => one.Value!["value"]!), "keys/main.bicep");
+        var given = parameters.AsObject().ToDictionary(one => one.Key, object (one) => one.Value!["value"]!);
+        var keys = await Bicep.ResourcesAsync(given, "vault.bicep");
         var (vault, identity) = (keys["vaults"].Single().Text("name"), keys["userAssignedIdentities"].Single().Text("name"));
         var password = SecretAt($"https://{vault}.vault.azure.net/secrets/postgres-password", keys);
         var platform = await Bicep.ResourcesAsync(

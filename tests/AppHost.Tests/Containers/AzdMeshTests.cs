@@ -58,9 +58,13 @@ public sealed partial class AzdMeshTests(Podman podman, ITestOutputHelper output
         foreach (var (name, roles) in new[] { ("ann", "admin,approver,deployer"), ("bob", "approver,oncall"), ("eve", "approver,oncall") })
             init.AddRange(["--member", $"{name}={(await MeshAsync("keys", "new", name, "--out", $"{Home}/{name}.key")).Trim()}:{roles}"]);
         await MeshAsync([.. init]);
+        File.Copy(Path.Combine(Bicep.Folder, "vault.bicep"), Path.Combine(_home, "vault.bicep"));
+        await Bicep.RunAsync("lint", Path.Combine(_home, "keys", "main.bicep"));
         _apiKey = (await File.ReadAllTextAsync(Path.Combine(_home, "keys", "api-key"))).Trim();
         var parameters = JsonNode.Parse(await File.ReadAllTextAsync(Path.Combine(_home, "keys", "main.parameters.json")))!["parameters"]!;
 
+        foreach (var image in new[] { "mesh-router", "mesh-worker", "mesh-governance", "mesh-selfprompt" })
+            await podman.RunAsync("podman", "tag", image, $"{AzdLayers.Registry}/{image}");
         await podman.RunAsync("cp", "-r", Path.Combine(Checkout.Root, "models"), _network.Files.Path);
         await _azure.StartStoresAsync();
         var port = _azure.PostgresPort;

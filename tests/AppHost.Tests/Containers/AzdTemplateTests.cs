@@ -15,15 +15,15 @@ public sealed partial class AzdTemplateTests
 
     private static readonly Lazy<Task<ILookup<string, JsonNode>>> Resources = new(() => AzdLayers.ResourcesAsync(
         JsonNode.Parse("""
-            { "genesis": { "value": "{}" }, "secrets": { "value": {
+            { "genesisBase64": { "value": "e30=" }, "secrets": { "value": {
               "logKey": "*", "agentKey": "*", "nodeKeys": { "governance": "*", "worker-1": "*", "worker-2": "*" },
-              "fleetKeys": { "routers": "*", "gpu": "*" }, "apiKeysFile": "*", "apiKeys": { "governance": "*", "selfprompt": "*", "scaler": "*" },
-              "appToken": "*", "postgresPassword": "*" } } }
+              "fleetKeys": { "routers": "*", "gpu": "*" }, "apiKeys": { "governance": "*", "selfprompt": "*", "scaler": "*" },
+              "apiKeysFileBase64": "e30=", "appToken": "*", "postgresPassword": "*" } } }
             """.Replace("*", Secret))!,
         "T4", "postgres.test", Secret));
 
     [SkippableFact]
-    public Task The_linter_has_nothing_to_say() => Bicep.RunAsync("lint", "--pattern", "**/main.bicep*");
+    public Task The_linter_has_nothing_to_say() => Bicep.RunAsync("lint", "--pattern", "**/*.bicep*");
 
     [Fact]
     public void A_layer_reads_only_what_azd_the_user_or_an_earlier_layer_has_set()
@@ -32,8 +32,9 @@ public sealed partial class AzdTemplateTests
         foreach (var (index, layer) in Layers.Index())
         {
             Assert.Equal(Layers.Take(index).TakeLast(1).Select(before => before.Text("name")), layer.All("dependsOn").Select(name => $"{name}"));
-            Assert.Subset(known, Found(ReadByParameters(), layer, "main.bicepparam"));
-            known.UnionWith(Found(Output(), layer, "main.bicep"));
+            if (index > 0)
+                Assert.Subset(known, Found(ReadByParameters(), layer, "main.bicepparam"));
+            known.UnionWith(OutputsOf(layer));
             if (layer.At("hooks.postprovision.run") is { } hook)
                 known.UnionWith(Found(SetByHook(), layer, $"{hook}"));
         }
@@ -44,7 +45,7 @@ public sealed partial class AzdTemplateTests
     [Fact]
     public void The_outputs_are_names_and_addresses() => Assert.Equal(
         ["MESH_DOMAIN", "MESH_GPU", "MESH_IDENTITY", "MESH_REGISTRY", "MESH_STORAGE", "MESH_URL", "MESH_VAULT"],
-        Layers.SelectMany(layer => Found(Output(), layer, "main.bicep")).Order());
+        Layers.SelectMany(OutputsOf).Order());
 
     [Fact]
     public void Both_templates_pin_the_Dapr_of_Compose() => Assert.Contains(
@@ -102,11 +103,13 @@ public sealed partial class AzdTemplateTests
         Assert.All(["[A-Z]", "[a-z]", "[0-9]"], kind => Assert.Matches(kind, password));
     }
 
-    private static HashSet<string> Found(Regex pattern, JsonNode layer, string file) =>
-    [
-        .. Directory.GetFiles(Path.Combine(Checkout.Root, layer.Text("path")), file)
-            .SelectMany(path => pattern.Matches(File.ReadAllText(path))).Select(match => match.Groups[1].Value),
-    ];
+    private static HashSet<string> OutputsOf(JsonNode layer) => Found(Output(), layer, layer == Layers[0] ? "../vault.bicep" : "main.bicep");
+
+    private static HashSet<string> Found(Regex pattern, JsonNode layer, string file)
+    {
+        var text = File.ReadAllText(Path.GetFullPath(Path.Combine(Checkout.Root, layer.Text("path"), file)));
+        return [.. pattern.Matches(text).Select(match => match.Groups[1].Value)];
+    }
 
     [GeneratedRegex(@"readEnvironmentVariable\('(\w+)'")]
     private static partial Regex ReadByParameters();

@@ -1,16 +1,12 @@
-// The first layer of `azd up`: a Key Vault with all that `mesh init --for azure` wrote into this folder, and the identity that may read it.
-// Its parameters are no .bicepparam file, because `azd --debug` prints those.
+// The first layer of `azd up`: a Key Vault with the keys from `mesh init --for azure`, and the identity that may read it.
+// That command also writes keys/main.bicep, which repeats the parameters and outputs of this file.
 param location string = resourceGroup().location
-
-@description('Do not type this. Stop, and run: mesh init --for azure --out deploy/azure/keys')
-param genesis string
-
+param genesisBase64 string
 @secure()
-@description('Written by the same command.')
 param secrets object
 
 var values = {
-  genesis: genesis
+  genesis: base64ToString(genesisBase64)
   'log-key': secrets.logKey
   'agent-key': secrets.agentKey
   'node-governance': secrets.nodeKeys.governance
@@ -18,7 +14,7 @@ var values = {
   'node-worker-2': secrets.nodeKeys['worker-2']
   'fleet-routers': secrets.fleetKeys.routers
   'fleet-gpu': secrets.fleetKeys.gpu
-  'api-keys': secrets.apiKeysFile
+  'api-keys': base64ToString(secrets.apiKeysFileBase64)
   'api-key-governance': secrets.apiKeys.governance
   'api-key-selfprompt': secrets.apiKeys.selfprompt
   'api-key-scaler': secrets.apiKeys.scaler
