@@ -37,7 +37,7 @@ resource app 'Microsoft.App/containerApps@2025-07-01' = {
         // A new replica gets no requests until it has heard from the witnesses.
         probes: [
           ...filter(probes, probe => probe.type != 'Readiness')
-          { type: 'Readiness', httpGet: { path: '/health', port: 8080 }, periodSeconds: 5, timeoutSeconds: 5 }
+          { type: 'Readiness', httpGet: { path: '/health', port: 8080 }, periodSeconds: 5, timeoutSeconds: 5, failureThreshold: 10 }
         ]
         env: [
           ...site.settings

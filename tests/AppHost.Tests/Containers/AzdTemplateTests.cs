@@ -48,7 +48,7 @@ public sealed partial class AzdTemplateTests
         Layers.SelectMany(OutputsOf).Order());
 
     [Fact]
-    public void Both_templates_pin_the_Dapr_of_Compose() => Assert.Contains(
+    public void The_apps_pin_the_Dapr_of_Compose() => Assert.Contains(
         $"param daprVersion string = '{Deployment.DaprVersion}'", File.ReadAllText(Path.Combine(Bicep.Folder, "apps", "main.bicep")));
 
     [SkippableFact]
