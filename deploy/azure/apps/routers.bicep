@@ -34,11 +34,8 @@ resource app 'Microsoft.App/containerApps@2025-07-01' = {
         name: 'router'
         image: image(site, 'mesh-router')
         resources: { cpu: 1, memory: '2Gi' }
-        // A new replica gets no requests until it has heard from the witnesses.
-        probes: [
-          ...filter(probes, probe => probe.type != 'Readiness')
-          { type: 'Readiness', httpGet: { path: '/health', port: 8080 }, periodSeconds: 5, timeoutSeconds: 5, failureThreshold: 10 }
-        ]
+        // Not /health, which fails until there is a list of models: `azd up` would fail while the share is empty.
+        probes: probes
         env: [
           ...site.settings
           { name: 'Mesh__Fleet__KeyFile', value: '/keys/routers.key' }
