@@ -1,3 +1,4 @@
+using AppHost.Dashboard;
 using AppHost.Restarting;
 using AppHost.Starting;
 using AppHost.Stopping;
@@ -68,6 +69,7 @@ internal static class MeshApplication
             return builder.Build();
         Ports.MustBeFree(builder);
         builder.AddTerminal();
+        builder.ShowInDashboard(mesh);
         RouterAddress.Write(mesh.Data, $"http://127.0.0.1:{mesh.Port}");
         SidecarTokens.Make(builder);
         foreach (var resource in builder.Resources.OfType<IResourceWithEnvironment>())

@@ -16,7 +16,7 @@ internal static partial class ModelNames
     }
 
     /// <summary><c>llm-qwen3-5-4b</c> for <c>qwen3.5:4b</c> in <c>llm</c>. A name that is taken gets a number.</summary>
-    public static string ResourceNameOf(string mesh, string model, IResourceCollection taken)
+    public static string ResourceNameOf(string mesh, string model, ICollection<IResource> taken)
     {
         var own = model[(model.LastIndexOfAny(['/', '\\']) + 1)..].ToLowerInvariant().Replace(".gguf", "", StringComparison.Ordinal);
         var stem = Separators().Replace($"{mesh}-{own}", "-");

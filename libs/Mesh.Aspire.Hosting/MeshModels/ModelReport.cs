@@ -31,7 +31,7 @@ internal sealed partial class ModelReport(MeshModelResource model, IServiceProvi
         (_state, _expert) = (state, expert);
         ResourcePropertySnapshot[] details =
         [
-            new(Reason, state.IsFault ? state.Detail : null), new(Device, expert?.Device),
+            new(Reason, state.IsFault ? state.Detail : null) { IsHighlighted = true }, new(Device, expert?.Device),
             new(Context, expert?.Model?.ContextLength), new(Quantization, expert?.Model?.Quantization),
         ];
         await _notifications.PublishUpdateAsync(model, snapshot => snapshot with

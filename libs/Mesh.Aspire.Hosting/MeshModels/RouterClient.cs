@@ -6,7 +6,8 @@ using System.Text.Json.Nodes;
 namespace Aspire.Hosting.MeshModels;
 
 /// <summary>The calls to a router. Each has a deadline, and fails with a <see cref="RouterException"/>.</summary>
-internal sealed class RouterClient(MeshRouter router, TimeProvider time)
+/// <param name="prepare">Adds headers to each request.</param>
+internal sealed class RouterClient(MeshRouter router, TimeProvider time, Action<HttpRequestMessage>? prepare = null)
 {
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(60), LeaseTimeout = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan LeasePollInterval = TimeSpan.FromMilliseconds(250);
@@ -18,6 +19,13 @@ internal sealed class RouterClient(MeshRouter router, TimeProvider time)
 
     /// <summary>Not the AppHost's factory: its handlers may retry a pull, or cut it short. No proxy knows a local port.</summary>
     private static readonly HttpClient Http = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = Timeout.InfiniteTimeSpan };
+
+    /// <summary>The rate limit that the last answer named; null if there is none.</summary>
+    public int? RequestsPerMinute { get; private set; }
+
+    /// <summary>Asking leaves an idle mesh asleep.</summary>
+    public Task<ExpertList> ListAsync(CancellationToken cancellationToken) =>
+        GetAsync<ExpertList>("/mesh/experts?wake=false&replicas=0", cancellationToken);
 
     /// <summary>The experts that have one of these names. Asking leaves an idle mesh asleep.</summary>
     public Task<ExpertList> FindAsync(IEnumerable<string> models, CancellationToken cancellationToken) =>
@@ -57,9 +65,14 @@ internal sealed class RouterClient(MeshRouter router, TimeProvider time)
                 return;
     }
 
-    private Task<T> GetAsync<T>(string path, CancellationToken cancellationToken) => CallAsync(HttpMethod.Get, path, null,
-        async (content, deadline) => await content.ReadFromJsonAsync<T>(Json, deadline.Token) ?? throw new JsonException("The answer is null."),
-        cancellationToken);
+    public Task<T> GetAsync<T>(string path, CancellationToken cancellationToken) =>
+        CallAsync(HttpMethod.Get, path, null, ReadAsync<T>, cancellationToken);
+
+    public Task<T> PostAsync<T>(string path, HttpContent body, CancellationToken cancellationToken) =>
+        CallAsync(HttpMethod.Post, path, body, ReadAsync<T>, cancellationToken);
+
+    private static async Task<T> ReadAsync<T>(HttpContent content, CancellationTokenSource deadline) =>
+        await content.ReadFromJsonAsync<T>(Json, deadline.Token) ?? throw new JsonException("The answer is null.");
 
     private async Task<T> CallAsync<T>(
         HttpMethod method, string path, HttpContent? body, Func<HttpContent, CancellationTokenSource, Task<T>> read,
@@ -72,7 +85,10 @@ internal sealed class RouterClient(MeshRouter router, TimeProvider time)
             using var request = new HttpRequestMessage(method, await router.Endpoint.GetValueAsync(deadline.Token) + path) { Content = body };
             if (router.ApiKey is { } key)
                 request.Headers.TryAddWithoutValidation("x-api-key", (await key.GetValueAsync(deadline.Token))?.Trim());
+            prepare?.Invoke(request);
             using var response = await Http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, deadline.Token);
+            RequestsPerMinute = response.Headers.TryGetValues("x-ratelimit-limit-requests", out var limits)
+                && int.TryParse(limits.First(), out var limit) && limit > 0 ? limit : null;
             return response.IsSuccessStatusCode ? await read(response.Content, deadline)
                 : throw Refusal(response.StatusCode, await response.Content.ReadAsStringAsync(deadline.Token));
         }
@@ -84,11 +100,13 @@ internal sealed class RouterClient(MeshRouter router, TimeProvider time)
         }
     }
 
-    /// <summary>Ollama's routes give <c>error</c> as a text, and the others as an object.</summary>
+    /// <summary>Ollama's routes give <c>error</c> as a text, and the router's others as an object. Governance gives ProblemDetails.</summary>
     private static RouterException Refusal(HttpStatusCode status, string body)
     {
-        var error = body.StartsWith('{') ? JsonNode.Parse(body)?["error"] : null;
-        var message = (error is JsonObject details ? details["message"] : error)?.ToString();
-        return new(message ?? $"The mesh answered with status {(int)status}.") { IsRefusal = (int)status is >= 400 and < 500 };
+        var answer = body.StartsWith('{') ? JsonNode.Parse(body) : null;
+        var error = answer?["error"] ?? answer;
+        var details = error as JsonObject;
+        var message = (details is null ? error : details["message"] ?? details["detail"])?.ToString();
+        return new(message ?? $"The mesh answered with status {(int)status}.") { Status = status, Code = details?["code"]?.ToString() };
     }
 }

@@ -1,0 +1,24 @@
+using Aspire.Hosting.MeshModels;
+using Mesh.Hosting.Starting;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+
+namespace AppHost.Dashboard;
+
+/// <summary>What Aspire's dashboard shows of the mesh itself: its models, links, and commands.</summary>
+internal static class MeshDashboard
+{
+    public static void ShowInDashboard(this IDistributedApplicationBuilder builder, MeshSettings mesh)
+    {
+        var router = builder.CreateResourceBuilder<ProjectResource>("router");
+        builder.Services.AddSingleton(new MeshRouter(router.GetEndpoint("http")))
+            .AddSingleton(services => ActivatorUtilities.CreateInstance<RouterAccess>(services, mesh))
+            .AddSingleton<RouterRow>().AddSingleton<ModelRows>().AddSingleton<HaltSwitch>().AddHostedService<MeshWatch>()
+            // The router itself tells the terminal why a model failed.
+            .AddLogging(logging => logging.AddFilter(typeof(MeshModelResource).FullName, LogLevel.None));
+        // Not the link of `mesh open`: that holds a secret.
+        router.WithUrlForEndpoint("http", _ => new() { Url = "/#chat", DisplayText = "Console" }).WithPull();
+        if (mesh.IsGoverned)
+            router.WithHaltAndResume();
+    }
+}
