@@ -21,11 +21,19 @@ internal sealed class HaltSwitch(RouterAccess access, TimeProvider time)
     /// <returns>What happened, for people.</returns>
     public async Task<string> HaltAsync(string reason, CancellationToken cancellationToken)
     {
-        if (await access.SignInAsync(cancellationToken) is [])
-            throw new RouterException("A member must sign a halt, and AppHost has no member's key. Run: mesh halt --as MEMBER --reason TEXT");
-        var order = SignedAct.TextOf(new HaltOrder(DevelopmentAdmin.MeshName, DevelopmentAdmin.Name, reason, Now, Nonce));
-        var note = await SignAsync(order, DevelopmentAdmin.Name, cancellationToken);
-        return (await SendAsync("/governance/halt", note, cancellationToken)).Describe("Halted");
+        try
+        {
+            if (await access.SignInAsync(cancellationToken) is [])
+                throw new RouterException("A member must sign a halt, and AppHost has no member's key.");
+            var order = SignedAct.TextOf(new HaltOrder(DevelopmentAdmin.MeshName, DevelopmentAdmin.Name, reason, Now, Nonce));
+            var note = await SignAsync(order, DevelopmentAdmin.Name, cancellationToken);
+            return (await SendAsync("/governance/halt", note, cancellationToken)).Describe("Halted");
+        }
+        catch (RouterException fault)
+        {
+            // That command signs by itself, so it also works at a rate limit.
+            throw new RouterException($"{fault.Message} Run: mesh halt --as MEMBER --reason TEXT");
+        }
     }
 
     /// <inheritdoc cref="HaltAsync"/>

@@ -17,7 +17,9 @@ internal static class MeshDashboard
             // The router itself tells the terminal why a model failed.
             .AddLogging(logging => logging.AddFilter(typeof(MeshModelResource).FullName, LogLevel.None));
         // Not the link of `mesh open`: that holds a secret.
-        router.WithUrlForEndpoint("http", _ => new() { Url = "/#chat", DisplayText = "Console" }).WithPull();
+#pragma warning disable CS0618 // DisplayOrder has no successor yet. Without it, the link hides behind the plain addresses.
+        router.WithUrlForEndpoint("http", _ => new() { Url = "/#chat", DisplayText = "Console", DisplayOrder = 1 }).WithPull();
+#pragma warning restore CS0618
         if (mesh.IsGoverned)
             router.WithHaltAndResume();
     }

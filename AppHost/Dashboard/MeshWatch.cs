@@ -24,7 +24,8 @@ internal sealed class MeshWatch(
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        var stopping = life.ApplicationStopping;
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken, life.ApplicationStopping);
+        var stopping = either.Token;
         try
         {
             // The dashboard starts after the first answers, and nobody could look before.
@@ -56,11 +57,14 @@ internal sealed class MeshWatch(
             await models.ShowInsteadAsync(ModelState.Unavailable("Needs an API key", fault.Message));
             return access.HasKey && !access.MayGetOwner ? LockedPollInterval : PollInterval;
         }
-        catch (RouterException fault)
+        catch (RouterException fault) when (fault.Status == HttpStatusCode.TooManyRequests)
         {
-            // At the rate limit, what was shown last is the best guess.
-            if (fault.Status != HttpStatusCode.TooManyRequests)
-                await ShowUnknownAsync(ModelState.Unavailable("Unreachable", fault.Message));
+            // What was shown last is the best guess.
+        }
+        // Any fault, because one that left this service would stop the whole mesh.
+        catch (Exception fault) when (fault is not OperationCanceledException)
+        {
+            await ShowUnknownAsync(ModelState.Unavailable("Unreachable", fault.Message));
         }
         var allowed = access.RequestsPerMinute is { } limit ? TimeSpan.FromMinutes(CallsPerPoll / (LimitShare * limit)) : TimeSpan.Zero;
         return allowed > PollInterval ? allowed : PollInterval;

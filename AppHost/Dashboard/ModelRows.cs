@@ -47,7 +47,9 @@ internal sealed class ModelRows(MeshRouter router, RouterRow parent, ResourceNot
     {
         if (!_rows.TryGetValue(id, out var row))
         {
-            var name = id == NoticeId ? "models" : ModelNames.ResourceNameOf("model", id, [.. _rows.Values.Select(other => other.Resource)]);
+            // The id of a pulled model ends in a hash.
+            var name = expert is null ? "models"
+                : ModelNames.ResourceNameOf("model", expert.Name ?? id, [.. _rows.Values.Select(other => other.Resource)]);
             var resource = new MeshModelResource(name, id, router);
             _rows[id] = row = (resource, new(resource, services));
         }

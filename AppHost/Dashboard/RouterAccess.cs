@@ -42,7 +42,8 @@ internal sealed class RouterAccess : IDisposable
         }
         catch (RouterException fault) when (fault.Status == HttpStatusCode.Unauthorized)
         {
-            if (await SignInAsync(cancellationToken) is not [])
+            // Asking for the owner wakes the mesh, so a "no" is remembered.
+            if (_isGoverned && _hasOwner != false && await SignInAsync(cancellationToken) is not [])
                 return await call(_router);
             var advice = MayGetOwner ? "The mesh asks for an API key until governance has started."
                 : HasKey ? $"The router refuses {KeyVariable}: {fault.Message}"
@@ -54,9 +55,6 @@ internal sealed class RouterAccess : IDisposable
     /// <returns>The members as whom AppHost may sign. None if the mesh has no owner, or the owner's key is not here.</returns>
     public async Task<string[]> SignInAsync(CancellationToken cancellationToken)
     {
-        // This call wakes the mesh, so a "no" is remembered.
-        if (!_isGoverned || _hasOwner == false)
-            return [];
         var owner = await _router.GetAsync<Owner>("/mesh/owner", cancellationToken);
         // Only the router's word opens the key's file: nothing here signs with the key of a real member.
         if (owner is { Development: true, Members: [] } && _session.TryStart())
@@ -72,15 +70,14 @@ internal sealed class RouterAccess : IDisposable
         // The services record no trace whose parent was not sampled.
         if (request.Method == HttpMethod.Get)
             request.Headers.Add("traceparent", $"00-{ActivityTraceId.CreateRandom()}-{ActivitySpanId.CreateRandom()}-00");
-        if (_session.Secret is { } secret && _hasOwner != false)
+        if (_session.Secret is { } secret)
         {
             request.Headers.Add("x-mesh-owner", secret);
             request.Headers.Add("Origin", request.RequestUri!.GetLeftPart(UriPartial.Authority));
         }
-        else if (_key is not null)
-        {
+        // The router would refuse even the owner for a wrong key.
+        if (_key is not null && _hasOwner != true)
             request.Headers.TryAddWithoutValidation("x-api-key", _key);
-        }
     }
 
     private sealed record Owner(bool Development, bool Starting, string[] Members);

@@ -51,5 +51,5 @@ internal sealed class RouterRow(MeshRouter router, ResourceNotificationService n
 
     /// <summary>First, since a narrow column has room for only one link.</summary>
     private UrlSnapshot Link(string path, string text) =>
-        new(null, router.Endpoint.Url + path, IsInternal: false) { DisplayProperties = new(text, SortOrder: 1) };
+        new(null, router.Endpoint.Url + path, IsInternal: false) { DisplayProperties = new(text, SortOrder: 2) };
 }

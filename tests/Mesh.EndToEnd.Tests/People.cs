@@ -107,6 +107,13 @@ internal sealed class People(HttpClient router, string data)
                 Assert.Equal((HttpStatusCode.OK, null), await VoteAsync(voter, hash, VoteChoice.Approve));
     }
 
+    public async Task WithdrawAsync(string proposer, string hash)
+    {
+        using var key = Key(proposer);
+        var withdrawal = SignedAct.Sign(new Withdrawal(Mesh, hash, proposer), key);
+        Assert.Equal((HttpStatusCode.OK, null), await PostAsync($"/governance/proposals/{hash}/withdrawal", withdrawal.Note));
+    }
+
     public async Task RevokeAsync(string member, string machine)
     {
         using var key = Key(member);
