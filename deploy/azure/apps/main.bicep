@@ -16,6 +16,8 @@ param gpu string
 param models string
 @description('The trained gate, such as "/models/gate.json". Empty: none.')
 param gateFile string
+@description('Settings after Mesh__Notify__, such as "Slack,Teams". The vault has their values as notify-slack and notify-teams.')
+param notify string = ''
 
 var routerUrl = 'https://router.${domain}'
 var site = {
@@ -39,6 +41,7 @@ var site = {
     { name: 'Mesh__SelfPrompt__Enabled', value: 'true' }
   ]
 }
+var notified = filter(map(split(notify, ','), name => trim(name)), name => !empty(name))
 var ofServices = ['genesis', 'app-token', 'postgres', 'servicebus']
 
 module governance '../app-with-dapr.bicep' = {
@@ -56,7 +59,14 @@ module governance '../app-with-dapr.bicep' = {
       ...site.settings
       { name: 'Mesh__Governance__NodeKeyFile', value: '/keys/node.key' }
       { name: 'Mesh__Governance__Service__ApiKeyFile', value: '/keys/own' }
+      { name: 'Mesh__Notify__PublicUrl', value: routerUrl }
     ]
+    vaultSettings: map(notified, setting => {
+      variable: 'Mesh__Notify__${setting}'
+      name: 'notify-${toLower(setting)}'
+      url: inVault(site, 'notify-${toLower(setting)}').keyVaultUrl
+      identity: site.identityId
+    })
     secrets: toObject([...ofServices, 'node-governance', 'log-key', 'api-key-governance'], name => name, name => inVault(site, name))
     files: [
       genesisFile

@@ -19,22 +19,25 @@ internal static class AzdLayers
         var platform = await Bicep.ResourcesAsync(
             new() { ["vaultName"] = vault, ["identityName"] = identity, ["gpu"] = gpu, ["postgresPassword"] = password }, "platform/main.bicep",
             [.. replacements, ("${postgres.outputs.host}", postgresHost), ("serviceBus::dapr.listKeys().primaryConnectionString", $"'{serviceBus}'")]);
-        var apps = await Bicep.ResourcesAsync(
-            new()
-            {
-                ["vaultName"] = vault,
-                ["identityName"] = identity,
-                ["domain"] = Bicep.Domain,
-                ["registry"] = Registry,
-                ["tag"] = "latest",
-                ["gpu"] = gpu,
-                ["models"] = "/models",
-                ["gateFile"] = "",
-            },
-            "apps/main.bicep", ("environment().suffixes.keyvaultDns", "'.vault.azure.net'"));
+        var apps = await AppsAsync(vault, identity, gpu);
         return new[] { keys, platform, apps }.SelectMany(layer => layer).SelectMany(kind => kind, (kind, resource) => (kind.Key, resource))
             .ToLookup(one => one.Key, one => one.resource);
     }
+
+    public static Task<ILookup<string, JsonNode>> AppsAsync(string vault, string identity, string gpu, string notify = "") => Bicep.ResourcesAsync(
+        new()
+        {
+            ["vaultName"] = vault,
+            ["identityName"] = identity,
+            ["domain"] = Bicep.Domain,
+            ["registry"] = Registry,
+            ["tag"] = "latest",
+            ["gpu"] = gpu,
+            ["models"] = "/models",
+            ["gateFile"] = "",
+            ["notify"] = notify,
+        },
+        "apps/main.bicep", ("environment().suffixes.keyvaultDns", "'.vault.azure.net'"));
 
     public static string SecretAt(string url, ILookup<string, JsonNode> resources) => Assert.Single(
         resources["secrets"], secret => url == $"https://{secret.Text("name").Replace("/", ".vault.azure.net/secrets/")}").Text("properties.value");

@@ -28,7 +28,7 @@ public sealed partial class AzdTemplateTests
     [Fact]
     public void A_layer_reads_only_what_azd_the_user_or_an_earlier_layer_has_set()
     {
-        HashSet<string> known = ["AZURE_SUBSCRIPTION_ID", "AZURE_RESOURCE_GROUP", "MESH_GPU", "MESH_EXPERTS", "MESH_GATE"];
+        HashSet<string> known = ["AZURE_SUBSCRIPTION_ID", "AZURE_RESOURCE_GROUP", "MESH_GPU", "MESH_EXPERTS", "MESH_GATE", "MESH_NOTIFY"];
         foreach (var (index, layer) in Layers.Index())
         {
             Assert.Equal(Layers.Take(index).TakeLast(1).Select(before => before.Text("name")), layer.All("dependsOn").Select(name => $"{name}"));
@@ -64,6 +64,16 @@ public sealed partial class AzdTemplateTests
         });
         var keys = resources["containerApps"].SelectMany(app => app.All("properties.configuration.secrets")).Select(secret => secret.Text("name"));
         Assert.Distinct(keys.Where(name => name.Contains("key") || name.StartsWith("node-") || name.StartsWith("fleet-")));
+    }
+
+    [SkippableFact]
+    public async Task Only_governance_gets_the_addresses_for_notifications_from_the_vault()
+    {
+        var apps = await AzdLayers.AppsAsync("vault", "mesh", "none", notify: "Slack, WebhookSecret");
+        var app = Assert.Single(apps["containerApps"], one => one.ToJsonString().Contains("notify-"));
+        var variable = app.All("properties.template.containers")[0].All("env").Single(one => one.Text("name") == "Mesh__Notify__WebhookSecret");
+        var secret = app.All("properties.configuration.secrets").Single(one => one.Text("name") == variable.Text("secretRef"));
+        Assert.Equal(("governance", "https://vault.vault.azure.net/secrets/notify-webhooksecret"), (app.Text("name"), secret.Text("keyVaultUrl")));
     }
 
     [SkippableFact]

@@ -62,7 +62,7 @@ internal static class NamedSettings
         ("OTEL_*", "As in OpenTelemetry."),
         ("ASPNETCORE_URLS AllowedHosts ASPIRE_*", "As in ASP.NET Core and Aspire. Under AppHost, the URLs are the dashboard's."),
         ("NO_COLOR TERM", "`NO_COLOR=1`: no colours. `TERM=dumb`: no redrawn progress lines."),
-        ("MESH_PORT MESH_MODELS MESH_EXPERTS MESH_GATE MESH_GATEWAY MESH_GATEWAY_PORT", "For [Docker Compose](compose.md)."),
+        ("MESH_PORT MESH_MODELS MESH_EXPERTS MESH_GATE MESH_GATEWAY MESH_GATEWAY_PORT", "For [Docker Compose](compose.md), and some for [Azure](azure.md)."),
         ("MESH_NOTIFY_*", "For Docker Compose: the settings of [notifications](governance-reference.md#notifications)."),
     ];
 
