@@ -121,8 +121,18 @@ public sealed class DeploymentFolderTests : IDisposable
         foreach (var words in wrong)
             Assert.Equal(ExitCode.Usage, (await _cli.RunAsync(words)).Code);
         Assert.False(Directory.Exists(PathOf("")));
-        _folder.Write("notes.txt", "mine");
-        Assert.Contains("holds other files", (await _cli.RunAsync([.. _init.Select(word => word == PathOf("") ? _folder.Path : word)])).Error);
+    }
+
+    [Fact]
+    public async Task Other_files_in_the_folder_are_never_changed()
+    {
+        string[] init = [.. _init.Select(word => word == PathOf("") ? _folder.Path : word)];
+        var (ignored, keys) = (_folder.Write(".gitignore", "bin/"), _folder.Write("api-keys", "# of another mesh"));
+        Assert.Contains("api-keys already exists", (await _cli.RunAsync(init)).Error);
+        Assert.Equal("# of another mesh", File.ReadAllText(keys));
+        File.Delete(keys);
+        Assert.Equal(ExitCode.Ok, (await _cli.RunAsync(init)).Code);
+        Assert.Equal("bin/", File.ReadAllText(ignored));
     }
 
     private string PathOf(string file) => Path.GetFullPath(Path.Combine(_folder.Path, "made", file));

@@ -35,6 +35,10 @@ internal sealed partial class DeploymentFolder(string folder)
     private static readonly string[] Taken =
         [Routers, "router", "worker", "worker-1", "worker-2", "governance", "selfprompt", "redis", "postgres", "dapr", "mesh", "gateway", "witnesses"];
 
+    /// <summary>What a first run writes after the folder <c>tokens</c>, for any platform.</summary>
+    private static readonly string[] Written =
+        ["log.key", "agent.key", "nodes", "fleets", FirstApiKey, "api-keys", "values.json", "main.bicep", "main.parameters.json"];
+
     private readonly Dictionary<string, SigningKey> _unsaved = [];
     private bool _isFounded;
 
@@ -48,8 +52,8 @@ internal sealed partial class DeploymentFolder(string folder)
             throw ToolException.Usage($"The member '{Agent}' is the mesh's own agent, and --for makes its key. Leave it out.");
         var kept = GenesisFile.Read(PathOf("genesis.json"));
         _isFounded = kept is not null;
-        if (kept is null && Directory.Exists(folder) && !Directory.Exists(PathOf("tokens")) && Directory.EnumerateFileSystemEntries(folder).Any())
-            throw ToolException.Usage($"{folder} holds other files. Name a new folder, because this one will hold secrets.");
+        if (kept is null && !Directory.Exists(PathOf("tokens")) && Array.Find(Written, name => Path.Exists(PathOf(name))) is { } foreign)
+            throw ToolException.Usage($"{PathOf(foreign)} already exists, and `mesh init --for` did not make it. Name a new folder.");
         var workers = WorkerFleets(fleets);
         var configuration = people with
         {
@@ -95,10 +99,14 @@ internal sealed partial class DeploymentFolder(string folder)
 
     private JsonObject Save(string[] workers)
     {
-        OwnerOnly.MakeFolder(folder);
+        // A folder with other files keeps its rights, and each secret is for its owner alone anyway.
+        if (!Directory.Exists(folder) || !Directory.EnumerateFileSystemEntries(folder).Any())
+        {
+            OwnerOnly.MakeFolder(folder);
+            // People run this in a checkout.
+            DurableFile.Write(PathOf(".gitignore"), "*\n"u8);
+        }
         Directory.CreateDirectory(PathOf("tokens"));
-        // People run this in a checkout.
-        DurableFile.Write(PathOf(".gitignore"), "*\n"u8);
         foreach (var (file, key) in _unsaved)
             using (key)
                 Keyring.Save(key, PathOf(file));
