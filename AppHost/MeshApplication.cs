@@ -94,6 +94,12 @@ internal static class MeshApplication
     /// <exception cref="DistributedApplicationException">A service said that its settings are wrong.</exception>
     public static async Task RunMeshAsync(this DistributedApplication app)
     {
+        // A publisher starts nothing, and ends by itself.
+        if (app.Services.GetRequiredService<DistributedApplicationExecutionContext>().IsPublishMode)
+        {
+            await app.RunAsync();
+            return;
+        }
         var wrong = app.Services.GetRequiredService<WrongSettings>();
         var (screen, life) = (app.Services.GetRequiredService<Screen>(), app.Services.GetRequiredService<IHostApplicationLifetime>());
         using var requests = new StopRequests(app.Services.GetRequiredService<DataFolder>().Path, life.StopApplication, screen, TimeProvider.System);
