@@ -145,7 +145,9 @@ def main() -> None:
     if any("VBCSCompiler" in processes.read(name) for name in Path("/proc").glob("[0-9]*/comm")):
         heading += ", with a compiler server that ran before and whose processor time is not counted"
     processes.adopt_orphans()
-    signal.signal(signal.SIGTERM, signal.default_int_handler)
+    # A job in the background ignores SIGINT, and the mesh would inherit that.
+    for ending in (signal.SIGTERM, signal.SIGINT):
+        signal.signal(ending, signal.default_int_handler)
     with tempfile.TemporaryDirectory(prefix="mesh-start-") as folder:
         try:
             subprocess.run(["git", "clone", "--quiet", "--no-checkout", CHECKOUT, folder], check=True)
