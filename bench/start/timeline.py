@@ -142,7 +142,9 @@ def main() -> None:
     options = parser.parse_args()
     commit = subprocess.check_output(["git", "rev-parse", "--short", f"{options.commit}^{{commit}}"], cwd=CHECKOUT, text=True).strip()
     heading = f"seconds at {commit}"
-    if any("VBCSCompiler" in processes.read(name) for name in Path("/proc").glob("[0-9]*/comm")):
+    # A process that has ended keeps its name for a while, but not its command line.
+    if any("VBCSCompiler" in processes.read(words).split("\0")[0] or "VBCSCompiler.dll\0" in processes.read(words)
+           for words in Path("/proc").glob("[0-9]*/cmdline")):
         heading += ", with a compiler server that ran before and whose processor time is not counted"
     processes.adopt_orphans()
     # A job in the background ignores SIGINT, and the mesh would inherit that.
