@@ -14,7 +14,8 @@ internal sealed class GovernanceMeter
 
     private readonly Counter<long> _refused = Meter.CreateCounter<long>("mesh.governance.votes_refused", "{vote}", "Votes that did not count, by the reason.");
 
-    private readonly Gauge<int> _witnesses = Meter.CreateGauge<int>("mesh.governance.witnesses", "{witness}", "Witnesses that were signing or silent in the last round.");
+    private readonly Gauge<int> _witnesses =
+        Meter.CreateGauge<int>("mesh.governance.witnesses", "{witness}", "Witnesses that were signing or silent in the last round.");
 
     public void OnCommitted(TimeSpan elapsed) => _commit.Record(elapsed.TotalSeconds);
 

@@ -58,7 +58,8 @@ internal sealed class MeshDemand(
         meter.CreateObservableGauge("mesh.demand.requests", () => Measure(demand => demand.Requests), "{request}",
             "Requests that run or wait at all routers; with 'fleet', those that need that fleet.");
         meter.CreateObservableGauge("mesh.demand.peak", () => Measure(demand => demand.Peak), "{request}", "The most of them in the last minute.");
-        meter.CreateObservableGauge("mesh.fleet.replicas", () => Measure(demand => demand.Replicas).Skip(1), "{replica}", "Replicas that serve, by fleet.");
+        meter.CreateObservableGauge("mesh.fleet.replicas", () => Measure(demand => demand.Replicas).Skip(1), "{replica}",
+            "Replicas that serve, by fleet.");
         return base.StartAsync(cancellationToken);
     }
 

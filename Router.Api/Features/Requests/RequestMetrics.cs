@@ -7,7 +7,8 @@ namespace Router.Api.Features.Requests;
 internal sealed class RequestMetrics
 {
     /// <summary>Up to the minutes in which a fleet starts from zero.</summary>
-    private static readonly InstrumentAdvice<double> Seconds = new() { HistogramBucketBoundaries = [0.05, 0.1, 0.25, 0.5, 1, 2, 5, 10, 30, 60, 120, 300, 600] };
+    private static readonly InstrumentAdvice<double> Seconds =
+        new() { HistogramBucketBoundaries = [0.05, 0.1, 0.25, 0.5, 1, 2, 5, 10, 30, 60, 120, 300, 600] };
 
     private static readonly RequestOutcome[] Outcomes = Enum.GetValues<RequestOutcome>();
     private readonly long[] _ended = new long[Outcomes.Length];
@@ -17,9 +18,12 @@ internal sealed class RequestMetrics
     {
         var meter = meters.Create("Mesh.Router");
         // Every outcome is there from the start. Prometheus sees no increase in the first sample of a series.
-        meter.CreateObservableCounter("mesh.router.requests", () => Outcomes.Select(Measure), "{request}", "Requests for a known model that have ended, by outcome.");
-        _wait = meter.CreateHistogram("mesh.router.wait", "s", "Time that a request waited for a worker, its model and a slot, by model.", advice: Seconds);
-        _firstToken = meter.CreateHistogram("mesh.router.first_token", "s", "Time from a request's arrival to its first token, by model.", advice: Seconds);
+        meter.CreateObservableCounter("mesh.router.requests", () => Outcomes.Select(Measure), "{request}",
+            "Requests for a known model that have ended, by outcome.");
+        _wait = meter.CreateHistogram("mesh.router.wait", "s",
+            "Time that a request waited for a worker, its model and a slot, by model.", advice: Seconds);
+        _firstToken = meter.CreateHistogram("mesh.router.first_token", "s",
+            "Time from a request's arrival to its first token, by model.", advice: Seconds);
     }
 
     public void OnEnd(RequestRecord record)

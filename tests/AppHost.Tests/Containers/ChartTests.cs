@@ -18,7 +18,8 @@ public sealed class ChartTests
         Assert.True(code == 0, said);
         Assert.Equal(Files(folder.Path), Files(Path.Combine(Checkout.Root, "deploy", "kubernetes")));
 
-        static Dictionary<string, string> Files(string path) => Directory.GetFiles(path, "*.yaml").ToDictionary(file => Path.GetFileName(file), File.ReadAllText);
+        static Dictionary<string, string> Files(string path) =>
+            Directory.GetFiles(path, "*.yaml").ToDictionary(file => Path.GetFileName(file), File.ReadAllText);
     }
 
     [SkippableFact]
@@ -68,9 +69,11 @@ public sealed class ChartTests
         var token = objects["TriggerAuthentication/mesh"].All("spec.secretTargetRef")[0];
         Assert.NotNull(objects[$"Secret/{token["name"]}"]["data"]![token.Text("key")]);
 
-        (string, string, string, string) Scaling(string fleet) => objects[$"ScaledObject/{fleet}"] is var scaled && scaled.All("spec.triggers") is [var trigger]
-            ? (scaled.Text("spec.minReplicaCount"), scaled.Text("spec.maxReplicaCount"), trigger.Text("metadata.valueLocation"), trigger.Text("metadata.targetValue"))
-            : default;
+        (string, string, string, string) Scaling(string fleet) =>
+            objects[$"ScaledObject/{fleet}"] is var scaled && scaled.All("spec.triggers") is [var trigger]
+                ? (scaled.Text("spec.minReplicaCount"), scaled.Text("spec.maxReplicaCount"),
+                    trigger.Text("metadata.valueLocation"), trigger.Text("metadata.targetValue"))
+                : default;
     }
 
     [SkippableFact]

@@ -38,8 +38,9 @@ public sealed class WitnessRecoveryTests : IAsyncLifetime
         _names = builder.Build();
         _names.MapPost("/{name}/chorus/witnessed", async (string name, HttpRequest request) =>
         {
+            var nonce = await new StreamReader(request.Body).ReadToEndAsync();
             if (_nodes.TryGetValue(name, out var node))
-                return Results.Text(await node.Host.Client.WitnessedAsync(node.Host.Url, await new StreamReader(request.Body).ReadToEndAsync(), NodeHost.Soon));
+                return Results.Text(await node.Host.Client.WitnessedAsync(node.Host.Url, nonce, NodeHost.Soon));
             Interlocked.Increment(ref _callsToAbsent);
             return Results.StatusCode(503);
         });

@@ -54,7 +54,8 @@ public sealed class DeploymentFolderTests : IDisposable
     [SkippableFact]
     public async Task The_chart_takes_the_values()
     {
-        Skip.IfNot((Environment.GetEnvironmentVariable("PATH") ?? "").Split(':').Any(folder => File.Exists(Path.Combine(folder, "helm"))), "helm is not installed.");
+        var path = Environment.GetEnvironmentVariable("PATH") ?? "";
+        Skip.IfNot(path.Split(':').Any(folder => File.Exists(Path.Combine(folder, "helm"))), "helm is not installed.");
         await _cli.RunAsync(_init);
         string[] words = ["lint", "--strict", "deploy/helm", "--values", PathOf("values.json"), "--set=models={qwen3.5:4b}"];
         var (code, said) = await Programs.RunAsync("helm", words, Checkout.Root);
@@ -137,7 +138,8 @@ public sealed class DeploymentFolderTests : IDisposable
 
     private string PathOf(string file) => Path.GetFullPath(Path.Combine(_folder.Path, "made", file));
 
-    private Dictionary<string, string> Files() => Directory.GetFiles(PathOf(""), "*", SearchOption.AllDirectories).ToDictionary(file => file, File.ReadAllText);
+    private Dictionary<string, string> Files() =>
+        Directory.GetFiles(PathOf(""), "*", SearchOption.AllDirectories).ToDictionary(file => file, File.ReadAllText);
 
     private VerifierKey PublicOf(JsonNode? secret)
     {

@@ -83,11 +83,13 @@ internal sealed partial class DeploymentFolder(string folder)
             throw ToolException.Usage("With --for, --fleet takes a name of up to 32 lower-case letters, digits and '-', such as `a100`. "
                 + $"These are taken: {string.Join(", ", Taken)}.");
         var kept = Directory.Exists(PathOf("fleets")) ? Directory.GetFiles(PathOf("fleets"), "*.key") : [];
-        string[] all = [.. kept.Select(file => Path.GetFileNameWithoutExtension(file)).Where(name => name != Routers).Union(named).Order(StringComparer.Ordinal)];
+        string[] all =
+            [.. kept.Select(file => Path.GetFileNameWithoutExtension(file)).Where(name => name != Routers).Union(named).Order(StringComparer.Ordinal)];
         return all.Length > 0 ? all : [DefaultFleet];
     }
 
-    private Fleet FleetOf(string name, NodeKind role, bool mayBeNew) => new(name, role, [KeyOf(name, $"fleets/{name}.key", mayBeNew).Text], DataFormat.Current);
+    private Fleet FleetOf(string name, NodeKind role, bool mayBeNew) =>
+        new(name, role, [KeyOf(name, $"fleets/{name}.key", mayBeNew).Text], DataFormat.Current);
 
     private VerifierKey KeyOf(string name, string file, bool mayBeNew = false)
     {
@@ -133,7 +135,8 @@ internal sealed partial class DeploymentFolder(string folder)
         return Read(file);
     }
 
-    private string Read(string file) => File.Exists(PathOf(file)) && TextFile.Read(PathOf(file)).Trim() is { Length: > 0 } text ? text : throw Missing(file);
+    private string Read(string file) =>
+        File.Exists(PathOf(file)) && TextFile.Read(PathOf(file)).Trim() is { Length: > 0 } text ? text : throw Missing(file);
 
     private ToolException Missing(string file) => ToolException.Usage($"{PathOf(file)} is missing or empty, but the folder has a genesis. "
         + "Restore the file from your backup. If `mesh init` made that genesis without --for, name a new folder.");
