@@ -1,4 +1,3 @@
-using AppHost.Dashboard;
 using AppHost.Restarting;
 using AppHost.Starting;
 using AppHost.Stopping;
@@ -69,7 +68,6 @@ internal static class MeshApplication
             return builder.Build();
         Ports.MustBeFree(builder);
         builder.AddTerminal();
-        builder.ShowInDashboard(mesh);
         RouterAddress.Write(mesh.Data, $"http://127.0.0.1:{mesh.Port}");
         SidecarTokens.Make(builder);
         foreach (var resource in builder.Resources.OfType<IResourceWithEnvironment>())

@@ -8,9 +8,11 @@ namespace AppHost.Dashboard;
 /// <summary>What Aspire's dashboard shows of the mesh itself: its models, links, and commands.</summary>
 internal static class MeshDashboard
 {
-    public static void ShowInDashboard(this IDistributedApplicationBuilder builder, MeshSettings mesh)
+    public static void ShowInDashboard(this IResourceBuilder<ProjectResource> router, MeshSettings mesh)
     {
-        var router = builder.CreateResourceBuilder<ProjectResource>("router");
+        var builder = router.ApplicationBuilder;
+        if (builder.ExecutionContext.IsPublishMode)
+            return;
         builder.Services.AddSingleton(new MeshRouter(router.GetEndpoint("http")))
             .AddSingleton(services => ActivatorUtilities.CreateInstance<RouterAccess>(services, mesh))
             .AddSingleton<RouterRow>().AddSingleton<ModelRows>().AddSingleton<HaltSwitch>().AddHostedService<MeshWatch>()
