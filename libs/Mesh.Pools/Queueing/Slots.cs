@@ -192,6 +192,8 @@ internal sealed class Slots(QueueLimits limits, IExpertPool? replicas, TimeProvi
             }
             next.IsStepping = false;
             (next.State, next.Places, next.Slice, next.Since) = (TicketState.Running, places, 0, time.GetTimestamp());
+            // The request goes on at once on another thread, and must no longer count as waiting there.
+            _waiting = _line.Waiting;
             next.Turn!.SetResult(true);
         }
         _waiting = _line.Waiting;
