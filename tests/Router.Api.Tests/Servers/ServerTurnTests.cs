@@ -37,6 +37,8 @@ public sealed class ServerTurnTests : ServerTest
         await using var router = await RouterHost.StartAsync(new ScriptedWorkers(), null,
             $"--Mesh:Models={catalogue}", $"--Mesh:ApiKeysFile={keys.File}", "--Mesh:Router:MaxConcurrent=1", "--Mesh:Router:MaxChoices=1");
         using var admin = new HttpClient { BaseAddress = router.Address, DefaultRequestHeaders = { { "x-api-key", keys.Key } } };
+        // The router asks the server for its models after it has started.
+        await Eventually.AnswersAsync(async () => (await admin.GetStringAsync("/v1/models")).Contains("\"id\":\"model\""), "it lists the model");
         var asked = new List<Task<HttpResponseMessage>>();
         foreach (var key in new[] { keys.Key, keys.Key, keys.Key, keys.Key, person })
         {
