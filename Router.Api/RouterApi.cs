@@ -22,6 +22,7 @@ using Router.Api.Features.Requests;
 using Router.Api.Features.Requests.Observing;
 using Router.Api.Features.Requests.Running;
 using Router.Api.Features.Usage;
+using Router.Api.Features.Users;
 using Router.Api.Fleets;
 using Router.Api.Http;
 using Router.Api.Http.Errors;
@@ -153,6 +154,7 @@ public static class RouterApi
         app.MapGovernance();
         app.MapOwnerSessions();
         app.MapOwnerKeys();
+        app.MapMe();
         app.MapConsole();
         app.MapGrpc();
     }

@@ -13,7 +13,7 @@ internal sealed class LocalRequests(RequestDelegate next, IOwnMachine machine, M
 {
     private const int MaxNames = 20;
 
-    private static readonly PathString[] OnlyAtHome = ["/mesh/labels", "/mesh/feedback", "/mesh/learning", "/mesh/memories"];
+    private static readonly PathString[] OnlyAtHome = ["/mesh/labels", "/mesh/feedback", "/mesh/learning", "/mesh/memories", "/mesh/me", "/mesh/chats"];
     private static readonly PathString[] ForOwner = ["/mesh/experts", "/mesh/status", "/mesh/requests", "/mesh/why", "/api/pull"];
 
     private readonly byte[] _key = Encoding.UTF8.GetBytes($"Bearer {machine.Token}");

@@ -22,12 +22,14 @@ import { drawIcons } from "./page/dom.js";
 import { startNumbers } from "./page/numbers.js";
 import { isDoor, startPages } from "./page/pages.js";
 import { startPanel } from "./page/panels.js";
+import { askUser } from "./page/user.js";
 import { startRequests } from "./requests/view.js";
 import { startSelfPrompt } from "./selfprompt/view.js";
 import { startSettings } from "./settings/settings.js";
 import { startThinking } from "./settings/thinking.js";
 import { showNoToken } from "./tokens/panel.js";
 
+askUser();
 drawIcons();
 startPages();
 startNumbers();
@@ -59,3 +61,4 @@ if (!isDoor) {
   startOwner();
 }
 document.addEventListener("settings", refresh);
+document.addEventListener("settings", askUser);

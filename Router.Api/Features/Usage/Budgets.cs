@@ -11,7 +11,7 @@ namespace Router.Api.Features.Usage;
 /// Admits requests by their keys' budgets, and exchanges the <see cref="UsageBook"/> with the store in the background.
 /// A request that finds the rest of a budget reserved waits, because most answers are much shorter than they may be. Safe for concurrent use.
 /// </summary>
-internal sealed class Budgets(IUsageStore store, TimeProvider time, ILogger<Budgets> log) : SharedLoop(TimeSpan.FromSeconds(1), time, log)
+internal sealed class Budgets(UsageStore store, TimeProvider time, ILogger<Budgets> log) : SharedLoop(TimeSpan.FromSeconds(1), time, log)
 {
     private const int MaxWaiting = 512;
 

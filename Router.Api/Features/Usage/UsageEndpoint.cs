@@ -1,12 +1,10 @@
 using System.ComponentModel;
 using System.Globalization;
-using Mesh.Governance.Http.Hosting;
 using Microsoft.AspNetCore.Mvc;
 using Router.Api.Features.Usage.Storage;
 using Router.Api.Http;
 using Router.Api.Http.OpenApi;
 using Router.Api.Http.Security;
-using Router.Api.State;
 
 namespace Router.Api.Features.Usage;
 
@@ -18,9 +16,7 @@ internal static class UsageEndpoint
 
     public static void AddUsage(this IServiceCollection services)
     {
-        services.AddSingleton<IUsageStore>(provider => provider.GetService<SharedDatabase>() is { } database ? new SharedUsage(database)
-            : ActivatorUtilities.CreateInstance<UsageFile>(
-                provider, Path.Combine(GovernanceOptions.DataFolder(provider.GetRequiredService<IConfiguration>()), RouterFiles.Usage)));
+        services.AddSingleton(provider => new UsageStore(UsageStore.Tables.Open(provider)));
         services.AddSingleton<Budgets>().AddHostedService(provider => provider.GetRequiredService<Budgets>());
         services.AddSingleton<BudgetFilter>().AddSingleton<UsageMiddleware>();
     }
@@ -29,7 +25,7 @@ internal static class UsageEndpoint
         .Produces<UsageReport>(StatusCodes.Status200OK, "application/json", Csv)
         .Describe("Mesh", "Lists requests and tokens for each day, key and model, as JSON or CSV. A user sees only their own.");
 
-    private static async Task<IResult> ReadAsync([AsParameters] Query query, HttpContext context, Budgets budgets, IUsageStore store, TimeProvider time)
+    private static async Task<IResult> ReadAsync([AsParameters] Query query, HttpContext context, Budgets budgets, UsageStore store, TimeProvider time)
     {
         var to = Day("to", query.To) ?? DateOnly.FromDateTime(time.GetUtcNow().UtcDateTime);
         var days = ListQuery.Number("days", query.Days);

@@ -11,6 +11,11 @@ internal sealed record Caller(string Id, bool IsUntrustedMachine = false)
 {
     private static readonly Caller Anybody = new("anybody:");
 
+    /// <summary>With the ids of the users who were joined to this one.</summary>
+    public IReadOnlyList<string> Ids { get; init; } = [Id];
+
+    public string Name => NameOf(Id);
+
     /// <summary>Its key is not among the <see cref="FirstKeys"/>.</summary>
     public bool IsLaterKey { get; init; }
 
@@ -33,7 +38,11 @@ internal sealed record Caller(string Id, bool IsUntrustedMachine = false)
 
     public static string NameOf(string id) => id[..id.LastIndexOf(':')];
 
-    public static string IdOf(ApiKey key) => IdOf(key.Name, key.Hash);
+    public static string IdOf(ApiKey key) => key.User ?? IdOf(key.Name, key.Hash);
+
+    /// <summary>Of a company's sign-in. It has nothing that the provider may change, such as a mail address. No key's name has a space.</summary>
+    public static string IdOfSignIn(string issuer, string subject) =>
+        ValueHash.Of($"{issuer}\n{subject}")[..32] switch { var hash => $"sign-in {hash[..12]}:{hash}" };
 
     private static string IdOf(string name, string key) => $"{name}:{ValueHash.Of(key)[..32]}";
 }

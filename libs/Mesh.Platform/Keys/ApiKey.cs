@@ -8,6 +8,9 @@ public sealed record ApiKey(string Name, string Hash, ApiKeyRole? Role)
 
     public KeyLimits Limits { get; init; } = KeyLimits.None;
 
+    /// <summary>The id of the user who got it as a further key. Null: it is a user's first key, and gives them their id.</summary>
+    public string? User { get; init; }
+
     /// <summary>Reads <c>name hash role limits</c>. A key with a list of models or a budget is a user's, whatever the line says.</summary>
     /// <returns>Null for a line without a key.</returns>
     /// <exception cref="ArgumentException">The line is malformed.</exception>

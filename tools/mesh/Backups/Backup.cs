@@ -60,20 +60,14 @@ internal sealed class Backup(string data, Terminal terminal)
     }
 
     /// <summary>A router may be writing it, so a plain copy could be torn.</summary>
-    private void CopyUsage(WorkFolder work)
+    private void CopyTables(string name, WorkFolder work)
     {
-        _files.Remove($"{RouterFiles.Usage}-journal");
-        if (!_files.Remove(RouterFiles.Usage, out var usage))
+        _files.Remove($"{name}-journal");
+        if (!_files.Remove(name, out var file))
             return;
-        try
-        {
-            StateFile.Copy(usage, work.PathOf("usage.db"));
-            _files[RouterFiles.Usage] = work.PathOf("usage.db");
-        }
-        catch (IOException fault)
-        {
-            terminal.Say($"The backup lacks the keys' usage. {fault.Message}");
-        }
+        var copy = work.PathOf($"router-{Path.GetFileName(name)}");
+        StateFile.Copy(file, copy);
+        _files[name] = copy;
     }
 
     private void Pack(ZipArchive zip, WorkFolder work, CancellationToken cancellationToken)
@@ -87,7 +81,16 @@ internal sealed class Backup(string data, Terminal terminal)
         var settings = TakeSettings(given);
         var models = given.Remove(LastStart.Models, out var named) ? StartModels.Read(named, _files, terminal) : [];
 
-        CopyUsage(work);
+        CopyTables(RouterFiles.Users, work);
+        CopyTables(RouterFiles.Chats, work);
+        try
+        {
+            CopyTables(RouterFiles.Usage, work);
+        }
+        catch (IOException fault)
+        {
+            terminal.Say($"The backup lacks the keys' usage. {fault.Message}");
+        }
 
         // Files come before the store. Then no witness has signed more than the copied ledger holds.
         foreach (var (name, path) in _files)

@@ -72,7 +72,7 @@ public abstract class UsageStoreContract
         }
     });
 
-    private protected abstract Task<IUsageStore> OpenAsync();
+    private protected abstract Task<UsageStore> OpenAsync();
 
     private static UsageBatch Batch(long number, params int[] days) =>
         new(number, days.ToDictionary(day => new Counter(day, "ann:1", "ann", "it's"), _ => new Counts(1, 10, 20)));
@@ -90,8 +90,8 @@ public sealed class UsageFileTests : UsageStoreContract, IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    private protected override Task<IUsageStore> OpenAsync() =>
-        Task.FromResult<IUsageStore>(new UsageFile(Path.Combine(_folder.Path, RouterFiles.Usage), NullLogger<UsageFile>.Instance));
+    private protected override Task<UsageStore> OpenAsync() =>
+        Task.FromResult(new UsageStore(new SqliteFile(Path.Combine(_folder.Path, RouterFiles.Usage), UsageStore.Tables, NullLogger<SqliteFile>.Instance)));
 }
 
 [Collection(nameof(PostgresServer)), Trait("Tier", "Full")]
@@ -101,5 +101,5 @@ public sealed class SharedUsageTests(PostgresServer server) : UsageStoreContract
 
     public void Dispose() => _database?.Dispose();
 
-    private protected override async Task<IUsageStore> OpenAsync() => new SharedUsage(_database = (await server.CreateAsync()).Connect());
+    private protected override async Task<UsageStore> OpenAsync() => new(new SharedSql(_database = (await server.CreateAsync()).Connect()));
 }
