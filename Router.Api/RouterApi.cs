@@ -71,19 +71,19 @@ public static class RouterApi
         services.AddLearning();
         services.AddLabs();
         services.AddFieldprint();
+        services.AddStoredResponses();   // before the records, which help to find them
         services.AddRequests();
         services.AddObservations();
         services.AddLabels();
         services.AddMemories();
         services.AddUsage();
+        services.AddUsers();
         services.AddSingleton<IAnswerServer>(provider => ActivatorUtilities.CreateInstance<CountingServer>(provider, provider.GetRequiredService<RecallingServer>()));
         services.AddHttpContextAccessor().AddSingleton<ImageFetcher>().AddSingleton<ImageConverter>().AddSingleton<IImageLoader, ImageLoader>();
         services.AddSingleton(CreateServer);
         services.AddSingleton<AnswerBuffers>().AddSingleton<RouterClock>().AddSingleton<SettingsReader>().AddSingleton<Responder>();
         services.AddAdmin();
         builder.AddFleets();
-        services.TryAddSingleton<IResponseStore, DaprResponseStore>();
-        services.AddSingleton<ResponseHistory>();
         services.AddOllama();
         services.AddGrpc(grpc => grpc.IgnoreUnknownServices = true);
         services.AddSingleton<ModelNames>();
@@ -116,6 +116,7 @@ public static class RouterApi
         app.Use(RequestLimits.CheckAsync);
         app.UseMiddleware(app.Services.GetService<IOwnMachine>() is null ? typeof(DoorRequests) : typeof(LocalRequests));
         app.UseMiddleware<Authentication>();
+        app.Use(app.Services.GetRequiredService<UserMiddleware>().InvokeAsync);
         app.Use(app.Services.GetRequiredService<RateLimits>().InvokeAsync);
         app.Use(app.Services.GetRequiredService<RequestRecorder>().InvokeAsync);
         app.Use(app.Services.GetRequiredService<UsageMiddleware>().InvokeAsync);
@@ -155,6 +156,7 @@ public static class RouterApi
         app.MapOwnerSessions();
         app.MapOwnerKeys();
         app.MapMe();
+        app.MapUsers();
         app.MapConsole();
         app.MapGrpc();
     }

@@ -40,6 +40,17 @@ internal static class SharedSchema
         INSERT INTO usage_lock VALUES (0)
         """;
 
+    /// <summary>Also the first migration of a lone router's file of users. Times are as in <see cref="Requests"/>.</summary>
+    public const string Users = """
+        CREATE TABLE user_joins (id TEXT PRIMARY KEY, target TEXT NOT NULL);
+        CREATE TABLE user_sign_ins (id TEXT PRIMARY KEY, name TEXT NOT NULL, seen BIGINT NOT NULL);
+        CREATE TABLE user_responses (id TEXT PRIMARY KEY, owner TEXT NOT NULL, expires BIGINT NOT NULL);
+        CREATE INDEX user_responses_by_owner ON user_responses (owner, id);
+        CREATE INDEX user_responses_by_expiry ON user_responses (expires);
+        CREATE TABLE user_lock (turn BIGINT NOT NULL);
+        INSERT INTO user_lock VALUES (0)
+        """;
+
     /// <summary>"mesh" in ASCII.</summary>
     private const long LockKey = 0x6D657368;
 
@@ -60,6 +71,7 @@ internal static class SharedSchema
             answer TEXT NOT NULL, rated BIGINT NOT NULL, bytes INTEGER NOT NULL, line TEXT NOT NULL)
         """,
         Usage,
+        Users,
     ];
 
     /// <summary>All or nothing. Routers that start together take turns.</summary>

@@ -27,6 +27,9 @@ internal interface ISqlStore
 /// <param name="Migrations">Also in <see cref="SharedSchema"/>. A released one never changes, and a new one only adds.</param>
 internal sealed record SqlTables(string File, string Contents, params string[] Migrations)
 {
+    /// <summary>Who is who, and whose stored responses are.</summary>
+    public static readonly SqlTables Users = new(RouterFiles.Users, "users", SharedSchema.Users);
+
     public ISqlStore Open(IServiceProvider provider) => provider.GetService<SharedDatabase>() is { } database ? new SharedSql(database)
         : new SqliteFile(
             Path.Combine(GovernanceOptions.DataFolder(provider.GetRequiredService<IConfiguration>()), File), this,

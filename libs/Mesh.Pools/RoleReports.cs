@@ -50,7 +50,7 @@ public sealed class RoleReports
     {
         RoleReason.Strongest when _chooser.Lineups.FallbackOf(_lineup) is { } fallback =>
             $"It stands in for {_experts.NameOf(ExpertId.Parse(fallback.Leader))}, which cannot answer now.",
-        RoleReason.Strongest => "No trusted model of its family that can answer is larger.",
+        RoleReason.Strongest => "It is the largest trusted model of its family that can answer.",
         RoleReason.Chosen => "A vote has chosen it.",
         RoleReason.NearEqual when _lineup.Leader!.IsUntrusted => "No trusted model leads, so all vote.",
         RoleReason.NearEqual => $"It has at least half the parameters of {Leader}.",

@@ -165,7 +165,7 @@ public sealed class SharedStateTests(PostgresServer server)
         Assert.Equal("external", (await GoOnAsync(fresh, "Read this.")).Label);
         await RoundAsync<SharedFirstKeys>(fresh);
         var known = fresh.Services.GetRequiredService<ApiKeys>();
-        Assert.Equal([false, true], new[] { keys.Key, later }.Select(key => known.CallerOf(known.Find(key)!).IsLaterKey));
+        Assert.Equal([false, true], new[] { keys.Key, later }.Select(key => known.CallerOf(known.Find(key)!).OldNames is []));
     }
 
     [SkippableFact]

@@ -16,6 +16,6 @@ internal static class MemoryServices
         services.AddSingleton(new MemoryLimits()).AddSingleton<MemoryTable>().AddSingleton<MemoryPages>().AddSingleton<MemoryWriter>();
         services.AddSingleton<MemoryFollower>().AddHostedService(provider => provider.GetRequiredService<MemoryFollower>());
         services.AddSingleton<RecentAnswers>().AddSingleton<MemoryFinder>().AddSingleton<KeptMemories>().AddSingleton<RecallingServer>();
-        services.AddSingleton<MemoryFields>().AddSingleton<ICorrections, Corrections>();
+        services.AddSingleton<MemoryFields>().AddSingleton<ICorrections, Corrections>().AddSingleton<IUserData, MemoryData>();
     }
 }

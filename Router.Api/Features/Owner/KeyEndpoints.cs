@@ -1,6 +1,8 @@
 using Mesh.Contracts.Requests;
 using Mesh.Governance.Http;
 using Mesh.Platform.Keys;
+using Mesh.Platform.Network;
+using Router.Api.Features.Users;
 using Router.Api.Http;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
@@ -22,30 +24,50 @@ internal static class KeyEndpoints
             .Describe(Tag, "Creates an API key and returns it once. Needs the owner's session.", 403, 409);
         routes.MapPut($"{Path}/limits", SetLimitsAsync).Accepts<KeyLimitsRequest>("application/json").Produces(StatusCodes.Status204NoContent)
             .Describe(Tag, "Replaces all limits of the API key `name`. Its secret stays. Needs the owner's session.", 403, 404, 409);
+        routes.MapPost($"{Path}/replace", ReplaceAsync)
+            .Describe(Tag, "Gives the API key `name` a new secret. Its user, role and limits stay. Needs the owner's session.", 403, 404, 409);
         routes.MapDelete(Path, RevokeAsync).Produces(StatusCodes.Status204NoContent)
             .Describe(Tag, "Revokes the API key `name`. Needs the owner's session.", 403, 404, 409);
     }
 
-    private static async Task<KeyList> ListAsync(HttpContext context, ApiKeys keys, IMeshNode node, TimeProvider time)
+    private static async Task<KeyList> ListAsync(HttpContext context, ApiKeys keys, IMeshNode node, UserDirectory users, TimeProvider time)
     {
         var all = await StoreOf(context).ListAsync(context.RequestAborted);
         return new([.. all.Select(one => ViewOf(one.Key, one.IsShared))], keys.Store.FilePath, keys.Required ? "everywhere" : keys.AreInUse ? "network" : "nowhere");
 
         KeyView ViewOf(ApiKey key, bool isShared) => new(
             key.Name, ApiKeyFile.NameOf(key.Role ?? ApiKeyRole.Admin), IsRevoked(node, key.Name), key.Limits.Models, key.Limits.TokensPerDay,
-            key.Limits.Expires?.UtcDateTime, key.Limits.Expires <= time.GetUtcNow(), isShared, Caller.IdOf(key));
+            key.Limits.Expires?.UtcDateTime, key.Limits.Expires <= time.GetUtcNow(), isShared, users.Joins.PresentId(key.UserId));
     }
 
     private static async Task<NewKey> AddAsync(HttpContext context, IMeshNode node, TimeProvider time)
     {
-        var (name, role, limits) = await RequestBody.ReadAsync(context, body =>
-            (body.RequiredText("name", 64), body.OneOf("role", ("user", ApiKeyRole.User), ("admin", ApiKeyRole.Admin)), ReadLimits(body, time)));
+        var (name, role, limits, user) = await RequestBody.ReadAsync(context, body => (
+            body.RequiredText("name", 64), body.OneOf("role", ("user", ApiKeyRole.User), ("admin", ApiKeyRole.Admin)) ?? ApiKeyRole.User,
+            ReadLimits(body, time), body.Text("user", 256)));
         if (IsRevoked(node, name))
             throw Conflict("revoked_name", $"A vote has revoked the name '{name}', so its key would not work. Choose another name.");
         var store = StoreOf(context);
-        if ((await store.ListAsync(context.RequestAborted)).Count >= MaxKeys)
+        var all = (await store.ListAsync(context.RequestAborted)).ConvertAll(one => one.Key);
+        if (all.Count >= MaxKeys)
             throw Conflict("too_many_keys", $"There are already {MaxKeys} keys. Revoke one first.");
-        return new(name, await store.AddAsync(name, role ?? ApiKeyRole.User, limits, context.RequestAborted));
+        var owner = user is null ? null : Field("user", () => KeyOwner.Find(all, user));
+        if (owner?.LimitsFor(role) is { } theirs)
+            limits = limits with { Models = limits.Models ?? theirs.Models, TokensPerDay = limits.TokensPerDay ?? theirs.TokensPerDay };
+        return WithLink(context, name, await store.AddAsync(name, role, limits, owner?.Id, context.RequestAborted));
+    }
+
+    private static async Task<NewKey> ReplaceAsync(HttpContext context, string? name) =>
+        WithLink(context, name ?? "", await StoreOf(context).ReplaceAsync(name ?? "", context.RequestAborted) ?? throw NoSuchKey());
+
+    /// <summary>The owner's own address is always localhost, which no other device reaches.</summary>
+    private static NewKey WithLink(HttpContext context, string name, string key)
+    {
+        var (request, services) = (context.Request, context.RequestServices);
+        var address = services.GetRequiredService<IConfiguration>()["Mesh:Notify:PublicUrl"] is { } given && SignInLinks.IsAddress(given) ? given
+            : services.GetService<NetworkEndpoint>()?.Url ?? $"{request.Scheme}://{request.Host}{request.PathBase}";
+        var link = SignInLinks.Of(address, key);
+        return new(name, key, link, QrCode.Picture(link));
     }
 
     private static async Task<IResult> SetLimitsAsync(HttpContext context, TimeProvider time, string? name)

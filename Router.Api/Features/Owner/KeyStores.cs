@@ -12,7 +12,10 @@ internal interface IKeyStore
     Task<List<(ApiKey Key, bool IsShared)>> ListAsync(CancellationToken cancellationToken);
 
     /// <returns>The new key.</returns>
-    Task<string> AddAsync(string name, ApiKeyRole role, KeyLimits limits, CancellationToken cancellationToken);
+    Task<string> AddAsync(string name, ApiKeyRole role, KeyLimits limits, string? user, CancellationToken cancellationToken);
+
+    /// <returns>The new secret. Null: there is no such key.</returns>
+    Task<string?> ReplaceAsync(string name, CancellationToken cancellationToken);
 
     /// <returns>False: there is no such key.</returns>
     Task<bool> SetLimitsAsync(string name, KeyLimits limits, CancellationToken cancellationToken);
@@ -27,13 +30,15 @@ internal sealed class FileKeyStore(ApiKeys keys) : IKeyStore
     public Task<List<(ApiKey Key, bool IsShared)>> ListAsync(CancellationToken cancellationToken) =>
         Task.FromResult(keys.Store.List().Select(key => (key, false)).ToList());
 
-    public Task<string> AddAsync(string name, ApiKeyRole role, KeyLimits limits, CancellationToken cancellationToken) =>
-        Apply(keys.Store.Add(name, role, limits));
+    public Task<string> AddAsync(string name, ApiKeyRole role, KeyLimits limits, string? user, CancellationToken cancellationToken) =>
+        Apply(keys.Store.Add(name, role, limits, user));
 
     public Task<bool> SetLimitsAsync(string name, KeyLimits limits, CancellationToken cancellationToken) =>
         keys.Store.SetLimits(name, _ => limits) ? Apply(true) : Task.FromResult(false);
 
     public Task<bool> RevokeAsync(string name, CancellationToken cancellationToken) => keys.Store.Revoke(name) ? Apply(true) : Task.FromResult(false);
+
+    public Task<string?> ReplaceAsync(string name, CancellationToken cancellationToken) => Apply(keys.Store.Replace(name));
 
     private Task<T> Apply<T>(T result)
     {
@@ -49,9 +54,9 @@ internal sealed class SharedKeyStore(ApiKeyFile file, SharedKeys shared) : IKeyS
 
     public async Task<List<(ApiKey Key, bool IsShared)>> ListAsync(CancellationToken cancellationToken) => All(await shared.ReadAsync(cancellationToken));
 
-    public async Task<string> AddAsync(string name, ApiKeyRole role, KeyLimits limits, CancellationToken cancellationToken)
+    public async Task<string> AddAsync(string name, ApiKeyRole role, KeyLimits limits, string? user, CancellationToken cancellationToken)
     {
-        var (key, line) = ApiKeyFile.Create(name, role, limits);
+        var (key, line) = ApiKeyFile.Create(name, role, limits, user);
         await shared.ChangeAsync(stored => stored.Lines.Contains(line) ? null
             : All(stored).Exists(one => one.Key.Name == name) ? throw ApiKeyFile.NameTaken(name)
             : stored with { Lines = [.. stored.Lines, line] }, cancellationToken);
@@ -66,9 +71,13 @@ internal sealed class SharedKeyStore(ApiKeyFile file, SharedKeys shared) : IKeyS
             if (InFile(stored).Any(key => key.Name == name))
                 throw new HttpException(StatusCodes.Status409Conflict,
                     "This key is in the routers' file. Change it with `mesh api-keys limit`, and give the file to all routers.", "key_in_file");
-            isFound = stored.Lines.Any(line => Named(line, name) is not null);
-            return !isFound ? null
-                : stored with { Lines = [.. stored.Lines.Select(line => Named(line, name) is { } key ? (key with { Limits = limits }).ToLine() : line)] };
+            if (stored.Lines.Select(line => Named(line, name)).FirstOrDefault(key => key is not null) is not { } old)
+                return null;
+            isFound = true;
+            var changed = old with { Limits = limits };
+            return stored with { Lines = [.. stored.Lines.Select(LineFor)] };
+
+            string LineFor(string line) => StoredKeys.Read(line) is not { } key ? line : (key.Name == name ? changed : key.WithBudgetOf(changed)).ToLine();
         }, cancellationToken);
         return isFound;
     }
@@ -81,12 +90,31 @@ internal sealed class SharedKeyStore(ApiKeyFile file, SharedKeys shared) : IKeyS
             if (!All(stored).Exists(one => one.Key.Name == name))
                 return null;
             isFound = true;
-            string[] revoked = [.. stored.Revoked, .. InFile(stored).Where(key => key.Name == name).Select(key => key.Hash)];
-            return revoked.Length <= MaxRevoked ? new([.. stored.Lines.Where(line => Named(line, name) is null)], revoked)
-                : throw new HttpException(StatusCodes.Status409Conflict,
-                    $"{MaxRevoked} keys of the routers' file are revoked already. Take this one out of the file.", "too_many_keys");
+            return Without(stored, name);
         }, cancellationToken);
         return isFound;
+    }
+
+    public async Task<string?> ReplaceAsync(string name, CancellationToken cancellationToken)
+    {
+        var (secret, isFound) = (ApiKeyFile.NewSecret(), false);
+        await shared.ChangeAsync(stored =>
+        {
+            if (All(stored).FindAll(one => one.Key.Name == name) is not [var (key, _)])
+                return null;
+            isFound = true;
+            var rest = Without(stored, name);
+            return rest with { Lines = [.. rest.Lines, (key with { Hash = ApiKeyFile.HashOf(secret), User = key.UserId }).ToLine()] };
+        }, cancellationToken);
+        return isFound ? secret : null;
+    }
+
+    private StoredKeys Without(StoredKeys stored, string name)
+    {
+        string[] revoked = [.. stored.Revoked, .. InFile(stored).Where(key => key.Name == name).Select(key => key.Hash)];
+        return revoked.Length <= MaxRevoked ? new([.. stored.Lines.Where(line => Named(line, name) is null)], revoked)
+            : throw new HttpException(StatusCodes.Status409Conflict,
+                $"{MaxRevoked} keys of the routers' file are revoked already. Take this one out of the file.", "too_many_keys");
     }
 
     private static ApiKey? Named(string line, string name) => StoredKeys.Read(line) is { } key && key.Name == name ? key : null;

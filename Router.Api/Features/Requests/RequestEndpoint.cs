@@ -8,6 +8,7 @@ using Router.Api.Features.Requests.Storage;
 using Router.Api.Http;
 using Router.Api.Http.OpenApi;
 using Router.Api.Http.Security;
+using Router.Api.State;
 
 namespace Router.Api.Features.Requests;
 
@@ -23,7 +24,7 @@ internal static class RequestEndpoint
                 GovernanceOptions.DataFolder(provider.GetRequiredService<IConfiguration>()), "requests",
                 provider.GetRequiredService<IMeshNode>().Name),
             provider.GetRequiredService<TimeProvider>(), provider.GetRequiredService<ILogger<RequestFile>>()));
-        services.AddSingleton<RequestLog>().AddSingleton<RunningRequests>()
+        services.AddSingleton<RequestLog>().AddSingleton<IUserData, RequestData>().AddSingleton<RunningRequests>()
             .AddSingleton<RequestRecorder>().AddSingleton<IAnswerRecorder>(provider => provider.GetRequiredService<RequestRecorder>());
     }
 

@@ -25,7 +25,7 @@ internal sealed class Budgets(UsageStore store, TimeProvider time, ILogger<Budge
     private readonly string _router = $"{Guid.NewGuid():n}";
     private readonly Dictionary<string, int> _waiting = [];
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private volatile bool _isNeeded, _isStopping, _isResting = true;
+    private volatile bool _isNeeded, _isStale, _isStopping, _isResting = true;
     private bool _hasClaims;
     private int _trimmedDay;
 
@@ -120,6 +120,13 @@ internal sealed class Budgets(UsageStore store, TimeProvider time, ILogger<Budge
     /// <summary>Writes what this router has counted, unless the store is down.</summary>
     public Task FlushAsync(CancellationToken cancellationToken) => IsFailing ? Task.CompletedTask : RunRoundAsync(StoreTimeout, cancellationToken);
 
+    /// <summary>After the counters were changed past this router's book.</summary>
+    public Task ReloadAsync(CancellationToken cancellationToken)
+    {
+        _isStale = true;
+        return FlushAsync(cancellationToken);
+    }
+
     public override Task StopAsync(CancellationToken cancellationToken)
     {
         _isStopping = true;
@@ -146,8 +153,9 @@ internal sealed class Budgets(UsageStore store, TimeProvider time, ILogger<Budge
     {
         var (batch, isAll, claims) = _book.BeginExchange(reserves: store.IsShared && !_isStopping);
         var (now, writes) = (_time.GetUtcNow(), batch is not null || claims.Count > 0 || _hasClaims);
-        if (!writes && (_isStopping || !(store.IsShared || (_isNeeded && !_book.IsLoaded))))
+        if (!writes && (_isStopping || !(store.IsShared || _isStale || (_isNeeded && !_book.IsLoaded))))
             return true;
+        _isStale = false;
         _hasClaims |= claims.Count > 0;
         var today = UsageTable.DayOf(now);
         _book.EndExchange(await store.UseAsync(table =>

@@ -5,6 +5,7 @@ using Router.Api.Features.Usage.Storage;
 using Router.Api.Http;
 using Router.Api.Http.OpenApi;
 using Router.Api.Http.Security;
+using Router.Api.State;
 
 namespace Router.Api.Features.Usage;
 
@@ -18,7 +19,7 @@ internal static class UsageEndpoint
     {
         services.AddSingleton(provider => new UsageStore(UsageStore.Tables.Open(provider)));
         services.AddSingleton<Budgets>().AddHostedService(provider => provider.GetRequiredService<Budgets>());
-        services.AddSingleton<BudgetFilter>().AddSingleton<UsageMiddleware>();
+        services.AddSingleton<BudgetFilter>().AddSingleton<UsageMiddleware>().AddSingleton<IUserData, UsageData>();
     }
 
     public static void MapUsage(this IEndpointRouteBuilder app) => app.MapGet("/mesh/usage", ReadAsync).WithNumbers("days")

@@ -1,3 +1,4 @@
+using Mesh.Platform.Keys;
 using Router.Api.Http.OpenApi;
 using Router.Api.Http.Security;
 
@@ -12,7 +13,8 @@ internal static class MeEndpoint
     {
         var caller = Caller.Of(context);
         context.Response.Headers.CacheControl = "no-store";
-        return new(caller.Id, caller.Ids, caller.Name, Authentication.IsAdmin(context) ? "admin" : "user", Authentication.KeyName(context));
+        var name = Caller.IsOfSignIn(caller.Id) ? Authentication.KeyName(context) : caller.Name;
+        return new(caller.Id, caller.Ids, name ?? UserIds.LocalName, Authentication.IsAdmin(context) ? "admin" : "user", Authentication.KeyName(context));
     }
 }
 

@@ -29,9 +29,15 @@ public record KeyLimitsRequest
 }
 
 public sealed record AddKeyRequest([property: MaxLength(64)] string Name, [property: AllowedValues("user", "admin")] string Role = "user")
-    : KeyLimitsRequest;
+    : KeyLimitsRequest
+{
+    [Description("Who gets it as a further key: the name of one of their keys, their id, or `local`. Default: a new user.")]
+    public string? User { get; init; }
+}
 
-public sealed record NewKey(string Name, [property: Description("It cannot be read again.")] string Key);
+public sealed record NewKey(
+    string Name, [property: Description("It cannot be read again.")] string Key, [property: Description("Signs a browser in with the key.")] string Link,
+    [property: Description("The link's QR code, as the `data:` address of a picture.")] string QrCode);
 
 public sealed record KeyView(
     string Name, string Role, [property: Description("A vote has revoked this name.")] bool Revoked,

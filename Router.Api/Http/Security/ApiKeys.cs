@@ -23,6 +23,7 @@ internal sealed partial class ApiKeys
     private readonly ILogger<ApiKeys> _log;
     private readonly SharedKeys? _shared;
     private volatile Snapshot _snapshot = new([], default, 0);
+    private volatile Listed? _listed;
 
     /// <exception cref="SettingException">The file cannot be read, is malformed or holds no key.</exception>
     public ApiKeys(
@@ -76,7 +77,23 @@ internal sealed partial class ApiKeys
         return known is not null && _node.Configuration?.Security?.IsRevoked(known.Name) != true ? known : null;
     }
 
-    public Caller CallerOf(ApiKey key) => Caller.IdOf(key) is var id && First.Contains(id) ? new(id) : new(id) { IsLaterKey = true };
+    public Caller CallerOf(ApiKey key) => CallerOf([key.UserId]);
+
+    /// <param name="ids">Of one user, the present one first.</param>
+    public Caller CallerOf(IReadOnlyList<string> ids) => new(ids[0])
+    {
+        Ids = ids,
+        OldNames = [.. ids.Where(id => First.Contains(id) || id.StartsWith(DoorRequests.CallerNameOf(""), StringComparison.Ordinal)).Select(Caller.NameOf)],
+    };
+
+    /// <summary>The same list until a key changes.</summary>
+    public IReadOnlyList<ApiKey> List()
+    {
+        var (inFile, stored) = (_file is null ? _snapshot.Keys : Current().Keys, _shared?.Stored);
+        if (_listed is not { } listed || listed.InFile != inFile || !ReferenceEquals(listed.Stored, stored))
+            _listed = listed = new(inFile, stored, [.. stored?.ApplyTo(inFile.Values) ?? inFile.Values]);
+        return listed.Keys;
+    }
 
     private Snapshot Current()
     {
@@ -106,6 +123,8 @@ internal sealed partial class ApiKeys
     }
 
     private sealed record Snapshot(Dictionary<string, ApiKey> Keys, FileVersion Version, long ReadAt);
+
+    private sealed record Listed(Dictionary<string, ApiKey> InFile, StoredKeys? Stored, ApiKey[] Keys);
 
     [LoggerMessage(LogLevel.Error, "Cannot read the API key file {File}; all keys are refused until it is readable")]
     private partial void LogUnreadable(Exception e, string file);

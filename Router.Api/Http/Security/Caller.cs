@@ -4,45 +4,54 @@ using Mesh.Platform.Keys;
 
 namespace Router.Api.Http.Security;
 
-/// <summary>Who owns private data. A name is not enough, since a new key or machine can take the name of a revoked one.</summary>
-/// <param name="Id">The name, a colon, and a fingerprint of the key. Without API keys, all who ask the router directly are one caller.</param>
+/// <summary>The user who asks, and who owns private data. A name is not enough, since a new key or machine can take the name of a revoked one.</summary>
+/// <param name="Id">See <see cref="UserIds"/>.</param>
 /// <param name="IsUntrustedMachine">The request came through the door of an untrusted machine.</param>
 internal sealed record Caller(string Id, bool IsUntrustedMachine = false)
 {
-    private static readonly Caller Anybody = new("anybody:");
+    private const string SignIn = "sign-in ";
+
+    private static readonly Caller Anybody = new(UserIds.Local);
 
     /// <summary>With the ids of the users who were joined to this one.</summary>
     public IReadOnlyList<string> Ids { get; init; } = [Id];
 
-    public string Name => NameOf(Id);
+    /// <summary>The names under which releases before data format 21 stored this user's data. See <see cref="FirstKeys"/>.</summary>
+    public IReadOnlyList<string> OldNames { get; init; } = [];
 
-    /// <summary>Its key is not among the <see cref="FirstKeys"/>.</summary>
-    public bool IsLaterKey { get; init; }
+    /// <summary>Responses and ratings store the id as this and <see cref="Fingerprint"/>. Both are null for the local user.</summary>
+    public string? Name => Id == UserIds.Local ? null : NameOf(Id);
 
-    /// <summary>What is stored beside the key's name, for <see cref="Owns"/>. Null without a key.</summary>
+    /// <inheritdoc cref="Name"/>
     public string? Fingerprint => Id[(Id.LastIndexOf(':') + 1)..] is { Length: > 0 } fingerprint ? fingerprint : null;
 
-    /// <summary>Whether data that is stored under its name is its own.</summary>
     /// <param name="fingerprint">Null: only the name was stored.</param>
-    public bool Owns(string? fingerprint) => fingerprint is null ? !IsLaterKey : fingerprint == Fingerprint;
+    public bool Owns(string? name, string? fingerprint) => IdOf(name, fingerprint) is { } id ? Ids.Contains(id) : OldNames.Contains(name);
 
     public static Caller Of(HttpContext context)
     {
         if (context.Items[typeof(Caller)] is Caller known)
             return known;
-        return context.Items[typeof(Authentication)] is ApiKey key ? new(IdOf(key)) : Anybody;
+        return context.Items[typeof(Authentication)] is ApiKey key ? new(key.UserId) : Anybody;
     }
 
     public static void SetMachine(HttpContext context, IMeshNode node, string name, string key) =>
-        context.Items[typeof(Caller)] = new Caller(IdOf(DoorRequests.CallerNameOf(name), key), node.Configuration?.FindMachine(name) is not { Own: true });
+        context.Items[typeof(Caller)] = new Caller(IdOfMachine(name, key), node.Configuration?.FindMachine(name) is not { Own: true })
+        {
+            OldNames = [DoorRequests.CallerNameOf(name)],
+        };
 
     public static string NameOf(string id) => id[..id.LastIndexOf(':')];
 
-    public static string IdOf(ApiKey key) => key.User ?? IdOf(key.Name, key.Hash);
+    /// <returns>Null: only a name was stored.</returns>
+    public static string? IdOf(string? name, string? fingerprint) =>
+        string.IsNullOrEmpty(name) ? UserIds.Local : fingerprint is null ? null : $"{name}:{fingerprint}";
+
+    public static string IdOfMachine(string name, string key) => UserIds.Of(DoorRequests.CallerNameOf(name), key);
 
     /// <summary>Of a company's sign-in. It has nothing that the provider may change, such as a mail address. No key's name has a space.</summary>
     public static string IdOfSignIn(string issuer, string subject) =>
-        ValueHash.Of($"{issuer}\n{subject}")[..32] switch { var hash => $"sign-in {hash[..12]}:{hash}" };
+        UserIds.Of(SignIn + ValueHash.Of($"{issuer}\n{subject}")[..12], $"{issuer}\n{subject}");
 
-    private static string IdOf(string name, string key) => $"{name}:{ValueHash.Of(key)[..32]}";
+    public static bool IsOfSignIn(string id) => id.StartsWith(SignIn, StringComparison.Ordinal);
 }

@@ -14,7 +14,7 @@ internal static class FirstKeys
     /// <returns>The <see cref="Caller.Id"/> of each.</returns>
     public static HashSet<string> ReadOrNote(string file, IEnumerable<ApiKey> present)
     {
-        string[] ids = [.. present.Select(Caller.IdOf)];
+        string[] ids = [.. present.Select(key => key.UserId)];
         return [.. BestEffort.Try(() =>
         {
             if (!File.Exists(file))

@@ -6,7 +6,7 @@ using Router.Api.Settings;
 
 namespace Router.Api.Http.Security;
 
-/// <summary>So many requests a minute for each API key, or for each address where no keys are in use: as people govern it, else as the router is set.</summary>
+/// <summary>So many requests a minute for each user, or for each address where no keys are in use: as people govern it, else as the router is set.</summary>
 internal sealed class RateLimits(IOptions<RouterOptions> options, IMeshNode node, TimeProvider time, SharedCounts? shared = null)
 {
     /// <summary>llama-server's routes, which have no common prefix.</summary>
@@ -26,7 +26,7 @@ internal sealed class RateLimits(IOptions<RouterOptions> options, IMeshNode node
         if (!IsLimited(context.Request.Path) || PerMinute(context) is not (> 0 and var limit))
             return next(context);
         // Another limit is another count: it holds from the next request on.
-        var refusal = _counts.TryAdd($"{limit} {Caller(context)}", limit, out var left, out var reset);
+        var refusal = _counts.TryAdd($"{limit} {CounterOf(context)}", limit, out var left, out var reset);
         LimitHeaders.Set(context, "requests", limit, left, reset, time.GetUtcNow());
         return refusal is not { } wait ? next(context) : ErrorBody.SendAsync(context, ApiErrors.Busy(
             $"Rate limit reached: {limit} requests per minute ({(Voted(context) is null ? "Mesh__Router__RequestsPerMinute" : "set by a vote")}). "
@@ -36,13 +36,16 @@ internal sealed class RateLimits(IOptions<RouterOptions> options, IMeshNode node
     /// <summary>What people decided, else the router's own; 0: no limit.</summary>
     private int PerMinute(HttpContext context) => Voted(context) ?? options.Value.RequestsPerMinute;
 
-    private int? Voted(HttpContext context) => node.Configuration?.Security?.RateLimitOf(Authentication.KeyName(context));
+    /// <summary>A vote on the name of a user's first key also holds for their further ones.</summary>
+    private int? Voted(HttpContext context) => node.Configuration?.Security is not { } security ? null
+        : security.RateLimitOf(Authentication.KeyName(context) is var key && security.RateLimits.Any(limit => limit.Name == key) ? key : Caller.Of(context).Name);
 
-    private static bool IsLimited(PathString path) => Areas.Any(area => path.StartsWithSegments(area)) && !IsOfHalt(path);
+    public static bool IsLimited(PathString path) => Areas.Any(area => path.StartsWithSegments(area)) && !IsOfHalt(path);
 
     /// <summary>A halt is never one too many, and neither is what ends it.</summary>
     public static bool IsOfHalt(PathString path) =>
         path.StartsWithSegments("/governance/halt") || path.StartsWithSegments("/governance/resume") || path.StartsWithSegments("/worldcompute.v1.MeshLlmService/HaltMesh");
 
-    private static string Caller(HttpContext context) => Authentication.KeyName(context) is { } key ? "key " + key : "address " + context.Connection.RemoteIpAddress;
+    private static string CounterOf(HttpContext context) =>
+        Authentication.KeyOf(context) is null ? "address " + context.Connection.RemoteIpAddress : "user " + Caller.Of(context).Id;
 }

@@ -8,6 +8,9 @@ namespace Router.Api.Http.Security;
 /// <param name="Revoked">The hashes of keys of the routers' file that open nothing.</param>
 internal sealed record StoredKeys(string[] Lines, string[] Revoked)
 {
+    public IEnumerable<ApiKey> ApplyTo(IEnumerable<ApiKey> inFile) =>
+        inFile.ExceptBy(Revoked, key => key.Hash).Concat(Lines.Select(Read).OfType<ApiKey>());
+
     /// <summary>A line that this release cannot read opens nothing.</summary>
     public static ApiKey? Read(string line)
     {
@@ -35,6 +38,9 @@ internal sealed class SharedKeys([FromKeyedServices(IStateStore.Access)] IStateS
     private volatile Known? _known;
 
     public bool IsRead => _known is not null;
+
+    /// <summary>As last read. It is the same object until they change.</summary>
+    public StoredKeys? Stored => _known?.Stored;
 
     /// <param name="inFile">The key of that hash in the router's file.</param>
     public ApiKey? Find(string hash, ApiKey? inFile) =>

@@ -4,6 +4,8 @@ namespace Mesh.Platform.Keys;
 /// <param name="Role">Null: it was made before there were roles, and opens what it always did, everything.</param>
 public sealed record ApiKey(string Name, string Hash, ApiKeyRole? Role)
 {
+    private const string UserWord = "user=";
+
     public bool IsAdmin => Role is not ApiKeyRole.User;
 
     public KeyLimits Limits { get; init; } = KeyLimits.None;
@@ -11,7 +13,10 @@ public sealed record ApiKey(string Name, string Hash, ApiKeyRole? Role)
     /// <summary>The id of the user who got it as a further key. Null: it is a user's first key, and gives them their id.</summary>
     public string? User { get; init; }
 
-    /// <summary>Reads <c>name hash role limits</c>. A key with a list of models or a budget is a user's, whatever the line says.</summary>
+    /// <summary>Whose key it is, unless an admin has joined that user to another.</summary>
+    public string UserId => User ?? UserIds.Of(Name, Hash);
+
+    /// <summary>Reads <c>name hash role limits user=ID</c>. A key with a list of models or a budget is a user's, whatever the line says.</summary>
     /// <returns>Null for a line without a key.</returns>
     /// <exception cref="ArgumentException">The line is malformed.</exception>
     public static ApiKey? Parse(string line)
@@ -22,14 +27,23 @@ public sealed record ApiKey(string Name, string Hash, ApiKeyRole? Role)
         var role = parts.Length > 2 ? ApiKeyFile.RoleOf(parts[2]) : null;
         if (parts is not [var name, { Length: 64 } hash, ..] || !hash.All(char.IsAsciiHexDigit) || (parts.Length > 2 && role is null))
             throw new ArgumentException("expected a name, the SHA-256 of a key in 64 hex digits, and 'user' or 'admin'.");
-        var limits = KeyLimits.Parse(parts.Skip(3));
-        return new(name, hash.ToLowerInvariant(), limits.NeedsUserRole ? ApiKeyRole.User : role) { Limits = limits };
+        var user = parts.Length > 3 && parts[^1].StartsWith(UserWord, StringComparison.Ordinal) ? Uri.UnescapeDataString(parts[^1][UserWord.Length..]) : null;
+        if (user is not null && !UserIds.IsId(user))
+            throw new ArgumentException("'user' must be an id that `mesh users list` shows.");
+        var limits = KeyLimits.Parse(parts.Skip(3).SkipLast(user is null ? 0 : 1));
+        return new(name, hash.ToLowerInvariant(), limits.NeedsUserRole ? ApiKeyRole.User : role) { Limits = limits, User = user };
     }
 
-    /// <summary>Limits are further words. Releases without limits refuse such a line, so they never take the key for an unlimited one.</summary>
+    /// <summary>A budget is the user's. So this key takes that of another one of theirs, unless it is an admin's.</summary>
+    public ApiKey WithBudgetOf(ApiKey other) =>
+        IsAdmin || other.IsAdmin || UserId != other.UserId ? this : this with { Limits = Limits with { TokensPerDay = other.Limits.TokensPerDay } };
+
+    /// <summary>Limits and the user are further words. Earlier releases refuse such a line, so they never misread the key.</summary>
     /// <exception cref="ArgumentException">An admin's key has a list of models or a budget.</exception>
     public string ToLine() => IsAdmin && Limits.NeedsUserRole
         ? throw new ArgumentException(
             $"The key '{Name}' cannot have both the role admin and a limit on models or tokens, because an admin could get around it. Use the role user.")
-        : string.Join(' ', [Name, Hash, ApiKeyFile.NameOf(Role ?? ApiKeyRole.Admin), .. Limits.ToWords()]);
+        : string.Join(' ', [Name, Hash, ApiKeyFile.NameOf(Role ?? ApiKeyRole.Admin), .. Limits.ToWords(), .. UserWords()]);
+
+    private string[] UserWords() => User is null ? [] : [UserWord + Uri.EscapeDataString(User).Replace("%3A", ":").Replace("%40", "@")];
 }

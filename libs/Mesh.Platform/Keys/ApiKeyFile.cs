@@ -31,18 +31,19 @@ public sealed class ApiKeyFile(string path)
     public IReadOnlyList<ApiKey> List() => [.. Lines().Select(Parse).OfType<ApiKey>()];
 
     /// <summary>Makes a key and keeps its hash under <paramref name="name"/>.</summary>
+    /// <param name="user">See <see cref="ApiKey.User"/>.</param>
     /// <returns>The key, which nobody can find out again.</returns>
     /// <exception cref="ArgumentException">The name is a key, taken, or not 1 to 64 of letters, digits, '.', '_', '-' and '@'.</exception>
     /// <exception cref="InvalidDataException">A line of the file is malformed; nothing was changed.</exception>
     /// <exception cref="IOException">The file cannot be written, or somebody else is changing it.</exception>
-    public string Add(string name, ApiKeyRole role = ApiKeyRole.User, KeyLimits? limits = null)
+    public string Add(string name, ApiKeyRole role = ApiKeyRole.User, KeyLimits? limits = null, string? user = null)
     {
         RefuseKey(name);
-        var (key, line) = Create(name, role, limits ?? KeyLimits.None);
+        var (key, line) = Create(name, role, limits ?? KeyLimits.None, user);
         using var turn = Lock();
         if (List().Any(k => k.Name == name))
             throw NameTaken(name);
-        Replace([.. Lines(), line]);
+        Write([.. Lines(), line]);
         return key;
     }
 
@@ -55,19 +56,33 @@ public sealed class ApiKeyFile(string path)
         if (List().Where(k => k.Name == name).Select(k => k.Hash).SequenceEqual([given.Hash]))
             return;
         using var turn = Lock();
-        Replace([.. Lines().Where((line, i) => Parse(line, i)?.Name != name), given.ToLine()]);
+        Write([.. Lines().Where((line, i) => Parse(line, i)?.Name != name), given.ToLine()]);
     }
 
     /// <summary>Makes a key and its line, and stores nothing.</summary>
     /// <exception cref="ArgumentException">The name is not valid, or the role does not allow these limits.</exception>
-    public static (string Key, string Line) Create(string name, ApiKeyRole role, KeyLimits limits)
+    public static (string Key, string Line) Create(string name, ApiKeyRole role, KeyLimits limits, string? user = null)
     {
         if (Secrets.AreIn(name))
             throw new ArgumentException("This is an API key, not the name of one.");
         if (!IsName(name))
             throw new ArgumentException($"'{name}' is not a valid key name: use 1 to {MostNameCharacters} of letters, digits, '.', '_', '-' and '@'.");
-        var key = Prefix + RandomNumberGenerator.GetString(Alphabet, RandomCharacters);
-        return (key, new ApiKey(name, HashOf(key), role) { Limits = limits }.ToLine());
+        var key = NewSecret();
+        return (key, new ApiKey(name, HashOf(key), role) { Limits = limits, User = user }.ToLine());
+    }
+
+    public static string NewSecret() => Prefix + RandomNumberGenerator.GetString(Alphabet, RandomCharacters);
+
+    /// <summary>Gives the key of that name a new secret. Its user, role and limits stay.</summary>
+    /// <returns>The new secret. Null: there is no such key.</returns>
+    /// <inheritdoc cref="SetRole"/>
+    public string? Replace(string name)
+    {
+        var secret = NewSecret();
+        // In a file that was written by hand, keys of several users can have one name.
+        if (List().Count(key => key.Name == name) > 1)
+            throw new ArgumentException($"Several keys have the name '{name}'. Give each its own name in {FilePath}.");
+        return Change(name, key => key with { Hash = HashOf(secret), User = key.UserId }) ? secret : null;
     }
 
     public static ArgumentException NameTaken(string name) => new($"A key named '{name}' already exists. Revoke it first, or choose another name.");
@@ -84,7 +99,7 @@ public sealed class ApiKeyFile(string path)
         var left = lines.Where((line, i) => Parse(line, i)?.Name != name).ToArray();
         if (left.Length == lines.Length)
             return false;
-        Replace(left);
+        Write(left);
         return true;
     }
 
@@ -94,9 +109,10 @@ public sealed class ApiKeyFile(string path)
     /// <exception cref="IOException">The file cannot be written, or somebody else is changing it.</exception>
     public bool SetRole(string name, ApiKeyRole role) => Change(name, key => key with { Role = role });
 
-    /// <summary>Gives every key of that name other limits; false when there is none.</summary>
+    /// <summary>Gives every key of that name other limits, and its user's other keys the same budget; false when there is none.</summary>
     /// <inheritdoc cref="SetRole"/>
-    public bool SetLimits(string name, Func<KeyLimits, KeyLimits> change) => Change(name, key => key with { Limits = change(key.Limits) });
+    public bool SetLimits(string name, Func<KeyLimits, KeyLimits> change) =>
+        Change(name, key => key with { Limits = change(key.Limits) }, sharesBudget: true);
 
     /// <summary>As files and commands have it.</summary>
     public static string NameOf(ApiKeyRole role) => role == ApiKeyRole.Admin ? "admin" : "user";
@@ -112,20 +128,26 @@ public sealed class ApiKeyFile(string path)
 
     private string[] Lines() => Path.Exists(FilePath) ? TextFile.ReadLines(FilePath) : [];
 
-    private bool Change(string name, Func<ApiKey, ApiKey> change)
+    private bool Change(string name, Func<ApiKey, ApiKey> change, bool sharesBudget = false)
     {
         RefuseKey(name);
         using var turn = Lock();
-        var (lines, found) = (Lines(), false);
-        for (var i = 0; i < lines.Length; i++)
-            if (Parse(lines[i], i) is { } key && key.Name == name)
-            {
-                lines[i] = change(key).ToLine() + (lines[i].IndexOf('#') is >= 0 and var comment ? "  " + lines[i][comment..] : "");
-                found = true;
-            }
-        if (found)
-            Replace(lines);
-        return found;
+        var lines = Lines();
+        ApiKey? changed = null;
+        Rewrite(key => key.Name == name ? changed = change(key) : null);
+        if (changed is null)
+            return false;
+        if (sharesBudget)
+            Rewrite(key => key.Name != name && key.WithBudgetOf(changed) is var next && next != key ? next : null);
+        Write(lines);
+        return true;
+
+        void Rewrite(Func<ApiKey, ApiKey?> next)
+        {
+            for (var i = 0; i < lines.Length; i++)
+                if (Parse(lines[i], i) is { } key && next(key) is { } other)
+                    lines[i] = other.ToLine() + (lines[i].IndexOf('#') is >= 0 and var comment ? "  " + lines[i][comment..] : "");
+        }
     }
 
     /// <summary>Null for a line without a key.</summary>
@@ -147,7 +169,7 @@ public sealed class ApiKeyFile(string path)
         return new(RealPath + ".lock", FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None, 1, FileOptions.DeleteOnClose);
     }
 
-    private void Replace(string[] lines)
+    private void Write(string[] lines)
     {
         var (real, bytes) = (RealPath, Encoding.UTF8.GetBytes(string.Concat(lines.Select(l => l + "\n"))));
         // A larger file could not be read again, and then no key would work.

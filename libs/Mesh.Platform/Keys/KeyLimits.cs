@@ -56,7 +56,7 @@ public sealed record KeyLimits(IReadOnlyList<string>? Models = null, long? Token
         {
             Expires = TimeOf(time) ?? throw new ArgumentException("'expires' must be a day such as 2030-12-31, or a time such as 2030-12-31T18:00Z."),
         },
-        _ => throw new ArgumentException("After the role, only models=A,B, tokens-per-day=N and expires=TIME may follow, each once."),
+        _ => throw new ArgumentException("After the role, only models=A,B, tokens-per-day=N and expires=TIME may follow, each once, and last user=ID."),
     });
 
     /// <summary>As the file of keys has them. No word has a blank or a <c>#</c>.</summary>

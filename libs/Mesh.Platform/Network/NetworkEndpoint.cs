@@ -9,6 +9,9 @@ namespace Mesh.Platform.Network;
 /// <param name="Certificate">Null: plain HTTP.</param>
 public sealed record NetworkEndpoint(IReadOnlyList<IPAddress> Addresses, int Port, string KeysFile, ServerCertificate? Certificate = null)
 {
+    /// <summary>The address that other devices most likely reach, without a last slash.</summary>
+    public string? Url { get; init; }
+
     /// <summary>A wildcard includes 127.0.0.1.</summary>
     public bool IsWildcard => Addresses is [var only] && IsAny(only);
 

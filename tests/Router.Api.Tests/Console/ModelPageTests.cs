@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using Mesh.Contracts.Experts;
 using Mesh.Governance;
 using Mesh.Governance.Members;
@@ -20,7 +21,7 @@ public sealed class ModelPageTests(Browser browser) : GovernanceTest(browser)
     {
         var page = await OpenModelsAsync();
         Router.Experts.Change("beta", card => card with { Parameters = 10 * card.Parameters });
-        await Expect(Row(page, "beta").Locator(".role")).ToContainTextAsync("Leads mesh.");
+        await Expect(Row(page, "beta").Locator(".role")).ToContainTextAsync("Default.");
         await Expect(Row(page, "alpha").Locator(".role")).ToContainTextAsync("Fallback of mesh. It has 10 % of the parameters of beta");
         await Router.Directory.SetOfflineAsync(ExpertId.Parse("beta"), true, default);
         await page.EvaluateAsync("location.hash = 'chat'");
@@ -48,7 +49,7 @@ public sealed class ModelPageTests(Browser browser) : GovernanceTest(browser)
     }
 
     [SkippableFact]
-    public async Task A_mesh_with_only_bundled_models_offers_those_that_fit()
+    public async Task The_page_offers_the_models_that_fit_and_that_the_mesh_lacks()
     {
         Router.Experts.Workers = [new("a", "worker-1", Hardware.CpuOnly, new("here", BudgetBytes: 8_000_000_000, GpuBytes: 3_000_000_000))];
         var page = await OpenModelsAsync();
@@ -59,7 +60,8 @@ public sealed class ModelPageTests(Browser browser) : GovernanceTest(browser)
 
         await Button(page, "Download qwen3.5:2b").ClickAsync();
         await Expect(Row(page, SuggestedModel.Named("qwen3.5:2b")!.Id.Value).Locator(".name")).ToHaveTextAsync("qwen3.5:2b");
-        await Expect(page.Locator("#suggested")).ToBeHiddenAsync();
+        await Expect(offers).ToHaveCountAsync(3);
+        await Expect(page.Locator("#suggested")).Not.ToContainTextAsync(new Regex("toys|qwen3.5:2b"), new() { UseInnerText = true });
         var large = SuggestedModel.All[^1];
         Assert.Equal((ModelCatalog.FromFile(large.Source).Id.Value, large.Source), await AddAsync(page, large.Name));
     }

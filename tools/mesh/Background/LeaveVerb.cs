@@ -30,6 +30,7 @@ internal static class LeaveVerb
             terminal.Print($"This machine has left the mesh, and keeps {count} {(count == 1 ? "model" : "models")}.");
             if (!isTold)
                 terminal.Say($"The mesh has not confirmed that. If it still lists this machine, `mesh revoke` removes it there.");
+            terminal.Say($"Memories and synced chats stay with the mesh. If this machine pairs again, `mesh users join` there gives them back.");
             terminal.Say($"`mesh serve` starts a mesh of its own, and `mesh join` pairs again.");
             return ExitCode.Ok;
         });

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.IO.Pipelines;
 using System.Net;
 using System.Net.Http.Headers;
@@ -82,16 +83,32 @@ internal sealed class GovernanceClient : IDisposable
         LinesAsync(path, json, cancellationToken).Select(line => EventLines.DataOf(line)).OfType<byte[]>();
 
     /// <summary>Posts a request, and returns each line of the answer as it comes.</summary>
-    public async IAsyncEnumerable<byte[]> LinesAsync(string path, string json, [EnumeratorCancellation] CancellationToken cancellationToken)
+    public IAsyncEnumerable<byte[]> LinesAsync(string path, string json, CancellationToken cancellationToken) =>
+        PiecesAsync(path, json, EventLines.ReadAsync, cancellationToken);
+
+    /// <summary>Gets an answer of any size, a piece at a time.</summary>
+    public IAsyncEnumerable<byte[]> DownloadAsync(string path, CancellationToken cancellationToken) => PiecesAsync(path, null, async (reader, token) =>
+    {
+        var read = await reader.ReadAsync(token);
+        var piece = read.Buffer.ToArray();
+        reader.AdvanceTo(read.Buffer.End);
+        return piece is [] && read.IsCompleted ? null : piece;
+    }, cancellationToken);
+
+    /// <param name="json">Null for a GET.</param>
+    /// <param name="read">Returns null at the end.</param>
+    private async IAsyncEnumerable<byte[]> PiecesAsync(
+        string path, string? json, Func<PipeReader, CancellationToken, Task<byte[]?>> read, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         using var deadline = new Deadline(Timeout.InfiniteTimeSpan, _terminal.Clock, cancellationToken);
-        using var request = new HttpRequestMessage(HttpMethod.Post, path) { Content = new StringContent(json, Encoding.UTF8, "application/json") };
+        using var request = new HttpRequestMessage(json is null ? HttpMethod.Get : HttpMethod.Post, path);
+        request.Content = json is null ? null : new StringContent(json, Encoding.UTF8, "application/json");
         using var response = await WaitAsync(token => _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, token));
         if (!response.IsSuccessStatusCode)
             throw Problem.Of(response.StatusCode, await WaitAsync(token => BodyAsync(response, token)), Url, Service);
         var reader = PipeReader.Create(await WaitAsync(response.Content.ReadAsStreamAsync));
-        while (await WaitAsync(token => EventLines.ReadAsync(reader, token)) is { } line)
-            yield return line;
+        while (await WaitAsync(token => read(reader, token)) is { } piece)
+            yield return piece;
 
         async Task<T> WaitAsync<T>(Func<CancellationToken, Task<T>> step)
         {

@@ -1,5 +1,8 @@
 using System.CommandLine;
+using Mesh.Platform.Keys;
+using Mesh.Platform.Paths;
 using Mesh.Tool.Client;
+using Mesh.Tool.Serve.Phones;
 using RouterProgram = global::Router.Api.RouterProgram;
 
 namespace Mesh.Tool.Keys;
@@ -12,14 +15,20 @@ internal static class ApiKeysVerb
     public static Command Create(Terminal terminal)
     {
         var role = new Option<string?>("--role") { Description = Roles, DefaultValueFactory = _ => "user" };
-        return new("api-keys", "Create, list, limit and revoke API keys.")
+        var user = new Option<string?>("--user")
         {
-            Of(terminal, new("add", "Create a key and print it once.", "mesh api-keys add ann --models mesh --tokens-per-day 100000 --expires 30d") { Name() },
-                [role, .. Limits()]),
+            Description = "Who gets it as a further key: the name of one of their keys, their id, or local. Default: a new user.",
+        };
+        return new("api-keys", "Create, list, limit, replace and revoke API keys.")
+        {
+            Of(terminal, new("add", "Create a key and print it once, with its sign-in link.",
+                "mesh api-keys add ann --models mesh --tokens-per-day 100000 --expires 30d\nmesh api-keys add anns-phone --user ann") { Name() },
+                [role, .. Limits(), user]),
             Of(terminal, new("list", "List the names, roles and limits of all keys.", "mesh api-keys list")),
             Of(terminal, new("limit", "Change a key's limits. Its secret and its other limits stay.", "mesh api-keys limit ann --tokens-per-day 500000") { Name() },
                 Limits()),
             Of(terminal, new("role", "Change a key's role.", "mesh api-keys role ann user") { Name(), new Argument<string>("role") { Description = Roles } }),
+            Of(terminal, new("replace", "Give a lost key a new secret. Its memories, chats and limits stay.", "mesh api-keys replace anns-phone") { Name() }),
             Of(terminal, new("revoke", "Revoke a key. A running router sees that within a second.", "mesh api-keys revoke ann") { Name() }),
         };
     }
@@ -29,23 +38,47 @@ internal static class ApiKeysVerb
     private static Option<string?>[] Limits() =>
     [
         new("--models") { Description = "The only models that the key may use, separated by commas, or all.", HelpName = "names" },
-        new("--tokens-per-day") { Description = "Prompt and answer tokens for each day in UTC, or unlimited.", HelpName = "tokens" },
+        new("--tokens-per-day") { Description = "The user's prompt and answer tokens for each day in UTC, or unlimited.", HelpName = "tokens" },
         new("--expires") { Description = "A duration such as 12h or 30d, the last day such as 2030-12-31, or never.", HelpName = "when" },
     ];
 
     private static Verb Of(Terminal terminal, Verb verb, params Option<string?>[] options)
     {
         Array.ForEach(options, verb.Options.Add);
+        var link = verb.Name is "add" or "replace" ? new KeyLink(verb, terminal) : null;
         var file = new Option<string?>("--file") { Description = "File of keys. Default: Mesh__ApiKeysFile, else api-keys in the data folder.", HelpName = "file" };
         verb.Options.Add(file);
         verb.Does(terminal, (arguments, _) =>
         {
-            var path = (arguments.GetValue(file) ?? terminal.Variable("Mesh__ApiKeysFile")) is { Length: > 0 } named ? named
-                : Path.Combine(MeshOptions.DataOf(terminal, null), "api-keys");
+            var data = MeshOptions.DataOf(terminal, null);
+            var path = (arguments.GetValue(file) ?? terminal.Variable("Mesh__ApiKeysFile")) is { Length: > 0 } named ? named : Path.Combine(data, "api-keys");
             var given = options.SelectMany(IEnumerable<string> (option) => arguments.GetValue(option) is { } value ? [option.Name, value] : []);
-            string[] words = [verb.Name, .. verb.Arguments.Select(word => arguments.GetValue((Argument<string>)word)!), .. given, file.Name, path];
-            return Task.FromResult(RouterProgram.ManageKeys(words, terminal.Out.Profile.Out.Writer, terminal.Error.Profile.Out.Writer, terminal.Clock));
+            string[] names = [.. verb.Arguments.Select(word => arguments.GetValue((Argument<string>)word)!)];
+            var isOfStart = verb.Name == "replace" && IsOfStart(names[0], path, data);
+            using var output = new StringWriter();
+            using var remarks = new StringWriter();
+            var code = RouterProgram.ManageKeys([verb.Name, .. names, .. given, .. link?.Words(arguments, data) ?? [], file.Name, path], output, remarks, terminal.Clock);
+            terminal.Out.Profile.Out.Writer.Write(output);
+            terminal.Error.Profile.Out.Writer.Write(remarks);
+            if (code == ExitCode.Ok && isOfStart)
+                SignInLink.Renew(data, $"{output}".Trim());
+            if (code == ExitCode.Ok)
+                link?.Explain(arguments, data);
+            return Task.FromResult(code);
         });
         return verb;
+    }
+
+    /// <summary>Whether it is the key in the link that <c>mesh serve --host</c> prints.</summary>
+    private static bool IsOfStart(string name, string file, string data)
+    {
+        try
+        {
+            return SignInLink.HashOfKey(data) is { } hash && new ApiKeyFile(GivenPath.Here.Resolve(file)).List().Any(key => (key.Name, key.Hash) == (name, hash));
+        }
+        catch (Exception fault) when (fault is InvalidDataException or IOException or UnauthorizedAccessException)
+        {
+            return false;   // the command itself names the cause
+        }
     }
 }

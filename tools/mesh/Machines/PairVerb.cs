@@ -69,6 +69,8 @@ internal static class PairVerb
                 : refuses ? $"{knock.Machine} is refused."
                 : isOwn ? $"{knock.Machine} joins as your own machine."
                 : $"{knock.Machine} joins as an untrusted machine. Its owner can read the prompts that it answers.");
+            if (!refuses && isOwn && !mesh.IsJson(arguments))
+                terminal.Say($"It is a user of its own. To share your memories and chats with it: mesh users join {knock.Machine} local");
             if (!refuses && !isOwn && !asks && !mesh.IsJson(arguments))
                 terminal.Say($"It gets none of your private models, and its programs cannot ask the mesh. {HowToChange(knock)}");
             return ExitCode.Ok;

@@ -28,8 +28,8 @@ internal static class RevokeVerb
             if (mesh.IsJson(arguments))
                 terminal.Print(answer.GetRawText());
             terminal.Say($"Removed '{act.Machine}'. Its certificate is no longer valid.");
-            terminal.Say($"Memories stored through its door stay here. It finds them again only if it pairs from the same data folder.");
-            terminal.Say($"After `mesh leave` or a reinstallation, those memories are lost to it.");
+            terminal.Say($"Its user's memories and chats stay here. It finds them again if it pairs from the same data folder.");
+            terminal.Say($"After `mesh leave` or a reinstallation, it is a new user, whom `mesh users join` can join to the old one.");
             return ExitCode.Ok;
         });
         return command;

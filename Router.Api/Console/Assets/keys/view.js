@@ -13,6 +13,7 @@ import { $, element, isComposing, set } from "../page/dom.js";
 import { whileShown } from "../page/pages.js";
 import { limitFields, limitLines } from "./limits.js";
 import { tokensToday, usageSection } from "./usage.js";
+import { askUsers, userChooser, usersSection } from "./users.js";
 
 const path = "/mesh/owner/keys", every = 5000;
 const services = ["mesh-governance", "mesh-selfprompt"];   // they would make a revoked key again
@@ -25,24 +26,25 @@ const name = element("input", { maxLength: 64, required: true, autocomplete: "of
 const role = element("select", {}, new Option("user: asks", "user"), new Option("admin: also changes models", "admin"));
 const made = element("div", { id: "new-key" }), list = element("ul", { id: "key-list", className: "entries" });
 const use = element("div"), status = hint(), revokeFailure = failureLine();
-const limits = limitFields();
+const limits = limitFields(), person = userChooser("a new user");
 let begun = 0, keys = [];
 
 export function startKeys() {
   const button = element("button", { className: "primary", textContent: "Create key" }), failure = failureLine();
   const onsubmit = event => {
     event.preventDefault();
-    attempt(button, failure, create, look);
+    attempt(button, failure, create, lookAtAll);
   };
   const form = element("form", { className: "key-form", onsubmit },
     element("div", { id: "add-key", className: "row" }, element("label", {}, "Key name", name), element("label", {}, "Role", role)),
+    element("label", {}, "Whose key", person),
     limits.node, failure, element("div", { className: "row" }, button));
   $("keys").append(element("h2", { className: "hidden", textContent: "Keys" }), openHint("create, limit and revoke keys"),
     element("div", { className: "not-for-owner" }, section("key-commands", "API keys",
       element("p", {}, "From a terminal on the mesh's computer: ", typed(command("api-keys", "add", "NAME"))))),
     element("div", { className: "part only-owner" },
       section("add-key", "Create a key", form, made), section("keys", "All keys", use, revokeFailure, list, status)),
-    usageSection());
+    usersSection(), usageSection());
   $("keys-title").tabIndex = -1;
   addEventListener("hashchange", hide);
   document.addEventListener("experts", () => isOwner() && limits.list());
@@ -51,6 +53,8 @@ export function startKeys() {
 }
 
 const hide = () => made.replaceChildren();
+
+const lookAtAll = () => Promise.all([look(), askUsers()]);
 
 async function look() {
   if (!isOwner()) return every;
@@ -74,8 +78,9 @@ async function look() {
 function rowOf({ name }) {
   const small = (textContent, ariaLabel, onclick) => element("button", { type: "button", className: "small", textContent, ariaLabel, onclick });
   const edit = small("Limits", `Limits of the key ${name}`, () => toggle(edit.ariaExpanded !== "true"));
-  const drop = small("Revoke", `Revoke the key ${name}`, () => attempt(drop, revokeFailure, () => revoke(name), look));
-  const row = element("li", {}, element("div"), services.includes(name) ? null : element("div", { className: "row" }, edit, drop));
+  const drop = small("Revoke", `Revoke the key ${name}`, () => attempt(drop, revokeFailure, () => revoke(name), lookAtAll));
+  const renew = small("Replace", `Replace the key ${name}`, () => attempt(renew, revokeFailure, () => replace(name), look));
+  const row = element("li", {}, element("div"), services.includes(name) ? null : element("div", { className: "row" }, edit, renew, drop));
   edit.ariaExpanded = "false";
   return row;
 
@@ -111,18 +116,33 @@ function limitsForm(key, close) {
 }
 
 async function create() {
-  const answer = await (await limits.send(body => post(path, { name: name.value.trim(), role: role.value, ...body }))).json();
+  const fields = { name: name.value.trim(), role: role.value, user: person.value || undefined };
+  const answer = await (await limits.send(body => post(path, { ...fields, ...body }))).json();
   name.form.reset();
-  const copy = copyButton("Copy the key", () => answer.key);
-  made.dataset.name = answer.name;
-  made.replaceChildren(element("h4", { textContent: `Key for ${answer.name}` }), hint("Copy it now. It is shown only once."),
-    element("p", { className: "command" }, element("code", { textContent: answer.key }), copy));
-  copy.focus();
+  show(answer);
   return `Created the key ${answer.name}.`;
 }
 
+async function replace(name) {
+  const warning = "The old secret stops working at once. The new one keeps the memories, chats and limits.";
+  if (!await confirmed(`Replace the key ${name}?`, warning, "Replace")) return "";
+  show(await (await post(`${path}/replace?${new URLSearchParams({ name })}`)).json());
+  return `Replaced the key ${name}.`;
+}
+
+function show({ name, key, link, qr_code: src }) {
+  const copy = copyButton("Copy the key", () => key), isLocal = ["127.0.0.1", "localhost", "[::1]"].includes(new URL(link).hostname);
+  made.dataset.name = name;
+  made.replaceChildren(element("h4", { textContent: `Key for ${name}` }), hint("Copy it now. It is shown only once."),
+    element("p", { className: "command" }, element("code", { textContent: key }), copy),
+    hint("Scan this code, or send the link, to sign a browser in."), element("img", { src, alt: "QR code of the sign-in link" }),
+    element("p", { className: "command" }, element("samp", { textContent: link }), copyButton("Copy the link", () => link)),
+    ...isLocal ? [hint("This address works only on this computer. For other devices, start the mesh with --host 0.0.0.0.")] : []);
+  copy.focus();
+}
+
 async function revoke(name) {
-  const warning = "It stops working at once. A new key of the same name does not get its memories.";
+  const warning = "It stops working at once. Its user's memories and chats stay, but a new key gets them only if you make it for that user.";
   if (!await confirmed(`Revoke the key ${name}?`, warning, "Revoke")) return "";
   await call(`${path}?${new URLSearchParams({ name })}`, { method: "DELETE" });
   if (made.dataset.name === name) hide();

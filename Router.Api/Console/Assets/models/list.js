@@ -12,7 +12,7 @@ import { editExamples } from "./examples.js";
 import { isRemovable, removeModel } from "./remove.js";
 
 const facts = { family: "Family", size: "Size", memory: "Memory", device: "Device", speed: "Speed" };
-const roles = { leader: "Leads mesh.", voter: "Votes in mesh.", specialist: "Specialist in mesh.", fallback: "Fallback of mesh.", none: "Not in mesh." };
+const roles = { leader: "Default.", voter: "Votes in mesh.", specialist: "Specialist in mesh.", fallback: "Fallback of mesh.", none: "Not in mesh." };
 let shown = [];
 let added = null;   // an id whose row is yet to be seen
 

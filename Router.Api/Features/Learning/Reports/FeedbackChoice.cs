@@ -13,14 +13,16 @@ internal sealed record FeedbackChoice(string? Person, string? Answer, DateTimeOf
     private static readonly string[] Known = ["person", "all", "completion_id", "since", "until"];
     private static readonly string[] Times = ["yyyy-MM-dd", "yyyy-MM-dd'T'HH:mmK", "yyyy-MM-dd'T'HH:mm:ss.FFFFFFFK"];
 
-    /// <summary>Leaves out what other keys of the same name gave. Null where an admin has named whose it is.</summary>
+    /// <summary>The user whose ratings are meant. Null where an admin has named whose they are.</summary>
     private Caller? Only { get; init; }
 
-    /// <summary>All that the request's own key gave.</summary>
-    public static FeedbackChoice Own(HttpContext context) => new(CallerOf(context), null, null, null) { Only = Caller.Of(context) };
+    public static FeedbackChoice Own(HttpContext context) => Of(Caller.Of(context));
+
+    /// <summary>All that this user gave.</summary>
+    public static FeedbackChoice Of(Caller user) => new(user.Name ?? Lesson.Anybody, null, null, null) { Only = user };
 
     /// <summary>Whose feedback a request gives: without API keys all are one person.</summary>
-    public static string CallerOf(HttpContext context) => Authentication.KeyName(context) ?? Lesson.Anybody;
+    public static string CallerOf(HttpContext context) => Caller.Of(context).Name ?? Lesson.Anybody;
 
     /// <param name="otherwise">Whose it is where the query names nobody.</param>
     /// <exception cref="ApiException">400 for a wrong parameter; 403 where a user's key names other people.</exception>
@@ -37,7 +39,7 @@ internal sealed record FeedbackChoice(string? Person, string? Answer, DateTimeOf
             _ => throw ApiErrors.Invalid("all", "Invalid 'all': expected true or false, and true cannot be combined with 'person'."),
         };
         var person = all ? null : (string?)query["person"] ?? otherwise;
-        if (person != CallerOf(context))
+        if (person != CallerOf(context) && (person is null || person != Authentication.KeyName(context)))
             Authentication.RequireAdmin(context);
         return new(person, query["completion_id"], TimeOf(query, "since"), TimeOf(query, "until"))
         {
@@ -47,7 +49,7 @@ internal sealed record FeedbackChoice(string? Person, string? Answer, DateTimeOf
 
     public bool Holds(Lesson lesson) => Holds(new Rating(lesson.Person, lesson.KeyFingerprint, lesson.Answer, lesson.At));
 
-    public bool Holds(Rating rating) => (Person ?? rating.Person) == rating.Person && Only?.Owns(rating.KeyFingerprint) != false
+    public bool Holds(Rating rating) => (Only?.Owns(rating.Person, rating.KeyFingerprint) ?? (Person ?? rating.Person) == rating.Person)
         && (Answer ?? rating.Answer) == rating.Answer && !(rating.At < Since) && !(rating.At > Until);
 
     private static DateTimeOffset? TimeOf(IQueryCollection query, string name) => (string?)query[name] is not { } text ? null

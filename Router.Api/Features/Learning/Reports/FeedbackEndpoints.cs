@@ -56,7 +56,7 @@ internal static class FeedbackEndpoints
             var isPrivate = corrects || corrections.MayRepeatMemory(caller, completion);
             foreach (var (name, maxLength) in new[] { ("prompt", MaxText), ("answer", MaxText), ("comment", MaxComment) })
                 json.WriteString(name, body.Text(name, maxLength) is { } text && !isPrivate ? text : null);
-            json.WriteString("key", Authentication.KeyName(context));
+            json.WriteString("key", caller.Name);
             if (caller.Fingerprint is { } fingerprint)
                 json.WriteString(FeedbackStore.KeyFingerprint, fingerprint);
             if (OwnMachines.AreDemanded(body, context.Request) || atHome.Contains(completion))

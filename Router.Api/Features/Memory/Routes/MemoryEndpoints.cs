@@ -9,7 +9,7 @@ using Router.Api.State;
 
 namespace Router.Api.Features.Memory.Routes;
 
-/// <summary><c>/mesh/memories</c>. Another key's memory is not found, also for an admin.</summary>
+/// <summary><c>/mesh/memories</c>. Another user's memory is not found, also for an admin.</summary>
 internal static class MemoryEndpoints
 {
     private const string Path = "/mesh/memories";

@@ -13,7 +13,7 @@ internal sealed record MemoryLimits(int MaxPerKey = 150_000, long MaxBytesPerKey
     {
         var own = usage.GetValueOrDefault(owner);
         if (own.Count + count > MaxPerKey || own.Bytes + bytes > MaxBytesPerKey)
-            throw Full("One API key", MaxPerKey, MaxBytesPerKey);
+            throw Full("One user", MaxPerKey, MaxBytesPerKey);
         if (usage.Values.Sum(one => one.Count) + count > MaxInAll || usage.Values.Sum(one => one.Bytes) + bytes > MaxBytesInAll)
             throw Full("The whole mesh", MaxInAll, MaxBytesInAll);
     }

@@ -53,6 +53,13 @@ internal sealed class MemoryTable(MemorySearch search, IMeshNode node)
             return _byId.Values.ToArray().Where(memory => MayRead(caller, memory, memory.IsOffered && shared.Contains(memory.Id)));
     }
 
+    /// <summary>Oldest first, without the shared ones of others.</summary>
+    public List<StoredMemory> OwnedBy(string owner)
+    {
+        lock (_gate)
+            return _usage.ContainsKey(owner) ? [.. _byId.Values.Where(memory => memory.Owner == owner).OrderBy(memory => memory.Id, StringComparer.Ordinal)] : [];
+    }
+
     /// <summary>The ids that the configuration in force shares. After this call the search has them in <see cref="SharedScope"/>.</summary>
     public IReadOnlySet<string> Shared()
     {
@@ -74,10 +81,10 @@ internal sealed class MemoryTable(MemorySearch search, IMeshNode node)
     /// <summary>Takes the new content of a page.</summary>
     public void Replace(StoredMemory[] before, StoredMemory[] after)
     {
-        var kept = after.Select(memory => memory.Id).ToHashSet();
+        var kept = after.Select(memory => (memory.Id, memory.Owner)).ToHashSet();
         lock (_gate)
         {
-            foreach (var memory in before.Where(memory => !kept.Contains(memory.Id)))
+            foreach (var memory in before.Where(memory => !kept.Contains((memory.Id, memory.Owner))))
             {
                 _byId.Remove(memory.Id);
                 _haveOffersChanged |= memory.IsOffered && _offeredByHash.Remove(memory.Hash);

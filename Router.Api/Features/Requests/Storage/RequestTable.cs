@@ -102,6 +102,23 @@ internal sealed class RequestTable(Sql sql, int maxRecords, TimeProvider time) :
         WHERE {new RequestFilter(Owner: owner, Key: key).Where} GROUP BY day, key_name, door ORDER BY day DESC, key_name NULLS FIRST, door
         """, UseOf);
 
+    public List<string> ReadOwners() => sql.Query($"SELECT owner FROM requests UNION SELECT owner FROM request_days", row => row.GetString(0));
+
+    /// <returns>How many records there were.</returns>
+    public int Delete(string owner)
+    {
+        sql.Run($"DELETE FROM request_days WHERE owner = {owner}");
+        return sql.Query($"DELETE FROM requests WHERE owner = {owner} RETURNING 1", _ => 0).Count;
+    }
+
+    public void Move(string from, string to) => sql.InTransaction(() =>
+    {
+        sql.Run($"UPDATE requests SET owner = {to} WHERE owner = {from}");
+        AddDays(sql.Query(
+            $"DELETE FROM request_days WHERE owner = {from} RETURNING day, key_name, door, requests, prompt, cached, completion",
+            row => new OwnedDay(to, UseOf(row))));
+    });
+
     public void Dispose() => sql.Dispose();
 
     private static RequestRecord RecordOf(DbDataReader row) =>

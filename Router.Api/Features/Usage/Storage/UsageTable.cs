@@ -105,6 +105,20 @@ internal sealed class UsageTable(Sql sql)
             .ThenBy(row => row.Model, StringComparer.Ordinal).ThenBy(row => row.User, StringComparer.Ordinal)];
     }
 
+    public List<string> ReadOwners() => sql.Query($"SELECT DISTINCT owner FROM usage_counters", row => row.GetString(0));
+
+    /// <returns>How many counters there were.</returns>
+    public int Delete(string user) => sql.Query($"DELETE FROM usage_counters WHERE owner = {user} RETURNING 1", _ => 0).Count;
+
+    public void Move(string from, string to) => sql.InTransaction(() =>
+    {
+        sql.Run($"UPDATE usage_lock SET turn = turn + 1");
+        Add(sql.Query(
+            $"DELETE FROM usage_counters WHERE owner = {from} RETURNING day, key_name, model, requests, prompt, completion",
+            row => (new Counter(row.GetInt32(0), to, row.GetString(1), row.GetString(2)), new Counts(row.GetInt64(3), row.GetInt64(4), row.GetInt64(5))))
+            .ToDictionary());
+    });
+
     /// <summary>Deletes whole days, the oldest first. Today stays, since budgets depend on it.</summary>
     public void Trim(DateTimeOffset now, int maxRows = MaxRows)
     {
@@ -119,7 +133,12 @@ internal sealed class UsageTable(Sql sql)
             INSERT INTO usage_writers VALUES ({router}, {batch.Number}, {(now + WriterLifetime).UtcTicks})
             ON CONFLICT (router) DO UPDATE SET batch = excluded.batch, expires = excluded.expires
             """);
-        foreach (var some in batch.Counts.Chunk(RowsPerInsert))
+        Add(batch.Counts);
+    }
+
+    private void Add(Dictionary<Counter, Counts> counts)
+    {
+        foreach (var some in counts.Chunk(RowsPerInsert))
             sql.Run($"""
                 INSERT INTO usage_counters VALUES {some.Select(one => RowOf(one.Key, one.Value))}
                 ON CONFLICT (day, owner, key_name, model) DO UPDATE SET requests = usage_counters.requests + excluded.requests,

@@ -7,7 +7,8 @@ using Router.Api.State;
 namespace Router.Api.Protocols.OpenAI.Responses;
 
 /// <summary>In the Dapr state store, a key for each and for each piece of an image, which the store forgets by itself.</summary>
-internal sealed class DaprResponseStore(DaprClient dapr, IOptions<RegistryOptions> mesh, IOptions<RouterOptions> router, TimeProvider time) : IResponseStore
+internal sealed class DaprResponseStore(
+    DaprClient dapr, IOptions<RegistryOptions> mesh, IOptions<RouterOptions> router, TimeProvider time, ResponseList? list = null) : IResponseStore
 {
     /// <summary>A sidecar takes 4 MiB in one call, and a conversation is several of them.</summary>
     private const int MostBytes = 1 << 20;
@@ -44,6 +45,7 @@ internal sealed class DaprResponseStore(DaprClient dapr, IOptions<RegistryOption
         var bytes = JsonSerializer.SerializeToUtf8Bytes(response, dapr.JsonSerializerOptions);
         if (bytes.Length > MostBytes)
             throw new StateStoreException($"The response has {bytes.Length} bytes; at most {MostBytes} can be stored.");
+        list?.Add(id, response, time.GetUtcNow() + router.Value.ResponseTtl);
         // The response comes first, so that no image expires before it and each can be found to be deleted.
         await _state.PutAsync(Key(id), response, router.Value.ResponseTtl, cancellationToken);
         if (response.Images is not { Count: > 0 } places)

@@ -3,10 +3,12 @@ using Router.Api.Http.Security;
 namespace Router.Api.Protocols.OpenAI.Responses;
 
 /// <summary>Who stores a response, or asks for one.</summary>
-/// <param name="Name">See <see cref="StoredResponse.Owner"/>.</param>
-internal sealed record ResponseOwner(string? Name, Caller Caller)
+internal sealed record ResponseOwner(Caller Caller)
 {
-    public static ResponseOwner Of(HttpContext context) => new(Authentication.KeyName(context), Caller.Of(context));
+    /// <summary>See <see cref="StoredResponse.Owner"/>.</summary>
+    public string? Name => Caller.Name;
 
-    public bool Owns(StoredResponse response) => response.Owner == Name && Caller.Owns(response.KeyFingerprint);
+    public static ResponseOwner Of(HttpContext context) => new(Caller.Of(context));
+
+    public bool Owns(StoredResponse response) => Caller.Owns(response.Owner, response.KeyFingerprint);
 }

@@ -5,7 +5,7 @@ using Router.Api.State;
 namespace Router.Api.Protocols.OpenAI.Responses;
 
 /// <summary>A response that can be read again and gone on from. It does not hold those before it, only their ids: so deleting one deletes what it said.</summary>
-/// <param name="Owner">Name of the API key that made it; null where none are in use. Nobody else may know of it.</param>
+/// <param name="Owner">The name in its user's id; null for the local user. Nobody else may know of it.</param>
 /// <param name="Before">The responses it goes on from, oldest first.</param>
 /// <param name="Input">The items that were sent for it.</param>
 /// <param name="Response">As the client got it.</param>

@@ -41,6 +41,44 @@ public sealed class KeyPageTests(Browser browser, OwnedRouter owned) : ConsoleTe
         await Expect(row).ToContainTextAsync($"all models{used} tokens today");
     }
 
+    [SkippableTheory, InlineData(1400), InlineData(390)]
+    public async Task The_owner_gives_a_user_a_further_key_with_a_link_replaces_it_and_joins_exports_and_deletes_users(int width)
+    {
+        var (first, other) = (await AddAsync(new { name = $"dora{width}" }), await AddAsync(new { name = $"tablet{width}" }));
+        await owned.SendAsync("POST /mesh/memories", new { question = "Who is on call?", correction = "Sam is." }, $"x-api-key: {first}");
+        var page = await SignInAsync(width: width);
+        await page.GetByLabel("Key name").FillAsync($"doras-phone{width}");
+        await page.GetByLabel("Whose key").SelectOptionAsync(new SelectOptionValue { Label = $"dora{width}" });
+        await Button(page, "Create key").ClickAsync();
+        var lost = await page.Locator("#new-key code").InnerTextAsync();
+        await Expect(page.Locator("#new-key samp")).ToHaveTextAsync($"{owned.Router.Address}#key={lost}");
+        await Expect(page.GetByAltText("QR code")).ToHaveJSPropertyAsync("complete", true);
+
+        await Button(page, $"Replace the key doras-phone{width}").ClickAsync();
+        await Button(page, "Replace").ClickAsync();
+        await Expect(page.Locator("#new-key code")).Not.ToHaveTextAsync(lost);
+        Assert.Equal(401, await owned.StatusAsync("GET /mesh/memories", null, $"x-api-key: {lost}"));
+        Assert.Contains("Sam is.", await MemoriesAsync(await page.Locator("#new-key code").InnerTextAsync()));
+
+        await Button(page, $"Join tablet{width} to another user").ClickAsync();
+        await page.GetByLabel("is the same person as").SelectOptionAsync(new SelectOptionValue { Label = $"dora{width}" });
+        await CheckAsync(page, "users");
+        await Screenshots.TakeAsync(page, $"keys-{width}");
+        await Button(page, "Join").ClickAsync();
+        await page.Locator("dialog[open]").GetByRole(AriaRole.Button, new() { Name = "Join" }).ClickAsync();
+        await Expect(page.Locator("#user-list")).ToContainTextAsync($"key dora{width} · key tablet{width} · key doras-phone{width}");
+        Assert.Contains("Sam is.", await MemoriesAsync(other));
+
+        var download = await page.RunAndWaitForDownloadAsync(() => Button(page, $"Export the data of dora{width}").ClickAsync());
+        Assert.Contains("Sam is.", await File.ReadAllTextAsync(await download.PathAsync()));
+        await Button(page, $"Delete data of dora{width}").ClickAsync();
+        await Button(page, "Delete").ClickAsync();
+        await Expect(page.Locator("#announce")).ToContainTextAsync("Deleted the data");
+        Assert.DoesNotContain("Sam is.", await MemoriesAsync(first));
+
+        async Task<string> MemoriesAsync(string key) => $"{(await owned.SendAsync("GET /mesh/memories", null, $"x-api-key: {key}")).Body}";
+    }
+
     [SkippableFact]
     public async Task A_wrong_limit_is_explained_beside_the_form_and_makes_no_key()
     {

@@ -52,7 +52,9 @@ public sealed class ApiKeysTests : IDisposable
         Start();
         _volume.Update(("keys", LineOf("old") + LineOf("new")));
         var keys = Start();
-        Assert.Equal((true, false), (keys.CallerOf(keys.Find("old")!).Owns(null), keys.CallerOf(keys.Find("new")!).Owns(null)));
+        Assert.Equal((true, false), (Owns(keys.Find("old")!), Owns(keys.Find("new")!)));
+
+        bool Owns(ApiKey key) => keys.CallerOf(key).Owns(key.Name, null);
     }
 
     [Theory, InlineData(false), InlineData(true)]

@@ -56,7 +56,10 @@ internal sealed record NetworkSettings(IPAddress[] Addresses, string[] Names, Se
                 throw new StartException(fault == SocketError.AddressAlreadyInUse
                     ? $"Port {mesh.Port} on {address} is taken. Stop the program that uses it, or choose another with --port."
                     : $"Cannot listen on port {mesh.Port} of {address}: {new SocketException((int)fault).Message}.");
-        return new(Addresses, mesh.Port, PathOf(configuration["Mesh:ApiKeysFile"]) ?? Path.Combine(mesh.Data, "api-keys"), Certificate);
+        return new(Addresses, mesh.Port, PathOf(configuration["Mesh:ApiKeysFile"]) ?? Path.Combine(mesh.Data, "api-keys"), Certificate)
+        {
+            Url = new UriBuilder(Certificate is null ? Uri.UriSchemeHttp : Uri.UriSchemeHttps, Names[0], mesh.Port).Uri.GetLeftPart(UriPartial.Authority),
+        };
     }
 
     /// <summary>A browser accepts only a name that the certificate has, and that is seldom an address.</summary>

@@ -4,6 +4,7 @@ using Mesh.Platform.Files;
 using Mesh.Platform.Keys;
 using Mesh.Platform.Network;
 using Microsoft.Extensions.Configuration;
+using QrCode = global::Router.Api.Http.QrCode;
 
 namespace Mesh.Tool.Serve.Phones;
 
@@ -14,6 +15,8 @@ internal sealed record SignInLink(IReadOnlyList<string> Lines, IReadOnlyList<str
 {
     public const string FileName = "phone-link";
 
+    private const string KeyFile = "phone-key";
+
     /// <summary>Makes the key, unless that of an earlier start is still valid, and saves the link for its owner.</summary>
     /// <param name="names">See <see cref="NetworkSettings.Names"/>.</param>
     /// <exception cref="StartException">A file cannot be read or written.</exception>
@@ -23,9 +26,8 @@ internal sealed record SignInLink(IReadOnlyList<string> Lines, IReadOnlyList<str
         try
         {
             var (secret, key) = ReadKey(endpoint.KeysFile, data);
-            var (link, file, isLogged) = ($"{addresses[0]}/#key={secret}", Path.Combine(data, FileName), IsLogged(configuration));
-            var code = QrCode.Draw(link);
-            DurableFile.Write(file, Encoding.UTF8.GetBytes($"{link}\n{string.Join('\n', code)}\n"));
+            var (link, file, isLogged) = (SignInLinks.Of(addresses[0], secret), Path.Combine(data, FileName), IsLogged(configuration));
+            var code = Save(data, link);
             var elsewhere = configuration["Mesh:ApiKeysFile"] is { Length: > 0 } ? $" --file \"{endpoint.KeysFile}\"" : "";
             return new(
             [
@@ -33,6 +35,7 @@ internal sealed record SignInLink(IReadOnlyList<string> Lines, IReadOnlyList<str
                 $"  Phone:     {(isLogged ? $"the sign-in link and its QR code are in {file}" : link)}",
                 $"Anyone with the link is signed in as {(key.IsAdmin ? "an admin" : "a user")}. "
                     + $"`mesh api-keys revoke {key.Name}{elsewhere}` ends that.",
+                $"All who use this link are one user. `mesh api-keys add NAME{elsewhere}` makes a link for another person.",
                 .. Warnings(endpoint.Certificate, names[0]),
             ], isLogged ? [] : code);
         }
@@ -42,9 +45,32 @@ internal sealed record SignInLink(IReadOnlyList<string> Lines, IReadOnlyList<str
         }
     }
 
+    /// <summary>Where other devices reached this folder's mesh when it last served them. Null: it never did.</summary>
+    public static string? LastAddress(string data) =>
+        BestEffort.Try(() => File.ReadLines(Path.Combine(data, FileName)).FirstOrDefault()?.Split("/#")[0]) is { } address && SignInLinks.IsAddress(address)
+            ? address : null;
+
+    /// <summary>The hash of the key that the link of a start has. Null: there is none.</summary>
+    public static string? HashOfKey(string data) => BestEffort.Try(() => ApiKeyFile.HashOf(File.ReadAllText(Path.Combine(data, KeyFile)).Trim()));
+
+    /// <summary>After that key was replaced. Else the next start would make another user.</summary>
+    public static void Renew(string data, string secret)
+    {
+        DurableFile.Write(Path.Combine(data, KeyFile), Encoding.UTF8.GetBytes($"{secret}\n"));
+        if (LastAddress(data) is { } address)
+            Save(data, SignInLinks.Of(address, secret));
+    }
+
     /// <summary>Only the addresses, for a mesh that was given its key.</summary>
     public static SignInLink None(NetworkEndpoint endpoint, string[] names) =>
         new([NetworkLine(AddressesOf(endpoint, names)), .. Warnings(endpoint.Certificate, names[0])], []);
+
+    private static string[] Save(string data, string link)
+    {
+        var code = QrCode.Draw(link);
+        DurableFile.Write(Path.Combine(data, FileName), Encoding.UTF8.GetBytes($"{link}\n{string.Join('\n', code)}\n"));
+        return code;
+    }
 
     private static string[] AddressesOf(NetworkEndpoint endpoint, string[] names)
     {
@@ -61,7 +87,7 @@ internal sealed record SignInLink(IReadOnlyList<string> Lines, IReadOnlyList<str
         var taken = keys.List().Select(key => key.Name).ToHashSet();
         for (var number = 2; taken.Contains(name); number++)
             name = $"phone-{number}";
-        var secret = new OwnApiKey(name, Path.Combine(data, "phone-key"), keysFile).Read(out _);
+        var secret = new OwnApiKey(name, Path.Combine(data, KeyFile), keysFile).Read(out _);
         return (secret, keys.List().Last(key => key.Hash == ApiKeyFile.HashOf(secret)));
     }
 

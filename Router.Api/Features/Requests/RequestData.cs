@@ -1,0 +1,45 @@
+using System.Runtime.CompilerServices;
+using System.Text.Json;
+using Mesh.Contracts.Records;
+using Router.Api.Features.Requests.Storage;
+using Router.Api.State;
+
+namespace Router.Api.Features.Requests;
+
+internal sealed class RequestData(IRequestStore store) : IUserData
+{
+    private const int PageSize = 1000;
+
+    public string Name => "requests";
+
+    public async Task<IReadOnlyCollection<string>> ListOwnersAsync(CancellationToken cancellationToken) =>
+        await store.UseAsync(table => table.ReadOwners(), cancellationToken);
+
+    public IAsyncEnumerable<JsonElement> ExportAsync(IReadOnlyList<string> ids, CancellationToken cancellationToken) =>
+        ReadAsync(store, ids, cancellationToken).Select(record => JsonSerializer.SerializeToElement(record, RecordJson.Default.RequestRecord));
+
+    public Task<int> DeleteAsync(IReadOnlyList<string> ids, CancellationToken cancellationToken) =>
+        store.UseAsync(table => ids.Sum(table.Delete), cancellationToken);
+
+    public Task MoveAsync(string from, string to, CancellationToken cancellationToken) => store.UseAsync(table =>
+    {
+        table.Move(from, to);
+        return true;
+    }, cancellationToken);
+
+    /// <summary>The newest first. A record that is added meanwhile shifts the pages, so those that were seen are left out.</summary>
+    public static async IAsyncEnumerable<RequestRecord> ReadAsync(
+        IRequestStore store, IReadOnlyList<string> ids, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        foreach (var id in ids)
+            for (var (offset, last) = (0, long.MaxValue); ; offset += PageSize)
+            {
+                var page = await store.UseAsync(table => table.Read(new(Owner: id), RequestOrder.Newest, PageSize, offset, cancellationToken), cancellationToken);
+                foreach (var record in page.Where(record => record.Number < last))
+                    yield return record;
+                if (page.Count < PageSize)
+                    break;
+                last = Math.Min(last, page[^1].Number);
+            }
+    }
+}

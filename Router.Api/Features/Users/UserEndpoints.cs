@@ -1,0 +1,96 @@
+using System.ComponentModel;
+using System.Text.Json;
+using Microsoft.AspNetCore.Http.Json;
+using Microsoft.Extensions.Options;
+using Router.Api.Http.Json;
+using Router.Api.Http.OpenApi;
+using Router.Api.Http.Security;
+using Router.Api.State;
+
+namespace Router.Api.Features.Users;
+
+public sealed record UserViews(IReadOnlyList<UserView> Data);
+
+public sealed record JoinRequest([property: Description("The user who stays: an id or a name.")] string Into);
+
+public sealed record DeletedUser(string Id, [property: Description("How many of each kind there were.")] Dictionary<string, int> Deleted);
+
+/// <summary><c>/mesh/users</c>, for admins. <c>{user}</c> is an id, or the name of a user or of a credential.</summary>
+internal static partial class UserEndpoints
+{
+    private const string Path = "/mesh/users", Tag = "Users";
+    private const int FlushBytes = 64 << 10;
+
+    public static void AddUsers(this IServiceCollection services)
+    {
+        services.AddSingleton(provider => ActivatorUtilities.CreateInstance<UserDirectory>(provider, SqlTables.Users.Open(provider)));
+        services.AddHostedService(provider => provider.GetRequiredService<UserDirectory>());
+        services.AddSingleton<UserMiddleware>().AddSingleton<UserMoves>().AddSingleton<UserList>();
+    }
+
+    public static void MapUsers(this IEndpointRouteBuilder app)
+    {
+        app.MapGet(Path, ListAsync).ForAdmins().Describe(Tag, "Lists the users, with their keys, machines and sign-ins.", 403);
+        app.MapGet(Path + "/{user}/export", ExportAsync).ForAdmins().Produces<JsonElement>()
+            .Describe(Tag, "Returns all data of a user: one list for each kind, such as `memories` and `chats`.", 403, 404, 409);
+        app.MapDelete(Path + "/{user}", DeleteAsync).ForAdmins().Describe(Tag, "Deletes all data of a user. It revokes no credential.", 403, 404, 409);
+        app.MapPost(Path + "/{user}/join", JoinAsync).ForAdmins().Accepts<JoinRequest>("application/json")
+            .Describe(Tag, "Gives a user's credentials and data to another user. It cannot be undone.", 403, 404, 409);
+    }
+
+    private static async Task<UserViews> ListAsync(HttpContext context, UserList users) => new(await users.ReadAsync(context.RequestAborted));
+
+    /// <summary>If a store fails midway, the connection is cut, so that nobody takes the export for whole.</summary>
+    private static async Task ExportAsync(HttpContext context, string user, UserList users, ILogger<UserList> log)
+    {
+        var found = UserList.Find(await users.ReadAsync(context.RequestAborted), user, "user");
+        LogAct(log, Caller.Of(context).Id, "exports", found.Id);
+        (context.Response.ContentType, context.Response.Headers.CacheControl) = (JsonResponse.ContentType, "no-store");
+        await context.Response.StartAsync(context.RequestAborted);
+        await using var json = new Utf8JsonWriter(context.Response.Body);
+        json.WriteStartObject();
+        json.WritePropertyName("user");
+        JsonSerializer.SerializeToElement(found, context.RequestServices.GetRequiredService<IOptions<JsonOptions>>().Value.SerializerOptions).WriteTo(json);
+        foreach (var store in context.RequestServices.GetServices<IUserData>())
+        {
+            json.WriteStartArray(store.Name);
+            await foreach (var item in store.ExportAsync(found.Ids, context.RequestAborted))
+            {
+                item.WriteTo(json);
+                if (json.BytesPending > FlushBytes)
+                    await json.FlushAsync(context.RequestAborted);
+            }
+            json.WriteEndArray();
+        }
+        json.WriteEndObject();
+    }
+
+    /// <summary>After a failure, the user is still listed while any data is left, and the call can be repeated.</summary>
+    private static async Task<DeletedUser> DeleteAsync(HttpContext context, string user, UserList users, UserDirectory directory, ILogger<UserList> log)
+    {
+        var (found, counts) = (UserList.Find(await users.ReadAsync(context.RequestAborted), user, "user"), new Dictionary<string, int>());
+        LogAct(log, Caller.Of(context).Id, "deletes", found.Id);
+        foreach (var store in context.RequestServices.GetServices<IUserData>())
+            counts[store.Name] = await store.DeleteAsync(found.Ids, context.RequestAborted);
+        await directory.ForgetSignInsAsync(found.Ids, context.RequestAborted);
+        return new(found.Id, counts);
+    }
+
+    private static async Task<UserView> JoinAsync(
+        HttpContext context, string user, UserList users, UserDirectory directory, UserMoves moves, ILogger<UserList> log)
+    {
+        var into = await RequestBody.ReadAsync(context, body => body.RequiredText("into", 256));
+        var all = await users.ReadAsync(context.RequestAborted);
+        var (from, to) = (UserList.Find(all, user, "user"), UserList.Find(all, into, "into"));
+        LogAct(log, Caller.Of(context).Id, $"joins to {to.Id}", from.Id);
+        await directory.JoinAsync(from.Id, to.Id, context.RequestAborted);
+        var ids = directory.Joins.Find(to.Id) ?? [to.Id];
+        foreach (var id in ids.Skip(1))
+            await moves.MoveAsync(id, ids[0], context.RequestAborted);
+        return UserList.Find(await users.ReadAsync(context.RequestAborted), ids[0], "into");
+    }
+
+    /// <summary>A warning, so that the default level keeps it.</summary>
+    [LoggerMessage(LogLevel.Warning, "The admin {Admin} {Act} the data of the user {User}.")]
+    private static partial void LogAct(ILogger log, string admin, string act, string user);
+}

@@ -1,0 +1,20 @@
+using Mesh.Contracts.Labels;
+
+namespace Mesh.Platform.Keys;
+
+/// <summary>A user's id is a name, a colon, and 32 hex digits from their first credential. So it is as random as that, and no later one can take it.</summary>
+public static class UserIds
+{
+    /// <summary>All who ask a router without a key: the programs on its computer.</summary>
+    public const string Local = "anybody:";
+
+    /// <summary>What people call <see cref="Local"/>.</summary>
+    public const string LocalName = "local";
+
+    private const int Digits = 32, MaxLength = 256;
+
+    public static string Of(string name, string credential) => $"{name}:{ValueHash.Of(credential)[..Digits]}";
+
+    public static bool IsId(string text) => text == Local || (text.Length is > Digits + 1 and <= MaxLength && text[^(Digits + 1)] == ':'
+        && text[^Digits..].All(char.IsAsciiHexDigitLower) && !text.Any(char.IsControl));
+}

@@ -1,0 +1,214 @@
+using System.Net.Http.Json;
+using System.Text.Json.Nodes;
+using Mesh.Platform.Keys;
+using Mesh.Testing;
+using Mesh.Tool;
+using Mesh.Tool.Tests.Governance;
+using Microsoft.Extensions.DependencyInjection;
+using Router.Api.Features.Users;
+using Router.Api.Http.Security;
+using Router.Api.Protocols.OpenAI.Responses;
+using Router.Api.State;
+using Router.Api.Tests.Doors;
+using Router.Api.Tests.Features.Memory;
+using Router.Api.Tests.State;
+using static Router.Api.Tests.Features.Memory.MemoryCalls;
+
+namespace Router.Api.Tests.Features.Users;
+
+public abstract class UserContract : IDisposable
+{
+    private readonly string _admin, _ann, _bob;
+
+    private protected UserContract() => (_admin, _ann, _bob) = (Keys.Add("lead", ApiKeyRole.Admin), Keys.Add("ann"), Keys.Add("bob"));
+
+    private protected TemporaryFolder Folder { get; } = new();
+
+    private protected ApiKeyFile Keys => new(Path.Combine(Folder.Path, "api-keys"));
+
+    public void Dispose()
+    {
+        Folder.Dispose();
+        GC.SuppressFinalize(this);
+    }
+
+    [SkippableFact]
+    public async Task A_further_key_and_a_replaced_one_have_all_that_their_user_has()
+    {
+        var router = await StartAsync();
+        var response = await UseAsync(router.As(_ann));
+        string[] keys = [Keys.Add("tablet", user: IdOf("ann")), Keys.Replace("ann")!];
+        router.Services.GetRequiredService<ApiKeys>().Reload();
+        foreach (var key in keys)
+            Assert.Equal(All, await SeenAsync(router.As(key), response));
+        Assert.Empty(await SeenAsync(router.As(_bob), response));
+        await router.As(_ann).GetAsync(Memories).CodeAsync(401);
+    }
+
+    [SkippableFact]
+    public async Task Joined_users_have_the_data_of_both_also_at_the_next_router()
+    {
+        var router = await StartAsync();
+        var (ofAnn, ofBob) = (await UseAsync(router.As(_ann)), await UseAsync(router.As(_bob), "Who is on call?"));
+        var joined = (await router.As(_admin).CallAsync("/mesh/users/bob/join", new { into = "ann" })).Json;
+        Assert.Equal([IdOf("ann"), IdOf("bob")], joined["ids"]!.AsArray().GetValues<string>());
+        foreach (var (key, response) in new[] { (_ann, ofBob), (_bob, ofAnn) })
+            Assert.Equal(All, await SeenAsync(router.As(key), response));
+        Assert.Equal(2, (await router.Client.ListAsync()).Length);
+        Assert.NotNull((await router.As(_ann).ChatAsync("Who is on call?")).Used);
+        Assert.Equal(IdOf("ann"), (string?)(await GetAsync((await StartAsync()).As(_bob), "/mesh/me"))["id"]);
+    }
+
+    [SkippableFact]
+    public async Task Of_two_corrections_of_one_question_a_join_keeps_the_newer()
+    {
+        var router = await StartAsync();
+        await router.As(_bob).RememberAsync("The billing service listens on port 1.");
+        await router.As(_ann).RememberAsync("Tom is on call.", "Who is on call?");
+        string[] newer = [await router.As(_ann).RememberAsync(), await router.As(_bob).RememberAsync("Sam is on call.", "Who is on call?")];
+        await router.As(_admin).CallAsync("/mesh/users/bob/join", new { into = "ann" });
+        Assert.Equal(newer.Reverse(), await router.As(_bob).ListAsync());
+    }
+
+    [SkippableFact]
+    public async Task A_join_that_was_cut_off_is_finished_when_the_joined_user_asks()
+    {
+        var router = await StartAsync();
+        var memory = await router.As(_bob).RememberAsync();
+        await router.Services.GetRequiredService<UserDirectory>().JoinAsync(IdOf("bob"), IdOf("ann"), default);
+        await Eventually.HoldsAsync(async () => (await router.Client.ListAsync()).SequenceEqual([memory]), "the memory has moved");
+    }
+
+    [SkippableFact]
+    public async Task A_budget_and_a_rate_limit_count_all_credentials_of_a_user()
+    {
+        Keys.SetLimits("ann", _ => new(TokensPerDay: 1));
+        var router = await StartAsync("--Mesh:Router:RequestsPerMinute=4");
+        await router.As(_admin).CallAsync("/mesh/users/bob/join", new { into = "ann" });
+        await router.As(_ann).ChatAsync();
+        var request = new { model = "mesh", messages = new[] { Turn("user", "Hi") } };
+        Assert.Equal("insufficient_quota", await router.As(_bob).PostAsJsonAsync(Chat, request).CodeAsync(429));
+        await router.As(_ann).ListAsync();
+        await router.As(_bob).ListAsync();
+        Assert.Equal("rate_limit_exceeded", await router.Client.GetAsync(Memories).CodeAsync(429));
+    }
+
+    [SkippableFact]
+    public async Task A_machine_that_is_joined_to_a_user_has_their_memories_and_not_their_role()
+    {
+        var router = await StartAsync();
+        await using var line = await DoorLine.StartAsync(router);
+        var memory = await router.As(_admin).RememberAsync();
+        Assert.Empty(await line.Client.ListAsync());
+        Assert.Equal(ExitCode.Ok, (await RunAsync(router, "join", "sam", "lead", "--yes")).Code);
+        Assert.Equal([memory], await line.Client.ListAsync());
+        Assert.Equal("user", (string?)(await GetAsync(line.Client, "/mesh/me"))["role"]);
+        Assert.Contains("key lead, untrusted machine sam", (await RunAsync(router, "list")).Output);
+    }
+
+    [SkippableFact]
+    public async Task An_admin_exports_and_deletes_all_of_a_user_whose_key_is_gone_and_nothing_of_another()
+    {
+        var (router, id) = (await StartAsync(), IdOf("ann"));
+        var (ofAnn, ofBob) = (await UseAsync(router.As(_ann)), await UseAsync(router.As(_bob), "Who is on call?"));
+        Keys.Revoke("ann");
+        Keys.Add("ann");
+        router.Services.GetRequiredService<ApiKeys>().Reload();
+        var file = Path.Combine(Folder.Path, "ann.json");
+        Assert.Contains(id, (await RunAsync(router, "export", "ann", file)).Error);
+        Assert.Empty(Directory.GetFiles(Folder.Path, "ann.json*"));
+
+        Assert.Equal(ExitCode.Ok, (await RunAsync(router, "export", id, file)).Code);
+        var export = JsonNode.Parse(await File.ReadAllTextAsync(file))!;
+        Assert.All(All, kind => Assert.NotEmpty(export[kind]!.AsArray()));
+        Assert.Contains(Question, $"{export["responses"]}");
+        Assert.DoesNotContain("on call", $"{export}");
+
+        Assert.Equal(ExitCode.Usage, (await RunAsync(router, "delete", id)).Code);
+        Assert.Contains("responses 1", (await RunAsync(router, "delete", id, "--yes")).Output);
+        Assert.Null(await router.Responses.LoadAsync(ofAnn, default));
+        Assert.DoesNotContain(id, (await RunAsync(router, "list")).Output);
+        Assert.Equal(All, await SeenAsync(router.As(_bob), ofBob));
+    }
+
+    [SkippableFact]
+    public async Task A_stored_response_is_deleted_also_when_its_request_record_is_gone()
+    {
+        var router = await StartAsync();
+        var id = await UseAsync(router.As(_ann));
+        router.Services.GetRequiredService<ResponseList>().Add(id, (await router.Responses.LoadAsync(id, default))!, DateTimeOffset.MaxValue);
+        await router.Services.GetServices<IUserData>().Single(data => data.Name == "requests").DeleteAsync([IdOf("ann")], default);
+        await RunAsync(router, "delete", "ann", "--yes");
+        Assert.Null(await router.Responses.LoadAsync(id, default));
+    }
+
+    /// <summary>Each call starts another router on the same stores.</summary>
+    private protected abstract Task<RouterHost> StartAsync(params string[] settings);
+
+    private static List<string> All => ["memories", "responses", "ratings", "requests", "usage"];
+
+    private string IdOf(string key) => Keys.List().Single(one => one.Name == key).UserId;
+
+    private Task<Ran> RunAsync(RouterHost router, params string[] arguments) =>
+        new CommandLine($"{router.Address}", Folder.Path).RunAsync(["users", .. arguments, "--api-key", _admin]);
+
+    /// <summary>Leaves data of each kind.</summary>
+    /// <returns>The id of a stored response.</returns>
+    private static async Task<string> UseAsync(HttpClient client, string question = Question)
+    {
+        var id = (await client.CallAsync("/v1/responses", new { model = "mesh", input = question })).Id;
+        await client.CallAsync("/mesh/feedback", new { completion_id = id, vote = "up" });
+        await client.RememberAsync(question == Question ? Correction : "Sam is on call.", question);
+        await Eventually.HoldsAsync(async () => (await client.GetStringAsync("/mesh/requests")).Contains(id, StringComparison.Ordinal), "it is recorded");
+        return id;
+    }
+
+    /// <summary>The kinds of data that the client sees around this response.</summary>
+    private static async Task<List<string>> SeenAsync(HttpClient client, string response)
+    {
+        using var stored = await client.GetAsync($"/v1/responses/{response}");
+        bool[] seen =
+        [
+            (await client.ListAsync()).Length > 0, stored.IsSuccessStatusCode,
+            (await client.GetStringAsync("/mesh/feedback")).Contains(response, StringComparison.Ordinal),
+            (await client.GetStringAsync("/mesh/requests")).Contains(response, StringComparison.Ordinal),
+            (await GetAsync(client, "/mesh/usage"))["data"]!.AsArray().Count > 0,
+        ];
+        return [.. All.Where((_, i) => seen[i])];
+    }
+
+    private static async Task<JsonNode> GetAsync(HttpClient client, string path) => (await client.GetFromJsonAsync<JsonNode>(path))!;
+}
+
+public sealed class LoneRouterUserTests : UserContract, IAsyncLifetime
+{
+    private readonly List<RouterHost> _routers = [];
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync()
+    {
+        foreach (var router in _routers)
+            await router.DisposeAsync();
+    }
+
+    private protected override async Task<RouterHost> StartAsync(params string[] settings)
+    {
+        _routers.Add(await RouterHost.StartAsync(settings: [$"--Mesh:Data={Folder.Path}", $"--Mesh:ApiKeysFile={Keys.FilePath}", .. settings]));
+        return _routers[^1];
+    }
+}
+
+[Collection(nameof(PostgresServer)), Trait("Tier", "Full")]
+public sealed class SharedUserTests(PostgresServer server) : UserContract, IAsyncLifetime
+{
+    private SharedRouters? _routers;
+    private int _started;
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public Task DisposeAsync() => _routers?.DisposeAsync().AsTask() ?? Task.CompletedTask;
+
+    private protected override async Task<RouterHost> StartAsync(params string[] settings) =>
+        await (_routers ??= new(await server.CreateAsync())).StartAsync($"router-{++_started}", [$"--Mesh:ApiKeysFile={Keys.FilePath}", .. settings]);
+}
