@@ -104,7 +104,7 @@ internal sealed class SharedKeyStore(ApiKeyFile file, SharedKeys shared) : IKeyS
                 return null;
             isFound = true;
             var rest = Without(stored, name);
-            return rest with { Lines = [.. rest.Lines, (key with { Hash = ApiKeyFile.HashOf(secret), User = key.UserId }).ToLine()] };
+            return rest with { Lines = [.. rest.Lines, key.WithSecret(secret).ToLine()] };
         }, cancellationToken);
         return isFound ? secret : null;
     }

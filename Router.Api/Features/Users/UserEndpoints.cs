@@ -2,6 +2,7 @@ using System.ComponentModel;
 using System.Text.Json;
 using Microsoft.AspNetCore.Http.Json;
 using Microsoft.Extensions.Options;
+using Router.Api.Http;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
 using Router.Api.Http.Security;
@@ -30,13 +31,19 @@ internal static partial class UserEndpoints
 
     public static void MapUsers(this IEndpointRouteBuilder app)
     {
-        app.MapGet(Path, ListAsync).ForAdmins().Describe(Tag, "Lists the users, with their keys, machines and sign-ins.", 403);
-        app.MapGet(Path + "/{user}/export", ExportAsync).ForAdmins().Produces<JsonElement>()
+        var routes = app.MapGroup("").AddEndpointFilter(RequireRoleAsync);
+        routes.MapGet(Path, ListAsync).ForAdmins().Describe(Tag, "Lists the users, with their keys, machines and sign-ins.", 403);
+        routes.MapGet(Path + "/{user}/export", ExportAsync).ForAdmins().Produces<JsonElement>()
             .Describe(Tag, "Returns all data of a user: one list for each kind, such as `memories` and `chats`.", 403, 404, 409);
-        app.MapDelete(Path + "/{user}", DeleteAsync).ForAdmins().Describe(Tag, "Deletes all data of a user. It revokes no credential.", 403, 404, 409);
-        app.MapPost(Path + "/{user}/join", JoinAsync).ForAdmins().Accepts<JoinRequest>("application/json")
+        routes.MapDelete(Path + "/{user}", DeleteAsync).ForAdmins().Describe(Tag, "Deletes all data of a user. It revokes no credential.", 403, 404, 409);
+        routes.MapPost(Path + "/{user}/join", JoinAsync).ForAdmins().Accepts<JoinRequest>("application/json")
             .Describe(Tag, "Gives a user's credentials and data to another user. It cannot be undone.", 403, 404, 409);
     }
+
+    /// <summary>Keys from before there were roles count as admins, but everybody got such a key. An upgrade must not show them others' data.</summary>
+    private static ValueTask<object?> RequireRoleAsync(EndpointFilterInvocationContext context, EndpointFilterDelegate next) =>
+        Authentication.KeyOf(context.HttpContext) is not { Role: null } key ? next(context) : throw new HttpException(StatusCodes.Status403Forbidden,
+            $"The API key '{key.Name}' has no role. The mesh's operator can grant one with: mesh api-keys role {key.Name} admin", "admin_required");
 
     private static async Task<UserViews> ListAsync(HttpContext context, UserList users) => new(await users.ReadAsync(context.RequestAborted));
 

@@ -34,6 +34,11 @@ public sealed record ApiKey(string Name, string Hash, ApiKeyRole? Role)
         return new(name, hash.ToLowerInvariant(), limits.NeedsUserRole ? ApiKeyRole.User : role) { Limits = limits, User = user };
     }
 
+    /// <summary>The same key of the same user, with another secret.</summary>
+    /// <exception cref="ArgumentException">It has no role. A line with a user needs one, and nobody has chosen it.</exception>
+    public ApiKey WithSecret(string secret) => Role is not null ? this with { Hash = ApiKeyFile.HashOf(secret), User = UserId }
+        : throw new ArgumentException($"The key '{Name}' has no role yet. Give it one first: mesh api-keys role {Name} user");
+
     /// <summary>A budget is the user's. So this key takes that of another one of theirs, unless it is an admin's.</summary>
     public ApiKey WithBudgetOf(ApiKey other) =>
         IsAdmin || other.IsAdmin || UserId != other.UserId ? this : this with { Limits = Limits with { TokensPerDay = other.Limits.TokensPerDay } };

@@ -82,7 +82,7 @@ public sealed class ApiKeyFile(string path)
         // In a file that was written by hand, keys of several users can have one name.
         if (List().Count(key => key.Name == name) > 1)
             throw new ArgumentException($"Several keys have the name '{name}'. Give each its own name in {FilePath}.");
-        return Change(name, key => key with { Hash = HashOf(secret), User = key.UserId }) ? secret : null;
+        return Change(name, key => key.WithSecret(secret)) ? secret : null;
     }
 
     public static ArgumentException NameTaken(string name) => new($"A key named '{name}' already exists. Revoke it first, or choose another name.");

@@ -44,6 +44,7 @@ public sealed class HouseholdWalk : IAsyncLifetime
         var laptop = await JoinWithOwnMeshAsync();
         await FollowPullsAsync(laptop);
         await AskAsPhoneAsync(await home.SaysAsync(@"#key=(\S+)"));
+        await JoinUsersAsync();
         await LoseHomeInAnswerAsync(laptop);
         await Desk.RunAsync("backup", Path.Combine(_files.Path, "home.backup"));
         await home.DisposeAsync();
@@ -88,6 +89,19 @@ public sealed class HouseholdWalk : IAsyncLifetime
         Assert.StartsWith("401", await phone.ChatAsync("sums", Chat));
         phone.Http.DefaultRequestHeaders.Authorization = new("Bearer", key);
         Assert.Contains("= 42", await phone.ChatAsync("sums", Chat));
+    }
+
+    private async Task JoinUsersAsync()
+    {
+        await Desk.RunAsync("remember", "Who is on call?", "Ida is on call.");
+        using var stored = await Laptop.Http.PostAsJsonAsync("/v1/responses", new { model = "sums", input = "What is 17 + 25?", max_output_tokens = 16 });
+        var id = (string)(await stored.Content.ReadFromJsonAsync<JsonNode>())!["id"]!;
+        Assert.DoesNotContain("Ida", await Laptop.RunAsync("remember", "list"));
+        await Desk.RunAsync("users", "join", "sam", "local", "--yes");
+        Assert.Contains("Ida", await Laptop.RunAsync("remember", "list"));
+        var export = Path.Combine(_files.Path, "local.json");
+        await Desk.RunAsync("users", "export", "local", export);
+        Assert.Equal(id, (string?)JsonNode.Parse(await File.ReadAllTextAsync(export))!["responses"]![0]!["response"]!["id"]);
     }
 
     /// <summary>The line is slow, so the answer is far from its end when the desktop's address goes.</summary>
@@ -137,6 +151,7 @@ public sealed class HouseholdWalk : IAsyncLifetime
         {
             await Spare.AnswersAsync("shell", InMesh);
             await Laptop.AnswersAsync("sums", InMesh);
+            Assert.Contains("Ida", await Laptop.RunAsync("remember", "list"));
         }
         await using var old = Desk.Start("serve", Path.Combine(_files.Path, "coder.gguf"));
         await old.SaysAsync("can join with");

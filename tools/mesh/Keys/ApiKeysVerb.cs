@@ -57,7 +57,8 @@ internal static class ApiKeysVerb
             var isOfStart = verb.Name == "replace" && IsOfStart(names[0], path, data);
             using var output = new StringWriter();
             using var remarks = new StringWriter();
-            var code = RouterProgram.ManageKeys([verb.Name, .. names, .. given, .. link?.Words(arguments, data) ?? [], file.Name, path], output, remarks, terminal.Clock);
+            string[] words = [verb.Name, .. names, .. given, .. link?.Words(arguments, data) ?? [], file.Name, path];
+            var code = RouterProgram.ManageKeys(words, output, remarks, terminal.Clock);
             terminal.Out.Profile.Out.Writer.Write(output);
             terminal.Error.Profile.Out.Writer.Write(remarks);
             if (code == ExitCode.Ok && isOfStart)

@@ -14,7 +14,8 @@ const path = "/mesh/users", maxShown = 100;
 const list = element("ul", { id: "user-list", className: "entries" }), status = hint(), failure = failureLine();
 const search = element("input", { type: "search", maxLength: 200, placeholder: "Search users", ariaLabel: "Search users", oninput: () => draw() });
 const node = Object.assign(section("users", "Users",
-  hint("Memories, chats and limits belong to a user. Join a person's computers, so that they follow them."), search, failure, list, status), { hidden: true });
+  hint("Memories, chats and limits belong to a user. If one person is listed twice, such as with a laptop, join the two."),
+  search, failure, list, status), { hidden: true });
 const choosers = [];
 let users = [], begun = 0;
 
@@ -98,7 +99,8 @@ function joinForm(user, name, address) {
       return `Joined ${name} to ${other}.`;
     }, askUsers);
   };
-  return element("form", { className: "key-form", onsubmit }, element("label", {}, `${name} is the same person as`, into), element("div", { className: "row" }, button));
+  return element("form", { className: "key-form", onsubmit },
+    element("label", {}, `${name} is the same person as`, into), element("div", { className: "row" }, button));
 }
 
 async function save(name, address) {

@@ -142,6 +142,15 @@ public abstract class UserContract : IDisposable
         Assert.Null(await router.Responses.LoadAsync(id, default));
     }
 
+    [SkippableFact]
+    public async Task A_key_from_before_there_were_roles_gains_no_view_of_other_users()
+    {
+        await File.AppendAllTextAsync(Keys.FilePath, $"old {ApiKeyFile.HashOf("sk-old")}\n");
+        var client = (await StartAsync()).As("sk-old");
+        Assert.Equal("admin_required", await client.GetAsync("/mesh/users/ann/export").CodeAsync(403));
+        Assert.Equal("admin_required", await client.PostAsJsonAsync("/mesh/users/ann/join", new { into = "old" }).CodeAsync(403));
+    }
+
     /// <summary>Each call starts another router on the same stores.</summary>
     private protected abstract Task<RouterHost> StartAsync(params string[] settings);
 
