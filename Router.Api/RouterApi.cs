@@ -9,6 +9,7 @@ using Microsoft.Extensions.Options;
 using Router.Api.Admin;
 using Router.Api.Console;
 using Router.Api.Features.Audits;
+using Router.Api.Features.Chats;
 using Router.Api.Features.Governance;
 using Router.Api.Features.Labels;
 using Router.Api.Features.Learning;
@@ -75,6 +76,7 @@ public static class RouterApi
         services.AddObservations();
         services.AddLabels();
         services.AddMemories();
+        services.AddChats();
         services.AddUsage();
         services.AddSingleton<IAnswerServer>(provider => ActivatorUtilities.CreateInstance<CountingServer>(provider, provider.GetRequiredService<RecallingServer>()));
         services.AddHttpContextAccessor().AddSingleton<ImageFetcher>().AddSingleton<ImageConverter>().AddSingleton<IImageLoader, ImageLoader>();
@@ -151,6 +153,7 @@ public static class RouterApi
         app.MapObservations();
         app.MapLabels();
         app.MapMemories();
+        app.MapChats();
         app.MapGovernance();
         app.MapOwnerSessions();
         app.MapOwnerKeys();

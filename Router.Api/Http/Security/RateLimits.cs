@@ -38,7 +38,8 @@ internal sealed class RateLimits(IOptions<RouterOptions> options, IMeshNode node
 
     private int? Voted(HttpContext context) => node.Configuration?.Security?.RateLimitOf(Authentication.KeyName(context));
 
-    private static bool IsLimited(PathString path) => Areas.Any(area => path.StartsWithSegments(area)) && !IsOfHalt(path);
+    /// <summary>Syncing chats has a limit of its own.</summary>
+    private static bool IsLimited(PathString path) => Areas.Any(area => path.StartsWithSegments(area)) && !IsOfHalt(path) && !path.StartsWithSegments("/mesh/chats");
 
     /// <summary>A halt is never one too many, and neither is what ends it.</summary>
     public static bool IsOfHalt(PathString path) =>

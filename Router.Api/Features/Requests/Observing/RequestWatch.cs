@@ -22,7 +22,7 @@ internal sealed class RequestWatch(RequestDelegate next, RecentAccess access)
     }
 
     private static bool ReadsRecords(HttpContext context) =>
-        context.Request.Path.Value is "/mesh/requests" or "/mesh/requests/running" or "/mesh/why" or "/mesh/demand"
+        context.Request.Path.Value is "/mesh/requests" or "/mesh/requests/running" or "/mesh/why" or "/mesh/demand" or "/mesh/chats" or "/mesh/chats/exchange"
         && context.Response.StatusCode == StatusCodes.Status200OK;
 
     private static string? KindOf(ApiException error) => error switch
