@@ -72,6 +72,7 @@ internal static class SharedSchema
         """,
         Usage,
         Users,
+        ChatSchema.First,
     ];
 
     /// <summary>All or nothing. Routers that start together take turns.</summary>

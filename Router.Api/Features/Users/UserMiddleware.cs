@@ -10,8 +10,8 @@ internal sealed class UserMiddleware(UserDirectory directory, UserMoves moves, A
 
     public async Task InvokeAsync(HttpContext context, RequestDelegate next)
     {
-        // Probes, halts and the nodes' own calls are nobody's, and must not wait for a store.
-        if (RateLimits.IsLimited(context.Request.Path))
+        // A probe or a halt must not wait for a store.
+        if (RateLimits.IsOfUser(context.Request.Path))
         {
             await directory.FollowAsync(context.RequestAborted);
             Resolve(context);

@@ -40,7 +40,11 @@ internal sealed class RateLimits(IOptions<RouterOptions> options, IMeshNode node
     private int? Voted(HttpContext context) => node.Configuration?.Security is not { } security ? null
         : security.RateLimitOf(Authentication.KeyName(context) is var key && security.RateLimits.Any(limit => limit.Name == key) ? key : Caller.Of(context).Name);
 
-    public static bool IsLimited(PathString path) => Areas.Any(area => path.StartsWithSegments(area)) && !IsOfHalt(path);
+    /// <summary>Probes, halts and the nodes' own calls are nobody's.</summary>
+    public static bool IsOfUser(PathString path) => Areas.Any(area => path.StartsWithSegments(area)) && !IsOfHalt(path);
+
+    /// <summary>Syncing chats has a limit of its own.</summary>
+    private static bool IsLimited(PathString path) => IsOfUser(path) && !path.StartsWithSegments("/mesh/chats");
 
     /// <summary>A halt is never one too many, and neither is what ends it.</summary>
     public static bool IsOfHalt(PathString path) =>
