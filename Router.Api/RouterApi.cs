@@ -8,6 +8,7 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
 using Router.Api.Admin;
 using Router.Api.Console;
+using Router.Api.Detached;
 using Router.Api.Features.Audits;
 using Router.Api.Features.Governance;
 using Router.Api.Features.Labels;
@@ -85,6 +86,7 @@ public static class RouterApi
         services.TryAddSingleton<IResponseStore, DaprResponseStore>();
         services.AddSingleton<ResponseHistory>();
         services.AddOllama();
+        services.AddSingleton<DetachedResponses>().AddDetachedAnswers(provider => provider.GetRequiredService<RequestRecorder>().InvokeAsync);
         services.AddGrpc(grpc => grpc.IgnoreUnknownServices = true);
         services.AddSingleton<ModelNames>();
         services.AddSingleton<AgentTaskClient>();
@@ -122,6 +124,7 @@ public static class RouterApi
         app.UseLateModels();
         app.MapMeshDocument();
         app.MapChat();
+        app.MapDetachedChats();
         app.MapCompletions();
         app.MapResponses();
         app.MapMessages();

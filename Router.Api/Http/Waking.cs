@@ -52,7 +52,8 @@ internal static class Waking
         await next(context);
     }
 
-    private static async Task RunAheadAsync(HttpContext context, RequestDelegate next, NodeSleep sleep, TimeProvider time)
+    /// <summary>Also for an answer that outlives its request.</summary>
+    public static async Task RunAheadAsync(HttpContext context, RequestDelegate next, NodeSleep sleep, TimeProvider time)
     {
         var answer = next(context);
         await answer.WaitAsync(HeadStart, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -60,6 +60,7 @@ internal static class SharedSchema
             answer TEXT NOT NULL, rated BIGINT NOT NULL, bytes INTEGER NOT NULL, line TEXT NOT NULL)
         """,
         Usage,
+        AnswerSchema.Tables,
     ];
 
     /// <summary>All or nothing. Routers that start together take turns.</summary>

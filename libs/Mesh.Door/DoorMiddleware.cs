@@ -11,6 +11,7 @@ internal sealed class DoorMiddleware(DoorForwarder gateways, PageRules pages, Ti
 {
     private readonly HomeWatch _home = new(gateways.Failover, time, machine);
     private readonly DoorMemory _memory = new();
+    private readonly LocalAnswers _local = new();
     private readonly CancellationTokenSource _closed = new(Timeout.InfiniteTimeSpan, time);
 
     public Task InvokeAsync(HttpContext context, RequestDelegate next) => pages.RefusalOf(context.Request) is var (code, message)
@@ -44,9 +45,15 @@ internal sealed class DoorMiddleware(DoorForwarder gateways, PageRules pages, Ti
             await gateways.ReportAsync(context, ForwarderError.RequestBodyClient);
             return;
         }
-        if (kept is { IsOnlyHere: true })
-            await kept.AnswerAsync(new(IsAlone: _home.IsLost));
+        if (kept is not null && (kept.IsOnlyHere || _local.AreAskedBy(context.Request)))
+            await AnswerHereAsync(context, kept, _home.IsLost);
         else if (_home.IsLost || !await new DoorExchange(context, gateways, _home, kept, memory).TryAnswerAsync())
-            await kept!.AnswerAsync(new(IsAlone: true));
+            await AnswerHereAsync(context, kept!, isAlone: true);
+    }
+
+    private Task AnswerHereAsync(HttpContext context, KeptRequest kept, bool isAlone)
+    {
+        _local.Watch(context.Response);
+        return kept.AnswerAsync(new(isAlone));
     }
 }

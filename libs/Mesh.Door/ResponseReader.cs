@@ -28,6 +28,9 @@ internal sealed class ResponseReader(HttpResponseMessage response, PathString pa
 
     public bool HasMarks { get; } = response.Headers.Contains(DoorJournal.Header);
 
+    /// <summary>The answer goes on at its router when this connection breaks.</summary>
+    public bool IsDetached { get; } = response.Headers.Contains(LocalAnswers.Header);
+
     /// <summary>No other router can go on from what was read.</summary>
     public bool IsBound { get => field || !HasMarks; private set; }
 

@@ -34,7 +34,7 @@ internal sealed class StreamRelay(HttpContext context, KeptRequest? request, Doo
         }
         else if (fault is null)
             await _client.SendAsync(home.Batch);
-        else if (wait.IsRefused)
+        else if (wait.IsRefused || home.IsDetached)   // an error event would say that the answer has failed
             context.Abort();
         else
             await _client.FailAsync($"{Broke} {Retry}");

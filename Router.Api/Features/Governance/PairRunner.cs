@@ -34,7 +34,7 @@ internal sealed partial class PairRunner(
         try
         {
             var measurement = questions.Begin();
-            var request = question.Request with { Canary = new(proposal, isCandidate) };
+            var request = question.Request with { Id = null, Canary = new(proposal, isCandidate) };
             await recorder.RecordAsync(null, request, meter => server.AnswerAsync(request, this, cancellationToken, meter));
             return measurement.Scores;
         }

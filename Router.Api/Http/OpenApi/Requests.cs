@@ -47,6 +47,8 @@ public record SamplingRequest
     [Description("Return log probabilities as llama-server does: in the chat format, with this many `top_logprobs` and with token ids.")]
     public int? NProbs { get; init; }
     [JsonPropertyName("stop"), Description("A string, or an array of up to 1,024 strings.")] public JsonElement? Stop { get; init; }
+    [JsonPropertyName("background"), Description("The response goes on without its client, who can poll it, stream it again or cancel it.")]
+    public bool? Background { get; init; }
     [JsonPropertyName("stream"), Description("With `return_progress`, the first events have `prompt_progress`.")]
     public bool? Stream { get; init; }
     [JsonPropertyName("stream_options")] public StreamOptions? StreamOptions { get; init; }
@@ -72,6 +74,9 @@ public sealed record MeshRequest
     [JsonPropertyName("trace"), Description("Report each token's experts and weights.")] public bool? Trace { get; init; }
     [JsonPropertyName("background"), Description("Run as a background request: user requests go first, and it is left out of the traffic statistics.")]
     public bool? Background { get; init; }
+
+    [JsonPropertyName("detach"), Description("A streamed chat completion goes on without its client. The header x-mesh-answer has its id for /mesh/answers.")]
+    public bool? Detach { get; init; }
 
     [JsonPropertyName("spare_only")]
     [Description("As background, but refused with no_room where it would push a model or a conversation out of memory.")]

@@ -34,6 +34,12 @@ internal abstract class AnswerFormat
     /// <summary>Sets a stream up, before its model may be loaded. It writes nothing.</summary>
     public virtual void Prepare(EventStream events) { }
 
+    /// <summary>The stream begins as soon as the request waits for its model or has its places in the queue, with <see cref="Accept"/>.</summary>
+    public virtual bool BeginsAtOnce => false;
+
+    /// <summary>The first event of a stream that <see cref="BeginsAtOnce"/>. There may be no completion yet.</summary>
+    public virtual void Accept(EventStream events) { }
+
     /// <summary>What comes before all answers, once the first token of any is there or the stream must be kept alive.</summary>
     public virtual void Begin(EventStream events, Completion completion) { }
 

@@ -85,10 +85,18 @@ internal sealed partial class StreamedReply(
         try
         {
             await base.WriteAsync(next, cancellationToken);
-            if (next is not AnswerEvent.Started)
-                return;
-            wire.Answer.CutAt(Completion.Halted);
-            _isOpen = new bool[Completion.Choices.Count];
+            if (next is AnswerEvent.Started)
+            {
+                wire.Answer.CutAt(Completion.Halted);
+                _isOpen = new bool[Completion.Choices.Count];
+            }
+            if (Format.BeginsAtOnce && next is AnswerEvent.Loading or AnswerEvent.Started)
+            {
+                if (wire.Events.IsEmpty)
+                    Format.Accept(wire.Events);
+                Begin();
+                await wire.Events.FlushAsync(Context.RequestAborted);
+            }
         }
         finally
         {

@@ -78,6 +78,6 @@ public sealed class AnswerPlan
     /// <summary>Whether a text has the form of an answer's id.</summary>
     public static bool IsId(string text) => text.Length > IdLength && text.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '-' or '_');
 
-    private static string NewId(AnswerRequest request) =>
-        request.IdPrefix + RandomNumberGenerator.GetString("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789", IdLength);
+    private static string NewId(AnswerRequest request) => request.Id
+        ?? request.IdPrefix + RandomNumberGenerator.GetString("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789", IdLength);
 }

@@ -39,7 +39,7 @@ internal sealed record ConsensusPlan(AnswerRequest Asked, IReadOnlyList<(AnswerR
             throw Invalid(EscalateField, $"'{named}' is a consensus itself. Name one larger model.");
 
         // All members read the same memories, or those without a correction could outvote the one that has it.
-        var whole = request with { Fallback = null, Settings = settings with { Stream = false, Samples = null, Escalate = null } };
+        var whole = request with { Id = null, Fallback = null, Settings = settings with { Stream = false, Samples = null, Escalate = null } };
         var members = listed?.Members.Select(member => (ForModel(whole, member.Model), member.Weight)) ?? SamplesOf(whole, settings.Samples!.Value, models);
         var plan = new ConsensusPlan(request, [.. members], (settings.Escalate ?? listed?.Escalate) is { } larger ? ForModel(whole, larger) : null);
         return plan.Conflict() is var (field, reason) ? throw Invalid(field, reason) : plan;

@@ -10,6 +10,9 @@ namespace Mesh.Serving.Requests;
 /// <param name="IdPrefix">The answer's id begins with it, such as <c>chatcmpl-</c>.</param>
 public sealed record AnswerRequest(string IdPrefix, AnswerInput Input, CompletionSettings Settings)
 {
+    /// <summary>The answer's id, where the client must have it before the model is loaded. Null: the plan makes one.</summary>
+    public string? Id { get; init; }
+
     /// <inheritdoc cref="Requester.Caller"/>
     public string? Caller { get; init; }
 

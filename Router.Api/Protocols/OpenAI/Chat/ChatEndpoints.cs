@@ -17,8 +17,12 @@ internal static class ChatEndpoints
     public static void MapChat(this IEndpointRouteBuilder app) => app.MapPost("/v1/chat/completions", CompleteAsync)
         .Describe<ChatCompletionRequest, ChatCompletionResponse>("OpenAI", "Answers a conversation, in one response or as server-sent events.");
 
-    private static async Task CompleteAsync(HttpContext context, SettingsReader reader, Responder responder) =>
-        await responder.AnswerAsync(context, await IgnoredFields.ReadAsync(context, body => Read(body, reader)), new ChatFormat());
+    private static async Task CompleteAsync(HttpContext context, SettingsReader reader, Responder responder)
+    {
+        var (request, isDetached) = await IgnoredFields.ReadAsync(context, body => (Read(body, reader), DetachedChats.AreAskedFor(body)));
+        if (!isDetached || !await DetachedChats.TryAnswerAsync(context, request, responder))
+            await responder.AnswerAsync(context, request, new ChatFormat());
+    }
 
     private static AnswerRequest Read(in JsonFields body, SettingsReader reader)
     {

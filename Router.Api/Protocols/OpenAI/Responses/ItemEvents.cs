@@ -7,10 +7,12 @@ using Router.Api.Http.Sending;
 namespace Router.Api.Protocols.OpenAI.Responses;
 
 /// <summary>The events of the Responses API: each with its type as its name, and numbered.</summary>
-/// <param name="completion">Null where no model answers.</param>
-internal sealed class ItemEvents(EventStream events, Completion? completion)
+internal sealed class ItemEvents(EventStream events)
 {
     private int _number;
+
+    /// <summary>Null where no model answers, or none yet.</summary>
+    public Completion? Completion { get; set; }
 
     /// <summary>An event about the whole response.</summary>
     public void Write(string type, Action<Utf8JsonWriter> response)
@@ -28,7 +30,7 @@ internal sealed class ItemEvents(EventStream events, Completion? completion)
             return;
         var json = Begin("response.content_part.added", item, hasContent: true);
         json.WritePropertyName(ResponseNames.Part);
-        item.WritePart(json, completion);
+        item.WritePart(json, Completion);
         End();
     }
 
@@ -42,7 +44,7 @@ internal sealed class ItemEvents(EventStream events, Completion? completion)
         };
         json.WriteString(Names.Delta, text);
         if (item.Kind == ItemKind.Message)
-            OutputItem.WriteLogProbabilities(json, completion, tokens);
+            OutputItem.WriteLogProbabilities(json, Completion, tokens);
         End();
     }
 
@@ -66,11 +68,11 @@ internal sealed class ItemEvents(EventStream events, Completion? completion)
             var text = Begin(item.Kind == ItemKind.Message ? "response.output_text.done" : "response.reasoning_text.done", item, hasContent: true);
             text.WriteString(Names.Text, item.Text.WrittenSpan);
             if (item.Kind == ItemKind.Message)
-                OutputItem.WriteLogProbabilities(text, completion, item.Tokens);
+                OutputItem.WriteLogProbabilities(text, Completion, item.Tokens);
             End();
             var part = Begin("response.content_part.done", item, hasContent: true);
             part.WritePropertyName(ResponseNames.Part);
-            item.WritePart(part, completion);
+            item.WritePart(part, Completion);
             End();
         }
         WriteItem("response.output_item.done", item);
@@ -81,7 +83,7 @@ internal sealed class ItemEvents(EventStream events, Completion? completion)
         var json = Begin(type);
         json.WriteNumber(ResponseNames.OutputIndex, item.Index);
         json.WritePropertyName(ResponseNames.Item);
-        item.Write(json, completion);
+        item.Write(json, Completion);
         End();
     }
 

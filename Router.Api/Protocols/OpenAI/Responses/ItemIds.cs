@@ -12,7 +12,7 @@ internal sealed class ItemIds(string responseId)
 
     public string Next(string prefix) => $"{prefix}{responseId.AsSpan(Prefix.Length)}{_count++}";
 
-    /// <summary>For a response that no model writes.</summary>
+    /// <summary>For a response that no model writes, or that needs its id before one does.</summary>
     public static string NewResponse() => Prefix + RandomNumberGenerator.GetHexString(Length, lowercase: true);
 
     /// <summary>Whether a response may have this id.</summary>

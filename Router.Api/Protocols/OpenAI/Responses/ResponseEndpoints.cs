@@ -1,5 +1,6 @@
 using Mesh.Contracts.Requests;
 using Mesh.Serving.Requests;
+using Router.Api.Detached;
 using Router.Api.Http.OpenApi;
 using Router.Api.Protocols.Reading;
 using Router.Api.Protocols.Writing;
@@ -16,7 +17,8 @@ internal static class ResponseEndpoints
     }
 
     private static async Task CreateAsync(
-        HttpContext context, SettingsReader reader, Responder responder, ResponseHistory history, IResponseStore store, TimeProvider time, ILogger<ResponsesFormat> log)
+        HttpContext context, SettingsReader reader, Responder responder, ResponseHistory history, IResponseStore store, DetachedResponses detached,
+        TimeProvider time, ILogger<ResponsesFormat> log)
     {
         var request = await IgnoredFields.ReadAsync(context, body => ResponseRequest.Read(body, reader));
         var owner = ResponseOwner.Of(context);
@@ -27,8 +29,15 @@ internal static class ResponseEndpoints
         if (turns.Count == 0)
             throw ApiErrors.Invalid("input", "Invalid 'input': it is empty.", "empty_input");
         var chat = new AnswerInput.Chat("input", turns, Truncates: request.Truncate);
-        var format = new ResponsesFormat(request, input, past.Responses, owner, store, new(context), time, log);
-        await (request.Search is { } search ? format.SendFailedSearchAsync(context, search) : responder.AnswerAsync(
-            context, new(ItemIds.Prefix, chat, request.Settings) { Parts = Conversation.Parts(request.Instructions, items) }, format));
+        var streamed = request.IsDetached ? request with { Settings = request.Settings with { Stream = true } } : null;
+        await (streamed is null ? AnswerAsync(context, request)
+            : detached.CreateAsync(context, ItemIds.NewResponse(), request.Settings.Stream, copy => AnswerAsync(copy, streamed)));
+
+        Task AnswerAsync(HttpContext to, ResponseRequest asked)
+        {
+            var format = new ResponsesFormat(asked, input, past.Responses, owner, store, new(to), time, log) { Detached = DetachedAnswer.Of(to) };
+            return asked.Search is { } search ? format.SendFailedSearchAsync(to, search) : responder.AnswerAsync(
+                to, new(ItemIds.Prefix, chat, asked.Settings) { Id = format.Detached?.Id, Parts = Conversation.Parts(asked.Instructions, items) }, format);
+        }
     }
 }

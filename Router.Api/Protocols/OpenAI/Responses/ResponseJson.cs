@@ -11,7 +11,7 @@ namespace Router.Api.Protocols.OpenAI.Responses;
 internal static class ResponseJson
 {
     /// <param name="isOver">False while it is being made: then it has neither output nor usage.</param>
-    /// <param name="completion">Null where no model answers.</param>
+    /// <param name="completion">Null where no model answers, or none yet.</param>
     public static void Write(
         Utf8JsonWriter json, (string Id, long Created) head, Completion? completion, AnswerFormat format, ResponseRequest request,
         ResponseOutput output, bool isOver, bool isStored, long? endedAt, ApiException? error)
@@ -22,8 +22,9 @@ internal static class ResponseJson
         json.WriteString(Names.Id, head.Id);
         json.WriteString(Names.Object, ResponseNames.Response);
         json.WriteNumber("created_at"u8, head.Created);
-        json.WriteString(ResponseNames.Status, error is not null ? "failed" : !isOver ? "in_progress" : isIncomplete ? "incomplete" : "completed");
-        json.WriteBoolean("background"u8, false);
+        var running = request.IsDetached && completion is null ? "queued" : "in_progress";
+        json.WriteString(ResponseNames.Status, error is not null ? "failed" : !isOver ? running : isIncomplete ? "incomplete" : "completed");
+        json.WriteBoolean("background"u8, request.IsDetached);
         WriteNumber(json, "completed_at", isIncomplete || error is not null ? null : endedAt);
         WriteError(json, error);
         WriteIncompleteDetails(json, isIncomplete);

@@ -20,6 +20,10 @@ internal sealed record ResponseRequest
     public string? Instructions { get; init; }
     public string? PreviousId { get; init; }
     public bool Store { get; init; }
+
+    /// <summary>The field <c>background</c>: it goes on without its client.</summary>
+    public bool IsDetached { get; init; }
+
     public bool Truncate { get; init; }
     public bool Parallel { get; init; }
     public string? User { get; init; }
@@ -38,8 +42,8 @@ internal sealed record ResponseRequest
         foreach (var missing in (ReadOnlySpan<string>)["conversation", "prompt"])
             if (body.HasSome(missing))
                 throw ApiErrors.Unsupported(missing, $"Unsupported parameter: '{missing}'. Send 'input', and 'previous_response_id' to continue from an earlier response.");
-        if (body.Flag("background"))
-            throw ApiErrors.Unsupported("background", "Unsupported value: 'background' responses are not supported. Leave it out, or send false.");
+        if (body.Flag("background") && !body.Flag("store", otherwise: true))
+            throw ApiErrors.Invalid("store", "Invalid 'store': a 'background' response must be stored.");
         var previous = body.HasSome("previous_response_id") ? body.Text("previous_response_id", 128) : null;
         var settings = reader.ReadCommon(body);
         if (settings.Trace)
@@ -64,6 +68,7 @@ internal sealed record ResponseRequest
             Instructions = body.Text("instructions"),
             PreviousId = previous,
             Store = body.Flag("store", otherwise: true),
+            IsDetached = body.Flag("background"),
             Truncate = body.OneOf("truncation", ("auto", true), ("disabled", false)) ?? SettingsReader.ReadTruncates(body),
             Parallel = body.Flag("parallel_tool_calls", otherwise: true),
             User = settings.User,

@@ -1,9 +1,11 @@
 using System.Buffers;
+using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 using Mesh.Contracts.Images;
 using Mesh.Contracts.Requests;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Serving.Answers;
+using Router.Api.Detached;
 using Router.Api.Http;
 using Router.Api.Http.Errors;
 using Router.Api.Http.Json;
@@ -24,8 +26,7 @@ internal sealed partial class ResponsesFormat(
     private (string Id, long Created) _head;
     private ItemIds _ids = null!;
     private ResponseOutput _output = null!;
-    private ItemEvents _events = null!;
-    private Completion? _begun;
+    private ItemEvents? _events;
     private IReadOnlyList<JsonElement> _input = [];
     private bool _isStored = request.Store;
     private long? _endedAt;
@@ -33,18 +34,25 @@ internal sealed partial class ResponsesFormat(
     /// <summary>Codex knows a prompt that is too long only by the event <c>response.failed</c>.</summary>
     public override bool StreamsOverflow => true;
 
+    /// <summary>Set for a response with <c>background</c>. It gives the id.</summary>
+    public DetachedAnswer? Detached { get; init; }
+
+    public override bool BeginsAtOnce => Detached is not null;
+
+    public override void Accept(EventStream events) => Create(events, Detached!.Id, Detached.Began.ToUnixTimeSeconds(), null);
+
     public override void Begin(EventStream events, Completion completion)
     {
-        (_events, _begun) = (new(events, completion), completion);
-        Start(completion.Id, completion.Created, _events);
-        _events.Write("response.created", json => Write(json, completion, isOver: false));
+        if (_events is null)
+            Create(events, completion.Id, completion.Created, completion);
+        _events.Completion = completion;
         // Codex counts only events as signs of life, not comments.
         events.Ping = () => _events.Write("response.in_progress", json => Write(json, completion, isOver: false));
         events.Ping();
     }
 
     public override void Progress(EventStream events, Completion completion, CompletionChoice choice, PromptProgress progress) =>
-        _events.Write("response.in_progress", json =>
+        _events!.Write("response.in_progress", json =>
         {
             Write(json, completion, isOver: false);
             WriteProgress(json, progress);
@@ -70,8 +78,8 @@ internal sealed partial class ResponsesFormat(
     {
         using var stream = request.Settings.Stream ? new EventStream(context.Response.BodyWriter, EventStream.ContentType) : null;
         context.Response.ContentType = StreamType;
-        var events = stream is null ? null : new ItemEvents(stream, null);
-        Start(ItemIds.NewResponse(), time.GetUtcNow().ToUnixTimeSeconds(), events);
+        var events = stream is null ? null : new ItemEvents(stream);
+        Start(Detached?.Id ?? ItemIds.NewResponse(), time.GetUtcNow().ToUnixTimeSeconds(), events);
         events?.Write("response.created", json => Write(json, null, isOver: false));
         events?.Write("response.in_progress", json => Write(json, null, isOver: false));
         _output.FailSearch(tool);
@@ -83,7 +91,7 @@ internal sealed partial class ResponsesFormat(
     private async ValueTask StoreAsync(Completion? completion, CancellationToken cancellationToken)
     {
         _endedAt = time.GetUtcNow().ToUnixTimeSeconds();
-        if (!request.Store)
+        if (!request.Store || Detached?.TryCommit() == false)
             return;
         try
         {
@@ -104,13 +112,13 @@ internal sealed partial class ResponsesFormat(
     }
 
     public override void End(EventStream events, Completion completion) =>
-        _events.Write(_output.IsIncomplete ? "response.incomplete" : "response.completed", json => Write(json, completion, isOver: true));
+        _events!.Write(_output.IsIncomplete ? "response.incomplete" : "response.completed", json => Write(json, completion, isOver: true));
 
     public override void Fail(EventStream events, ApiException error)
     {
-        if (_begun is { } completion)
+        if (_events is not null)
             _events.Write("response.failed", json =>
-                ResponseJson.Write(json, _head, completion, this, request, _output, isOver: true, isStored: false, null, error));
+                ResponseJson.Write(json, _head, _events.Completion, this, request, _output, isOver: true, isStored: false, null, error));
         else
             WriteError(events, error);
     }
@@ -130,6 +138,13 @@ internal sealed partial class ResponsesFormat(
         ErrorBody.WriteField(json, error);
         json.WriteEndObject();
         events.End();
+    }
+
+    [MemberNotNull(nameof(_events))]
+    private void Create(EventStream events, string id, long created, Completion? completion)
+    {
+        Start(id, created, _events = new(events));
+        _events.Write("response.created", json => Write(json, completion, isOver: false));
     }
 
     private void Start(string id, long created, ItemEvents? events)

@@ -8,31 +8,43 @@ using Router.Api.State;
 
 namespace Router.Api.Protocols.OpenAI.Responses;
 
-/// <summary>What was kept: <c>GET</c> and <c>DELETE /v1/responses/{id}</c>, its <c>input_items</c>, and <c>cancel</c>, which none of them needs.</summary>
+/// <summary>What was kept: <c>GET</c> and <c>DELETE /v1/responses/{id}</c>, its <c>input_items</c>, and <c>cancel</c>.</summary>
 internal static class StoredResponseEndpoints
 {
     private const int DefaultLimit = 20, MostItems = 100;   // OpenAI's
 
     public static void MapStoredResponses(this IEndpointRouteBuilder app)
     {
-        app.MapGet("/v1/responses/{id}", GetAsync).Produces<ResponseObject>().Describe("OpenAI", "Returns a stored response.", StatusCodes.Status404NotFound);
+        app.MapGet("/v1/responses/{id}", GetAsync).Produces<ResponseObject>().Describe("OpenAI",
+            "Returns a response. With `stream=true`, it streams the events of a background response, behind `starting_after`.", StatusCodes.Status404NotFound);
         app.MapDelete("/v1/responses/{id}", DeleteAsync).Produces<ResponseDeleted>().Describe("OpenAI", "Deletes a stored response.", StatusCodes.Status404NotFound);
         app.MapGet("/v1/responses/{id}/input_items", ListAsync).Produces<ResponseItems>().Describe("OpenAI", "Lists the input items of a response.", StatusCodes.Status404NotFound);
         app.MapPost("/v1/responses/{id}/cancel", CancelAsync).Produces<ResponseObject>().Describe("OpenAI",
-            "Always fails: only background responses can be cancelled, and they are not supported.", StatusCodes.Status404NotFound);
+            "Cancels a background response. One that has ended is returned as it is.", StatusCodes.Status404NotFound);
     }
 
-    private static async Task GetAsync(HttpContext context, string id, ResponseHistory history)
+    private static async Task GetAsync(HttpContext context, string id, ResponseHistory history, DetachedResponses detached)
     {
-        if (context.Request.Query["stream"] == "true")
-            throw ApiErrors.Unsupported("stream", "Unsupported value: a stored response cannot be streamed. Leave out 'stream'.");
-        var stored = await FindAsync(context, id, history);
-        await context.SendJsonAsync(stored.Response.WriteTo);
+        // The client for .NET sends "True".
+        var isStreamed = bool.TryParse(context.Request.Query["stream"], out var asked) && asked;
+        if (isStreamed && await detached.TryStreamAsync(context, id))
+            return;
+        if (await history.FindAsync(id, ResponseOwner.Of(context), context.RequestAborted) is not { } stored)
+            await DetachedResponses.SendAsync(context, await detached.FindAsync(context, id) is { } response && !isStreamed ? response : throw NotFound(id));
+        else if (isStreamed)
+            throw ApiErrors.Unsupported("stream", DetachedResponses.Made(stored)
+                ? "Unsupported value: the events of this response are no longer kept. Leave out 'stream'."
+                : "Unsupported value: only a 'background' response can be streamed again. Leave out 'stream'.");
+        else
+            await context.SendJsonAsync(stored.Response.WriteTo);
     }
 
-    private static async Task DeleteAsync(HttpContext context, string id, ResponseHistory history, IResponseStore store)
+    private static async Task DeleteAsync(HttpContext context, string id, ResponseHistory history, IResponseStore store, DetachedResponses detached)
     {
-        _ = await FindAsync(context, id, history);
+        var stored = await history.FindAsync(id, ResponseOwner.Of(context), context.RequestAborted);
+        var hadEvents = (stored is null || DetachedResponses.Made(stored)) && await detached.TryDeleteAsync(context, id);
+        if (stored is null && !hadEvents)
+            throw NotFound(id);
         try
         {
             await store.DeleteAsync(id, context.RequestAborted);
@@ -88,15 +100,23 @@ internal static class StoredResponseEndpoints
         });
     }
 
-    private static async Task CancelAsync(HttpContext context, string id, ResponseHistory history)
+    private static async Task CancelAsync(HttpContext context, string id, ResponseHistory history, DetachedResponses detached)
     {
-        _ = await FindAsync(context, id, history);
-        throw ApiErrors.Invalid("response_id", "Cannot cancel a synchronous response.", null);
+        if (await detached.CancelAsync(context, id) is { } response)
+        {
+            await DetachedResponses.SendAsync(context, response);
+            return;
+        }
+        var stored = await FindAsync(context, id, history);
+        if (!DetachedResponses.Made(stored))
+            throw ApiErrors.Invalid("response_id", "Cannot cancel a synchronous response.", null);
+        await context.SendJsonAsync(stored.Response.WriteTo);
     }
 
     private static string? IdOf(JsonElement item) => item.GetProperty("id").GetString();
 
     private static async Task<StoredResponse> FindAsync(HttpContext context, string id, ResponseHistory history) =>
-        await history.FindAsync(id, ResponseOwner.Of(context), context.RequestAborted)
-            ?? throw ApiErrors.NotFound($"Response with id '{(id.Length <= 64 ? id : id[..64])}' not found.", "response_id");
+        await history.FindAsync(id, ResponseOwner.Of(context), context.RequestAborted) ?? throw NotFound(id);
+
+    private static ApiException NotFound(string id) => ApiErrors.NotFound($"Response with id '{(id.Length <= 64 ? id : id[..64])}' not found.", "response_id");
 }

@@ -1,0 +1,33 @@
+using System.Runtime.CompilerServices;
+using System.Text;
+using System.Text.Json;
+using Router.Api.State;
+
+namespace Router.Api.Detached;
+
+/// <summary>A user's detached answers. A long one is exported in several parts.</summary>
+internal sealed class AnswerData(OwnAnswers own, AnswerStore store) : IUserData
+{
+    public string Name => "answers";
+
+    public async Task<IReadOnlyCollection<string>> ListOwnersAsync(CancellationToken cancellationToken) => await store.ListOwnersAsync(cancellationToken);
+
+    public async IAsyncEnumerable<JsonElement> ExportAsync(IReadOnlyList<string> ids, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        await own.FlushAsync(cancellationToken);
+        foreach (var (id, began) in await store.ListAsync(ids, cancellationToken))
+            for (var start = 0; await store.ReadAsync(id, ids, start, cancellationToken) is { Events: [_, ..] events }; start += events.Count)
+                yield return JsonSerializer.SerializeToElement(
+                    new { id, began, first_event = start, events = events.Select(text => Encoding.UTF8.GetString(text).TrimEnd('\n')) });
+    }
+
+    /// <summary>Another router stops its answer when it finds the row gone.</summary>
+    public async Task<int> DeleteAsync(IReadOnlyList<string> ids, CancellationToken cancellationToken)
+    {
+        var local = own.Of(ids);
+        foreach (var answer in local)
+            own.Drop(answer);
+        await own.FlushAsync(cancellationToken);
+        return (await store.DeleteAllAsync(ids, cancellationToken)).Union(local.Select(answer => answer.Id)).Count();
+    }
+}

@@ -1,0 +1,26 @@
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Options;
+using Router.Api.Settings;
+using Router.Api.State;
+
+namespace Router.Api.Detached;
+
+internal static class DetachedServices
+{
+    /// <param name="record">See <see cref="AnswerStarter"/>.</param>
+    public static void AddDetachedAnswers(this IServiceCollection services, Func<IServiceProvider, Func<HttpContext, RequestDelegate, Task>> record)
+    {
+        services.TryAddSingleton(provider => LimitsOf(provider.GetRequiredService<IOptions<RouterOptions>>().Value));
+        services.AddSingleton(provider => ActivatorUtilities.CreateInstance<AnswerStore>(provider, AnswerStore.Tables.Open(provider)));
+        services.AddSingleton<OwnAnswers>().AddHostedService(provider => provider.GetRequiredService<OwnAnswers>());
+        services.AddSingleton(provider => ActivatorUtilities.CreateInstance<AnswerStarter>(provider, record(provider)));
+        services.AddSingleton<DetachedAnswers>().AddSingleton<AnswerSender>().AddSingleton<IUserData, AnswerData>();
+    }
+
+    /// <summary>Events must not outlive the response that they spell out.</summary>
+    private static AnswerLimits LimitsOf(RouterOptions options)
+    {
+        var usual = new AnswerLimits();
+        return options.ResponseTtl < usual.Retention ? usual with { Retention = options.ResponseTtl } : usual;
+    }
+}

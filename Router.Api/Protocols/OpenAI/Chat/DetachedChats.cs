@@ -1,0 +1,69 @@
+using System.Security.Cryptography;
+using System.Text.Json;
+using System.Text.RegularExpressions;
+using Mesh.Contracts.Requests;
+using Mesh.Governance.Http.Doors;
+using Mesh.Serving.Requests;
+using Router.Api.Detached;
+using Router.Api.Http.OpenApi;
+using Router.Api.Protocols.Writing;
+
+namespace Router.Api.Protocols.OpenAI.Chat;
+
+/// <summary>Streamed chat completions that go on without their reader, as the console's do, and <c>/mesh/answers</c>.</summary>
+internal static partial class DetachedChats
+{
+    /// <summary>So long a refusal keeps its status. Then the client gets the id, or a reload would lose an answer whose model is still loading.</summary>
+    private static readonly TimeSpan RefusalTimeout = TimeSpan.FromMilliseconds(500);
+
+    public static void MapDetachedChats(this IEndpointRouteBuilder app)
+    {
+        app.MapGet("/mesh/answers/{id}", GetAsync).Produces<string>(contentType: "text/event-stream").Describe("Mesh",
+            "Streams a chat completion that was sent with `mesh.detach`, from its start or behind the event `starting_after`.", StatusCodes.Status404NotFound);
+        app.MapPost("/mesh/answers/{id}/cancel", CancelAsync).Produces(StatusCodes.Status204NoContent)
+            .Describe("Mesh", "Stops such a completion, and keeps its events.", StatusCodes.Status404NotFound);
+        app.MapDelete("/mesh/answers/{id}", DeleteAsync).Produces(StatusCodes.Status204NoContent)
+            .Describe("Mesh", "Stops such a completion, and deletes its events.", StatusCodes.Status404NotFound);
+    }
+
+    /// <exception cref="ApiException">400.</exception>
+    public static bool AreAskedFor(in JsonFields body) => body.Object("mesh")?.Flag("detach") == true
+        && (body.Flag("stream") ? true : throw ApiErrors.Invalid("mesh.detach", "Invalid 'mesh.detach': it needs 'stream'."));
+
+    /// <returns>False: it is to be answered as an ordinary request.</returns>
+    public static async Task<bool> TryAnswerAsync(HttpContext context, AnswerRequest request, Responder responder)
+    {
+        // A stream that this machine takes over from its home has the home's id.
+        if (context.Features.Get<OwnDoorRequest>() is { Marks: not null })
+            return false;
+        var (services, id) = (context.RequestServices, $"answer_{RandomNumberGenerator.GetHexString(32, lowercase: true)}");
+        var answer = await services.GetRequiredService<AnswerStarter>()
+            .TryStartAsync(context, id, RefusalTimeout, detached => responder.AnswerAsync(detached, request, new ChatFormat()));
+        if (answer is not null)
+            await services.GetRequiredService<AnswerSender>().SendFirstAsync(context, answer, LastEvent);
+        return answer is not null;
+    }
+
+    private static async Task GetAsync(HttpContext context, string id, DetachedAnswers answers, AnswerSender sender)
+    {
+        var start = AnswerSender.StartOf(context.Request);
+        _ = await answers.FindAsync(context, Checked(id)) ?? throw NotFound();
+        await sender.SendAsync(context, id, start, LastEvent);
+    }
+
+    private static async Task<IResult> CancelAsync(HttpContext context, string id, DetachedAnswers answers) =>
+        await answers.CancelAsync(context, Checked(id)) is null ? throw NotFound() : Results.NoContent();
+
+    private static async Task<IResult> DeleteAsync(HttpContext context, string id, DetachedAnswers answers) =>
+        await answers.DeleteAsync(context, Checked(id)) ? Results.NoContent() : throw NotFound();
+
+    private static byte[] LastEvent(AnswerEnd end, int number) =>
+        EventText.Of(null, JsonSerializer.SerializeToNode(new { error = end.Error }, JsonSerializerOptions.Web)!);
+
+    private static string Checked(string id) => Id().IsMatch(id) ? id : throw NotFound();
+
+    private static ApiException NotFound() => ApiErrors.NotFound("The router does not have this answer, or no longer.", "id", "answer_not_found");
+
+    [GeneratedRegex(@"^answer_[0-9a-f]{32}\z")]
+    private static partial Regex Id();
+}

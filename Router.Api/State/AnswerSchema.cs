@@ -1,0 +1,16 @@
+namespace Router.Api.State;
+
+/// <summary>The tables of answers that go on without a reader, in the <see cref="SharedDatabase"/> and in a lone router's file.</summary>
+internal static class AnswerSchema
+{
+    /// <summary>Times are .NET's ticks in UTC. A batch has the server-sent events from number <c>start</c> to before <c>stop</c>.</summary>
+    public const string Tables = """
+        CREATE TABLE answers (
+            id TEXT PRIMARY KEY, owner TEXT NOT NULL, status TEXT NOT NULL, error TEXT, cancel BOOLEAN NOT NULL,
+            began BIGINT NOT NULL, claimed BIGINT NOT NULL, events INTEGER NOT NULL, bytes BIGINT NOT NULL);
+        CREATE INDEX answers_by_owner ON answers (owner, began);
+        CREATE TABLE answer_batches (
+            answer TEXT NOT NULL REFERENCES answers ON DELETE CASCADE, start INTEGER NOT NULL, stop INTEGER NOT NULL, events TEXT NOT NULL,
+            PRIMARY KEY (answer, start))
+        """;
+}
