@@ -73,6 +73,7 @@ internal static class SharedSchema
         Usage,
         Users,
         ChatSchema.First,
+        AnswerSchema.Tables,
     ];
 
     /// <summary>All or nothing. Routers that start together take turns.</summary>
