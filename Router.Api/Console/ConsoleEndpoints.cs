@@ -19,7 +19,7 @@ internal static class ConsoleEndpoints
 
     private static readonly string Html = Assets[Page].ReadText();
 
-    private static readonly ConsoleAsset DoorPage = ConsoleAsset.Of(Page, Encoding.UTF8.GetBytes(Html.Replace("<body>", "<body data-door>")));
+    private static readonly ConsoleAsset DoorPage = PageWith("data-door"), KeyPage = PageWith("data-sign-in=\"key\"");
     private static readonly string Policy =
         $"default-src 'none'; script-src 'self' '{HashOfInlineScript()}'; style-src 'self'; connect-src 'self'; img-src data:; base-uri 'none'; form-action 'none'; "
         + "font-src 'self'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types console";   // page/trusted.js
@@ -54,9 +54,14 @@ internal static class ConsoleEndpoints
     {
         if (DoorRequests.MachineOf(context) is not null)
             return Send(context, DoorPage);
+        var page = context.RequestServices.GetRequiredService<ApiKeys>().Required || NetworkListener.Accepted(context) ? KeyPage : Assets[Page];
         var prefix = context.Request.PathBase;
-        return Send(context, prefix.HasValue ? ConsoleAsset.Of(Page, Encoding.UTF8.GetBytes(Html.Replace("=\"./", $"=\"{prefix.ToUriComponent()}/"))) : Assets[Page]);
+        return Send(context, prefix.HasValue ? PageOf(page.ReadText().Replace("=\"./", $"=\"{prefix.ToUriComponent()}/")) : page);
     }
+
+    private static ConsoleAsset PageWith(string attribute) => PageOf(Html.Replace("<body>", $"<body {attribute}>"));
+
+    private static ConsoleAsset PageOf(string html) => ConsoleAsset.Of(Page, Encoding.UTF8.GetBytes(html));
 
     private static IResult SendFile(HttpContext context, string name) =>
         name == Page ? Results.Redirect("../")   // its relative links would miss from here

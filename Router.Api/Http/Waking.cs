@@ -5,9 +5,9 @@ namespace Router.Api.Http;
 /// <summary>A request keeps the mesh awake. While the mesh wakes, it waits for the lease, which comes together with any halt.</summary>
 internal static class Waking
 {
-    /// <summary>Probes, collectors, the sidecar and other nodes ask all the time, and need no lease. Nor does a reader of records.</summary>
+    /// <summary>Probes, collectors, the sidecar and other nodes ask all the time, and need no lease. Nor does a reader of records, or a sign-in.</summary>
     private static readonly string[] Unnoticed =
-        ["/health", "/alive", "/metrics", "/healthz", "/dapr", "/chorus", "/mesh/requests", "/mesh/why", "/mesh/demand"];
+        ["/health", "/alive", "/metrics", "/healthz", "/dapr", "/chorus", "/mesh/requests", "/mesh/why", "/mesh/demand", "/mesh/me"];
 
     /// <summary>An open page reads these again and again. With <c>wake=false</c> it gets what is known, and the mesh may sleep.</summary>
     private static readonly string[] Watched =

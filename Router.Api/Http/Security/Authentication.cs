@@ -100,7 +100,8 @@ internal sealed class Authentication(
         if (context.Items[typeof(Authentication)] is ApiKey { IsAdmin: false } known)
             throw new HttpException(
                 StatusCodes.Status403Forbidden,
-                $"The API key '{known.Name}' does not have the admin role. The router's operator can grant it with: keys role {known.Name} admin", code: "admin_required");
+                $"The API key '{known.Name}' does not have the admin role. The mesh's operator can grant it with: mesh api-keys role {known.Name} admin",
+                code: "admin_required");
     }
 
     public static bool IsAdmin(HttpContext context) => context.Items[typeof(Authentication)] is not ApiKey { IsAdmin: false };

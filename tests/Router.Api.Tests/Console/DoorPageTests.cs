@@ -7,7 +7,7 @@ namespace Router.Api.Tests.Console;
 public sealed class DoorPageTests(Browser browser) : ConsoleTest(browser)
 {
     [SkippableFact]
-    public async Task A_door_shows_the_chat_without_the_parts_for_admins()
+    public async Task A_door_shows_a_users_pages_without_the_parts_for_admins()
     {
         await using var line = await DoorLine.StartAsync(Router);
         var page = await OpenAsync(address: new(line.Client.BaseAddress!, "#governance"));
@@ -19,7 +19,14 @@ public sealed class DoorPageTests(Browser browser) : ConsoleTest(browser)
         await Expect(page.Locator("#experts li")).ToHaveCountAsync(3);
         await Button(page, "Instruments").ClickAsync();
         await Button(page, "Settings").ClickAsync();
-        await Expect(page.Locator(":is(#pages, #halt, #key, #experts li > button, a[href='#models']):visible")).ToHaveCountAsync(0);
+        await Expect(page.Locator(":is(#halt, #sign-out, #experts li > button, a[href='#models']):visible")).ToHaveCountAsync(0);
+        await Expect(page.Locator("#account")).ToContainTextAsync("machine sam");
+        await page.Keyboard.PressAsync("Escape");
+        await Expect(page.Locator("#pages a:visible")).ToHaveTextAsync(["Chat", "Requests", "Memories"]);
+        await page.Locator("#pages [href='#requests']").ClickAsync();
+        await Expect(page.Locator("#request-list li")).ToHaveCountAsync(1);
+        await page.Locator("#pages [href='#memories']").ClickAsync();
+        await Expect(page.Locator("#memories")).ToContainTextAsync("None yet.");
         await page.Context.CloseAsync();   // before the door, which it would go on asking
     }
 }

@@ -25,8 +25,10 @@ public sealed class PhoneTests(Browser browser, NetworkRouter network) : Console
         Forget("401");
         var next = network.Keys.Add("next");
         network.Keys.Revoke("phone");
-        await Expect(page.Locator("#status-text")).ToContainTextAsync("no longer valid");
+        await Expect(page.Locator("#sign-in-failure")).ToContainTextAsync("no longer valid");
+        await Expect(page.Locator("#sign-in")).Not.ToContainTextAsync("mesh open", new() { UseInnerText = true });
         await page.GotoAsync($"{address}#key={next}");
+        await Expect(Question(page)).ToBeVisibleAsync();
         await Expect(page.Locator("#status-text")).ToContainTextAsync("3 of 3");
         await Expect(page).ToHaveURLAsync(address);
     }

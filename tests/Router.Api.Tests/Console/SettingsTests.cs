@@ -67,19 +67,6 @@ public sealed class SettingsTests(Browser browser) : ConsoleTest(browser)
     }
 
     [SkippableFact]
-    public async Task A_key_is_asked_for_and_sent()
-    {
-        var page = await OpenAsync();
-        await Button(page, "Settings").ClickAsync();
-        await page.GetByLabel("API key", new() { Exact = true }).FillAsync("sk-test");
-        await page.Keyboard.PressAsync("Escape");
-        await Question(page).FillAsync("Hi");
-        var request = await page.RunAndWaitForRequestAsync(() => Question(page).PressAsync("Enter"), r => r.Url.EndsWith("/v1/chat/completions", StringComparison.Ordinal));
-        Assert.Equal("Bearer sk-test", await request.HeaderValueAsync("authorization"));
-        Assert.False(await page.EvaluateAsync<bool>("Object.values(localStorage).some(value => value.includes('sk-test'))"));
-    }
-
-    [SkippableFact]
     public async Task The_model_s_sampling_applies_also_where_the_former_defaults_were_stored()
     {
         var page = await OpenAsync();

@@ -94,7 +94,7 @@ export async function refresh() {
     say(status.experts_known === 1 && available === 1 ? "1 model" : `${available} of ${count(status.experts_known, "model")}${loaded}`,
       `${replicas}K = ${status.ensemble.k}, ${status.ensemble.gate} gate, ${status.ensemble.mix} mix`, status.status);
   } catch (error) {
-    say(error.status === 401 ? "This router needs an API key: see Settings, or run “mesh open”." : error.message, "", "away");
+    say(error.message, "", "away");
     return;
   }
   show();
@@ -124,7 +124,7 @@ function show() {
 function lineOf({ id }) {
   const line = {
     state: element("span", { className: "state" }),
-    toggle: element("button", { type: "button", className: "small not-at-door", onclick: () => toggle(id, line) }),
+    toggle: element("button", { type: "button", className: "small only-admin", onclick: () => toggle(id, line) }),
     detail: element("span", { className: "detail" }),
     dial: dial(),
     alignment: element("span", { className: "alignment" }),

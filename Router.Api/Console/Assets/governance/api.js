@@ -1,6 +1,5 @@
 // Governance as the router forwards it: answers, signed notes, and the time it has.
 
-import { isDevelopment } from "../owner/session.js";
 import { call } from "../page/client.js";
 
 let skew = 0;   // ms that the server's clock is ahead; a second exact, which deadlines are too
@@ -31,6 +30,4 @@ const advice = {
 };
 
 /** An error in words. */
-export const words = error => error.status === 401
-  ? `This router needs an API key: see Settings.${isDevelopment() ? " If the mesh is yours, run “mesh open”." : ""}`
-  : [error.message, advice[error.code]].filter(Boolean).join(" ");
+export const words = error => [error.message, advice[error.code]].filter(Boolean).join(" ");

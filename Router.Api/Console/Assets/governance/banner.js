@@ -11,7 +11,7 @@ function showHalts(halts) {
   fill($("halted"), halts, () => halts.length === 0 ? [] : [
     element("strong", { textContent: "Halted" }),
     ...halts.map(({ requester, reason, time }) => element("span", { textContent: ` by ${requester} on ${date(time)}: ${reason} ` })),
-    element("span", { className: "not-at-door" },
+    element("span", { className: "only-member" },
       element("span", { className: "only-owner" }, " You"), element("span", { className: "not-for-owner" }, " Two other members"),
       " can resume it on the page ", element("a", { href: "#governance", textContent: "Governance" }), " or with ", element("code",
       { textContent: "mesh resume" }), "."),

@@ -1,7 +1,8 @@
 // The page of governance at #governance, beside the chat; asked for anew while it is looked at.
 
 import { $, element } from "../page/dom.js";
-import { page, wanted, whileShown } from "../page/pages.js";
+import { grant, isAdmin, page, wanted, whileShown } from "../page/pages.js";
+import { user } from "../page/user.js";
 import { startAudits } from "./audits.js";
 import { startChecks } from "./checks.js";
 import { startHalt } from "./halt.js";
@@ -13,7 +14,7 @@ import { startPropose } from "./propose.js";
 import { startResume } from "./resume.js";
 import { startSent } from "./sent.js";
 import { startSituation } from "./situation.js";
-import { changed, loadSigner, refresh, state } from "./state.js";
+import { changed, enrolled, has, loadSigner, refresh, state } from "./state.js";
 import { tick } from "./time.js";
 
 const every = 3000;   // ms between two looks
@@ -31,6 +32,22 @@ export function startGovernance() {
   $("governance").append(details);
   document.addEventListener("owner", changed);
   whileShown("governance", look, loadSigner);
+  document.addEventListener("governance", showRights);
+  user.then(findMember);
+}
+
+/** A member's rights come from their signing key, whatever role their API key has. */
+async function findMember() {
+  if (isAdmin()) return;
+  await loadSigner();
+  showRights();
+  if (state.signer) await refresh();
+}
+
+function showRights() {
+  document.body.toggleAttribute("data-member", enrolled() !== null);
+  document.body.toggleAttribute("data-may-halt", has("oncall", "admin"));
+  grant([state.signer && "governance", enrolled() && "models", has("admin") && "machines"].filter(Boolean));
 }
 
 async function look() {

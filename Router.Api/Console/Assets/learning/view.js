@@ -14,16 +14,20 @@ const every = 5000;   // ms between two looks
 
 export function startLearning() {
   const lookAgain = whileShown("learning", look, () => build(() => lookAgain()));
-  $("key").addEventListener("change", lookAgain);   // another key is another person
 }
 
 /** Once, when the page is first shown. */
 function build(lookAgain) {
   if ($("learning").hasChildNodes()) return;
   const part = (...sections) => element("div", { className: "part" }, ...sections);
+  const forAdmins = node => {
+    node.classList.add("only-admin");
+    return node;
+  };
   $("learning").append(
     element("h2", { className: "hidden", textContent: "Learning" }), element("p", { id: "learning-failure", className: "bad", role: "alert" }),
-    part(changesSection(), trialSection(), evaluationSection()), part(stateSection(), yoursSection(lookAgain), undoSection()));
+    forAdmins(part(changesSection(), trialSection(), evaluationSection())),
+    part(forAdmins(stateSection()), yoursSection(lookAgain), forAdmins(undoSection())));
 }
 
 async function look() {

@@ -2,9 +2,9 @@
 
 import { releaseThumbs } from "../chat/feedback.js";
 import { call, get } from "../page/client.js";
-import { getKey } from "../page/key.js";
 import { $, element } from "../page/dom.js";
 import { count } from "../page/format.js";
+import { currentUser } from "../page/user.js";
 import { ask, failureLine, hint, section } from "./parts.js";
 
 const route = "/mesh/learning/feedback";
@@ -17,7 +17,7 @@ export function yoursSection(lookAgain) {
     element("div", { className: "row" }, button("Download", download), button("Delete…", () => askToForget(lookAgain))), failure);
 }
 
-const whose = () => getKey() ? "with your API key" : "without an API key, by you or anybody else";
+const whose = () => currentUser()?.credential ? "from you" : "without an API key, by you or anybody else";
 
 export const showYours = ({ yours }) => { $("yours").textContent = `${count(yours, "rating")} came ${whose()}.`; };
 

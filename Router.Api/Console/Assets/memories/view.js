@@ -24,11 +24,12 @@ let begun = 0;
 export function startMemories() {
   $("memories").append(element("h2", { className: "hidden", textContent: "Memories" }),
     section("add-memory", "Add a memory",
-      hint("The mesh uses a memory when you ask something similar. Each API key has its own, and requests without a key share theirs."),
+      hint("The mesh uses a memory when you ask something similar. Each user has their own, and requests without a key share theirs."),
       memoryForm(showNewest)),
     section("memories", "Your memories",
       element("div", { className: "filters", role: "search", ariaLabel: "Memories" }, element("label", {}, "Find a memory", search)),
-      status, failure, list, element("div", { className: "row" }, newer, older)));
+      status, failure, list, element("div", { className: "row" }, newer, older)),
+    element("p", { className: "only-user not-at-door more" }, element("a", { href: "#learning", textContent: "Download or delete your ratings" })));
   $("memories-title").tabIndex = -1;
   newer.hidden = older.hidden = true;
   onSearch(search, () => {

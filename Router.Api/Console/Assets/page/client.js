@@ -2,7 +2,7 @@
 
 import { onResponse, ownerHeaders } from "../owner/session.js";
 import { urlOf } from "./address.js";
-import { getKey, isSignedOut, onRefused } from "./key.js";
+import { acceptedKey, onRefused } from "./user.js";
 
 export class ApiError extends Error {
   constructor(status, body) {
@@ -15,7 +15,7 @@ export class ApiError extends Error {
 }
 
 export async function call(path, { type = "application/json", ...options } = {}) {
-  const key = getKey();
+  const key = await acceptedKey(options.signal);
   const headers = { ...(options.body ? { "Content-Type": type } : {}), ...(key ? { Authorization: `Bearer ${key}` } : {}) };
   const response = await fetch(urlOf(path), { ...options, headers: { ...headers, ...await ownerHeaders() } }).catch(error => {
     throw error.name === "AbortError" ? error : new Error("The router cannot be reached.");
@@ -24,10 +24,11 @@ export async function call(path, { type = "application/json", ...options } = {})
   onResponse(response);
   if (response.ok) return response;
   const error = new ApiError(response.status, await response.json().catch(() => null));
-  // An expired key has the code of a wrong one. But it may be extended, and without the status no page says that a key is missing.
-  if (error.code === "invalid_api_key" && error.message.includes("' expired at ")) throw new Error(error.message);
-  if (error.code === "invalid_api_key") onRefused(key);
-  throw error.status === 401 && isSignedOut() ? new Error("This sign-in link is no longer valid. Open a new one.") : error;
+  if (error.status !== 401 && error.code !== "not_admitted") throw error;
+  onRefused(key);
+  // A reader goes on once its user has signed in again. An act is not repeated unasked.
+  if (!options.method && await acceptedKey(options.signal) !== key) return call(path, { type, ...options });
+  throw error;
 }
 
 export const get = async path => (await call(path)).json();

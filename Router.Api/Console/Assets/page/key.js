@@ -1,45 +1,75 @@
-// The API key. One that was typed lasts as long as the tab. One from a sign-in link stays in this browser, so a phone scans only once.
+// The credential: an API key, or the session of a company's sign-in. It stays in this browser, or only in this tab.
+// The document gets the event "key" when a link or another tab changes it.
 
 import { subPath } from "./address.js";
-import { forget, read, write } from "./store.js";
+import { forget, read, watch, write } from "./store.js";
 
-const typedName = `key${subPath}`, linkedName = "sign-in", mark = "#key=";
-const isKey = value => typeof value === "string" && /^[\w-]{1,512}$/.test(value);
+const tabName = `key${subPath}`, browserName = "sign-in", signOutName = "signed-out", mark = "#key=";
+const isDoor = "door" in document.body.dataset;   // the same port may have been a mesh of its own before
 
-let typed = "", linked = [read(linkedName)].find(isKey) ?? "", isRefused = false;
+/** What a header can carry, and a router would read. */
+export const isKey = value => typeof value === "string" && /^[!-~]{1,16384}$/.test(value);
+
+const remembered = () => [read(browserName)].find(isKey) ?? "";
+
+let ofTab = "", ofBrowser = remembered();
 try {
-  typed = sessionStorage.getItem(typedName) ?? "";
+  ofTab = [sessionStorage.getItem(tabName)].find(isKey) ?? "";
 } catch {
   // Without storage the key lasts as long as the page.
 }
-takeLink();
-addEventListener("hashchange", takeLink);
 
-export const getKey = () => typed || (isRefused ? "" : linked);
+export const getKey = () => isDoor ? "" : ofTab || ofBrowser;
 
-/** It replaces a link's key, so an empty one signs out. */
-export function setKey(value) {
-  [typed, linked, isRefused] = [value, "", false];
-  forget(linkedName);
+export const isRemembered = () => !ofTab;
+
+export function setKey(value, remember) {
+  keepInTab(remember ? "" : value);
+  ofBrowser = remember ? value : "";
+  if (ofBrowser) write(browserName, value);
+  else forget(browserName);
+}
+
+/** Forgets the credential, and reloads every tab. */
+export function forgetKey() {
+  write(signOutName, Math.random());
+  setKey("", false);
+  location.reload();
+}
+
+/** The key in what somebody pasted, which may be a whole sign-in link. */
+export const keyIn = text => text.split(mark).at(-1).trim();
+
+function keepInTab(value) {
+  ofTab = value;
   try {
-    sessionStorage.setItem(typedName, value);
+    if (value) sessionStorage.setItem(tabName, value);
+    else sessionStorage.removeItem(tabName);
   } catch {
     // As above.
   }
 }
 
-/** A link's key is then not sent until a reload: the page's polling would soon reach the router's limit of wrong keys. */
-export function onRefused(key) {
-  if (key && key === linked) isRefused = true;
-}
-
-export const isSignedOut = () => isRefused;
+const tell = () => document.dispatchEvent(new Event("key"));
 
 function takeLink() {
   if (!location.hash.startsWith(mark)) return;
-  const key = location.hash.slice(mark.length);
+  const key = keyIn(location.hash);
   history.replaceState(null, "", location.href.split("#")[0]);
-  if (!isKey(key)) return;
-  setKey("");
-  write(linkedName, linked = key);
+  if (isDoor || !isKey(key)) return;
+  setKey(key, true);
+  tell();
 }
+
+takeLink();
+addEventListener("hashchange", takeLink);
+watch(browserName, () => {
+  const before = getKey();
+  ofBrowser = remembered();
+  if (ofBrowser) keepInTab("");
+  if (getKey() !== before) tell();
+});
+watch(signOutName, () => {
+  keepInTab("");
+  location.reload();
+});

@@ -1,15 +1,34 @@
 // The pages of the console, one at a time: the address's fragment names it and, after a slash, what on it is wanted.
 
 import { $ } from "./dom.js";
+import { currentUser } from "./user.js";
 
 const names = ["chat", "models", "governance", "selfprompt", "machines", "requests", "learning", "memories", "keys"];
 
-/** A joined machine's door serves only the chat. */
+const forUsers = ["chat", "requests", "memories"];
+
+/** A user has no tab for these, but links lead there: to their usage, their ratings, and a proposal. */
+const linked = ["keys", "learning", "governance"];
+
+let granted = [], drawn = "";
+
+/** A joined machine's door serves only a user's pages. */
 export const isDoor = "door" in document.body.dataset;
 
 const parts = () => location.hash.slice(1).split("/");
 
-export const page = () => names.find(name => !isDoor && name === parts()[0]) ?? "chat";
+/** Before the router has said who it is, a page that needs a sign-in shows nothing, and any other is an admin's. */
+export const isAdmin = () => !isDoor && currentUser()?.role !== "user";
+
+const hasTab = name => isAdmin() || forUsers.includes(name) || granted.includes(name);
+
+export const page = () => names.find(name => name === parts()[0] && (hasTab(name) || (!isDoor && linked.includes(name)))) ?? "chat";
+
+/** Gives a user the tabs of the pages on which their signing key lets them act. */
+export function grant(pages) {
+  granted = pages;
+  onRights();
+}
 
 /** What the address asks the page for, as a proposal's hash; empty when nothing. */
 export const wanted = () => parts()[1] ?? "";
@@ -27,14 +46,27 @@ export function onWanted(name, field) {
 
 export function startPages() {
   addEventListener("hashchange", show);
+  document.addEventListener("user", onRights);
   show();
 }
 
+/** With other rights, the same address can mean another page. */
+function onRights() {
+  if (document.body.dataset.page !== page()) dispatchEvent(new Event("hashchange"));
+  else if (drawn !== rights()) show();
+}
+
+const rights = () => `${currentUser()?.role} ${granted}`;
+
 function show() {
   document.body.dataset.page = page();
+  document.body.toggleAttribute("data-user", !isAdmin());
+  drawn = rights();
   for (const name of names) {
     $(name).hidden = name !== page();
-    document.querySelector(`#pages [href="#${name}"]`).ariaCurrent = name === page() ? "page" : null;
+    const tab = document.querySelector(`#pages [href="#${name}"]`);
+    tab.ariaCurrent = name === page() ? "page" : null;
+    tab.hidden = !hasTab(name);
   }
   const link = $("pages").querySelector("[aria-current]");
   $("pages").scrollLeft = link.offsetLeft - ($("pages").clientWidth - link.offsetWidth) / 2;

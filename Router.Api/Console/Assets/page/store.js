@@ -23,9 +23,9 @@ export function write(name, value, storage = "localStorage") {
   }
 }
 
-export function forget(name) {
+export function forget(name, storage = "localStorage") {
   try {
-    localStorage.removeItem(prefix + name);
+    window[storage].removeItem(prefix + name);
   } catch {
     // Nothing was kept then.
   }

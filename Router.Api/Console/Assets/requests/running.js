@@ -4,30 +4,27 @@ import { keep } from "../governance/render.js";
 import { ask, failureLine, hint, section } from "../learning/parts.js";
 import { get, post } from "../page/client.js";
 import { $, element, set } from "../page/dom.js";
-import { whileShown } from "../page/pages.js";
+import { isAdmin, whileShown } from "../page/pages.js";
+import { user } from "../page/user.js";
 import { number, time } from "./words.js";
 
 const every = 2000, maxShown = 100;
 const list = element("ul", { id: "running-list" }), status = hint(), failure = failureLine();
-const part = element("div", { className: "part", hidden: true }, section("running", "Running now", list, status, failure));
-let isRefused = false, lookAgain;
+const part = element("div", { className: "part only-admin", hidden: true }, section("running", "Running now", list, status, failure));
+let lookAgain;
 
 export function startRunning() {
   lookAgain = whileShown("requests", look);
-  document.addEventListener("settings", () => {
-    isRefused = false;
-    lookAgain();
-  });
   part.querySelector("h3").tabIndex = -1;
   return part;
 }
 
 async function look() {
-  if (isRefused) return every;
+  await user;
+  if (!isAdmin()) return every;
   try {
     show(await get("/mesh/requests/running"));
-  } catch (error) {
-    isRefused = error.status === 403;
+  } catch {
     part.hidden = true;   // the page of records tells what is wrong
   }
   return every;

@@ -28,7 +28,8 @@ export function startRequests() {
   $("requests").append(element("h2", { className: "hidden", textContent: "Requests" }), failure, startRunning(),
     element("div", { className: "part" },
       section("causes", "Why requests waited", causes), section("request-list", "Recent requests", filters, list, status, paging)),
-    element("div", { className: "part" }, section("days", "Tokens by key and day", days)));
+    element("div", { className: "part" }, section("days", "Tokens by key and day", days,
+      element("p", { className: "only-user not-at-door more" }, element("a", { href: "#keys", textContent: "Your usage by model" })))));
   $("request-list-title").tabIndex = -1;
   const lookAgain = whileShown("requests", look);
   const restart = () => {

@@ -2,7 +2,6 @@
 
 import { notice } from "../markdown/blocks.js";
 import { $ } from "../page/dom.js";
-import { getKey, setKey } from "../page/key.js";
 import { read, write } from "../page/store.js";
 import { useTheme } from "../page/theme.js";
 import { thinkingOf } from "./thinking.js";
@@ -14,22 +13,19 @@ const escapes = { "\\n": "\n", "\\t": "\t", "\\\\": "\\" };
 // Version 1 stored its defaults too, which the user never chose.
 const version = 2, formerDefaults = { temperature: "0", top_p: "1", max_tokens: "200" };
 
-const fields = () => [...$("settings-form").elements, $("model")].filter(field => field.name && field.type !== "password");
+const fields = () => [...$("settings-form").elements, $("model")].filter(field => field.name);
 
 export function startSettings() {
   const kept = readSettings();
   for (const field of fields()) restore(field, kept[field.name]);
-  $("key").value = getKey();
-  $("key").addEventListener("change", () => { setKey($("key").value); tell(); });
   $("settings-form").addEventListener("input", keep);
   $("model").addEventListener("input", keep);
   $("defaults").addEventListener("click", () => {
     $("settings-form").reset();
     write("settings", { version, model: $("model").value });
-    $("key").value = getKey();
     for (const field of [$("theme"), $("tints"), $("markdown")]) field.dispatchEvent(new Event("input", { bubbles: true }));
   });
-  $("open-settings").addEventListener("click", () => { $("key").value = getKey(); $("settings").showModal(); });
+  $("open-settings").addEventListener("click", () => $("settings").showModal());
   $("notice").textContent = notice;
   $("markdown").disabled = notice !== "";
   useTheme($("theme"));

@@ -106,9 +106,7 @@ public sealed class KeyPageTests(Browser browser, OwnedRouter owned) : ConsoleTe
 
         Assert.Equal(204, await owned.StatusAsync("PUT /mesh/owner/keys/limits?name=dan", new { expires = "1s" }, owned.NewSession()));
         await Expect(Row(owner, "dan")).ToContainTextAsync("expired");
-        await Expect(page.Locator("#status-text")).ToContainTextAsync("The API key 'dan' expired");
-        await Button(page, "Try again").ClickAsync();
-        await Expect(page.Locator("#failure")).ToContainTextAsync("The API key 'dan' expired");
+        await Expect(page.Locator("#sign-in-failure")).ToContainTextAsync("The API key 'dan' expired");
     }
 
     [SkippableTheory, InlineData(390, ColorScheme.Light), InlineData(1400, ColorScheme.Dark)]

@@ -30,7 +30,7 @@ public sealed class OwnerPageTests(Browser browser, ServedMesh mesh) : ConsoleTe
         await tab.GotoAsync($"{mesh.Address}");
         await Button(tab, "Settings").ClickAsync();
         await Button(tab, "Sign out").ClickAsync();
-        await Expect(page.Locator("#keys .open-hint")).ToBeVisibleAsync();
+        await Expect(page.Locator("#sign-in")).ToBeVisibleAsync();
         await tab.CloseAsync();   // it would discard the old secret first
         await page.EvaluateAsync("secret => localStorage['mesh.owner'] = JSON.stringify(secret)", secret);
         await page.ReloadAsync();
@@ -165,7 +165,7 @@ public sealed class OwnerPageTests(Browser browser, ServedMesh mesh) : ConsoleTe
 
         await Button(page, "Revoke the key ann").ClickAsync();
         await Button(page, "Revoke").ClickAsync();
-        await Expect(phone.Locator("#memories")).ToContainTextAsync("no longer valid");
+        await Expect(phone.Locator("#sign-in-failure")).ToContainTextAsync("no longer valid");
     }
 
     [SkippableTheory, InlineData(390, ColorScheme.Light), InlineData(1400, ColorScheme.Dark)]

@@ -1,0 +1,54 @@
+// The sign-in page. It takes the place of the whole console while the router accepts no credential of this browser.
+
+import { $, set } from "../page/dom.js";
+import { isKey, keyIn, setKey } from "../page/key.js";
+import { check, currentUser, onSignedIn, signedOut } from "../page/user.js";
+import { startCompany } from "./company.js";
+
+const wrongKey = "Incorrect API key";   // the router cannot tell a revoked key from one that never was
+let told = "";
+
+export function startSignIn() {
+  $("sign-in-form").addEventListener("submit", event => {
+    event.preventDefault();
+    signIn(keyIn($("sign-in-key").value), $("sign-in-remember").checked);
+  });
+  $("sign-in-local").hidden = !["localhost", "127.0.0.1", "[::1]"].includes(location.hostname);
+  startCompany(signIn, fail);
+  document.addEventListener("user", draw);
+  draw();
+}
+
+function draw() {
+  const refusal = signedOut(), isNew = Boolean(refusal) && $("sign-in").hidden;
+  $("sign-in").hidden = !refusal;
+  document.body.toggleAttribute("data-signed-in", !refusal && currentUser() !== null);
+  document.body.toggleAttribute("data-signed-out", Boolean(refusal));
+  const reason = refusal?.reason ?? "";
+  if (reason !== told && !(reason && $("sign-in-failure").textContent && !told))   // a failed attempt says more than an older key
+    fail(reason.startsWith(wrongKey) ? "Your key is no longer valid. It may have been revoked. Ask for a new key or link." : reason);
+  told = reason;
+  if (!isNew) return;
+  for (const dialog of document.querySelectorAll("dialog[open]")) dialog.close();   // a modal one would block the form
+  $("sign-in").querySelector("#sign-in-company:not([hidden]) button, input").focus();
+}
+
+function fail(reason) {
+  set($("sign-in-failure"), reason);
+}
+
+/** The key is kept only once the router has accepted it. */
+async function signIn(key, remember) {
+  if (!isKey(key)) return fail("This is neither a key nor a sign-in link.");
+  fail("");
+  $("sign-in-now").disabled = true;
+  const { found, reason } = await check(key);
+  $("sign-in-now").disabled = false;
+  if (!found) {
+    $("sign-in-key").select();
+    return fail(reason.startsWith(wrongKey) ? "This key is not valid. It may be incomplete, or it was revoked." : reason);
+  }
+  $("sign-in-key").value = "";
+  setKey(key, remember);
+  onSignedIn(found);
+}
