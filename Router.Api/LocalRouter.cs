@@ -7,6 +7,7 @@ using Mesh.Pools.Experts;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;
 using Router.Api.Local;
+using Router.Api.Settings;
 using Router.Api.Workers;
 using ServiceDefaults;
 
@@ -66,7 +67,7 @@ public sealed class LocalRouter : ILocalRouter
 
     /// <summary>The computer may have settings for a mesh of its own. None of them may open a port here.</summary>
     private static Dictionary<string, string?> SettingsOf(IOwnMachine machine, IConfiguration given) =>
-        new(given.GetSection("Mesh").AsEnumerable().Where(setting => setting.Value is not null), StringComparer.OrdinalIgnoreCase)
+        new(given.GetSection("Mesh").AsEnumerable().Where(setting => setting.Value is not null).Select(WithoutSignIn), StringComparer.OrdinalIgnoreCase)
         {
             [WebHostDefaults.ServerUrlsKey] = "",
             ["AllowedHosts"] = "*",
@@ -79,4 +80,7 @@ public sealed class LocalRouter : ILocalRouter
             ["Mesh:OwnWorkers"] = "true",
             ["Mesh:Governance:Enabled"] = "false",
         };
+
+    private static KeyValuePair<string, string?> WithoutSignIn(KeyValuePair<string, string?> setting) =>
+        setting.Key.StartsWith(OidcOptions.Section, StringComparison.OrdinalIgnoreCase) ? new(setting.Key, "") : setting;
 }

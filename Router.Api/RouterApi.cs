@@ -21,6 +21,7 @@ using Router.Api.Features.Owner;
 using Router.Api.Features.Requests;
 using Router.Api.Features.Requests.Observing;
 using Router.Api.Features.Requests.Running;
+using Router.Api.Features.SignIn;
 using Router.Api.Features.Usage;
 using Router.Api.Features.Users;
 using Router.Api.Fleets;
@@ -63,6 +64,7 @@ public static class RouterApi
         services.TryAddSingleton<MeshVia>();
         builder.AddGovernance();
         services.AddSingleton<ApiKeys>().AddSingleton<WrongKeys>().AddSingleton<DoorUsage>().AddSingleton<OwnerSessions>();
+        builder.AddSignIn();
         Origins.AddTo(services);
         services.AddSingleton<RateLimits>().AddSingleton(new BodyBudget { CallerOf = context => Caller.Of(context).Id });
         services.AddRequestDecompression();
@@ -156,6 +158,7 @@ public static class RouterApi
         app.MapOwnerKeys();
         app.MapMe();
         app.MapConsole();
+        app.MapSignIn();
         app.MapGrpc();
     }
 

@@ -19,7 +19,8 @@ internal static class ConsoleEndpoints
 
     private static readonly string Html = Assets[Page].ReadText();
 
-    private static readonly ConsoleAsset DoorPage = PageWith("data-door"), KeyPage = PageWith("data-sign-in=\"key\"");
+    private static readonly ConsoleAsset DoorPage = PageWith("data-door"), KeyPage = PageWith("data-sign-in=\"key\""),
+        CompanyPage = PageWith("data-sign-in=\"company\"");
     private static readonly string Policy =
         $"default-src 'none'; script-src 'self' '{HashOfInlineScript()}'; style-src 'self'; connect-src 'self'; img-src data:; base-uri 'none'; form-action 'none'; "
         + "font-src 'self'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types console";   // page/trusted.js
@@ -54,7 +55,9 @@ internal static class ConsoleEndpoints
     {
         if (DoorRequests.MachineOf(context) is not null)
             return Send(context, DoorPage);
-        var page = context.RequestServices.GetRequiredService<ApiKeys>().Required || NetworkListener.Accepted(context) ? KeyPage : Assets[Page];
+        var page = context.RequestServices.GetService<ICompanySignIn>() is { HasConsole: true } ? CompanyPage
+            : context.RequestServices.GetRequiredService<ApiKeys>().Required || NetworkListener.Accepted(context) ? KeyPage
+            : Assets[Page];
         var prefix = context.Request.PathBase;
         return Send(context, prefix.HasValue ? PageOf(page.ReadText().Replace("=\"./", $"=\"{prefix.ToUriComponent()}/")) : page);
     }

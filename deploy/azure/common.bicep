@@ -23,3 +23,10 @@ var hardware = {
   T4: { profile: 'gpu-t4', type: 'Consumption-GPU-NC8as-T4', imageSuffix: '-gpu', resources: { cpu: 8, memory: '56Gi' } }
   A100: { profile: 'gpu-a100', type: 'Consumption-GPU-NC24-A100', imageSuffix: '-gpu', resources: { cpu: 24, memory: '220Gi' } }
 }
+
+@export()
+@description('The router\'s variables for a company\'s sign-in. The client\'s secret is the app\'s secret oidc-client-secret.')
+func oidcSettings(oidc object, hasSecret bool) array => concat(
+  map(filter(items(oidc), one => !empty(one.value)), one => { name: 'Mesh__Oidc__${one.key}', value: one.value }),
+  hasSecret ? [{ name: 'Mesh__Oidc__ClientSecret', secretRef: 'oidc-client-secret' }] : []
+)

@@ -1,5 +1,5 @@
 // The mesh on Azure Container Apps. Router and worker have the platform's Dapr; it has no workflows, so governance and agent bring a Dapr of their own.
-import { data, hardware, modelFiles, probes } from 'common.bicep'
+import { data, hardware, modelFiles, oidcSettings, probes } from 'common.bicep'
 
 param location string = resourceGroup().location
 
@@ -51,6 +51,13 @@ param notify object = {}
 @description('The id of a user-assigned identity that may read the secrets of notify. Only governance gets it.')
 param notifyIdentity string = ''
 
+@description('A company\'s sign-in. Each key is a setting after Mesh__Oidc__, such as Authority, but not ClientSecret.')
+param oidc object = {}
+
+@secure()
+@description('The secret of the console\'s client, if it has one.')
+param oidcClientSecret string = ''
+
 resource environment 'Microsoft.App/managedEnvironments@2024-03-01' existing = { name: environmentName }
 
 module stores 'stores.bicep' = {
@@ -96,7 +103,11 @@ resource router 'Microsoft.App/containerApps@2024-03-01' = {
       registries: registries
       ingress: { external: true, targetPort: 8080, transport: 'http' }
       dapr: { enabled: true, appId: 'router', appPort: 8080, httpMaxRequestSize: 16 }
-      secrets: [{ name: 'api-keys', value: apiKeys }, { name: 'app-token', value: appToken }]
+      secrets: [
+        { name: 'api-keys', value: apiKeys }
+        { name: 'app-token', value: appToken }
+        ...(empty(oidcClientSecret) ? [] : [{ name: 'oidc-client-secret', value: oidcClientSecret }])
+      ]
     }
     template: {
       scale: one
@@ -106,7 +117,7 @@ resource router 'Microsoft.App/containerApps@2024-03-01' = {
         image: '${registry}mesh-router:${tag}'
         resources: { cpu: json('1.0'), memory: '2Gi' }
         probes: probes
-        env: concat(settings, [
+        env: concat(settings, oidcSettings(oidc, !empty(oidcClientSecret)), [
           { name: 'Mesh__Instance', value: 'router' }
           // The worker sends the list of models, their tokenizers and the gate.
           { name: 'Mesh__Models', value: 'workers:' }

@@ -26,6 +26,19 @@ sharedModels:
 # Variables of docs/settings.md, for all services.
 settings: {}
 
+# A company's sign-in, as in docs/sign-in.md. Empty authority: only API keys.
+oidc:
+  authority: ""
+  audience: ""
+  # The console's client. Without it, only the API takes sign-ins.
+  clientId: ""
+  # A Secret with the key `clientSecret`, if that client has one.
+  existingSecret: ""
+  claim: roles
+  # The values of the claim that admit a user, and an admin.
+  users: []
+  admins: []
+
 routers:
   replicas: 2
   resources: { requests: { cpu: 100m, memory: 256Mi } }

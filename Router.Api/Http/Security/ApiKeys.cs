@@ -4,6 +4,7 @@ using Mesh.Governance.Http.Hosting;
 using Mesh.Platform.Files;
 using Mesh.Platform.Keys;
 using Mesh.Platform.Network;
+using Router.Api.Settings;
 using Router.Api.State;
 
 namespace Router.Api.Http.Security;
@@ -18,6 +19,7 @@ internal sealed partial class ApiKeys
     private static readonly TimeSpan Recheck = TimeSpan.FromSeconds(1);
 
     private readonly string? _file;
+    private readonly bool _needsKey;
     private readonly IMeshNode _node;
     private readonly TimeProvider _time;
     private readonly ILogger<ApiKeys> _log;
@@ -29,9 +31,11 @@ internal sealed partial class ApiKeys
         IConfiguration configuration, IMeshNode node, TimeProvider time, ILogger<ApiKeys> log, NetworkEndpoint? network = null, SharedKeys? shared = null)
     {
         _shared = shared;
-        Required = !string.IsNullOrWhiteSpace(configuration[FileSetting]);
-        (_file, _node, _time, _log) = (Required ? configuration[FileSetting] : network?.KeysFile, node, time, log);
+        var (isNamed, hasSignIn) = (!string.IsNullOrWhiteSpace(configuration[FileSetting]), OidcOptions.IsSet(configuration));
+        (Required, _needsKey) = (isNamed || hasSignIn, isNamed && !hasSignIn);
+        (_file, _node, _time, _log) = (isNamed ? configuration[FileSetting] : network?.KeysFile, node, time, log);
         Store = new(_file ?? Path.Combine(GovernanceOptions.DataFolder(configuration), "api-keys"));
+        _file ??= hasSignIn ? Store.FilePath : null;
         if (!AreInUse)
             return;
         try
@@ -47,7 +51,7 @@ internal sealed partial class ApiKeys
         First = SharedDatabase.IsSet(configuration) ? [] : NotedFirst;
     }
 
-    /// <summary>True when all callers must show a key, also those on localhost.</summary>
+    /// <summary>True when all callers must show a key or a sign-in, also those on localhost.</summary>
     public bool Required { get; }
 
     /// <summary>True when at least the callers on the network must.</summary>
@@ -101,7 +105,7 @@ internal sealed partial class ApiKeys
         var keys = new Dictionary<string, ApiKey>();
         foreach (var key in new ApiKeyFile(file).List())
             keys[key.Hash] = key;
-        return keys.Count > 0 || !Required ? new(keys, version, _time.GetTimestamp())
+        return keys.Count > 0 || !_needsKey ? new(keys, version, _time.GetTimestamp())
             : throw new InvalidDataException($"{file} contains no keys. Create one with: keys add NAME --file {file}");
     }
 

@@ -1,8 +1,10 @@
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Requests;
+using Mesh.Contracts.Timing;
 using Mesh.Platform.Keys;
 using Microsoft.Extensions.Options;
 using Router.Api.Settings;
+using Router.Api.State;
 using ServiceDefaults;
 
 namespace Router.Api.Http.Security;
@@ -10,10 +12,12 @@ namespace Router.Api.Http.Security;
 /// <summary>Asks for a key on everything but health, where keys are in use: as <c>Authorization: Bearer</c>, or in a header of its own as Anthropic's and Azure's clients send it.</summary>
 internal sealed class Authentication(
     RequestDelegate next, ApiKeys keys, WrongKeys wrong, PageRules pages, OwnerSessions owners, IOptions<RouterOptions> options,
-    IConfiguration configuration, TimeProvider time, SharedKeys? shared = null)
+    IConfiguration configuration, TimeProvider time, SharedKeys? shared = null, ICompanySignIn? company = null)
 {
     public const string ForeignHost = PageRules.ForeignHost, ForeignOrigin = PageRules.ForeignOrigin, WrongKey = "invalid_api_key";
     private const string Scheme = "Bearer ";
+
+    private static readonly TimeSpan HaltTimeout = TimeSpan.FromSeconds(2);
 
     private readonly SidecarToken _sidecar = new(configuration);
 
@@ -55,8 +59,29 @@ internal sealed class Authentication(
             return next(context);
         var key = KeyOf(context.Request.Headers)
             ?? throw HttpErrors.Unauthorized("You didn't provide an API key. Send it as 'Authorization: Bearer YOUR_KEY' or 'x-api-key: YOUR_KEY'.", null);
+        if (company?.Recognizes(key) == true && keys.Find(key) is null)
+            return CheckSignInAsync(context, key, isOwner);
         // A halt must get through whatever is down.
         return shared is { IsRead: false } && !RateLimits.IsOfHalt(context.Request.Path) ? WaitForKeysAsync(context, key, isOwner) : CheckKeyAsync(context, key, isOwner);
+    }
+
+    private async Task CheckSignInAsync(HttpContext context, string credential, bool isOwner)
+    {
+        var isHalt = HttpMethods.IsPost(context.Request.Method) && RateLimits.IsOfHalt(context.Request.Path);
+        ApiKey? known = null;
+        using (var deadline = new Deadline(isHalt ? HaltTimeout : Timeout.InfiniteTimeSpan, time, context.RequestAborted))
+        {
+            try
+            {
+                known = await company!.CheckAsync(context, credential, deadline.Token);
+            }
+            catch (Exception fault) when (isHalt && (deadline.HasPassed || fault is StateStoreException or ApiException { Kind: ErrorKind.Unavailable }))
+            {
+                // A halt must get through whatever is down. A member has signed it, and that is still checked.
+            }
+        }
+        context.Items[typeof(ICompanySignIn)] = company;
+        await (known is null ? ServeAsync(context, new("unchecked sign-in", "", ApiKeyRole.User)) : AdmitAsync(context, known, isOwner));
     }
 
     private async Task WaitForKeysAsync(HttpContext context, string key, bool isOwner)
@@ -79,6 +104,11 @@ internal sealed class Authentication(
         }
         if (known.Limits.Expires is { } expiry && expiry <= time.GetUtcNow())
             throw HttpErrors.Unauthorized($"The API key '{known.Name}' expired at {KeyLimits.TextOf(expiry)}. Ask the mesh's operator to extend it.", WrongKey);
+        return AdmitAsync(context, known, isOwner);
+    }
+
+    private Task AdmitAsync(HttpContext context, ApiKey known, bool isOwner)
+    {
         context.Items.TryAdd(typeof(Caller), keys.CallerOf(known));
         return ServeAsync(context, isOwner ? known with { Role = ApiKeyRole.Admin } : known);
     }
@@ -100,7 +130,9 @@ internal sealed class Authentication(
         if (context.Items[typeof(Authentication)] is ApiKey { IsAdmin: false } known)
             throw new HttpException(
                 StatusCodes.Status403Forbidden,
-                $"The API key '{known.Name}' does not have the admin role. The mesh's operator can grant it with: mesh api-keys role {known.Name} admin",
+                context.Items[typeof(ICompanySignIn)] is ICompanySignIn company
+                    ? $"'{known.Name}' does not have the admin role. {company.AdminRule}"
+                    : $"The API key '{known.Name}' does not have the admin role. The mesh's operator can grant it with: mesh api-keys role {known.Name} admin",
                 code: "admin_required");
     }
 
@@ -111,6 +143,9 @@ internal sealed class Authentication(
 
     /// <inheritdoc cref="KeyName"/>
     public static ApiKey? KeyOf(HttpContext context) => context.Items[typeof(Authentication)] as ApiKey;
+
+    /// <summary>What the request shows, unchecked.</summary>
+    public static string? CredentialOf(HttpContext context) => KeyOf(context.Request.Headers);
 
     /// <summary>The first key that is shown: others are not looked at.</summary>
     private static string? KeyOf(IHeaderDictionary headers)

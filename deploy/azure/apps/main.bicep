@@ -18,6 +18,10 @@ param models string
 param gateFile string
 @description('Settings after Mesh__Notify__, such as "Slack,Teams". The vault has their values as notify-slack and notify-teams.')
 param notify string = ''
+@description('A company\'s sign-in. Each key is a setting after Mesh__Oidc__, such as Authority. Empty values are left out.')
+param oidc object = {}
+@description('The name under which the vault has the client\'s secret. Empty: it has none.')
+param oidcVaultName string = ''
 
 var routerUrl = 'https://router.${domain}'
 var site = {
@@ -88,7 +92,7 @@ module worker2 'gateway.bicep' = {
 }
 
 module routers 'routers.bicep' = {
-  params: { site: site }
+  params: { site: site, oidc: oidc, oidcVaultName: oidcVaultName }
   dependsOn: [worker2]
 }
 

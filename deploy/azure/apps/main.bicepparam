@@ -10,3 +10,12 @@ param gpu = readEnvironmentVariable('MESH_GPU', 'T4')
 param models = readEnvironmentVariable('MESH_EXPERTS', '/models')
 param gateFile = readEnvironmentVariable('MESH_GATE', '')
 param notify = readEnvironmentVariable('MESH_NOTIFY', '')
+param oidc = {
+  Authority: readEnvironmentVariable('MESH_OIDC_AUTHORITY', '')
+  Audience: readEnvironmentVariable('MESH_OIDC_AUDIENCE', '')
+  ClientId: readEnvironmentVariable('MESH_OIDC_CLIENT_ID', '')
+  Claim: readEnvironmentVariable('MESH_OIDC_CLAIM', '')
+  Users: readEnvironmentVariable('MESH_OIDC_USERS', '')
+  Admins: readEnvironmentVariable('MESH_OIDC_ADMINS', '')
+}
+param oidcVaultName = readEnvironmentVariable('MESH_OIDC_SECRET_NAME', '')

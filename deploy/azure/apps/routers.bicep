@@ -1,8 +1,10 @@
 // The fleet `routers`. A replica keeps nothing, and takes its host's name.
-import { probes } from '../common.bicep'
-import { Site, access, fromVault, genesisFile, identity, image } from 'site.bicep'
+import { oidcSettings, probes } from '../common.bicep'
+import { Site, access, fromVault, genesisFile, identity, image, inVault } from 'site.bicep'
 
 param site Site
+param oidc object
+param oidcVaultName string
 
 resource app 'Microsoft.App/containerApps@2025-07-01' = {
   name: 'router'
@@ -15,7 +17,10 @@ resource app 'Microsoft.App/containerApps@2025-07-01' = {
       ...access(site)
       ingress: { external: true, targetPort: 8080, transport: 'http' }
       dapr: { enabled: true, appId: 'router', appPort: 8080, httpMaxRequestSize: 16 }
-      secrets: fromVault(site, ['genesis', 'fleet-routers', 'api-keys', 'app-token', 'database'])
+      secrets: [
+        ...fromVault(site, ['genesis', 'fleet-routers', 'api-keys', 'app-token', 'database'])
+        ...(empty(oidcVaultName) ? [] : [{ name: 'oidc-client-secret', ...inVault(site, oidcVaultName) }])
+      ]
     }
     template: {
       // One always runs: it holds the requests that wait for a worker, and counts them.
@@ -46,6 +51,7 @@ resource app 'Microsoft.App/containerApps@2025-07-01' = {
           { name: 'Mesh__Apps__governance', value: 'http://governance' }
           { name: 'Mesh__Apps__selfprompt', value: 'http://selfprompt' }
           { name: 'Mesh__AppsToken', secretRef: 'app-token' }
+          ...oidcSettings(oidc, !empty(oidcVaultName))
         ]
         volumeMounts: [{ volumeName: 'data', mountPath: '/data' }, { volumeName: 'keys', mountPath: '/keys' }]
       }]

@@ -33,6 +33,17 @@
 {{- if and $v.store.postgres.host (not $v.store.postgres.passwordSecret) }}
 {{- fail "store.postgres.host needs store.postgres.passwordSecret: the name of a Secret with the key `password`." }}
 {{- end }}
+{{- with $v.oidc }}
+{{- if and (or .authority .audience .clientId .users .admins) (not (and .authority .audience (or .users .admins))) }}
+{{- fail "A company's sign-in needs oidc.authority, oidc.audience, and oidc.users or oidc.admins." }}
+{{- end }}
+{{- if and .existingSecret (not .clientId) }}
+{{- fail "oidc.existingSecret needs oidc.clientId." }}
+{{- end }}
+{{- end }}
+{{- if hasKey $v.settings "Mesh__Oidc__ClientSecret" }}
+{{- fail "`settings` is no place for a secret. Put it into a Secret with the key `clientSecret`, and name that in oidc.existingSecret." }}
+{{- end }}
 {{- if and $v.keda.enabled (not $v.fleets) }}
 {{- fail "KEDA scales fleets, and this mesh has none." }}
 {{- end }}

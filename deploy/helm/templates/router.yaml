@@ -73,6 +73,19 @@ spec:
             # The workers send the list of models, their tokenizers and the gate.
             - { name: Mesh__Models, value: "workers:" }
             - { name: Mesh__ApiKeysFile, value: /keys/api-keys }
+            {{- with .Values.oidc }}
+            {{- if .authority }}
+            - { name: Mesh__Oidc__Authority, value: {{ toJson .authority }} }
+            - { name: Mesh__Oidc__Audience, value: {{ toJson .audience }} }
+            - { name: Mesh__Oidc__ClientId, value: {{ toJson .clientId }} }
+            - { name: Mesh__Oidc__Claim, value: {{ toJson .claim }} }
+            - { name: Mesh__Oidc__Users, value: {{ join ";" .users | toJson }} }
+            - { name: Mesh__Oidc__Admins, value: {{ join ";" .admins | toJson }} }
+            {{- with .existingSecret }}
+            - { name: Mesh__Oidc__ClientSecret, valueFrom: { secretKeyRef: { name: {{ quote . }}, key: clientSecret } } }
+            {{- end }}
+            {{- end }}
+            {{- end }}
             - { name: Mesh__Apps__governance, value: "http://governance:8080" }
             - { name: Mesh__Apps__selfprompt, value: "http://selfprompt:8080" }
           ports: [{ name: http, containerPort: 8080 }]

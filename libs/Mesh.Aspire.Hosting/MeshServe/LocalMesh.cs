@@ -14,7 +14,7 @@ internal static class LocalMesh
     [
         "Models", "ModelRoots", "GateFile", "Tokenizer", "Sidecar", "Lan", "Gateway:Address", "Gateway:Host", "Host", "HostApiKey",
         "CertificateFile", "CertificateKeyFile", "ApiKeysFile", "Database", "Governance:Genesis", "Governance:MemberKeys",
-        "Governance:Service:ApiKeyFile", "SelfPrompt:KeyFile", "SelfPrompt:ApiKeyFile", "Notify",
+        "Governance:Service:ApiKeyFile", "SelfPrompt:KeyFile", "SelfPrompt:ApiKeyFile", "Notify", "Oidc",
     ];
 
     /// <summary>Empty ones would be refused, or turn the cache off. So these get their usual places in the data folder.</summary>

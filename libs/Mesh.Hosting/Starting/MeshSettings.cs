@@ -10,7 +10,7 @@ namespace Mesh.Hosting.Starting;
 /// <summary>The <c>Mesh</c> section, from the environment (<c>Mesh__Name</c>) or the command line (<c>--Mesh:Name=value</c>), handed on to every service.</summary>
 public sealed class MeshSettings
 {
-    public const string ModelKey = "Mesh__SelfPrompt__ApiKey";
+    public const string ModelKey = "Mesh__SelfPrompt__ApiKey", ClientSecretKey = "Mesh__Oidc__ClientSecret";
 
     public const string PublicUrlKey = NotifyPrefix + "PublicUrl";
 
@@ -22,6 +22,7 @@ public sealed class MeshSettings
     private MeshSettings(Dictionary<string, string> values)
     {
         ApiKeyOfModel = values.Remove(ModelKey, out var key) && key.Length > 0 ? key : null;
+        ClientSecret = values.Remove(ClientSecretKey, out var secret) && secret.Length > 0 ? secret : null;
         Receivers = values.Where(v => v.Key.StartsWith(NotifyPrefix, StringComparison.OrdinalIgnoreCase)).ToDictionary(StringComparer.OrdinalIgnoreCase);
         foreach (var name in Receivers.Keys)
             values.Remove(name);
@@ -30,6 +31,9 @@ public sealed class MeshSettings
 
     /// <summary>For the one service that asks another model: handed to no other, and shown nowhere.</summary>
     public string? ApiKeyOfModel { get; }
+
+    /// <summary>Of the company's sign-in: handed only to the router, and shown nowhere.</summary>
+    public string? ClientSecret { get; }
 
     /// <summary>The variables <c>Mesh__Notify__*</c>, which hold secrets: handed only to governance, and shown nowhere.</summary>
     public Dictionary<string, string> Receivers { get; }
@@ -76,6 +80,9 @@ public sealed class MeshSettings
             values["Mesh__Models"] = Path.Combine(repository, "models");
         if (string.IsNullOrEmpty(values.GetValueOrDefault("Mesh__Data")))
             values["Mesh__Data"] = Installation.DataOf(repository);
+        // The router then asks everybody for a credential, so governance and the agent must make their own keys.
+        if (values.GetValueOrDefault("Mesh__Oidc__Authority") is { Length: > 0 } && string.IsNullOrEmpty(values.GetValueOrDefault("Mesh__ApiKeysFile")))
+            values["Mesh__ApiKeysFile"] = Path.Combine(values["Mesh__Data"], "api-keys");
         // One word for what router and workers each have to do.
         if (string.Equals(values.GetValueOrDefault("Mesh__Deterministic"), "true", StringComparison.OrdinalIgnoreCase))
             values["Mesh__Ensemble__Deterministic"] = values["Mesh__Inference__Deterministic"] = "true";

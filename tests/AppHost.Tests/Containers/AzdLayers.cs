@@ -24,7 +24,8 @@ internal static class AzdLayers
             .ToLookup(one => one.Key, one => one.resource);
     }
 
-    public static Task<ILookup<string, JsonNode>> AppsAsync(string vault, string identity, string gpu, string notify = "") => Bicep.ResourcesAsync(
+    public static Task<ILookup<string, JsonNode>> AppsAsync(
+        string vault, string identity, string gpu, string notify = "", JsonObject? oidc = null, string oidcVaultName = "") => Bicep.ResourcesAsync(
         new()
         {
             ["vaultName"] = vault,
@@ -36,6 +37,8 @@ internal static class AzdLayers
             ["models"] = "/models",
             ["gateFile"] = "",
             ["notify"] = notify,
+            ["oidc"] = oidc ?? [],
+            ["oidcVaultName"] = oidcVaultName,
         },
         "apps/main.bicep", ("environment().suffixes.keyvaultDns", "'.vault.azure.net'"));
 

@@ -29,6 +29,7 @@ public sealed partial class AzdTemplateTests
     public void A_layer_reads_only_what_azd_the_user_or_an_earlier_layer_has_set()
     {
         HashSet<string> known = ["AZURE_SUBSCRIPTION_ID", "AZURE_RESOURCE_GROUP", "MESH_GPU", "MESH_EXPERTS", "MESH_GATE", "MESH_NOTIFY"];
+        known.UnionWith("AUTHORITY AUDIENCE CLIENT_ID CLAIM USERS ADMINS SECRET_NAME".Split(' ').Select(name => $"MESH_OIDC_{name}"));
         foreach (var (index, layer) in Layers.Index())
         {
             Assert.Equal(Layers.Take(index).TakeLast(1).Select(before => before.Text("name")), layer.All("dependsOn").Select(name => $"{name}"));
@@ -74,6 +75,18 @@ public sealed partial class AzdTemplateTests
         var variable = app.All("properties.template.containers")[0].All("env").Single(one => one.Text("name") == "Mesh__Notify__WebhookSecret");
         var secret = app.All("properties.configuration.secrets").Single(one => one.Text("name") == variable.Text("secretRef"));
         Assert.Equal(("governance", "https://vault.vault.azure.net/secrets/notify-webhooksecret"), (app.Text("name"), secret.Text("keyVaultUrl")));
+    }
+
+    [SkippableFact]
+    public async Task Only_the_routers_get_the_sign_in_and_its_secret_comes_from_the_vault()
+    {
+        Assert.DoesNotContain((await Resources.Value)["containerApps"], one => one.ToJsonString().Contains("oidc", StringComparison.OrdinalIgnoreCase));
+        var apps = await AzdLayers.AppsAsync("vault", "mesh", "none", oidc: new() { ["Authority"] = "https://id.example", ["Claim"] = "" }, oidcVaultName: "entra");
+        var app = Assert.Single(apps["containerApps"], one => one.ToJsonString().Contains("Mesh__Oidc"));
+        var variables = app.All("properties.template.containers")[0].All("env").Where(one => one.Text("name").StartsWith("Mesh__Oidc")).ToArray();
+        Assert.Equal(["Mesh__Oidc__Authority", "Mesh__Oidc__ClientSecret"], variables.Select(one => one.Text("name")));
+        var secret = app.All("properties.configuration.secrets").Single(one => one.Text("name") == variables[1].Text("secretRef"));
+        Assert.Equal(("router", "https://vault.vault.azure.net/secrets/entra"), (app.Text("name"), secret.Text("keyVaultUrl")));
     }
 
     [SkippableFact]

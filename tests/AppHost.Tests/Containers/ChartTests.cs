@@ -101,7 +101,23 @@ public sealed class ChartTests
         Assert.DoesNotContain(Chart.Secret, string.Concat(objects.Values));
     }
 
+    [SkippableFact]
+    public async Task Only_the_routers_get_the_sign_in_and_its_secret_comes_from_a_Secret()
+    {
+        var objects = await Chart.RenderAsync(
+            "oidc: { authority: 'https://id.example/v2.0', audience: 'api://mesh', clientId: '007', existingSecret: entra, users: [a, 'b c'] }");
+        var router = Assert.Single(objects, item => $"{item.Value}".Contains("Mesh__Oidc"));
+        var variables = router.Value.All("spec.template.spec.containers")[0].All("env").ToDictionary(one => one.Text("name"));
+        Assert.Equal("Deployment/router", router.Key);
+        Assert.Equal(["https://id.example/v2.0", "api://mesh", "007", "roles", "a;b c"],
+            "Authority Audience ClientId Claim Users".Split(' ').Select(name => variables[$"Mesh__Oidc__{name}"].Text("value")));
+        Assert.Equal("entra", variables["Mesh__Oidc__ClientSecret"].Text("valueFrom.secretKeyRef.name"));
+    }
+
     [SkippableTheory]
+    [InlineData("oidc: { authority: 'https://id.example', audience: mesh }", "oidc.users or oidc.admins")]
+    [InlineData("oidc: { authority: 'http://id.example' }", "/oidc/authority")]
+    [InlineData("settings: { Mesh__Oidc__ClientSecret: x }", "oidc.existingSecret")]
     [InlineData("secrets: null", "mesh init --for helm")]
     [InlineData("models: []", "Name a model")]
     [InlineData("models: [/models/own.gguf]", "needs sharedModels.enabled")]

@@ -14,6 +14,7 @@ internal static class SettingsPage
     [
         ("General", "Mesh__", "Router.Api/Settings/RegistryOptions.cs"),
         ("Router", "Mesh__Router__", "Router.Api/Settings/RouterOptions.cs"),
+        ("A company's sign-in", "Mesh__Oidc__", "Router.Api/Settings/OidcOptions.cs"),
         ("Inference", "Mesh__Inference__", "libs/Mesh.Inference/InferenceOptions.cs"),
         ("Workers", "Mesh__Worker__", "libs/Mesh.Runner/Experts/WorkerOptions.cs"),
         ("Gateway", "Mesh__Gateway__", "libs/Mesh.Gateway/GatewayOptions.cs"),

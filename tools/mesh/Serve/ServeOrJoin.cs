@@ -14,7 +14,7 @@ namespace Mesh.Tool.Serve;
 internal static class ServeOrJoin
 {
     /// <summary>Whoever gives one of these wants a mesh of their own.</summary>
-    private static readonly string[] OfHome = ["Mesh:Lan", "Mesh:Host", "Mesh:Gateway:Address", "Mesh:ApiKeysFile"];
+    private static readonly string[] OfHome = ["Mesh:Lan", "Mesh:Host", "Mesh:Gateway:Address", "Mesh:ApiKeysFile", "Mesh:Oidc:Authority"];
 
     /// <inheritdoc cref="ServeHost.RunAsync(string[], TimeProvider)"/>
     public static async Task RunAsync(string[] words, TimeProvider time)

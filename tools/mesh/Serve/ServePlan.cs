@@ -83,6 +83,8 @@ internal sealed class ServePlan
         (variables["DAPR_GRPC_PORT"], variables["DAPR_GRPC_ENDPOINT"]) = ($"{app.SidecarGrpc}", $"http://127.0.0.1:{app.SidecarGrpc}");
         if (app == Router)
             variables["Mesh__GrpcPort"] = $"{GrpcPort}";
+        if (app == Router && _mesh.ClientSecret is { } secret)
+            variables[MeshSettings.ClientSecretKey] = secret;
         if (app.Worker is not null)
             variables["Mesh__StreamPort"] = "0";
         // Everybody who may tell the others of a halt, or asks them to witness the ledger. Gateways bring doors' requests to the router.

@@ -1,0 +1,20 @@
+using Mesh.Platform.Keys;
+using Router.Api.Http.Security;
+using Router.Api.Settings;
+
+namespace Router.Api.Features.SignIn;
+
+/// <inheritdoc/>
+internal sealed class CompanySignIn(OidcOptions options, AccessTokens tokens, ConsoleSessions sessions, Admission admission) : ICompanySignIn
+{
+    public bool HasConsole => options.ClientId is not "";
+
+    public string AdminRule => admission.AdminRule;
+
+    public bool Recognizes(string credential) => AccessTokens.IsToken(credential) || ConsoleSessions.IsSession(credential);
+
+    public async Task<ApiKey> CheckAsync(HttpContext context, string credential, CancellationToken cancellationToken) => admission.Admit(
+        ConsoleSessions.IsSession(credential)
+            ? await sessions.FindAsync(credential, cancellationToken)
+            : admission.PersonOf(await tokens.ValidateAsync(context, credential, cancellationToken)));
+}
