@@ -23,6 +23,7 @@ using Router.Api.Features.Owner;
 using Router.Api.Features.Requests;
 using Router.Api.Features.Requests.Observing;
 using Router.Api.Features.Requests.Running;
+using Router.Api.Features.SignIn;
 using Router.Api.Features.Usage;
 using Router.Api.Features.Users;
 using Router.Api.Fleets;
@@ -65,6 +66,7 @@ public static class RouterApi
         services.TryAddSingleton<MeshVia>();
         builder.AddGovernance();
         services.AddSingleton<ApiKeys>().AddSingleton<WrongKeys>().AddSingleton<DoorUsage>().AddSingleton<OwnerSessions>();
+        builder.AddSignIn();
         Origins.AddTo(services);
         services.AddSingleton<RateLimits>().AddSingleton(new BodyBudget { CallerOf = context => Caller.Of(context).Id });
         services.AddRequestDecompression();
@@ -164,6 +166,7 @@ public static class RouterApi
         app.MapMe();
         app.MapUsers();
         app.MapConsole();
+        app.MapSignIn();
         app.MapGrpc();
     }
 
