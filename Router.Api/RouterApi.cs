@@ -75,7 +75,9 @@ public static class RouterApi
         services.AddLearning();
         services.AddLabs();
         services.AddFieldprint();
-        services.AddStoredResponses();   // before the records, which help to find them
+        // A user's data is deleted in this order: running answers leave responses and records, and records help to find responses.
+        services.AddSingleton<DetachedResponses>().AddDetachedAnswers(provider => provider.GetRequiredService<RequestRecorder>().InvokeAsync);
+        services.AddStoredResponses();
         services.AddRequests();
         services.AddObservations();
         services.AddLabels();
@@ -90,7 +92,6 @@ public static class RouterApi
         services.AddAdmin();
         builder.AddFleets();
         services.AddOllama();
-        services.AddSingleton<DetachedResponses>().AddDetachedAnswers(provider => provider.GetRequiredService<RequestRecorder>().InvokeAsync);
         services.AddGrpc(grpc => grpc.IgnoreUnknownServices = true);
         services.AddSingleton<ModelNames>();
         services.AddSingleton<AgentTaskClient>();
