@@ -32,6 +32,14 @@ public sealed class MeshSettingsTests
         Assert.Equal("sk-of-another", MeshSettings.Read(new ConfigurationBuilder().AddInMemoryCollection(given).Build(), Path.GetTempPath()).ApiKeyOfModel);
     }
 
+    [Fact]
+    public void A_companys_sign_in_gives_the_services_a_file_for_their_keys_but_not_the_clients_secret()
+    {
+        var passed = Passed(new() { ["Mesh:Oidc:Authority"] = "https://id.example", ["Mesh:Oidc:ClientSecret"] = "hidden" });
+        Assert.Equal(("https://id.example", Path.Combine(passed["Mesh__Data"], "api-keys")), (passed["Mesh__Oidc__Authority"], passed["Mesh__ApiKeysFile"]));
+        Assert.DoesNotContain("hidden", passed.Values);
+    }
+
     [Theory, InlineData("home.example:9443", "home.example:9444"), InlineData("home.example", "home.example"), InlineData("[2001:db8::1]", "[2001:db8::1]")]
     public void The_second_gateway_is_dialled_at_the_next_port(string host, string second)
     {

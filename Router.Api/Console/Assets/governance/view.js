@@ -47,7 +47,7 @@ async function findMember() {
 function showRights() {
   document.body.toggleAttribute("data-member", enrolled() !== null);
   document.body.toggleAttribute("data-may-halt", has("oncall", "admin"));
-  grant([state.signer && "governance", enrolled() && "models", has("admin") && "machines"].filter(Boolean));
+  grant([state.signer && "governance", has("admin") && "machines"].filter(Boolean));
 }
 
 async function look() {
