@@ -50,6 +50,16 @@ public sealed class RestoreTests(RestoreTests.Saved saved) : IClassFixture<Resto
     }
 
     [Fact]
+    public async Task Chats_come_back_without_a_change_that_was_half_written()
+    {
+        await RestoreAsync(Secret);
+        using var chats = new SqliteConnection($"Data Source={Path.Combine(Data, "nodes", "chats.db")};Pooling=false");
+        chats.Open();
+        using var read = new SqliteCommand("SELECT title FROM chats", chats);
+        Assert.Equal("Pancakes", read.ExecuteScalar());
+    }
+
+    [Fact]
     public async Task A_laptop_that_has_left_becomes_the_home_with_the_copies_that_it_had_fetched()
     {
         var copy = Put(Data, "joined/fetched/0123.gguf", "pulled.gguf");
@@ -190,6 +200,10 @@ public sealed class RestoreTests(RestoreTests.Saved saved) : IClassFixture<Resto
             using var count = new SqliteCommand(
                 "CREATE TABLE usage_counters (prompt); INSERT INTO usage_counters VALUES (7); BEGIN; UPDATE usage_counters SET prompt = 8", usage);
             count.ExecuteNonQuery();
+            using var chats = new SqliteConnection($"Data Source={Path.Combine(Data, "nodes", "chats.db")};Pooling=false");
+            chats.Open();
+            using var rename = new SqliteCommand("CREATE TABLE chats (title); INSERT INTO chats VALUES ('Pancakes'); BEGIN; UPDATE chats SET title = ''", chats);
+            rename.ExecuteNonQuery();
             var ran = await new CommandLine("", Data).RunAsync([Secret, Secret], ["backup", Backup]);
             Assert.True(ran.Code == ExitCode.Ok, ran.Error);
             Assert.DoesNotContain("harbour", ran.Error + ran.Output);

@@ -128,10 +128,9 @@ public sealed class AttachmentTests(Browser browser) : ConsoleTest(browser)
         """, new { how, bytes = Convert.ToBase64String(bytes), padding });
 
     private static Task StoredAsync(IPage page, int count) => Eventually.HoldsAsync(async () => count == await page.EvaluateAsync<int>("""
-        async () => !(await indexedDB.databases()).some(({ name }) => name === "mesh.images") ? -1 : new Promise(done => {
-          indexedDB.open("mesh.images").onsuccess = ({ target }) => {
-            target.result.transaction("files").objectStore("files").count().onsuccess = ({ target }) => done(target.result);
-          };
-        })
+        async () => {
+          const { database, resultOf } = await import("/console/page/database.js"), { ownName } = await import("/console/page/spaces.js");
+          return database(ownName("images"), { files: null })("readonly", files => resultOf(files.count()));
+        }
         """), $"{count} images are stored");
 }

@@ -10,8 +10,8 @@ import { chip } from "./documents.js";
 import { clear, fail } from "./failure.js";
 
 const maxDocuments = 64;
-const attached = new Set();
-let reading = null;
+const listeners = [];
+let attached = new Set(), reading = null;
 
 export const hasAttachments = () => attached.size > 0;
 
@@ -26,7 +26,24 @@ export function takeAttachments() {
   attached.clear();
   $("attached").replaceChildren();
   warn();
+  listeners.forEach(listener => listener(attached));
   return files;
+}
+
+/** The listener gets the set that the user has changed. */
+export const onAttachments = listener => listeners.push(listener);
+
+/** Puts another chat's set of files into the box. @param stored a promise of more files for it */
+export function showAttachments(files, stored) {
+  const hadFiles = hasAttachments();
+  attached = files;
+  $("attached").replaceChildren(...[...files].map(itemOf));
+  if (hadFiles || hasAttachments()) changed();
+  if (stored) inTurn(async () => {
+    for (const file of await stored) include(files, file);
+    changed();
+    return true;
+  });
 }
 
 export function startAttachments() {
@@ -63,30 +80,47 @@ function drag(event) {
 function attach(files) {
   if (!reading) clear();
   $("question").focus();
-  const mine = reading = Promise.resolve(reading ?? true).then(async wereAttached => {
+  const target = attached;   // the user may open another chat meanwhile
+  inTurn(async () => {
     const faults = new Set();
-    for (const file of files) await add(file).catch(error => faults.add(error.message));
+    for (const file of files) await add(target, file).catch(error => faults.add(error.message));
     set($("attaching"), "");
-    changed();
+    changed(target);
     if (faults.size > 0) fail([...faults].join(" "));
-    if (reading === mine) reading = null;
-    return wereAttached && faults.size === 0;
+    return faults.size === 0;
   });
 }
 
-async function add(file) {
+function inTurn(work) {
+  const mine = reading = Promise.resolve(reading ?? true).then(async wereAttached => {
+    const areAttached = await work();
+    if (reading === mine) reading = null;
+    return wereAttached && areAttached;
+  });
+}
+
+async function add(target, file) {
   set($("attaching"), `Reading ${file.name}…`);
   const read = await isImageFile(file) ? await imageOf(file) : { name: file.name.slice(0, 255), ...await readDocument(file) };
-  if (isImage(read)) checkTotal([...attachedImages(), read]);
-  else if (attachedDocuments().length >= maxDocuments) throw new Error(`A question takes at most ${maxDocuments} files.`);
-  attached.add(read);
-  $("attached").append((isImage(read) ? thumbnail : chip)(read, () => { attached.delete(read); clear(); changed(); $("question").focus(); }));
+  const images = [...target].filter(isImage);
+  if (isImage(read)) checkTotal([...images, read]);
+  else if (target.size - images.length >= maxDocuments) throw new Error(`A question takes at most ${maxDocuments} files.`);
+  include(target, read);
   announce(`Attached ${read.name}.`);
   warn();
 }
 
-function changed() {
+function include(target, file) {
+  target.add(file);
+  if (target === attached) $("attached").append(itemOf(file));
+}
+
+const itemOf = file => (isImage(file) ? thumbnail : chip)(file, () => { attached.delete(file); clear(); changed(attached); $("question").focus(); });
+
+/** @param edited the set that the user has changed, if any */
+function changed(edited) {
   warn();
+  if (edited) listeners.forEach(listener => listener(edited));
   document.dispatchEvent(new Event("attachments"));
 }
 

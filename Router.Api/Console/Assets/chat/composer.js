@@ -2,8 +2,8 @@
 
 import { allExperts, expertOf } from "../experts/experts.js";
 import { $, announce, isComposing } from "../page/dom.js";
-import { read, write } from "../page/store.js";
 import { attachedDocuments, attaching, hasAttachments, takeAttachments } from "./attachments.js";
+import { startDrafts } from "./drafts.js";
 import { clear, fail } from "./failure.js";
 import { recount } from "./meter.js";
 import { answerAgain, ask, continueAnswer, conversation, isRunning, on, opening, startNew, stop } from "./session.js";
@@ -35,8 +35,7 @@ export function startComposer() {
     if (failure) fail(failure.message, () => { again(message); $("question").focus(); });
   });
   on("fault", fail);
-  $("question").value ||= read("draft", "sessionStorage") ?? "";
-  addEventListener("pagehide", () => write("draft", $("question").value, "sessionStorage"));
+  startDrafts();
   $("question").focus();
 }
 

@@ -1,25 +1,33 @@
 // The list of conversations: search, open, rename, export, import, delete, and have a deleted one back.
 
 import { maxTitle } from "../conversations/conversation.js";
+import { onNotice } from "../conversations/changes.js";
 import { search } from "../conversations/search.js";
-import { list, listUnsaved, load, onChange, remove, rename, save } from "../conversations/store.js";
+import { list, listUnsaved, load, loadLocal, onChange, remove, rename, save } from "../conversations/store.js";
+import { fetchAll, isSynced, onSync } from "../conversations/sync.js";
+import { isPartial } from "../conversations/tables.js";
 import { exportChats, importChats } from "../conversations/transfer.js";
 import { fill, keep } from "../governance/render.js";
+import { download } from "../images/files.js";
 import { $, element, iconButton, isComposing, set } from "../page/dom.js";
+import { count } from "../page/format.js";
 import { onSearch } from "../page/pager.js";
-import { conversation, on, open, startNew } from "./session.js";
+import { forgetDraft } from "./drafts.js";
+import { conversation, isRunning, on, open, startNew } from "./session.js";
+import { startSyncing } from "./syncing.js";
 
 const pageSize = 100, day = 86_400_000;
-let wanted = pageSize, drawing = null;
+let wanted = pageSize, drawing = null, wasSynced = false;
 
 export function startList() {
   on("opened", () => { $("talks").hidePopover(); draw(); });
   onChange(draw);
+  onNotice(notice);
+  onSync(() => { if (wasSynced !== (wasSynced = isSynced())) draw(); });
+  startSyncing();
   onSearch($("chat-search"), () => { wanted = pageSize; draw(); });
   $("more-chats").addEventListener("click", () => { wanted += pageSize; draw(); });
-  for (const button of document.querySelectorAll(".export-chats"))
-    button.addEventListener("click", async () =>
-      report(exportChats((await list()).map(({ id }) => id), `mesh-chats-${new Date().toISOString().slice(0, 10)}`)));
+  for (const button of document.querySelectorAll(".export-chats")) button.addEventListener("click", () => report(exportAll()));
   $("import-chats").addEventListener("click", () => $("chat-file").click());
   $("chat-file").addEventListener("change", ({ target }) => {
     if (target.files.length === 0) return;
@@ -33,12 +41,28 @@ const say = (...parts) => $("chats-told").replaceChildren(...parts);
 const sayFault = error => say(element("span", { className: "bad", textContent: error.message }));
 const report = work => work.then(say, sayFault);
 
+async function exportAll() {
+  say("Exporting…");
+  const fault = isSynced() && await fetchAll().then(() => null, error => error);
+  const told = await exportChats((await list()).map(({ id }) => id), `mesh-chats-${new Date().toISOString().slice(0, 10)}`, true);
+  return fault ? `${told} Chats of other devices may be missing. ${fault.message}` : told;
+}
+
+/** @param id a chat that has lost messages, which the log would go on showing */
+function notice({ text, id }) {
+  say(text);
+  if (id !== conversation().id || isRunning()) return;
+  startNew();
+  open(id);
+}
+
 async function draw() {
   drawing?.abort();
   const { signal } = drawing = new AbortController();
   warn();
   const query = $("chat-search").value.trim();
-  const found = query ? await search(await list(), query, wanted + 1, signal).catch(sayFault) : await list();
+  const heads = await list();
+  const found = query ? await search(heads, query, wanted + 1, signal).catch(sayFault) : heads;
   if (signal.aborted || !found) return;
   let last = "";
   keep($("conversations"), found.slice(0, wanted), ({ id }) => id, () => element("li"), (item, { id, title, at, key, excerpt }) => {
@@ -48,7 +72,9 @@ async function draw() {
     item.querySelector(".name").ariaCurrent = id === conversation().id ? "true" : null;
   });
   $("more-chats").hidden = found.length <= wanted;
-  set($("no-conversations"), found.length > 0 ? "" : query ? "No chat has these words." : "No chats yet. They are stored only in this browser.");
+  const unread = query ? heads.filter(isPartial).length : 0;
+  set($("no-conversations"), unread > 0 ? `Not searched in full, because they have not come from the mesh yet: ${count(unread, "chat")}.`
+    : found.length > 0 ? "" : query ? "No chat has these words." : "No chats yet.");
 }
 
 function warn() {
@@ -73,7 +99,7 @@ function lineOf({ id, title, key, excerpt, age }) {
   return [age && element("h3", { textContent: age }), line, excerpt && element("p", { className: "hint", textContent: excerpt, onclick })];
 }
 
-const find = async id => id === conversation().id ? conversation() : load(id);
+const find = async id => id === conversation().id ? conversation() : loadLocal(id);
 
 function askTitle(line, id, title) {
   const field = element("input", { value: title, maxLength: maxTitle, ariaLabel: "New name", onblur: () => end(true), onkeydown: press });
@@ -99,12 +125,16 @@ function askTitle(line, id, title) {
 
 async function drop(id) {
   if (id === conversation().id) startNew();   // first: an answer that runs is saved when it is stopped
-  const deleted = await load(id);
+  // The mesh deletes its copy at once, so Undo needs all of it here.
+  const deleted = await load(id).catch(() => null);
+  const images = deleted?.all.flatMap(message => message.images ?? []) ?? [];
+  const isWhole = deleted && !deleted.isPartial && await Promise.all(images.map(download)).then(() => true, () => false);
   await remove(id);
-  if (!deleted) return;
+  forgetDraft(id);
+  if (!deleted) return say("Deleted.");
   const undo = element("button", { type: "button", className: "small", textContent: "Undo" });
-  undo.onclick = () => { say(); save(deleted); open(id); $("question").focus(); };
-  say(`Deleted “${deleted.title}”. `, undo);
+  undo.onclick = () => { say(); save(deleted, { isRevived: true }); open(id); $("question").focus(); };
+  say(`Deleted “${deleted.title}”. ${isWhole ? "" : "This browser has only a part of it. "}`, undo);
   if (!$("talks").offsetWidth) $("talks").showPopover();
   undo.focus();
 }

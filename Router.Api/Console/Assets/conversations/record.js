@@ -7,6 +7,7 @@ const text = value => typeof value === "string";
 const number = Number.isFinite;
 const flag = value => typeof value === "boolean";
 const name = value => text(value) && /^[\w-]{1,128}$/.test(value);
+export { name as isName };
 const maybe = check => value => value === undefined || value === null || check(value);
 const listOf = check => value => Array.isArray(value) && value.every(check);
 const shape = checks => value => value?.constructor === Object && Object.entries(checks).every(([field, check]) => check(value[field]));
@@ -15,7 +16,7 @@ const member = shape({ model: text, result: maybe(text), error: maybe(text), wei
 const fields = Object.entries({
   role: value => value === "user" || value === "assistant",
   key: name, parent: name, continues: name, order: number,
-  content: text, thought: text, model: text, by: text, id: text, finish: text, stop: text, label: text, reason: text,
+  content: text, thought: text, model: text, by: text, id: text, response: text, finish: text, stop: text, label: text, reason: text,
   seconds: number, speed: number, limit: number, hasRoom: flag,
   images: listOf(isImage),
   documents: listOf(shape({ name: text, text, pages: maybe(number) })),
@@ -42,7 +43,8 @@ export function readRecord(record) {
   return new Conversation({ ...record, title: record.title.slice(0, maxTitle) || titleOf(messages[0]), messages });
 }
 
-function readMessage(value) {
+/** Null if it is none. */
+export function readMessage(value) {
   const message = Object.fromEntries(fields.filter(([field, check]) => check(value?.[field])).map(([field]) => [field, value[field]]));
   return message.role && message.content !== undefined && (message.calls || message.finish !== "tool_calls") ? message : null;
 }

@@ -1,6 +1,6 @@
 // Finds conversations by words in their titles, messages and attached files, in every version.
 
-import { load } from "./store.js";
+import { loadLocal } from "./store.js";
 
 const batch = 25, excerpt = { before: 16, length: 90 };
 
@@ -15,7 +15,7 @@ export async function search(heads, query, wanted, signal) {
   const words = fold(query).split(/\s+/).filter(Boolean);
   const found = [];
   for (let i = 0; i < heads.length && found.length < wanted && !signal.aborted; i += batch) {
-    const loaded = await Promise.all(heads.slice(i, i + batch).map(({ id }) => load(id)));
+    const loaded = await Promise.all(heads.slice(i, i + batch).map(({ id }) => loadLocal(id)));
     found.push(...loaded.map(conversation => conversation && match(conversation, words)).filter(Boolean));
   }
   return found;

@@ -5,21 +5,23 @@ import { dataUrlOf, restore } from "../images/files.js";
 import { element } from "../page/dom.js";
 import { bytes, count } from "../page/format.js";
 import { readRecord, recordOf } from "./record.js";
-import { load, put, tellChange } from "./store.js";
+import { load, loadLocal, put, tellChange } from "./store.js";
 
 const format = "mesh-chats", version = 1;
 const maxBytes = 500e6;   // browsers have no longer string, so a larger export is several files
 
 const imagesOf = ({ all }) => new Map(all.flatMap(({ images = [] }) => images).map(image => [image.id, image])).values();
 
-/** Returns what to tell the user. */
-export async function exportChats(ids, name) {
+/** Returns what to tell the user. With `isLocal`, the mesh is not asked for what this browser lacks. */
+export async function exportChats(ids, name, isLocal = false) {
   if (ids.length === 0) return "There are no chats to export.";
-  let parts = [], size = 0, exported = 0;
+  let parts = [], size = 0, exported = 0, partial = 0, lostImages = 0;
   for (const id of ids) {
-    const conversation = await load(id);
-    if (!conversation) continue;
+    const conversation = await (isLocal ? loadLocal : load)(id);
+    if (conversation?.isPartial) partial++;
+    if (!conversation?.all.length) continue;
     const images = await Promise.all([...imagesOf(conversation)].map(async image => [image.id, await dataUrlOf(image).catch(() => {})]));
+    lostImages += images.filter(([, url]) => !url).length;
     const part = new Blob([JSON.stringify({ ...recordOf(conversation), images: Object.fromEntries(images) })]);
     if (size > 0 && size + part.size > maxBytes / 2) {
       download(parts, name);
@@ -30,7 +32,10 @@ export async function exportChats(ids, name) {
     exported++;
   }
   download(parts, name);
-  return `Exported ${count(exported, "chat")}.`;
+  return [
+    `Exported ${count(exported, "chat")}.`, partial > 0 && `Left out in part or whole, because they have not come from the mesh: ${partial}.`,
+    lostImages > 0 && `Missing images: ${lostImages}.`,
+  ].filter(Boolean).join(" ");
 }
 
 function download(parts, name) {
@@ -49,7 +54,7 @@ export async function importChats(file) {
       const conversation = readRecord(record);
       if (conversation?.all.length !== (record?.messages?.length ?? 0)) damaged++;
       if (!conversation) continue;
-      if (await put(conversation)) added++; else known++;
+      if (await put(conversation, false, true)) added++; else known++;
       for (const image of imagesOf(conversation))
         if (!await restore(image, record.images?.[image.id])) lostImages++;
     }

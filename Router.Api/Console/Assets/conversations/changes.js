@@ -1,0 +1,28 @@
+// Tells this page and the user's other tabs what has happened to their conversations.
+
+import { subPath } from "../page/address.js";
+import { ownName } from "../page/spaces.js";
+
+const changed = [], written = [], noticed = [];
+const otherTabs = ownName("chats").then(name => Object.assign(new BroadcastChannel(`mesh${subPath}.${name}`), {
+  onmessage: ({ data: id }) => changed.forEach(listener => listener({ id, isElsewhere: true })),
+}));
+
+/** The listener gets { id, isElsewhere }. Without an id, any conversation may have changed. */
+export const onChange = listener => changed.push(listener);
+
+/** @param isElsewhere it came from another device */
+export function tellChange(id, isStored = true, isElsewhere = undefined) {
+  if (isStored) otherTabs.then(channel => channel.postMessage(id));
+  changed.forEach(listener => listener({ id, isElsewhere }));
+}
+
+/** After each write of this page, also a quiet one. */
+export const onWritten = listener => written.push(listener);
+
+export const tellWritten = () => written.forEach(listener => listener());
+
+/** The listener gets { text, id }: what the user must know, perhaps about one conversation. */
+export const onNotice = listener => noticed.push(listener);
+
+export const tellNotice = (text, id) => noticed.forEach(listener => listener({ text, id }));

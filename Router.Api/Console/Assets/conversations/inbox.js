@@ -1,0 +1,129 @@
+// Takes in what the mesh says has changed. Several tabs may do so at once: a reply counts only while the cursor is the one that it answers.
+
+import { resultOf } from "../page/database.js";
+import { tellChange, tellNotice } from "./changes.js";
+import { newKey } from "./conversation.js";
+import { acknowledge } from "./outbox.js";
+import { takeMessages } from "./remote.js";
+import { enqueue, forgotten, rangeOf, sentOf, stateOf, transact, unknown, withImages } from "./tables.js";
+
+const firstPart = 150, laterPart = 1000;   // chats in a transaction; the page reads between them
+const maxTold = 3;
+
+const isSame = (a, b) => a.cursor === b.cursor && a.history === b.history;
+
+/** @param asked the state that the request was sent with */
+export async function takeReply(asked, parcels, { status, chats, refused }) {
+  const byId = new Map(chats.map(chat => [chat.id, chat])), kept = [];
+  const stored = parcels.filter(({ write }) => !refused.some(({ id }) => id === write.id));
+  const isStale = ({ write }) => !write.deleted && byId.has(write.id) && (byId.get(write.id).deleted || byId.get(write.id).life !== write.life);
+  let changed = [];
+  for (let start = 0, end = firstPart; start === 0 || start < chats.length; [start, end] = [end, end + laterPart]) {
+    const isLast = end >= chats.length;
+    const ids = await transact("readwrite", async tables => {
+      if (!isSame(await stateOf(tables), asked)) return null;
+      const known = new Set((await Promise.all([tables.heads.getAllKeys(), tables.marks.getAllKeys()].map(resultOf))).flat());
+      // Only with the cursor that covers them.
+      if (isLast) await Promise.all(stored.filter(parcel => !isStale(parcel)).map(parcel => acknowledge(tables, parcel)));
+      const part = chats.slice(start, end), news = await Promise.all(part.map(chat => takeChat(tables, chat, known.has(chat.id), kept)));
+      if (isLast) tables.state.put({ ...asked, cursor: status.cursor }, "sync");
+      return part.filter((_, i) => news[i]).map(({ id }) => id);
+    });
+    changed.push(...ids ?? []);
+    if (start === 0 || isLast || !ids) {
+      for (const id of changed.length > maxTold ? [undefined] : changed) tellChange(id, true, true);
+      changed = [];
+    }
+    if (!ids) break;
+  }
+  kept.push(...chats.filter(chat => !chat.deleted && stored.some(({ write }) => write.deleted && write.id === chat.id && write.seen !== undefined)));
+  if (kept.length > 0)
+    tellNotice(`${kept.length > 1 ? `${kept.length} chats were` : `“${kept[0].title}” was`} deleted on one device while another wrote there. `
+      + "Only the new messages were kept.", kept[0].id);
+}
+
+/** Returns whether the user would see a difference. */
+async function takeChat(tables, chat, isKnown, kept) {
+  const { id, life, deleted, change, title, renamed, at } = chat;
+  const [stored, mark] = isKnown ? await Promise.all([tables.heads.get(id), tables.marks.get(id)].map(resultOf)) : [];
+  const ownLife = (stored ?? mark)?.life ?? 0;
+  if (life < ownLife || (mark && life === ownLife && !deleted)) {
+    if (mark?.isSent) enqueue(tables, id);   // a restore has brought it back
+    return false;
+  }
+  if (deleted && !stored) {
+    if (mark) tables.marks.put({ id, life, gone: mark.gone, isSent: true });
+    if (mark) tables.outbox.delete(id);
+    return false;
+  }
+  let head = stored ?? { id, title, renamed, at, leaf: chat.leaf ?? undefined, images: [], isBare: true, ...(mark && { gone: mark.gone, ...unknown }) };
+  if (mark) tables.marks.delete(id);
+  const isReborn = stored && (deleted || life > ownLife);
+  if (isReborn) head = await dropDeleted(tables, head, kept);
+  if (deleted) return bury(tables, head, life);
+  const wasWhole = head.change === undefined || head.have >= head.change;
+  const next = { ...head, life, isHeld: false, change: Math.max(change, head.change ?? 0), have: head.have ?? -1 };
+  if (renamed > (head.renamed ?? 0)) Object.assign(next, { title, renamed });
+  if (at > head.at) Object.assign(next, { at, leaf: chat.leaf ?? undefined });
+  const hasNews = chat.messages && await takeMessages(tables, next, chat.messages);
+  if (chat.messages && wasWhole) next.have = Math.max(next.have, change);
+  if (head.isHeld) enqueue(tables, id);
+  tables.heads.put(next);
+  return Boolean(!stored || isReborn || hasNews || next.have < next.change || next.title !== head.title || next.at !== head.at);
+}
+
+/** The messages that the mesh had are deleted. Those that it never got were written without knowing of that, and stay. */
+async function dropDeleted(tables, head, kept) {
+  const { id } = head, [all, sent] = await Promise.all([resultOf(tables.messages.getAll(rangeOf(id))), sentOf(tables, id)]);
+  const gone = all.map(({ key }) => key).filter(key => sent.keys.has(key)), left = all.filter(({ key }) => !sent.keys.has(key));
+  for (const key of gone) tables.messages.delete([id, key]);
+  tables.sent.delete(id);
+  if (left.length > 0) enqueue(tables, id);
+  if (left.length > 0 && gone.length > 0) kept.push(head);
+  return { ...head, ...unknown, gone: [...new Set([...head.gone ?? [], ...gone])], images: withImages([], left), isBare: left.length === 0 };
+}
+
+function bury(tables, head, life) {
+  if (head.isBare) {
+    tables.heads.delete(head.id);
+    tables.outbox.delete(head.id);
+    tables.marks.put({ id: head.id, life, gone: head.gone, isSent: true });
+  } else {
+    tables.heads.put({ ...head, life: life + 1 });
+  }
+  return true;
+}
+
+/**
+ * The mesh does not know this browser's cursor. After a restore, everything is offered again. If the mesh's copy was deleted on purpose,
+ * which a new epoch shows, the chats that it had are held back.
+ */
+export async function startOver(asked, { sync, epoch }) {
+  await transact("readwrite", async tables => {
+    if (!isSame(await stateOf(tables), asked)) return;
+    const isWiped = asked.isOn && epoch !== asked.epoch;
+    const [heads, marks, ids, sent] = await Promise.all(
+      [tables.heads.getAll(), tables.marks.getAll(), tables.sent.getAllKeys(), tables.sent.getAll()].map(resultOf));
+    for (const head of heads) {
+      if (head.isBare) tables.heads.delete(head.id);
+      else if (head.change !== undefined) tables.heads.put({ ...head, ...unknown, isHeld: head.isHeld || isWiped });
+      if (!head.isBare) enqueue(tables, head.id);
+    }
+    ids.forEach((id, i) => tables.sent.put(forgotten(sent[i]), id));
+    for (const mark of marks) {
+      if (isWiped && mark.isSent) tables.marks.delete(mark.id);
+      else enqueue(tables, mark.id);
+      if (isWiped && !mark.isSent) tables.marks.put({ ...mark, seen: undefined });
+    }
+    tables.state.put({ isOn: sync, epoch: epoch ?? undefined, history: newKey() }, "sync");
+  });
+  tellChange();
+}
+
+/** Lets the held chats go to the mesh. */
+export const release = () => transact("readwrite", async tables => {
+  for (const head of (await resultOf(tables.heads.getAll())).filter(({ isHeld }) => isHeld)) {
+    tables.heads.put({ ...head, isHeld: false });
+    enqueue(tables, head.id);
+  }
+});
