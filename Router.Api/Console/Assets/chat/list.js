@@ -13,7 +13,7 @@ import { $, element, iconButton, isComposing, set } from "../page/dom.js";
 import { count } from "../page/format.js";
 import { onSearch } from "../page/pager.js";
 import { forgetDraft } from "./drafts.js";
-import { conversation, isRunning, on, open, startNew } from "./session.js";
+import { conversation, isRunning, on, open, opening, startNew } from "./session.js";
 import { startSyncing } from "./syncing.js";
 
 const pageSize = 100, day = 86_400_000;
@@ -22,7 +22,8 @@ let wanted = pageSize, drawing = null, wasSynced = false;
 export function startList() {
   on("opened", () => { $("talks").hidePopover(); draw(); });
   onChange(draw);
-  onNotice(notice);
+  onChange(dropDeleted);
+  onNotice(say);
   onSync(() => { if (wasSynced !== (wasSynced = isSynced())) draw(); });
   startSyncing();
   onSearch($("chat-search"), () => { wanted = pageSize; draw(); });
@@ -48,12 +49,14 @@ async function exportAll() {
   return fault ? `${told} Chats of other devices may be missing. ${fault.message}` : told;
 }
 
-/** @param id a chat that has lost messages, which the log would go on showing */
-function notice({ text, id }) {
-  say(text);
-  if (id !== conversation().id || isRunning()) return;
+/** A chat in view only gains messages. So one of which another device has deleted a part is opened anew. */
+async function dropDeleted({ id, isElsewhere }) {
+  const shown = conversation();
+  if (!isElsewhere || !isSynced() || (id && id !== shown.id)) return;
+  const stored = await loadLocal(shown.id).catch(() => null), kept = new Set(stored?.all.map(({ key }) => key));
+  if (shown !== conversation() || isRunning() || opening() || !shown.all.some(({ key }) => !kept.has(key) && stored?.gone.includes(key))) return;
   startNew();
-  open(id);
+  open(shown.id);
 }
 
 async function draw() {

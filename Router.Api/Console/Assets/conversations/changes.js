@@ -22,7 +22,7 @@ export const onWritten = listener => written.push(listener);
 
 export const tellWritten = () => written.forEach(listener => listener());
 
-/** The listener gets { text, id }: what the user must know, perhaps about one conversation. */
+/** The listener gets a text that the user must see. */
 export const onNotice = listener => noticed.push(listener);
 
-export const tellNotice = (text, id) => noticed.forEach(listener => listener({ text, id }));
+export const tellNotice = text => noticed.forEach(listener => listener(text));

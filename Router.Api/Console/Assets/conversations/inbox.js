@@ -39,7 +39,7 @@ export async function takeReply(asked, parcels, { status, chats, refused }) {
   kept.push(...chats.filter(chat => !chat.deleted && stored.some(({ write }) => write.deleted && write.id === chat.id && write.seen !== undefined)));
   if (kept.length > 0)
     tellNotice(`${kept.length > 1 ? `${kept.length} chats were` : `“${kept[0].title}” was`} deleted on one device while another wrote there. `
-      + "Only the new messages were kept.", kept[0].id);
+      + "Only the new messages were kept.");
 }
 
 /** Returns whether the user would see a difference. */

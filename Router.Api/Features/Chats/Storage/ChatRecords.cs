@@ -10,6 +10,9 @@ internal sealed record ChatLimits(
     long UserBytes = 1L << 30, long StoreBytes = 16L << 30, long ChatBytes = 32 << 20, int Chats = 10_000, int Rows = 50_000, int Stamps = 4096)
 {
     public const int RowBytes = 256;
+
+    /// <summary>Images are deleted a few at a time, so this bounds their number.</summary>
+    public const int MinImageBytes = 32 << 10;
 }
 
 internal sealed record ChatStatus(

@@ -76,7 +76,7 @@ internal sealed class ChatRows(Sql sql, string owner)
         sql.Query($"SELECT body FROM chat_images WHERE owner = {owner} AND id = {id} LIMIT 1", row => row.GetFieldValue<byte[]>(0)).SingleOrDefault();
 
     public void AddImage(string chat, string id, byte[] body, long change) =>
-        sql.Run($"INSERT INTO chat_images VALUES ({owner}, {chat}, {id}, {change}, {body.Length + ChatLimits.RowBytes}, {body})");
+        sql.Run($"INSERT INTO chat_images VALUES ({owner}, {chat}, {id}, {change}, {Math.Max(body.Length, ChatLimits.MinImageBytes)}, {body})");
 
     /// <summary>Deletes a part, so that no transaction takes long.</summary>
     /// <returns>False: nothing was left.</returns>

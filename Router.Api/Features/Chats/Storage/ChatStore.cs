@@ -112,7 +112,7 @@ internal sealed class ChatStore(ISqlStore store, ChatLimits limits) : IDisposabl
         {
             if (user.Epoch != epoch || rows.HasImage(chat, id) || ChatMerge.IsPast(rows.Find([chat]).SingleOrDefault(), life))
                 return (user.Epoch == epoch, null);
-            if (users.RoomOf(user) is var room && body.Length + ChatLimits.RowBytes > room.Bytes)
+            if (users.RoomOf(user) is var room && Math.Max(body.Length, ChatLimits.MinImageBytes) > room.Bytes)
                 return (true, room.Refusal);
             rows.AddImage(chat, id, body, user.Change + 1);
             users.Recount(user);
