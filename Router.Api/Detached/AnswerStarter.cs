@@ -15,6 +15,9 @@ internal sealed partial class AnswerStarter(
     Func<HttpContext, RequestDelegate, Task> record, OwnAnswers own, IMeshNode node, NodeSleep sleep, IServiceProvider services, TimeProvider time,
     ILogger<ErrorHandling> log)
 {
+    /// <summary>So long a refusal keeps its status. Then the client gets the id, also if the model is still loading.</summary>
+    public static readonly TimeSpan RefusalTimeout = TimeSpan.FromMilliseconds(500);
+
     /// <summary>Returns at the first event, or after <paramref name="maxWait"/>. A client that leaves before that takes the answer with it.</summary>
     /// <param name="write">Streams server-sent events. It must use the context that it gets, and no other.</param>
     /// <returns>Null: the caller has too many.</returns>

@@ -9,7 +9,8 @@ namespace Router.Api.Detached;
 /// The detached answers that this router writes. Each round stores their new events, renews their claims and looks for cancellations.
 /// An answer stays in memory until all of it is stored, so this router serves it while the store is down. Safe for concurrent use.
 /// </summary>
-internal sealed class OwnAnswers(AnswerStore store, AnswerLimits limits, IOptions<RouterOptions> options, TimeProvider time, ILogger<OwnAnswers> log)
+internal sealed class OwnAnswers(
+    AnswerStore store, AnswerLimits limits, IOptions<RouterOptions> options, IHostApplicationLifetime life, TimeProvider time, ILogger<OwnAnswers> log)
     : SharedLoop(Interval, time, log), IHostedLifecycleService
 {
     /// <summary>What an answer without events counts for.</summary>
@@ -85,6 +86,7 @@ internal sealed class OwnAnswers(AnswerStore store, AnswerLimits limits, IOption
     {
         lock (_entries)
             _isStopping = true;
+        life.StopApplication();   // starts the pools' grace; a host that is stopped directly would do that only after this method
         await WorkAsync(options.Value.ShutdownGrace + LastWord);
         foreach (var entry in All())
             entry.Answer.Stop(AnswerEnd.Failed(ApiErrors.Stopping()));

@@ -3,6 +3,7 @@
 import { startAlone } from "./chat/alone.js";
 import { startAttachments } from "./chat/attachments.js";
 import { startComposer } from "./chat/composer.js";
+import { startFailure } from "./chat/failure.js";
 import { startList } from "./chat/list.js";
 import { startLog } from "./chat/log.js";
 import { startMeter } from "./chat/meter.js";
@@ -41,6 +42,7 @@ on("grew", ({ tokens }) => tokens.forEach(remember));
 startLog();
 startList();
 startComposer();
+startFailure();
 startAttachments();
 startMeter();
 startPicker();

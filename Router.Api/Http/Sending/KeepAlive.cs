@@ -10,10 +10,11 @@ internal sealed class KeepAlive : IAsyncDisposable
     private readonly Task _running;
 
     /// <param name="ping">Writes the sign of life, and whatever must come before it.</param>
-    public KeepAlive(EventStream events, Action ping, TimeProvider time, CancellationToken cancellationToken)
+    /// <param name="first">The wait before the first one.</param>
+    public KeepAlive(EventStream events, Action ping, TimeSpan first, TimeProvider time, CancellationToken cancellationToken)
     {
         _stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        _running = RunAsync(events, ping, time, _stop.Token);
+        _running = RunAsync(events, ping, first, time, _stop.Token);
     }
 
     public async ValueTask DisposeAsync()
@@ -23,12 +24,14 @@ internal sealed class KeepAlive : IAsyncDisposable
         _stop.Dispose();
     }
 
-    private static async Task RunAsync(EventStream events, Action ping, TimeProvider time, CancellationToken cancellationToken)
+    private static async Task RunAsync(EventStream events, Action ping, TimeSpan first, TimeProvider time, CancellationToken cancellationToken)
     {
-        using var timer = new PeriodicTimer(Interval, time);
+        using var timer = new PeriodicTimer(first, time);
         using var ending = cancellationToken.Register(timer.Dispose);   // every stream ends so, and should not pay for an exception
         for (var seen = 0; await timer.WaitForNextTickAsync(CancellationToken.None);)
         {
+            if (timer.Period != Interval)
+                timer.Period = Interval;
             await events.EnterAsync(cancellationToken);
             try
             {

@@ -34,10 +34,10 @@ internal abstract class AnswerFormat
     /// <summary>Sets a stream up, before its model may be loaded. It writes nothing.</summary>
     public virtual void Prepare(EventStream events) { }
 
-    /// <summary>The stream begins as soon as the request waits for its model or has its places in the queue, with <see cref="Accept"/>.</summary>
-    public virtual bool BeginsAtOnce => false;
+    /// <summary>How long a stream without a token stays silent at first. A failure within that time keeps its status.</summary>
+    public virtual TimeSpan FirstKeepAlive => KeepAlive.Interval;
 
-    /// <summary>The first event of a stream that <see cref="BeginsAtOnce"/>. There may be no completion yet.</summary>
+    /// <summary>Comes once, before all other events and keep-alives. The request may still wait for its model.</summary>
     public virtual void Accept(EventStream events) { }
 
     /// <summary>What comes before all answers, once the first token of any is there or the stream must be kept alive.</summary>

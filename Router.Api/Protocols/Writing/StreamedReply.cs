@@ -73,7 +73,7 @@ internal sealed partial class StreamedReply(
         {
             _wire = new(Buffers.Bounded(Context, Format.StreamType, CancellationToken.None), Format.StreamType);
             Format.Prepare(_wire.Events);
-            _keepAlive = new(_wire.Events, Ping, Buffers.Time, Context.RequestAborted);
+            _keepAlive = new(_wire.Events, Ping, Format.FirstKeepAlive, Buffers.Time, Context.RequestAborted);
         }
         await (_wire is null ? base.WriteAsync(next, cancellationToken) : TakeAsync(_wire, next, cancellationToken));
     }
@@ -85,18 +85,10 @@ internal sealed partial class StreamedReply(
         try
         {
             await base.WriteAsync(next, cancellationToken);
-            if (next is AnswerEvent.Started)
-            {
-                wire.Answer.CutAt(Completion.Halted);
-                _isOpen = new bool[Completion.Choices.Count];
-            }
-            if (Format.BeginsAtOnce && next is AnswerEvent.Loading or AnswerEvent.Started)
-            {
-                if (wire.Events.IsEmpty)
-                    Format.Accept(wire.Events);
-                Begin();
-                await wire.Events.FlushAsync(Context.RequestAborted);
-            }
+            if (next is not AnswerEvent.Started)
+                return;
+            wire.Answer.CutAt(Completion.Halted);
+            _isOpen = new bool[Completion.Choices.Count];
         }
         finally
         {
@@ -147,10 +139,12 @@ internal sealed partial class StreamedReply(
 
     private void Begin()
     {
+        if (_wire!.Events.IsEmpty)
+            Format.Accept(_wire.Events);
         if (_hasBegun || _isOpen is null)
             return;
-        journal?.OnBeginning(_wire!.Events, Completion, Format);
-        Format.Begin(_wire!.Events, Completion);
+        journal?.OnBeginning(_wire.Events, Completion, Format);
+        Format.Begin(_wire.Events, Completion);
         journal?.OnBegun(_wire.Events);
         _hasBegun = true;
     }

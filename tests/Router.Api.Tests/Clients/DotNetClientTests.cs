@@ -6,6 +6,7 @@ using Microsoft.SemanticKernel.Connectors.OpenAI;
 using OpenAI;
 using OpenAI.Chat;
 using OpenAI.Responses;
+using Router.Api.Tests.Detached;
 
 #pragma warning disable OPENAI001 // its client for responses is still marked experimental
 
@@ -45,6 +46,22 @@ public sealed class DotNetClientTests
             if (update is StreamingResponseOutputTextDeltaUpdate delta)
                 text.Append(delta.Delta);
         Assert.Equal(whole.GetOutputText(), text.ToString());
+    }
+
+    [Fact]
+    public async Task The_OpenAI_client_streams_a_background_response_again_and_cancels_one()
+    {
+        await using var router = await RouterHost.StartAsync();
+        var client = new OpenAIClient(new ApiKeyCredential("none"), new OpenAIClientOptions { Endpoint = new(router.Address, "v1") }).GetResponsesClient();
+        var options = new CreateResponseOptions("mesh", [ResponseItem.CreateUserMessageItem(Question)]) { BackgroundModeEnabled = true };
+        var queued = (await client.CreateResponseAsync(options)).Value;
+        Assert.Equal(ResponseStatus.Queued, queued.Status);
+        var updates = await (await client.GetResponseStreamingAsync(new GetResponseOptions(queued.Id) { StartingAfter = 1, StreamingEnabled = true })).ToListAsync();
+        Assert.Equal(2, updates[0].SequenceNumber);
+        Assert.Equal(router.Loop.Answer, string.Concat(updates.OfType<StreamingResponseOutputTextDeltaUpdate>().Select(update => update.Delta)));
+        Assert.Equal(router.Loop.Answer, (await client.GetResponseAsync(queued.Id)).Value.GetOutputText());
+        router.Loop.Hold();
+        Assert.Equal(ResponseStatus.Cancelled, (await client.CancelResponseAsync((await client.CreateResponseAsync(options)).Value.Id)).Value.Status);
     }
 
     [Fact]

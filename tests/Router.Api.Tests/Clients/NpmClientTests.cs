@@ -7,7 +7,8 @@ public sealed class NpmClientTests(NpmClients clients) : IClassFixture<NpmClient
     [SkippableTheory]
     [InlineData("models"), InlineData("chat"), InlineData("stream"), InlineData("stream helper"), InlineData("abort"), InlineData("logprobs"), InlineData("completions"),
      InlineData("tools"), InlineData("tools streamed"), InlineData("tool runner"), InlineData("structured answer"), InlineData("zod"), InlineData("responses"),
-     InlineData("responses streamed"), InlineData("embeddings"), InlineData("errors")]
+     InlineData("responses streamed"), InlineData("background"), InlineData("background streamed"), InlineData("background cancelled"),
+     InlineData("embeddings"), InlineData("errors")]
     public Task OpenAI(string check) => PassesAsync("openai.mjs", check);
 
     [SkippableTheory]

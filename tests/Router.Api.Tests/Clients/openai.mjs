@@ -104,6 +104,36 @@ const checks = {
     await assert.rejects(client.responses.retrieve(first.id), OpenAI.NotFoundError);
     await assert.rejects(client.responses.create({ model: "mesh", input: "x", tools: [{ type: "mcp" }], tool_choice: { type: "mcp" } }), /mcp/);
   },
+  async background() {
+    let response = await client.responses.create({ model: "mesh", temperature: 0, input: "What is 17 + 25?", background: true });
+    assert.equal(response.status, "queued");
+    while (response.status === "queued" || response.status === "in_progress") response = await client.responses.retrieve(response.id);
+    assert.match(response.output_text, /42/);
+    const next = await client.responses.create({ model: "mesh", max_output_tokens: 16, input: "And 1 + 1?", previous_response_id: response.id });
+    assert.equal(next.previous_response_id, response.id);
+    await client.responses.delete(response.id);
+    assert.equal((await failure(client.responses.retrieve(response.id))).status, 404);
+  },
+  async "background streamed"() {
+    let response_id, starting_after, start;
+    for await (const event of await client.responses.create({ model: "mesh", temperature: 0, input: "What is 17 + 25?", background: true, stream: true })) {
+      response_id ??= event.response.id;
+      [starting_after, start] = [event.sequence_number, event.delta];
+      if (start) break;
+    }
+    const runner = client.responses.stream({ response_id, starting_after });
+    for (const rest of [runner, null]) {
+      let text = start;
+      for await (const event of rest ?? await client.responses.retrieve(response_id, { stream: true, starting_after })) text += event.delta ?? "";
+      assert.equal(text, (await runner.finalResponse()).output_text);
+      assert.match(text, /42/);
+    }
+  },
+  async "background cancelled"() {
+    const { id } = await client.responses.create({ model: "generalist", input: "Go on.", min_tokens: 400, max_output_tokens: 400, background: true });
+    for (let i = 0; i < 2; i++) assert.equal((await client.responses.cancel(id)).status, "cancelled");
+    assert.equal((await client.responses.stream({ response_id: id }).finalResponse()).status, "cancelled");
+  },
   async "responses streamed"() {
     const runner = client.responses.stream({ model: "mesh", temperature: 0, max_output_tokens: 80, input: "What is 17 + 25?", tool_choice: "required", tools: [{ type: "function", ...add.function }] });
     const types = new Set();

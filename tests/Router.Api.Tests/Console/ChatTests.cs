@@ -65,7 +65,6 @@ public sealed class ChatTests(Browser browser) : ConsoleTest(browser)
         await page.Locator(".answer .token").First.WaitForAsync();
         await Button(page, "New chat").ClickAsync();
         await Expect(page.Locator("#log")).ToBeEmptyAsync();
-        await Loop.Abandoned.Task.WaitAsync(TimeSpan.FromMinutes(1));
         Loop.Before = null;
         var request = await AskAsync(page, "Second");
         Assert.Equal(1, request.GetProperty("messages").GetArrayLength());

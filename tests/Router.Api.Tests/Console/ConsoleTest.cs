@@ -18,7 +18,7 @@ public abstract class ConsoleTest(Browser browser) : IClassFixture<Browser>, IAs
     internal ScriptedLoop Loop { get; } = new();
     internal RouterHost Router => _router;
 
-    public async Task InitializeAsync() => _router = await RouterHost.StartAsync(Experts, Loop, Map, $"--Mesh:Data={Data}");
+    public async Task InitializeAsync() => _router = await RouterHost.StartAsync(Experts, Loop, Map, $"--Mesh:Data={Data}", "--Mesh:Router:ShutdownGrace=00:00:00");
 
     public virtual async Task DisposeAsync()
     {

@@ -21,6 +21,7 @@ public sealed partial class ContinuedStreamTests(ContinuedStreamTests.Routers ro
     [InlineData(Chat, Greedy + Turns + ",'stream_options':{'include_usage':true}")]
     [InlineData(Chat, Greedy + Turns + ",'frequency_penalty':1.5,'min_tokens':20,'logprobs':true")]
     [InlineData(Chat, Greedy + Turns + ",'mesh':{'trace':true,'labels':true}")]
+    [InlineData(Chat, Greedy + Turns + ",'mesh':{'trace':true,'detach':true}")]
     [InlineData(Chat, "'model':'code','temperature':0.7,'seed':5,'max_tokens':20," + Turns)]
     [InlineData(Chat, "'model':'mesh','temperature':0,'max_tokens':20," + Turns)]
     [InlineData(Chat, "'model':'code','temperature':0," + Turns

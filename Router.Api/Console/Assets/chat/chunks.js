@@ -20,6 +20,9 @@ export function begin(message, model, earlier) {
   states.set(message, { pieces, experts: new Set(states.get(earlier)?.experts), held: [], raw: "" });
 }
 
+/** For an answer whose chunks do not come as they are written. */
+export const withoutSpeed = message => { states.get(message).since = NaN; };
+
 /** Adds a chunk to its answer; the tokens that came with it. */
 export function take(message, chunk, request) {
   const choice = chunk.choices[0];

@@ -7,6 +7,7 @@ import { attachedDocuments, attaching, hasAttachments, takeAttachments } from ".
 import { clear, fail } from "./failure.js";
 import { recount } from "./meter.js";
 import { answerAgain, ask, continueAnswer, conversation, isRunning, on, opening, startNew, stop } from "./session.js";
+import { canContinue } from "./turns.js";
 
 const branches = ["arithmetic", "unix", "lexicon", "geography", "chemistry"];   // of preset:smollm2
 
@@ -28,11 +29,13 @@ export function startComposer() {
   });
 
   on("opened", clear);
+  for (const event of ["opened", "changed"]) on(event, () => busy(isRunning()));
   on("started", () => { clear(); busy(true); });
   on("ended", ({ message, request, failure }) => {
     busy(false);
     const again = request.continue_final_message ? continueAnswer : answerAgain;
-    if (failure) fail(failure.message, () => { again(message); $("question").focus(); });
+    const act = how => () => { how(message); $("question").focus(); };
+    if (failure) fail(failure.message, act(again), again !== continueAnswer && canContinue(message) && act(continueAnswer));
   });
   on("fault", fail);
   $("question").value ||= read("draft", "sessionStorage") ?? "";

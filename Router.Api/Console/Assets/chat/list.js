@@ -7,7 +7,7 @@ import { exportChats, importChats } from "../conversations/transfer.js";
 import { fill, keep } from "../governance/render.js";
 import { $, element, iconButton, isComposing, set } from "../page/dom.js";
 import { onSearch } from "../page/pager.js";
-import { conversation, on, open, startNew } from "./session.js";
+import { conversation, on, open, startNew, stop } from "./session.js";
 
 const pageSize = 100, day = 86_400_000;
 let wanted = pageSize, drawing = null;
@@ -98,7 +98,8 @@ function askTitle(line, id, title) {
 }
 
 async function drop(id) {
-  if (id === conversation().id) startNew();   // first: an answer that runs is saved when it is stopped
+  stop(id);   // first: an answer that runs is saved when it is stopped
+  if (id === conversation().id) startNew();
   const deleted = await load(id);
   await remove(id);
   if (!deleted) return;

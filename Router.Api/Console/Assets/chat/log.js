@@ -17,8 +17,10 @@ const growth = new ResizeObserver(follow);
 const questionOf = (i, messages) => messages.slice(0, i).findLast(message => message.role === "user") ?? { content: "" };
 
 function turnOf(message, i, messages) {
-  if (!turns.has(message))
-    turns.set(message, message.role === "user" ? questionTurn(message) : answerTurn(message, questionOf(i, messages)));
+  const runs = isRunning(message);
+  // An answer can end out of view, and an unfinished one can be followed later.
+  if (turns.get(message)?.runs !== runs)
+    turns.set(message, { runs, ...message.role === "user" ? questionTurn(message) : answerTurn(message, questionOf(i, messages)) });
   return turns.get(message);
 }
 
@@ -73,15 +75,16 @@ export function startLog() {
   on("opened", key => { showAt(key); check(); });
   on("changed", () => { show(); check(); });
   on("started", () => showAt());
-  on("grew", ({ message }) => {
+  on("grew", () => {
     frame ||= requestAnimationFrame(() => {
       frame = 0;
-      if (!message.finish) turns.get(message).draw();
+      const growing = conversation().messages.findLast(message => isRunning(message));
+      turns.get(growing)?.draw();
     });
   });
   on("ended", ({ message, failure }) => {
     if (failure?.code === "quarantined_value") check();
-    turns.get(message).finish();
+    if (turns.get(message)?.runs) Object.assign(turns.get(message), { runs: false }).finish();
     if (message.finish === "tool_calls") announce(`${message.model} calls ${message.calls.map(call => call.name).join(", ")} and waits for the result.`);
     else if (message.content) announce(`${message.model} says: ${message.content.slice(0, maxAnnounced)}`);
   });

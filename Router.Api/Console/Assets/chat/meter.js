@@ -15,16 +15,17 @@ const numbers = new Intl.NumberFormat("en");
 const counted = new WeakMap();   // document -> { model, tokens, isGuess, isRefused }, so that it is uploaded once
 let timer = 0, frame = 0, counts = 0;
 let used = 0, files = [];
+let isStale = false, hasFailed = false;   // the count is of another text than the running answer's; the router could not count
 
 export function startMeter() {
   $("question").addEventListener("input", later);
-  for (const event of ["opened", "changed", "ended"]) on(event, later);
-  on("started", () => { used += sumOf(files); files = []; counts++; draw(); });
+  for (const event of ["opened", "changed", "ended"]) on(event, () => { isStale = true; later(); });
+  on("started", () => { used = Math.max(used + sumOf(files), estimate()); files = []; isStale = false; counts++; draw(); });
   on("grew", ({ message, tokens }) => {
     used = message.usage?.total_tokens ?? used + tokens.length;
     frame ||= requestAnimationFrame(() => { frame = 0; draw(); });
   });
-  document.addEventListener("experts", draw);
+  document.addEventListener("experts", () => { if (hasFailed) later(); draw(); });
   document.addEventListener("settings", later);
   document.addEventListener("attachments", recount);
   later();
@@ -37,17 +38,24 @@ function later() {
 
 /** Returns false if the attached files surely do not fit. Where that is only a guess, the router decides. */
 export async function recount() {
-  if (isRunning()) return true;
+  if (isRunning() && !isStale) return true;
+  isStale = hasFailed = false;
   const mine = ++counts, request = requestOf();
   const canCount = !isOnServer(request.model) && !modelOf(request.model)?.consensus;   // else only the model that answers can
-  const reported = conversation().messages.findLast(message => message.usage)?.usage.total_tokens ?? 0;
   const [history, ...sizes] = await Promise.all([
-    canCount ? countHistory(request).catch(() => reported) : reported,
+    canCount ? countHistory(request).catch(error => { hasFailed = !(error.status < 500); return estimate(); }) : estimate(),
     ...attachedDocuments().map(file => countFile(file, request.model, canCount)),
   ]);
   if (mine === counts) [used, files] = [history, sizes];
   draw();
   return faultOf(history, sizes.filter(({ isGuess, isRefused }) => isRefused || !isGuess)) === "";
+}
+
+/** The last usage, and a guess for what follows it. An answer that was interrupted has no usage. */
+function estimate() {
+  const { messages } = conversation(), last = messages.findLastIndex(message => message.usage);
+  const bytes = new Blob(messages.slice(last + 1).map(({ content }) => content)).size;
+  return (messages[last]?.usage.total_tokens ?? 0) + Math.ceil(bytes / bytesPerToken);
 }
 
 const tokenize = async body => (await (await post("/v1/tokenize", body, AbortSignal.timeout(timeout))).json()).count;

@@ -18,7 +18,7 @@ export function startPicker() {
     reading = time_ms >= delay && processed < total ? `Reading the prompt… ${percent(processed / total)}` : "";
     tell();
   });
-  on("ended", arrived);
+  for (const event of ["ended", "opened"]) on(event, arrived);
 }
 
 /** Comes here from another page, to a new conversation. */

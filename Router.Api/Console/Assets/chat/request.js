@@ -1,9 +1,10 @@
 // The request for an answer, and its stream.
 
 import { isOnServer, modelOf } from "../experts/experts.js";
-import { stream } from "../page/client.js";
+import { post, stream } from "../page/client.js";
 import { areInstrumentsOpen } from "../page/panels.js";
 import { requestOf } from "../settings/settings.js";
+import { follow, unreachable, watchSilence } from "./follow.js";
 import { historyOf, withFiles } from "./history.js";
 
 const slice = 8;   // ms of work before the page may draw and take input
@@ -12,6 +13,7 @@ const slice = 8;   // ms of work before the page may draw and take input
 export function requestFor(before, { content, thought }) {
   const { system, ...request } = requestOf();
   request.messages = historyOf(before, system);
+  request.mesh.detach = true;
   if (content || thought) {
     request.messages.push({ role: "assistant", content, reasoning_content: thought });
     request.continue_final_message = true;
@@ -24,22 +26,35 @@ export function requestFor(before, { content, thought }) {
 
 const withoutLogprobs = request => ({ ...request, logprobs: undefined, top_logprobs: undefined });
 
-/** @param restart is called if the chunks so far do not count, because the request is sent again */
-export async function* chunksOf(request, restart, signal) {
+/** @param reader as for `follow`, with `onId`, which gets the id under which the router keeps the answer */
+export async function* chunksOf(request, reader) {
   const body = { ...request, messages: await withFiles(request.messages) };
   try {
-    yield* send(body, signal);
+    yield* sliced(send(body, reader));
   } catch (error) {
-    if (signal.aborted || error.code !== "unsupported_value" || !error.param?.endsWith("logprobs")) throw error;
-    restart();
-    yield* send(withoutLogprobs(body), signal);
+    if (reader.signal.aborted || error.code !== "unsupported_value" || !error.param?.endsWith("logprobs")) throw error;
+    reader.restart();
+    yield* sliced(send(withoutLogprobs(body), reader));
   }
 }
 
+async function* send(body, reader) {
+  const controller = new AbortController();
+  reader.signal.throwIfAborted();
+  reader.signal.addEventListener("abort", () => controller.abort());
+  // It is not given up, since a slow upload is silent too.
+  const silence = watchSilence(() => reader.onTrouble(unreachable));
+  const response = await post("/v1/chat/completions", body, controller.signal).finally(silence.end);
+  const id = response.headers.get("x-mesh-answer");
+  reader.onTrouble("");
+  if (id) reader.onId(id);
+  yield* id ? follow(id, reader, { response, controller }) : stream(response);
+}
+
 /** Thousands of chunks can come at once, as from a consensus. They would be one long task. */
-async function* send(body, signal) {
+export async function* sliced(chunks) {
   let since = performance.now();
-  for await (const chunk of stream("/v1/chat/completions", body, signal)) {
+  for await (const chunk of chunks) {
     yield chunk;
     if (document.hidden || performance.now() - since < slice) continue;   // a hidden page's timers are slow
     await new Promise(go => setTimeout(go));

@@ -1,23 +1,28 @@
-// The conversation in view and the answer that is running, if one is. Who shows them listens to what happens here.
+// The conversation in view and the answer that is running in it, if one is. Who shows them listens to what happens here.
 
-import { Conversation } from "../conversations/conversation.js";
+import { Conversation, isWhole } from "../conversations/conversation.js";
 import { list, load, migrate, onChange, rescue, save, usedImages } from "../conversations/store.js";
 import { keep, sweep } from "../images/files.js";
 import { read, write } from "../page/store.js";
-import { begin, finishOf, take } from "./chunks.js";
-import { chunksOf, requestFor } from "./request.js";
+import { startReleasing } from "./release.js";
+import { requestFor } from "./request.js";
+import { allRuns, followRun, runOf, startRun } from "./runs.js";
 
-const saveEvery = 2000;   // ms; a browser that crashes loses this much of an answer
+const maxUnseen = 2;   // answers that are read out of view; a browser opens only six connections to a router
 
 const events = new EventTarget();
 export const on = (event, handler) => events.addEventListener(event, ({ detail }) => handler(detail));
 const tell = (event, detail) => events.dispatchEvent(new CustomEvent(event, { detail }));
+const tellOfRun = (run, event, detail) => run.conversation === current && tell(event, detail);
 
 let current = new Conversation();
-let running = null, loading = null;
+let loading = null;
 
 export const conversation = () => current;
-export const isRunning = message => running !== null && (!message || running.message === message);
+export const isRunning = message => runOf(current.id) !== undefined && (!message || runOf(current.id).message.key === message.key);
+
+/** Why the answer in view stands still, such as a lost network. Else "". */
+export const trouble = () => runOf(current.id)?.trouble ?? "";
 
 /** A promise while a conversation is being read from storage. Else null. */
 export const opening = () => loading;
@@ -30,41 +35,81 @@ export function startSession() {
   }));
   migrated.then(() => sweep(usedImages));   // not when a conversation is deleted, since that can be undone
   onChange(catchUp);
+  startReleasing();
   // A browser may cut the stream before it hides the page. That is no failure.
-  addEventListener("beforeunload", () => { if (running) running.isLeaving = true; });
-  addEventListener("pagehide", () => { stop(); rescue(); });
+  addEventListener("beforeunload", () => { for (const run of allRuns()) run.isLeaving = !run.id; });
+  addEventListener("pagehide", () => {
+    for (const run of allRuns())
+      if (run.id) run.save(); else run.stop();
+    rescue();
+  });
 }
 
-/** Shows a conversation, and in it the message of a key. An answer that runs in another ends and keeps what it has. */
+/** Shows a conversation, and in it the message of a key. An answer that runs in another goes on. */
 export const open = (id, key) => id === current.id ? show(current, key) : openWhenRead(load(id), key);
 
 export const startNew = () => show(new Conversation());
 
 function openWhenRead(reading, key) {
-  const mine = loading = reading.then(found => loading === mine && show(found ?? current, key), error => {
+  const mine = loading = reading.then(found => loading === mine && show(found ? withRun(found) : current, key), error => {
     if (loading === mine) show(current);
     tell("fault", `The chat cannot be opened. ${error.message}`);
   });
 }
 
+/** The conversation that a run writes into, if there is one, with the news of its stored copy. */
+function withRun(stored) {
+  const live = runOf(stored.id)?.conversation;
+  if (live) update(live, stored);
+  return live ?? stored;
+}
+
+/** The text that a run has stays in view, with its tokens, until a finished message comes. */
+function update(live, stored) {
+  const run = runOf(live.id);
+  Object.assign(live, { title: stored.title, at: Math.max(live.at, stored.at) })
+    .merge(stored.all.filter(message => isWhole(message) || message.key !== run?.message.key));
+  run?.yieldToWhole();
+}
+
 function show(other, key) {
   const isHidden = key !== undefined && !other.messages.some(message => message.key === key);
-  if (other !== current || isHidden) stop();
+  if (isHidden) stop(other.id);
   if (isHidden) other.show(key);
   [current, loading] = [other, null];
   write("open", current.id, "sessionStorage");
+  for (const run of allRuns().filter(run => run.id && run.conversation !== current).slice(0, -maxUnseen)) {
+    run.save();
+    run.leave();
+  }
+  resume();
   tell("opened", key);
+}
+
+function resume() {
+  const unfinished = current.messages.findLast(message => message.response && !isWhole(message));
+  if (unfinished && !isRunning()) followRun(current, unfinished, tellOfRun);
+}
+
+/** An answer out of view must not bring back its deleted conversation, and yields to a finished message too. */
+async function catchUpUnseen(run) {
+  const stored = await load(run.conversation.id).catch(() => run.conversation);
+  if (runOf(run.conversation.id) !== run || run.conversation === current) return;
+  if (stored) update(run.conversation, stored); else run.discard();
 }
 
 /** Takes in what another tab or an import did to the conversation in view. */
 async function catchUp({ id, isElsewhere }) {
+  for (const run of allRuns().filter(({ conversation }) => conversation !== current && (!id || (isElsewhere && id === conversation.id))))
+    catchUpUnseen(run);
   await loading;
   const shown = current;
   if (shown.messages.length === 0 || (id && (id !== shown.id || !isElsewhere))) return;
   const stored = await load(shown.id).catch(() => shown);
   if (shown !== current) return;
-  if (!stored) return running || loading || startNew();
-  Object.assign(shown, { title: stored.title, at: Math.max(shown.at, stored.at) }).merge(stored.all);
+  if (!stored) return isRunning() || loading || startNew();
+  update(shown, stored);
+  resume();
   tell("changed");
 }
 
@@ -105,43 +150,18 @@ export function showVersion(message) {
 
 function changed() {
   save(current);
+  resume();
   tell("changed");
 }
 
-export function stop() {
-  if (!running) return;
-  const run = running;
-  end(run, "stopped");
-  run.controller.abort();
+/** @param id of a conversation */
+export function stop(id = current.id) {
+  runOf(id)?.stop();
 }
 
-async function answer(earlier, start = {}) {
+function answer(earlier, start = {}) {
   stop();
   const message = current.add({ role: "assistant", content: "", ...start }, earlier);
   const request = requestFor(current.messages.slice(0, -1), message);
-  const restart = () => begin(message, request.model, request.continue_final_message ? earlier : undefined);
-  const run = running = { conversation: current, message, request, controller: new AbortController(), since: performance.now() };
-  run.saver = setInterval(() => save(run.conversation, { isQuiet: true }), saveEvery);
-  restart();
-  save(current);
-  tell("started", run);
-  try {
-    for await (const chunk of chunksOf(request, restart, run.controller.signal)) {
-      if (running !== run) return;   // what is still on its way belongs to nobody
-      if (chunk.prompt_progress) tell("read", chunk.prompt_progress);
-      else tell("grew", { message, tokens: take(message, chunk, request) });
-    }
-    end(run, finishOf(message));
-  } catch (error) {
-    end(run, run.isLeaving ? "stopped" : "error", error);
-  }
-}
-
-function end(run, finish, failure) {
-  if (running !== run) return;
-  running = null;
-  clearInterval(run.saver);
-  Object.assign(run.message, { finish, seconds: (performance.now() - run.since) / 1000 });
-  save(run.conversation);
-  tell("ended", { ...run, failure });
+  return startRun({ conversation: current, message, request, earlier: request.continue_final_message ? earlier : undefined, tell: tellOfRun });
 }

@@ -89,7 +89,7 @@ function grow(node, text) {
 
 const isAtLimit = ({ usage, limit }) => usage?.completion_tokens >= limit;
 
-function canContinue(message) {
+export function canContinue(message) {
   if (message.calls || !(message.content || message.thought)) return false;
   if (message.finish === "length") return message.hasRoom ?? (!message.usage || isAtLimit(message));
   return message.finish !== "stop" || message.content === "";

@@ -10,7 +10,7 @@ export const isWhole = message => message.role === "user" || message.finish !== 
 /** Whether a message is a later state of the one with its key. */
 export const isAhead = (message, known) => !known || (!isWhole(known) && (isWhole(message) || sizeOf(message) > sizeOf(known)));
 
-const sizeOf = ({ content, thought = "" }) => content.length + thought.length;
+const sizeOf = ({ content, thought = "", response }) => content.length + thought.length + (response ? 1 : 0);
 
 export class Conversation {
   #byKey = new Map();

@@ -15,7 +15,7 @@ const member = shape({ model: text, result: maybe(text), error: maybe(text), wei
 const fields = Object.entries({
   role: value => value === "user" || value === "assistant",
   key: name, parent: name, continues: name, order: number,
-  content: text, thought: text, model: text, by: text, id: text, finish: text, stop: text, label: text, reason: text,
+  content: text, thought: text, model: text, by: text, id: text, finish: text, stop: text, label: text, reason: text, response: text,
   seconds: number, speed: number, limit: number, hasRoom: flag,
   images: listOf(isImage),
   documents: listOf(shape({ name: text, text, pages: maybe(number) })),

@@ -34,17 +34,19 @@ export const get = async path => (await call(path)).json();
 
 export const post = (path, body, signal) => call(path, { method: "POST", body: body && JSON.stringify(body), signal });
 
-/** The events of a streamed completion, parsed; ends at [DONE], throws on an error event. */
-export async function* stream(path, body, signal) {
-  const response = await post(path, body, signal);
+const interruption = () => Object.assign(new Error("The stream was interrupted."), { isInterruption: true });
+
+/** The events of a streamed completion, parsed; ends at [DONE], throws on an error event. @param onBytes also hears of keep-alives */
+export async function* stream(response, onBytes) {
   const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
   let rest = "";
   for (;;) {
     const { value, done } = await reader.read().catch(error => {
-      throw error.name === "AbortError" ? error : new Error("The stream was interrupted.");
+      throw error.name === "AbortError" ? error : interruption();
     });
     if (done)
-      throw new Error("The stream was interrupted.");
+      throw interruption();
+    onBytes?.();
     rest += value;
     const events = rest.split("\n\n");
     rest = events.pop();

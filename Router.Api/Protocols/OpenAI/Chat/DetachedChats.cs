@@ -13,9 +13,6 @@ namespace Router.Api.Protocols.OpenAI.Chat;
 /// <summary>Streamed chat completions that go on without their reader, as the console's do, and <c>/mesh/answers</c>.</summary>
 internal static partial class DetachedChats
 {
-    /// <summary>So long a refusal keeps its status. Then the client gets the id, or a reload would lose an answer whose model is still loading.</summary>
-    private static readonly TimeSpan RefusalTimeout = TimeSpan.FromMilliseconds(500);
-
     public static void MapDetachedChats(this IEndpointRouteBuilder app)
     {
         app.MapGet("/mesh/answers/{id}", GetAsync).Produces<string>(contentType: "text/event-stream").Describe("Mesh",
@@ -38,7 +35,7 @@ internal static partial class DetachedChats
             return false;
         var (services, id) = (context.RequestServices, $"answer_{RandomNumberGenerator.GetHexString(32, lowercase: true)}");
         var answer = await services.GetRequiredService<AnswerStarter>()
-            .TryStartAsync(context, id, RefusalTimeout, detached => responder.AnswerAsync(detached, request, new ChatFormat()));
+            .TryStartAsync(context, id, AnswerStarter.RefusalTimeout, detached => responder.AnswerAsync(detached, request, new ChatFormat()));
         if (answer is not null)
             await services.GetRequiredService<AnswerSender>().SendFirstAsync(context, answer, LastEvent);
         return answer is not null;

@@ -32,14 +32,18 @@ internal sealed partial class ResponsesFormat(
     private long? _endedAt;
 
     /// <summary>Codex knows a prompt that is too long only by the event <c>response.failed</c>.</summary>
-    public override bool StreamsOverflow => true;
+    public override bool StreamsOverflow => Detached is null;
 
     /// <summary>Set for a response with <c>background</c>. It gives the id.</summary>
     public DetachedAnswer? Detached { get; init; }
 
-    public override bool BeginsAtOnce => Detached is not null;
+    public override TimeSpan FirstKeepAlive => Detached is null ? KeepAlive.Interval : AnswerStarter.RefusalTimeout;
 
-    public override void Accept(EventStream events) => Create(events, Detached!.Id, Detached.Began.ToUnixTimeSeconds(), null);
+    public override void Accept(EventStream events)
+    {
+        if (Detached is not null)
+            Create(events, Detached.Id, Detached.Began.ToUnixTimeSeconds(), null);
+    }
 
     public override void Begin(EventStream events, Completion completion)
     {

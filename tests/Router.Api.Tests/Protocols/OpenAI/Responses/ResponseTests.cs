@@ -153,7 +153,7 @@ public sealed class ResponseTests
     [InlineData("""{"model":"mesh","input":[{"type":"function_call","name":"x","arguments":"{}"}]}""", "input[0].call_id")]
     [InlineData("""{"model":"mesh","input":[{"type":"function_call_output","call_id":"x"}]}""", "input[0].output")]
     [InlineData("""{"model":"mesh","input":[{"type":"reasoning","id":"x","summary":[]}]}""", "input")]
-    [InlineData("""{"model":"mesh","input":"x","background":true}""", "background")]
+    [InlineData("""{"model":"mesh","input":"x","background":true,"store":false}""", "store")]
     [InlineData("""{"model":"mesh","input":"x","conversation":"conv_1"}""", "conversation")]
     [InlineData("""{"model":"mesh","input":"x","prompt":{"id":"p"}}""", "prompt")]
     [InlineData("""{"model":"mesh","input":"x","include":[5]}""", "include[0]")]
