@@ -47,8 +47,6 @@ public record SamplingRequest
     [Description("Return log probabilities as llama-server does: in the chat format, with this many `top_logprobs` and with token ids.")]
     public int? NProbs { get; init; }
     [JsonPropertyName("stop"), Description("A string, or an array of up to 1,024 strings.")] public JsonElement? Stop { get; init; }
-    [JsonPropertyName("background"), Description("The response goes on without its client, who can poll it, stream it again or cancel it.")]
-    public bool? Background { get; init; }
     [JsonPropertyName("stream"), Description("With `return_progress`, the first events have `prompt_progress`.")]
     public bool? Stream { get; init; }
     [JsonPropertyName("stream_options")] public StreamOptions? StreamOptions { get; init; }
@@ -165,6 +163,8 @@ public sealed record ResponsesRequest
     [JsonPropertyName("instructions")] public string? Instructions { get; init; }
     [JsonPropertyName("previous_response_id"), Description("The stored response to continue from.")] public string? PreviousResponseId { get; init; }
     [JsonPropertyName("store"), DefaultValue(true), Description("Store the response, so that it can be retrieved and continued.")] public bool? Store { get; init; }
+    [JsonPropertyName("background"), Description("The response goes on without its client, who can poll it, stream it again or cancel it.")]
+    public bool? Background { get; init; }
     [JsonPropertyName("stream"), Description("With `return_progress`, the first events have `prompt_progress`.")]
     public bool? Stream { get; init; }
     [JsonPropertyName("max_output_tokens")] public int? MaxOutputTokens { get; init; }

@@ -39,7 +39,6 @@ public sealed class CatchUpTests(Browser browser) : ConsoleTest(browser)
     [SkippableFact]
     public async Task A_continued_answer_goes_on_across_a_reload_and_a_second_tab_ends_with_the_same_text()
     {
-        Forget("404");   // both tabs delete it
         Loop.Hold();
         var page = await OpenAsync();
         await BeginAsync(page);
@@ -75,6 +74,19 @@ public sealed class CatchUpTests(Browser browser) : ConsoleTest(browser)
         void NeverBegin() => Loop.Before = (_, stop) => Task.Delay(Timeout.Infinite, stop);
     }
 
+    [SkippableFact]
+    public async Task Deleting_a_chat_out_of_view_stops_its_answer()
+    {
+        var page = await OpenAsync();
+        Loop.Hold();
+        await BeginAsync(page);
+        await Button(page, "New chat").ClickAsync();
+        await Titles(page).HoverAsync();
+        await Button(page, "Delete Hi").ClickAsync();
+        await Loop.AbandonedAsync();
+        await Expect(Titles(page)).ToHaveCountAsync(0);
+    }
+
     [SkippableTheory, InlineData(false, 390), InlineData(true, 1400)]
     public async Task The_page_says_that_the_router_cannot_be_reached_and_catches_up(bool isSilent, int width)
     {
@@ -84,6 +96,7 @@ public sealed class CatchUpTests(Browser browser) : ConsoleTest(browser)
         network.Cut(isSilent);
         goOn.SetResult();
         await Expect(page.Locator("#failure")).ToContainTextAsync("cannot be reached");
+        await Expect(page.Locator("#status-text")).ToContainTextAsync("cannot be reached");
         await CheckAsync(page, "unreachable");
         network.Mend(Router.Address);
         await ExpectWholeAsync(page);

@@ -79,7 +79,9 @@ public sealed class ConversationTests(Browser browser) : ConsoleTest(browser)
         await Expect(page.Locator(".answer .text")).ToContainTextAsync("Hello");   // more than one token
         await page.ReloadAsync();
         await Expect(page.Locator(".answer .text")).ToContainTextAsync("Hello");
+        await Button(page, "Stop").ClickAsync();
         await Expect(page.Locator(".finish")).ToHaveTextAsync("Stopped");
+        await Expect(page.Locator(".answer .text")).ToContainTextAsync("Hello");
     }
 
     [SkippableFact]

@@ -97,7 +97,7 @@ public sealed class VersionTests(Browser browser) : ConsoleTest(browser)
             """), "the start of the answer is stored");
         await Question(other).FillAsync("Half a thou");
         await other.ReloadAsync();
-        await Expect(other.Locator(".finish")).ToHaveTextAsync("Unfinished");
+        await Expect(Button(other, "Stop")).ToBeVisibleAsync();
         await Expect(Question(other)).ToHaveValueAsync("Half a thou");
     }
 }

@@ -8,6 +8,9 @@ const pause = 1000, refusalPause = 10_000;   // ms before it is asked again
 
 export const unreachable = "The router cannot be reached.";
 
+/** An id may come from an imported file. */
+export const pathOf = id => `/mesh/answers/${encodeURIComponent(id)}`;
+
 export const sleep = (ms, signal) => new Promise(wake => {
   const timer = setTimeout(done, signal?.aborted ? 0 : ms);
   signal?.addEventListener("abort", done);
@@ -41,7 +44,7 @@ export async function* follow(id, { signal, restart, onTrouble }, first) {
     signal.addEventListener("abort", abort);
     try {
       signal.throwIfAborted();
-      const response = first?.response ?? await call(`/mesh/answers/${id}?starting_after=${count - 1}`, { signal: controller.signal });
+      const response = first?.response ?? await call(`${pathOf(id)}?starting_after=${count - 1}`, { signal: controller.signal });
       for await (const chunk of stream(response, () => { silence.heard(); onTrouble(""); })) {
         count++;
         yield chunk;

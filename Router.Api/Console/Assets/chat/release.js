@@ -3,7 +3,7 @@
 import { isSynced } from "../conversations/sync.js";
 import { call } from "../page/client.js";
 import { forget, names, read, write } from "../page/store.js";
-import { sleep } from "./follow.js";
+import { pathOf, sleep } from "./follow.js";
 
 const folder = "answer.";
 const timeout = 10_000, pause = 2000, refusalPause = 60_000, maxAge = 3 * 86_400_000;   // ms; the router keeps an answer for three days
@@ -21,9 +21,10 @@ export function startReleasing() {
 }
 
 async function send(id, { isKept, at }) {
-  const [path, method] = isKept ? ["/cancel", "POST"] : ["", "DELETE"];
+  const [action, method] = isKept ? ["/cancel", "POST"] : ["", "DELETE"];
   while (Date.now() - at < maxAge) {
-    const error = await call(`/mesh/answers/${encodeURIComponent(id)}${path}`, { method, signal: AbortSignal.timeout(timeout) }).then(() => null, error => error);
+    const error = await call(`${pathOf(id)}${action}?if_exists=true`, { method, signal: AbortSignal.timeout(timeout) })
+      .then(() => null, error => error);
     if (!error || error.status === 404) break;
     await sleep(error.status < 500 ? refusalPause : pause);
   }

@@ -69,7 +69,9 @@ export const replicated = ({ replica_count: all, replicas_ready: ready }) => all
 
 export async function startExperts() {
   for (;;) {
+    const late = setTimeout(() => say("The router cannot be reached.", "", "away"), 6000);   // one without power sends no error
     if (!document.hidden || !status) await refresh();
+    clearTimeout(late);
     await new Promise(go => setTimeout(go, every));
   }
 }

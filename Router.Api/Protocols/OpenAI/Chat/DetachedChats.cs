@@ -18,9 +18,9 @@ internal static partial class DetachedChats
         app.MapGet("/mesh/answers/{id}", GetAsync).Produces<string>(contentType: "text/event-stream").Describe("Mesh",
             "Streams a chat completion that was sent with `mesh.detach`, from its start or behind the event `starting_after`.", StatusCodes.Status404NotFound);
         app.MapPost("/mesh/answers/{id}/cancel", CancelAsync).Produces(StatusCodes.Status204NoContent)
-            .Describe("Mesh", "Stops such a completion, and keeps its events.", StatusCodes.Status404NotFound);
+            .Describe("Mesh", "Stops such a completion, and keeps its events. With `if_exists=true`, a missing one is no error.", StatusCodes.Status404NotFound);
         app.MapDelete("/mesh/answers/{id}", DeleteAsync).Produces(StatusCodes.Status204NoContent)
-            .Describe("Mesh", "Stops such a completion, and deletes its events.", StatusCodes.Status404NotFound);
+            .Describe("Mesh", "Stops such a completion, and deletes its events. It takes `if_exists` too.", StatusCodes.Status404NotFound);
     }
 
     /// <exception cref="ApiException">400.</exception>
@@ -49,10 +49,14 @@ internal static partial class DetachedChats
     }
 
     private static async Task<IResult> CancelAsync(HttpContext context, string id, DetachedAnswers answers) =>
-        await answers.CancelAsync(context, Checked(id)) is null ? throw NotFound() : Results.NoContent();
+        Done(context, await answers.CancelAsync(context, Checked(id)) is not null);
 
     private static async Task<IResult> DeleteAsync(HttpContext context, string id, DetachedAnswers answers) =>
-        await answers.DeleteAsync(context, Checked(id)) ? Results.NoContent() : throw NotFound();
+        Done(context, await answers.DeleteAsync(context, Checked(id)));
+
+    /// <summary>A page may repeat either after a reload, and a browser reports each 404 as an error.</summary>
+    private static IResult Done(HttpContext context, bool wasThere) =>
+        wasThere || context.Request.Query["if_exists"] == "true" ? Results.NoContent() : throw NotFound();
 
     private static byte[] LastEvent(AnswerEnd end, int number) =>
         EventText.Of(null, JsonSerializer.SerializeToNode(new { error = end.Error }, JsonSerializerOptions.Web)!);

@@ -69,6 +69,7 @@ public sealed class DocumentTests
 
         static bool HasSchema(JsonElement responses, string status) =>
             responses.TryGetProperty(status, out var response)
-            && response.GetProperty("content").EnumerateObject().Single(c => c.Name is "application/json" or "application/x-ndjson").Value.TryGetProperty("schema", out _);
+            && response.GetProperty("content").EnumerateObject()
+                .Single(c => c.Name is "application/json" or "application/x-ndjson" or "text/event-stream").Value.TryGetProperty("schema", out _);
     }
 }
