@@ -13,7 +13,7 @@ import { $, element, iconButton, isComposing, set } from "../page/dom.js";
 import { count } from "../page/format.js";
 import { onSearch } from "../page/pager.js";
 import { forgetDraft } from "./drafts.js";
-import { conversation, isRunning, on, open, opening, startNew } from "./session.js";
+import { conversation, isRunning, on, open, opening, startNew, stop } from "./session.js";
 import { startSyncing } from "./syncing.js";
 
 const pageSize = 100, day = 86_400_000;
@@ -127,7 +127,8 @@ function askTitle(line, id, title) {
 }
 
 async function drop(id) {
-  if (id === conversation().id) startNew();   // first: an answer that runs is saved when it is stopped
+  stop(id);   // first: an answer that runs is saved when it is stopped
+  if (id === conversation().id) startNew();
   // The mesh deletes its copy at once, so Undo needs all of it here.
   const deleted = await load(id).catch(() => null);
   const images = deleted?.all.flatMap(message => message.images ?? []) ?? [];

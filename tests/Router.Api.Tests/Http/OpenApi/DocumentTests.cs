@@ -69,7 +69,8 @@ public sealed class DocumentTests
 
         static bool HasSchema(JsonElement responses, string status) =>
             responses.TryGetProperty(status, out var response)
-            && response.GetProperty("content").EnumerateObject().Single(c => c.Name is "application/json" or "application/x-ndjson" or "application/octet-stream")
+            && response.GetProperty("content").EnumerateObject()
+                .First(c => c.Name is "application/json" or "application/x-ndjson" or "application/octet-stream" or "text/event-stream")
                 .Value.TryGetProperty("schema", out _);
     }
 }
