@@ -157,6 +157,25 @@ public sealed class DetachedResponseTests : IDisposable
     }
 
     [Fact]
+    public async Task It_obeys_its_keys_models_and_spends_its_budget()
+    {
+        var keys = new ApiKeyFile(Path.Combine(_data.Path, "keys"));
+        var ann = keys.Add("ann", limits: new(["alpha"], TokensPerDay: 1));
+        await using var router = await StartAsync(null, $"--{ApiKeys.FileSetting}={keys.FilePath}");
+        Assert.Equal("model_not_found", await FailureAsync("beta"));
+        await router.Client.EndOfAsync(await router.Client.CreateAsync());
+        Assert.Equal("insufficient_quota", await FailureAsync("alpha"));
+
+        // A refusal that comes late fails the response instead.
+        async Task<string?> FailureAsync(string model)
+        {
+            using var response = await router.As(ann).PostAsJsonAsync("/v1/responses", new { model, input = "Hi", background = true });
+            var body = (await response.Content.ReadFromJsonAsync<JsonNode>())!;
+            return (string?)(response.IsSuccessStatusCode ? await router.Client.EndOfAsync($"/v1/responses/{body["id"]}") : body)["error"]?["code"];
+        }
+    }
+
+    [Fact]
     public async Task Stored_events_have_no_copy_of_a_memory()
     {
         await using var router = await StartAsync();
