@@ -1,10 +1,10 @@
 // The list of conversations: search, open, rename, export, import, delete, and have a deleted one back.
 
-import { maxTitle } from "../conversations/conversation.js";
 import { onNotice } from "../conversations/changes.js";
+import { maxTitle } from "../conversations/conversation.js";
 import { search } from "../conversations/search.js";
-import { list, listUnsaved, load, loadLocal, onChange, remove, rename, save } from "../conversations/store.js";
-import { fetchAll, isSynced, onSync } from "../conversations/sync.js";
+import { headOf, list, listUnsaved, load, loadLocal, migrate, onChange, remove, rename, save } from "../conversations/store.js";
+import { fetchAll, isSynced } from "../conversations/sync.js";
 import { isPartial } from "../conversations/tables.js";
 import { exportChats, importChats } from "../conversations/transfer.js";
 import { fill, keep } from "../governance/render.js";
@@ -17,14 +17,14 @@ import { conversation, isRunning, on, open, opening, startNew } from "./session.
 import { startSyncing } from "./syncing.js";
 
 const pageSize = 100, day = 86_400_000;
-let wanted = pageSize, drawing = null, wasSynced = false;
+let wanted = pageSize, drawing = null;
+let listed = null;   // a promise of the heads. Reading thousands anew at each change would hold up the writes.
 
 export function startList() {
   on("opened", () => { $("talks").hidePopover(); draw(); });
-  onChange(draw);
+  onChange(({ id }) => { relist(id); draw(); });
   onChange(dropDeleted);
   onNotice(say);
-  onSync(() => { if (wasSynced !== (wasSynced = isSynced())) draw(); });
   startSyncing();
   onSearch($("chat-search"), () => { wanted = pageSize; draw(); });
   $("more-chats").addEventListener("click", () => { wanted += pageSize; draw(); });
@@ -59,12 +59,19 @@ async function dropDeleted({ id, isElsewhere }) {
   open(shown.id);
 }
 
+function relist(id) {
+  listed = !id || !listed ? null : listed.then(async heads => {
+    const head = await headOf(id);
+    return heads.filter(other => other.id !== id).concat(head ?? []).sort((a, b) => b.at - a.at);
+  });
+}
+
 async function draw() {
   drawing?.abort();
   const { signal } = drawing = new AbortController();
   warn();
   const query = $("chat-search").value.trim();
-  const heads = await list();
+  const heads = await (query ? list() : listed ??= migrate().then(list));
   const found = query ? await search(heads, query, wanted + 1, signal).catch(sayFault) : heads;
   if (signal.aborted || !found) return;
   let last = "";

@@ -7,8 +7,8 @@ import { acknowledge } from "./outbox.js";
 import { takeMessages } from "./remote.js";
 import { enqueue, forgotten, rangeOf, sentOf, stateOf, transact, unknown, withImages } from "./tables.js";
 
-const firstPart = 150, laterPart = 1000;   // chats in a transaction; the page reads between them
-const maxTold = 3;
+const firstPart = 150, laterPart = 400;   // chats in a transaction; the page reads between them
+const maxTold = 3, partial = Symbol();
 
 const isSame = (a, b) => a.cursor === b.cursor && a.history === b.history;
 
@@ -22,12 +22,12 @@ export async function takeReply(asked, parcels, { status, chats, refused }) {
     const isLast = end >= chats.length;
     const ids = await transact("readwrite", async tables => {
       if (!isSame(await stateOf(tables), asked)) return null;
-      const known = new Set((await Promise.all([tables.heads.getAllKeys(), tables.marks.getAllKeys()].map(resultOf))).flat());
+      const known = chats.length > firstPart && new Set((await Promise.all([tables.heads.getAllKeys(), tables.marks.getAllKeys()].map(resultOf))).flat());
       // Only with the cursor that covers them.
       if (isLast) await Promise.all(stored.filter(parcel => !isStale(parcel)).map(parcel => acknowledge(tables, parcel)));
-      const part = chats.slice(start, end), news = await Promise.all(part.map(chat => takeChat(tables, chat, known.has(chat.id), kept)));
+      const part = chats.slice(start, end), news = await Promise.all(part.map(chat => takeChat(tables, chat, !known || known.has(chat.id), kept)));
       if (isLast) tables.state.put({ ...asked, cursor: status.cursor }, "sync");
-      return part.filter((_, i) => news[i]).map(({ id }) => id);
+      return part.flatMap(({ id }, i) => news[i] === partial ? [undefined] : news[i] ? [id] : []);
     });
     changed.push(...ids ?? []);
     if (start === 0 || isLast || !ids) {
@@ -42,7 +42,7 @@ export async function takeReply(asked, parcels, { status, chats, refused }) {
       + "Only the new messages were kept.");
 }
 
-/** Returns whether the user would see a difference. */
+/** Returns whether the user would see a difference, or `partial`: that is told without an id, so that all tabs count what they lack. */
 async function takeChat(tables, chat, isKnown, kept) {
   const { id, life, deleted, change, title, renamed, at } = chat;
   const [stored, mark] = isKnown ? await Promise.all([tables.heads.get(id), tables.marks.get(id)].map(resultOf)) : [];
@@ -69,7 +69,7 @@ async function takeChat(tables, chat, isKnown, kept) {
   if (chat.messages && wasWhole) next.have = Math.max(next.have, change);
   if (head.isHeld) enqueue(tables, id);
   tables.heads.put(next);
-  return Boolean(!stored || isReborn || hasNews || next.have < next.change || next.title !== head.title || next.at !== head.at);
+  return next.have < next.change ? partial : Boolean(!stored || isReborn || hasNews || next.title !== head.title || next.at !== head.at);
 }
 
 /** The messages that the mesh had are deleted. Those that it never got were written without knowing of that, and stay. */

@@ -36,6 +36,10 @@ export async function list() {
   return heads.filter(({ id }) => !pending.has(id)).concat(waiting()).sort((a, b) => b.at - a.at);
 }
 
+/** What `list` has of one. Undefined if there is none. */
+export const headOf = async id =>
+  pending.get(id)?.conversation ?? await transact("readonly", ({ heads }) => resultOf(heads.get(id))).catch(() => undefined);
+
 /** The ids of all images in use. Rejects if they are not known. */
 export const usedImages = async () => [...(await readHeads()).flatMap(({ images }) => images), ...waiting().flatMap(imagesOf)];
 

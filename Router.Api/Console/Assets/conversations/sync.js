@@ -103,7 +103,7 @@ function sync(status) {
     if (await exchangeAll(status)) pushIn(delay.soon);
     const hasAsked = status !== undefined || before.cursor !== (await readState()).cursor;
     show({ isBusy: false, refusals: listRefusals(), ...(hasAsked && { fault: null }) });
-    await count(status !== undefined && (shown.missing > 0 || status?.cursor !== before.cursor));
+    await count(status !== undefined && shown.missing + shown.held > 0);
   });
   queue = mine.catch(error => {
     show({ fault: error.message });
