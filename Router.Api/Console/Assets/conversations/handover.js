@@ -4,7 +4,7 @@ import { subPath } from "../page/address.js";
 import { database, destroy, mayExist, resultOf } from "../page/database.js";
 import { folderOf, ownName } from "../page/spaces.js";
 import { forget, names, read, write } from "../page/store.js";
-import * as people from "../page/user.js";
+import { signedOut, user } from "../page/user.js";
 import { tellNotice } from "./changes.js";
 import { isForMesh } from "./outbox.js";
 import { add, enqueue, forgotten, rangeOf, sentOf, stateOf, tablesOf, transact, unknown } from "./tables.js";
@@ -19,14 +19,14 @@ let ownId = null;
 const rollCall = () => new BroadcastChannel(`mesh${subPath}.chats-users`);
 const answering = Object.assign(rollCall(), { onmessage: ({ data }) => data === null && ownId && answering.postMessage(ownId) });
 
-document.addEventListener("user", () => { if (!ownId && people.signedOut?.()?.isFinal) clearOthers(); });
+document.addEventListener("user", () => { if (!ownId && signedOut()?.isFinal) clearOthers(); });
 
 /**
  * Moves here what belongs to the user: the chats of users who were joined to them, and those of earlier releases if they are the first user
  * since. Returns the folders of localStorage that may hold chats of theirs.
  */
 export async function takeOver() {
-  const { id, ids } = await people.user;
+  const { id, ids } = await user;
   ownId = id;
   // A machine that was alone at its first visit could not learn its id.
   const own = [...new Set([id, ...ids, ...isDoor ? ["anybody:"] : []])];

@@ -7,7 +7,7 @@ namespace Router.Api.Tests.Console.Sync;
 [Trait("Tier", "Full")]
 public sealed class SharedBrowserTests(Browser browser) : SyncTest(browser)
 {
-    private const string CountMessages = """
+    public const string CountMessages = """
         async () => {
           let sum = 0;
           for (const { name } of (await indexedDB.databases()).filter(({ name }) => name.endsWith("chats"))) {

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Mesh.Testing;
 using Microsoft.Playwright;
 using Router.Api.Tests.Detached;
 using static Microsoft.Playwright.Assertions;
@@ -80,6 +81,8 @@ public sealed class TwoUsersWalk(Browser browser) : SyncTest(browser)
         await Question(page).FillAsync("A draft about otters");
         await Button(page, "Settings").ClickAsync();
         await Button(page, "Sign out").ClickAsync();
+        await Expect(page.Locator("#sign-in")).ToBeVisibleAsync();
+        await Eventually.AnswersAsync(async () => await page.EvaluateAsync<int>(SharedBrowserTests.CountMessages) == 0, "the browser's copy is gone");
         await page.GetByLabel("Key or sign-in link").FillAsync(LinkOf("bob"));
         await Screenshots.TakeAsync(page, "sign-in-1400");
         await Button(page, "Sign in").ClickAsync();
