@@ -46,6 +46,7 @@ internal static class Program
         new("servers", "[rounds] [part...]", "llama-server and Ollama, asked directly and through the mesh in turns; pairing.", ServersBench.Help, ServersBench.RunAsync),
         new("memory", "[part...]", "Corrections: how often they are found and answered, and the time of a search.", MemoryBench.Help, MemoryBench.RunAsync),
         new("console", "[tokens] [rate]", "Long tasks in the console while a long answer streams.", ConsoleBench.Help, ConsoleBench.RunAsync),
+        new("chats", "[chats] [--no-build]", "How soon synced chats are in another browser.", ChatsBench.Help, ChatsBench.RunAsync),
         new("speculation", "[rounds] [models...]", "The same greedy answers with and without speculative decoding.", SpeculationBench.Help, SpeculationBench.RunAsync),
         new("ensemble", "[rounds] [model]", "Four experts that answer together, against four bare libllama loops.", EnsembleBench.Help, EnsembleBench.RunAsync),
         new("adapter", "[rounds]", "A model with a LoRA adapter, against the model alone.", AdapterBench.Help, AdapterBench.RunAsync),

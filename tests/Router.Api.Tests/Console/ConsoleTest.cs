@@ -26,7 +26,8 @@ public abstract class ConsoleTest(Browser browser) : IClassFixture<Browser>, IAs
             await page.Context.CloseAsync();
         await _router.DisposeAsync();
         Directory.Delete(Data, recursive: true);
-        Assert.DoesNotContain(_errors, e => !_forgotten.Any(forgotten => e.Contains(forgotten, StringComparison.Ordinal)));
+        var errors = _errors.Where(e => !_forgotten.Any(forgotten => e.Contains(forgotten, StringComparison.Ordinal))).ToList();
+        Assert.True(errors.Count == 0, string.Join('\n', errors));
     }
 
     /// <summary>Null: those that every other test has.</summary>
