@@ -3,7 +3,7 @@
 import { post } from "../page/client.js";
 import { $, set } from "../page/dom.js";
 import { requestOf } from "../settings/settings.js";
-import { contextLength, isOnServer, modelOf } from "../experts/experts.js";
+import { allModels, contextLength, expertOf, isOnServer, modelOf } from "../experts/experts.js";
 import { attachedDocuments } from "./attachments.js";
 import { promptOf } from "./documents.js";
 import { historyOf, imagesOf } from "./history.js";
@@ -41,7 +41,8 @@ export async function recount() {
   if (isRunning() && !isStale) return true;
   isStale = hasFailed = false;
   const mine = ++counts, request = requestOf();
-  const canCount = !isOnServer(request.model) && !modelOf(request.model)?.consensus;   // else only the model that answers can
+  const isGone = allModels().length > 0 && !modelOf(request.model) && !expertOf(request.model);
+  const canCount = !isGone && !isOnServer(request.model) && !modelOf(request.model)?.consensus;   // else only the model that answers can
   const [history, ...sizes] = await Promise.all([
     canCount ? countHistory(request).catch(error => { hasFailed = !(error.status < 500); return estimate(); }) : estimate(),
     ...attachedDocuments().map(file => countFile(file, request.model, canCount)),

@@ -6,12 +6,14 @@ import { count } from "../page/format.js";
 import { isDoor } from "../page/pages.js";
 import { user } from "../page/user.js";
 
+let action = null, wasOff = false;   // what the dialog's button does: "on", "off" or "held"
+
 export function startSyncing() {
   onSync(draw);
-  $("sync-switch").addEventListener("click", ask);
+  $("sync-switch").addEventListener("click", () => ask(isSynced() ? "off" : "on"));
   $("sync-cancel").addEventListener("click", () => $("sync-dialog").close());
   $("sync-confirm").addEventListener("click", confirm);
-  $("sync-held").addEventListener("click", () => sendHeld().catch(error => set($("sync-fault"), error.message)));
+  $("sync-held").addEventListener("click", () => ask("held"));
   startSync();
 }
 
@@ -25,21 +27,31 @@ function draw({ isKnown, isOn, isBusy, fault, refusals, held, missing }) {
   set($("sync-switch"), isOn ? "Turn off sync" : "Turn on sync");
   set($("sync-fault"), state === "waiting" ? `${fault} Your chats stay in this browser.`
     : state === "full" ? `Only in this browser: the latest of ${count(refusals.length, "chat")}. ${refusals[0]}`
-    : held > 0 ? `The mesh's copy was deleted. Only in this browser: ${count(held, "chat")}.` : "");
+    : held > 0 ? `Only in this browser: ${count(held, "earlier chat")}.` : "");
   $("sync-held").hidden = held === 0;
-  set($("sync-held"), `Sync ${count(held, "chat")} again`);
+  set($("sync-held"), `Sync ${count(held, "earlier chat")}`);
+  // Sync was turned on elsewhere, perhaps by another person with the same key. Whoever has chats here must be told.
+  if (wasOff && held > 0 && !$("sync-dialog").open) ask("held");
+  if (action === "held" && held === 0) $("sync-dialog").close();
+  wasOff = isKnown && !isOn;
 }
 
-async function ask() {
-  const isOn = isSynced(), { credential } = await user;
-  set($("sync-title"), isOn ? "Stop syncing your chats?" : "Sync your chats?");
-  set($("sync-confirm"), isOn ? "Turn off and delete" : "Turn on");
+const words = {
+  on: ["Sync your chats?", "Turn on", "The mesh then stores this browser's chats with their files, and shows them wherever you sign in."],
+  held: ["Sync this browser's earlier chats too?", "Sync them", "Sync is on for this user, so the mesh stores new chats, and shows them on all their devices."],
+  off: ["Stop syncing your chats?", "Turn off and delete", ""],
+};
+
+async function ask(what) {
+  const { credential } = await user;
+  action = what;
+  ["sync-title", "sync-confirm", "sync-effect"].forEach((id, i) => set($(id), words[what][i]));
   set($("sync-told"), "");
   set($("sync-sharers"), isDoor ? "Every person and program on this machine, and on your other devices."
     : credential ? `Everybody who signs in as “${credential}”, or with another key of yours.`
     : "Every person and program on the mesh's computer, because no key is needed there.");
-  $("sync-on").hidden = isOn;
-  $("sync-off").hidden = !isOn;
+  $("sync-on").hidden = what === "off";
+  $("sync-off").hidden = what !== "off";
   $("sync-keep").checked = true;
   $("sync-dialog").showModal();
   $("sync-cancel").focus();
@@ -52,7 +64,7 @@ async function confirm() {
   $("sync-confirm").disabled = true;
   set($("sync-told"), "One moment…");
   try {
-    await ($("sync-on").hidden ? turnOff($("sync-keep").checked ? progress : null, closed.signal) : turnOn());
+    await { on: turnOn, held: sendHeld, off: () => turnOff($("sync-keep").checked ? progress : null, closed.signal) }[action]();
     $("sync-dialog").close();
   } catch (error) {
     set($("sync-told"), error.message);

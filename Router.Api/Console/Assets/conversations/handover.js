@@ -84,12 +84,12 @@ async function moveChats(from) {
   })));
 }
 
-/** One that was synced is held until the mesh shows that it still has it. */
+/** Where either user syncs, it is held until the user sends it, or the mesh shows that it has it. */
 async function moveChat(tables, { head, all, sent }) {
-  const [known, mark] = await Promise.all([tables.heads.get(head.id), tables.marks.get(head.id)].map(resultOf));
+  const [known, mark] = await Promise.all([tables.heads.get(head.id), tables.marks.get(head.id)].map(resultOf)), { isOn } = await stateOf(tables);
   if (known || mark) return add(tables, head, all.filter(({ key }) => !mark || !sent?.keys.has(key)));
   for (const message of all) tables.messages.put(message, [head.id, message.key]);
-  tables.heads.put(head.change === undefined ? head : { ...head, ...unknown, isHeld: true });
+  tables.heads.put(head.change === undefined ? { ...head, isHeld: isOn } : { ...head, ...unknown, isHeld: true });
   if (sent) tables.sent.put(forgotten(sent), head.id);
   enqueue(tables, head.id);
 }

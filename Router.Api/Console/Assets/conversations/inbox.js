@@ -96,17 +96,19 @@ function bury(tables, head, life) {
 
 /**
  * The mesh does not know this browser's cursor. After a restore, everything is offered again. If the mesh's copy was deleted on purpose,
- * which a new epoch shows, the chats that it had are held back.
+ * which a new epoch shows, the chats that it had are held back. So are all chats when sync begins: another person with the same key
+ * may have turned it on.
  */
 export async function startOver(asked, { sync, epoch }) {
   await transact("readwrite", async tables => {
     if (!isSame(await stateOf(tables), asked)) return;
-    const isWiped = asked.isOn && epoch !== asked.epoch;
+    const isWiped = asked.isOn && epoch !== asked.epoch, isBegun = sync && !asked.isOn;
     const [heads, marks, ids, sent] = await Promise.all(
       [tables.heads.getAll(), tables.marks.getAll(), tables.sent.getAllKeys(), tables.sent.getAll()].map(resultOf));
     for (const head of heads) {
       if (head.isBare) tables.heads.delete(head.id);
-      else if (head.change !== undefined) tables.heads.put({ ...head, ...unknown, isHeld: head.isHeld || isWiped });
+      else if (head.change !== undefined) tables.heads.put({ ...head, ...unknown, isHeld: head.isHeld || isWiped || isBegun });
+      else if (isBegun) tables.heads.put({ ...head, isHeld: true });
       if (!head.isBare) enqueue(tables, head.id);
     }
     ids.forEach((id, i) => tables.sent.put(forgotten(sent[i]), id));

@@ -46,8 +46,7 @@ export async function startSync() {
 
 export async function turnOn() {
   await choose(true);
-  await release();
-  sync(null).then(sendHeld).catch(() => {});   // the state tells of a failure
+  await sync(null).then(sendHeld).catch(() => {});   // the state tells of a failure
 }
 
 export async function sendHeld() {

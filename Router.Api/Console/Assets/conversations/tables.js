@@ -1,6 +1,6 @@
 // A user's conversations in IndexedDB, and the user's own changes to them.
 //   heads     { id, title, at, leaf, images }, and for syncing: life, renamed, change (the mesh's last), have (the last whose messages are here),
-//             isBare (no message is here), isHeld (the mesh has deleted its copy, so it is not sent again unasked), gone (keys of deleted messages)
+//             isBare (no message is here), isHeld (it is not sent until the user says so), gone (keys of deleted messages)
 //   messages  by [conversation, key]
 //   sent      by conversation, what the mesh has: { keys: Map of key to rank, images, version }. Rank 0: it had it once.
 //   marks     deleted conversations: { id, life, gone, seen, isSent }

@@ -37,6 +37,23 @@ public sealed class TwoBrowsersTests(Browser browser) : SyncTest(browser)
     }
 
     [SkippableFact]
+    public async Task Somebody_else_with_the_same_key_is_told_and_keeps_their_earlier_chats_to_themselves()
+    {
+        var (mine, theirs) = (await BrowserAsync(), await BrowserAsync(width: 390));
+        await AskAsync(theirs, "Private");
+        await AskAsync(mine, "One");
+        await TurnOnAsync(mine);
+        await Expect(theirs.GetByRole(AriaRole.Dialog)).ToContainTextAsync("Everybody who signs in as “ann”");
+        await Screenshots.TakeAsync(theirs, "earlier-chats-390");
+        await Button(theirs, "Cancel").ClickAsync();
+        await AskAsync(theirs, "Still private");
+        await Button(theirs, "New chat").First.ClickAsync();
+        await AskAsync(theirs, "Two");
+        await StoredAsync("One", "Two");
+        await Expect(Titles(theirs)).ToHaveCountAsync(3);
+    }
+
+    [SkippableFact]
     public async Task A_laptop_that_was_alone_merges_without_loss()
     {
         var (desk, laptop) = await TwoAsync();
@@ -128,11 +145,12 @@ public sealed class TwoBrowsersTests(Browser browser) : SyncTest(browser)
         var phone = await BrowserAsync();
         await TurnOnAsync(phone);
         await MendAsync(laptop);
-        await Expect(Button(laptop, "Sync 1 chat again")).ToBeVisibleAsync();
+        await Expect(Button(laptop, "Sync 1 earlier chat")).ToBeVisibleAsync();
         await Button(laptop, "New chat").ClickAsync();
         await AskAsync(laptop, "Two");
         await StoredAsync("Two");
-        await Button(laptop, "Sync 1 chat again").ClickAsync();
+        await Button(laptop, "Sync 1 earlier chat").ClickAsync();
+        await Button(laptop, "Sync them").ClickAsync();
         await Expect(Titles(phone)).ToHaveTextAsync(["Two", "One"]);
     }
 
