@@ -1,6 +1,7 @@
 using Mesh.Contracts.Requests;
 using Mesh.Governance.Http;
 using Mesh.Governance.Http.Doors;
+using Mesh.Governance.Http.Hosting;
 using Mesh.Platform.Status;
 using Mesh.Pools;
 using Mesh.Serving;
@@ -47,6 +48,7 @@ using Router.Api.Protocols.Reading;
 using Router.Api.Protocols.Reading.Images;
 using Router.Api.Protocols.Writing;
 using Router.Api.Settings;
+using Router.Api.State;
 using Router.Api.Workers;
 
 namespace Router.Api;
@@ -62,6 +64,7 @@ public static class RouterApi
         services.AddOptions<RouterOptions>().BindConfiguration(RouterOptions.Section).ValidateOnStart();
         services.AddSingleton<IValidateOptions<RouterOptions>, ValidateRouterOptions>();
         builder.AddSharedState();
+        services.AddSingleton(provider => new SqlFolder(GovernanceOptions.DataFolder(provider.GetRequiredService<IConfiguration>())));
         services.AddPools();
         services.TryAddSingleton<MeshVia>();
         builder.AddGovernance();

@@ -73,6 +73,13 @@ internal interface ICorrections
     bool MayRepeatMemory(Caller caller, string completion);
 }
 
+/// <summary>Knows which users an admin has joined.</summary>
+internal interface IUserJoins
+{
+    /// <summary>The id of the user to whom this one was joined, or else the same.</summary>
+    string PresentId(string id);
+}
+
 /// <summary>Answers a request whose recording has begun.</summary>
 internal interface IMeteredServer
 {

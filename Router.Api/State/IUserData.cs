@@ -23,3 +23,9 @@ internal interface IUserData
     /// <summary>After a join. A store that looks for all of a user's ids has nothing to do.</summary>
     Task MoveAsync(string from, string to, CancellationToken cancellationToken) => Task.CompletedTask;
 }
+
+/// <summary>The ids of the answers that a user got, as far as the request records go back.</summary>
+internal interface IRecordedAnswers
+{
+    IAsyncEnumerable<string> ReadIdsAsync(IReadOnlyList<string> owners, CancellationToken cancellationToken);
+}

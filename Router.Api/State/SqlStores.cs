@@ -1,6 +1,5 @@
 using System.Data.Common;
 using System.Runtime.CompilerServices;
-using Mesh.Governance.Http.Hosting;
 using Mesh.Platform.Files;
 using Microsoft.Data.Sqlite;
 
@@ -21,6 +20,9 @@ internal interface ISqlStore
     Task<T> SearchAsync<T>(Func<Sql, T> search, CancellationToken cancellationToken);
 }
 
+/// <summary>A lone router's data folder.</summary>
+internal sealed record SqlFolder(string Path);
+
 /// <summary>Where a lone router keeps a feature's tables.</summary>
 /// <param name="File">In the data folder.</param>
 /// <param name="Contents">For messages, such as <c>usage</c>.</param>
@@ -31,9 +33,7 @@ internal sealed record SqlTables(string File, string Contents, params string[] M
     public static readonly SqlTables Users = new(RouterFiles.Users, "users", SharedSchema.Users);
 
     public ISqlStore Open(IServiceProvider provider) => provider.GetService<SharedDatabase>() is { } database ? new SharedSql(database)
-        : new SqliteFile(
-            Path.Combine(GovernanceOptions.DataFolder(provider.GetRequiredService<IConfiguration>()), File), this,
-            provider.GetRequiredService<ILogger<SqliteFile>>());
+        : new SqliteFile(Path.Combine(provider.GetRequiredService<SqlFolder>().Path, File), this, provider.GetRequiredService<ILogger<SqliteFile>>());
 }
 
 internal sealed class SharedSql(SharedDatabase database) : ISqlStore

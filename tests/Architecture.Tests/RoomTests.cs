@@ -35,12 +35,13 @@ public sealed class RoomTests
     private static readonly Dictionary<string, (string[] Rooms, string[] Libraries)> Rooms = new()
     {
         ["Settings"] = ([], ["Mesh.Platform"]),
-        ["State"] = (["Settings"], ["Mesh.Contracts"]),
+        ["State"] = (["Settings"], ["Mesh.Platform"]),
         // Keys, limits and errors follow what people decided. Routers share limits and sessions.
         ["Http"] = (["Settings", "State"], ["Mesh.Governance.Http"]),
         ["Workers"] = (["Settings", "State"], ["Mesh.Pools", "Mesh.Inference", "Mesh.Servers", "Mesh.Governance.Http"]),
+        ["Detached"] = (["Settings", "State", "Http"], ["Mesh.Governance.Http"]),
         // A name of the hub is checked before it is stored.
-        ["Protocols"] = (["Settings", "State", "Http"], ["Mesh.Serving", "Mesh.Platform", "Mesh.Hub"]),
+        ["Protocols"] = (["Settings", "State", "Http", "Detached"], ["Mesh.Serving", "Mesh.Platform", "Mesh.Hub"]),
         ["Protocols/Grpc"] = (["Settings", "Http"], ["Mesh.Pools", "Mesh.Governance.Http"]),
         ["Features"] = (["Settings", "State", "Http"], ["Mesh.Serving", "Mesh.Governance.Http", "Mesh.Fieldprint", "Mesh.Memory"]),
         ["Admin"] = (["Settings", "Http", "Protocols", "Features"], ["Mesh.Serving", "Mesh.Governance.Http", "Mesh.Hub", "Mesh.Diagnosis"]),

@@ -264,7 +264,10 @@ public sealed class SharedStateTests(PostgresServer server)
     {
         await using var router = await RouterHost.SharedAsync();
         Assert.Null(router.Services.GetService<SharedDatabase>());
-        Assert.IsType<Budgets>(Assert.Single(router.Services.GetServices<IHostedService>().OfType<SharedLoop>()));
+        // These also keep a lone router's files.
+        Assert.Equal(
+            ["Budgets", "ChatWatch", "OwnAnswers", "ResponseList", "UserDirectory"],
+            router.Services.GetServices<IHostedService>().OfType<SharedLoop>().Select(loop => loop.GetType().Name).Order());
     }
 
     private static async Task RoundAsync<T>(RouterHost router, bool succeeds = true) where T : SharedLoop =>

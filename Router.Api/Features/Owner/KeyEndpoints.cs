@@ -2,7 +2,6 @@ using Mesh.Contracts.Requests;
 using Mesh.Governance.Http;
 using Mesh.Platform.Keys;
 using Mesh.Platform.Network;
-using Router.Api.Features.Users;
 using Router.Api.Http;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
@@ -30,14 +29,14 @@ internal static class KeyEndpoints
             .Describe(Tag, "Revokes the API key `name`. Needs the owner's session.", 403, 404, 409);
     }
 
-    private static async Task<KeyList> ListAsync(HttpContext context, ApiKeys keys, IMeshNode node, UserDirectory users, TimeProvider time)
+    private static async Task<KeyList> ListAsync(HttpContext context, ApiKeys keys, IMeshNode node, IUserJoins users, TimeProvider time)
     {
         var all = await StoreOf(context).ListAsync(context.RequestAborted);
         return new([.. all.Select(one => ViewOf(one.Key, one.IsShared))], keys.Store.FilePath, keys.Required ? "everywhere" : keys.AreInUse ? "network" : "nowhere");
 
         KeyView ViewOf(ApiKey key, bool isShared) => new(
             key.Name, ApiKeyFile.NameOf(key.Role ?? ApiKeyRole.Admin), IsRevoked(node, key.Name), key.Limits.Models, key.Limits.TokensPerDay,
-            key.Limits.Expires?.UtcDateTime, key.Limits.Expires <= time.GetUtcNow(), isShared, users.Joins.PresentId(key.UserId));
+            key.Limits.Expires?.UtcDateTime, key.Limits.Expires <= time.GetUtcNow(), isShared, users.PresentId(key.UserId));
     }
 
     private static async Task<NewKey> AddAsync(HttpContext context, IMeshNode node, TimeProvider time)

@@ -6,7 +6,7 @@ using Router.Api.State;
 
 namespace Router.Api.Features.Requests;
 
-internal sealed class RequestData(IRequestStore store) : IUserData
+internal sealed class RequestData(IRequestStore store) : IUserData, IRecordedAnswers
 {
     private const int PageSize = 1000;
 
@@ -16,7 +16,7 @@ internal sealed class RequestData(IRequestStore store) : IUserData
         await store.UseAsync(table => table.ReadOwners(), cancellationToken);
 
     public IAsyncEnumerable<JsonElement> ExportAsync(IReadOnlyList<string> ids, CancellationToken cancellationToken) =>
-        ReadAsync(store, ids, cancellationToken).Select(record => JsonSerializer.SerializeToElement(record, RecordJson.Default.RequestRecord));
+        ReadAsync(ids, cancellationToken).Select(record => JsonSerializer.SerializeToElement(record, RecordJson.Default.RequestRecord));
 
     public Task<int> DeleteAsync(IReadOnlyList<string> ids, CancellationToken cancellationToken) =>
         store.UseAsync(table => ids.Sum(table.Delete), cancellationToken);
@@ -27,9 +27,11 @@ internal sealed class RequestData(IRequestStore store) : IUserData
         return true;
     }, cancellationToken);
 
+    public IAsyncEnumerable<string> ReadIdsAsync(IReadOnlyList<string> owners, CancellationToken cancellationToken) =>
+        ReadAsync(owners, cancellationToken).Select(record => record.Id);
+
     /// <summary>The newest first. A record that is added meanwhile shifts the pages, so those that were seen are left out.</summary>
-    public static async IAsyncEnumerable<RequestRecord> ReadAsync(
-        IRequestStore store, IReadOnlyList<string> ids, [EnumeratorCancellation] CancellationToken cancellationToken)
+    private async IAsyncEnumerable<RequestRecord> ReadAsync(IReadOnlyList<string> ids, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         foreach (var id in ids)
             for (var (offset, last) = (0, long.MaxValue); ; offset += PageSize)

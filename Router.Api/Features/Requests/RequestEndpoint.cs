@@ -24,7 +24,8 @@ internal static class RequestEndpoint
                 GovernanceOptions.DataFolder(provider.GetRequiredService<IConfiguration>()), "requests",
                 provider.GetRequiredService<IMeshNode>().Name),
             provider.GetRequiredService<TimeProvider>(), provider.GetRequiredService<ILogger<RequestFile>>()));
-        services.AddSingleton<RequestLog>().AddSingleton<IUserData, RequestData>().AddSingleton<RunningRequests>()
+        services.AddSingleton<IUserData, RequestData>().AddSingleton<IRecordedAnswers, RequestData>();
+        services.AddSingleton<RequestLog>().AddSingleton<RunningRequests>()
             .AddSingleton<RequestRecorder>().AddSingleton<IAnswerRecorder>(provider => provider.GetRequiredService<RequestRecorder>());
     }
 

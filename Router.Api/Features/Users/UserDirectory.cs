@@ -20,7 +20,7 @@ internal sealed class Joins(Dictionary<string, string> targets)
 }
 
 /// <summary>Follows the joins in the store, and notes the names of those who sign in by OpenID Connect. Safe for concurrent use.</summary>
-internal sealed class UserDirectory(ISqlStore store, TimeProvider time, ILogger<UserDirectory> log) : SharedLoop(Interval, time, log)
+internal sealed class UserDirectory(ISqlStore store, TimeProvider time, ILogger<UserDirectory> log) : SharedLoop(Interval, time, log), IUserJoins
 {
     public const int MaxIds = 64;
 
@@ -38,6 +38,8 @@ internal sealed class UserDirectory(ISqlStore store, TimeProvider time, ILogger<
 
     /// <summary>Only another router of the same folder could change a lone router's file, so that is read again only while requests come.</summary>
     protected override bool MayRest => !store.IsShared;
+
+    public string PresentId(string id) => _joins.PresentId(id);
 
     /// <summary>Only the first request after a start waits. While the store is down, a router goes on with what it has read.</summary>
     public ValueTask FollowAsync(CancellationToken cancellationToken)

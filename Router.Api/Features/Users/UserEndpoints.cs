@@ -26,6 +26,7 @@ internal static partial class UserEndpoints
     {
         services.AddSingleton(provider => ActivatorUtilities.CreateInstance<UserDirectory>(provider, SqlTables.Users.Open(provider)));
         services.AddHostedService(provider => provider.GetRequiredService<UserDirectory>());
+        services.AddSingleton<IUserJoins>(provider => provider.GetRequiredService<UserDirectory>());
         services.AddSingleton<UserMiddleware>().AddSingleton<UserMoves>().AddSingleton<UserList>();
     }
 

@@ -1,3 +1,4 @@
+using Mesh.Contracts.Requests;
 using Mesh.Contracts.Timing;
 using Mesh.Governance.Http;
 using Mesh.Governance.Http.Doors;
@@ -56,6 +57,12 @@ internal sealed class DoorRequests(RequestDelegate next, IMeshNode node, TimePro
         door?.IsResumed = door.Marks is not null;
         return door?.Marks;
     }
+
+    /// <summary>Whether this machine is going on with a stream that its home has begun.</summary>
+    public static bool IsTakingOver(HttpContext context) => context.Features.Get<OwnDoorRequest>() is { Marks: not null };
+
+    /// <summary>The door then gets no marks, so its machine cannot go on with this stream.</summary>
+    public static void ForbidTakeover(HttpContext context) => context.Request.Headers.Remove(DoorJournal.Header);
 
     /// <summary>What comes before the code of a stream's error. Empty: no door has asked for that code.</summary>
     public static ReadOnlySpan<byte> ErrorCodePrefix(HttpContext context) =>

@@ -56,6 +56,8 @@ public sealed class SourceMesh : IAsyncLifetime
 
     private async Task<Uri> WithoutCountsAsync(LlamaServer llama)
     {
+        // llama-server closes a connection when it likes, and a POST that had just taken it is not sent again.
+        llama.Client.DefaultRequestHeaders.ConnectionClose = true;
         var proxy = Keep(await StandInServer.StartAsync());
         proxy.Routes.Clear();
         proxy.Routes[$"{StandInServer.Chat}/input_tokens"] = call => call.ErrorAsync(404, "Not Found");

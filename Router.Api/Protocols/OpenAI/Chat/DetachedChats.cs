@@ -2,10 +2,10 @@ using System.Security.Cryptography;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Mesh.Contracts.Requests;
-using Mesh.Governance.Http.Doors;
 using Mesh.Serving.Requests;
 using Router.Api.Detached;
 using Router.Api.Http.OpenApi;
+using Router.Api.Http.Security;
 using Router.Api.Protocols.Writing;
 
 namespace Router.Api.Protocols.OpenAI.Chat;
@@ -31,7 +31,7 @@ internal static partial class DetachedChats
     public static async Task<bool> TryAnswerAsync(HttpContext context, AnswerRequest request, Responder responder)
     {
         // A stream that this machine takes over from its home has the home's id.
-        if (context.Features.Get<OwnDoorRequest>() is { Marks: not null })
+        if (DoorRequests.IsTakingOver(context))
             return false;
         var (services, id) = (context.RequestServices, $"answer_{RandomNumberGenerator.GetHexString(32, lowercase: true)}");
         var answer = await services.GetRequiredService<AnswerStarter>()

@@ -1,8 +1,8 @@
 using System.Text.Json.Nodes;
 using Mesh.Contracts.Requests;
-using Mesh.Governance.Http.Doors;
 using Router.Api.Detached;
 using Router.Api.Http.Json;
+using Router.Api.Http.Security;
 using Router.Api.State;
 
 namespace Router.Api.Protocols.OpenAI.Responses;
@@ -21,7 +21,7 @@ internal sealed class DetachedResponses(AnswerStarter starter, OwnAnswers own, D
     public async Task CreateAsync(HttpContext context, string id, bool isStreamed, RequestDelegate write)
     {
         // A door's machine must not go on with the stream: the id would then name two answers.
-        context.Request.Headers.Remove(DoorJournal.Header);
+        DoorRequests.ForbidTakeover(context);
         var answer = await starter.TryStartAsync(context, id, Timeout.InfiniteTimeSpan, write) ?? throw ApiErrors.Busy(
             $"You have {limits.MaxRunning} background responses that have not ended. Wait for one, or cancel one.", TimeSpan.FromSeconds(5));
         try

@@ -1,15 +1,13 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection.Extensions;
-using Router.Api.Features.Requests;
-using Router.Api.Features.Requests.Storage;
 using Router.Api.Http.Security;
 using Router.Api.State;
 
 namespace Router.Api.Protocols.OpenAI.Responses;
 
 /// <summary>A user's stored responses.</summary>
-internal sealed class ResponseData(IResponseStore store, ResponseHistory history, ResponseList list, IRequestStore records, ApiKeys keys) : IUserData
+internal sealed class ResponseData(IResponseStore store, ResponseHistory history, ResponseList list, IRecordedAnswers records, ApiKeys keys) : IUserData
 {
     private const int PageSize = 200;
 
@@ -44,8 +42,7 @@ internal sealed class ResponseData(IResponseStore store, ResponseHistory history
     /// <summary>The request records also know those that were stored before there was a list, or that a killed router did not note.</summary>
     private async Task<List<string>> ListAsync(IReadOnlyList<string> ids, CancellationToken cancellationToken)
     {
-        var recorded = await RequestData.ReadAsync(records, ids, cancellationToken).Select(record => record.Id).Where(ItemIds.IsResponse)
-            .ToListAsync(cancellationToken);
+        var recorded = await records.ReadIdsAsync(ids, cancellationToken).Where(ItemIds.IsResponse).ToListAsync(cancellationToken);
         return [.. (await list.ReadAsync(ids, cancellationToken)).Union(recorded)];
     }
 

@@ -116,6 +116,7 @@ public abstract class UserContract : IDisposable
         router.Services.GetRequiredService<ApiKeys>().Reload();
         var file = Path.Combine(Folder.Path, "ann.json");
         Assert.Contains(id, (await RunAsync(router, "export", "ann", file)).Error);
+        Assert.Contains("no such user", (await RunAsync(router, "export", "nobody", file)).Error);
         Assert.Empty(Directory.GetFiles(Folder.Path, "ann.json*"));
 
         Assert.Equal(ExitCode.Ok, (await RunAsync(router, "export", id, file)).Code);
