@@ -11,6 +11,7 @@ using Router.Api.Protocols.OpenAI.Responses;
 using Router.Api.State;
 using Router.Api.Tests.Doors;
 using Router.Api.Tests.Features.Memory;
+using Router.Api.Tests.Features.Requests;
 using Router.Api.Tests.State;
 using static Router.Api.Tests.Features.Memory.MemoryCalls;
 
@@ -94,14 +95,35 @@ public abstract class UserContract : IDisposable
     }
 
     [SkippableFact]
-    public async Task A_machine_that_is_joined_to_a_user_has_their_memories_and_not_their_role()
+    public async Task More_keys_buy_no_more_turns()
+    {
+        string[] flood = [.. Enumerable.Range(0, 4).Select(i => Keys.Add($"script{i}", user: IdOf("ann")))];
+        var router = await StartAsync("--Mesh:Router:MaxConcurrent=1", "--Mesh:Router:MaxChoices=1");
+        var (queue, asked) = (router.Pool.Queue, new List<Task<HttpResponseMessage>>());
+        using (await queue.EnterAsync(1, default))
+            foreach (var key in flood.Append(_bob))
+            {
+                asked.Add(router.Client.BeginAsync("/v1/completions", $$""" "prompt":"Hi","max_tokens":{{(key == _bob ? 2 : 5)}} """, ("x-api-key", key)));
+                await Eventually.HoldsAsync(() => queue.Waiting == asked.Count);
+            }
+        Assert.All(await Task.WhenAll(asked), response => response.EnsureSuccessStatusCode());
+        Assert.InRange(LoopOf(router).Requests.ToList().FindIndex(request => request.MaxTokens == 2), 0, 1);
+    }
+
+    [SkippableFact]
+    public async Task A_machine_that_is_joined_to_a_user_has_their_memories_and_chats_but_not_their_role()
     {
         var router = await StartAsync();
         await using var line = await DoorLine.StartAsync(router);
         var memory = await router.As(_admin).RememberAsync();
         Assert.Empty(await line.Client.ListAsync());
+        using var on = await line.Client.PutAsJsonAsync("/mesh/chats", new { sync = true });
+        var chat = new { id = "c", messages = new[] { new { key = "m", role = "user", content = "From the laptop" } } };
+        await line.Client.CallAsync("/mesh/chats/exchange", new { epoch = (await on.Content.ReadFromJsonAsync<JsonNode>())!["epoch"], chats = new[] { chat } });
         Assert.Equal(ExitCode.Ok, (await RunAsync(router, "join", "sam", "lead", "--yes")).Code);
         Assert.Equal([memory], await line.Client.ListAsync());
+        foreach (var client in new[] { line.Client, router.Client })
+            Assert.Contains("From the laptop", (await client.CallAsync("/mesh/chats/read", new { chats = new[] { new { chat.id } } })).Text);
         Assert.Equal("user", (string?)(await GetAsync(line.Client, "/mesh/me"))["role"]);
         Assert.Contains("key lead, untrusted machine sam", (await RunAsync(router, "list")).Output);
     }
@@ -154,6 +176,8 @@ public abstract class UserContract : IDisposable
 
     /// <summary>Each call starts another router on the same stores.</summary>
     private protected abstract Task<RouterHost> StartAsync(params string[] settings);
+
+    private protected virtual ScriptedLoop LoopOf(RouterHost router) => router.Loop;
 
     private static List<string> All => ["memories", "responses", "ratings", "requests", "usage"];
 
@@ -218,6 +242,8 @@ public sealed class SharedUserTests(PostgresServer server) : UserContract, IAsyn
     public Task InitializeAsync() => Task.CompletedTask;
 
     public Task DisposeAsync() => _routers?.DisposeAsync().AsTask() ?? Task.CompletedTask;
+
+    private protected override ScriptedLoop LoopOf(RouterHost router) => _routers!.LoopOf(router);
 
     private protected override async Task<RouterHost> StartAsync(params string[] settings) =>
         await (_routers ??= new(await server.CreateAsync())).StartAsync($"router-{++_started}", [$"--Mesh:ApiKeysFile={Keys.FilePath}", .. settings]);
