@@ -51,7 +51,7 @@ internal sealed class AnswerSender(OwnAnswers own, AnswerStore store, AnswerBuff
         return SendAsync(context, pages, start, hasMarks: false, last);
     }
 
-    /// <param name="pages">An empty one stands for a keep-alive.</param>
+    /// <param name="pages">An empty one before the end stands for a keep-alive.</param>
     private async Task SendAsync(HttpContext context, IAsyncEnumerable<EventPage> pages, int number, bool hasMarks, LastEvent last)
     {
         using var buffer = buffers.Bounded(context, EventStream.ContentType, CancellationToken.None);
@@ -68,7 +68,7 @@ internal sealed class AnswerSender(OwnAnswers own, AnswerStore store, AnswerBuff
                 }
                 if (page.End is { Error: not null } end)
                     writer.Write(last(end, number));
-                else if (page.Events.Count == 0)
+                else if (page is { Events: [], End: null })
                     WriteKeepAlive(writer, hasMarks, isBound);
                 hasEnded = page.End is not null;
                 if ((await writer.FlushAsync(buffer.ReaderGone)).IsCompleted || hasEnded)

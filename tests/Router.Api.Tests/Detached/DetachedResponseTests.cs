@@ -157,6 +157,16 @@ public sealed class DetachedResponseTests : IDisposable
     }
 
     [Fact]
+    public async Task Nothing_follows_the_last_event()
+    {
+        await using var router = await StartAsync(null);
+        var path = await router.Client.CreateAsync();
+        var events = await router.Client.OpenAsync($"{path}?stream=true").EventsAsync();
+        using var rest = await router.Client.GetAsync($"{path}?stream=true&starting_after={events.Count - 1}");
+        Assert.Equal(("text/event-stream", ""), (rest.Content.Headers.ContentType?.MediaType, await rest.Content.ReadAsStringAsync()));
+    }
+
+    [Fact]
     public async Task It_obeys_its_keys_models_and_spends_its_budget()
     {
         var keys = new ApiKeyFile(Path.Combine(_data.Path, "keys"));

@@ -96,6 +96,7 @@ public sealed partial class ContinuedStreamTests(ContinuedStreamTests.Routers ro
     internal static string[] Comparable(string stream)
     {
         var ids = new Dictionary<string, int>();
+        stream = stream.Replace(": keep-alive\n", "", StringComparison.Ordinal);
         var text = Ids().Replace(Figures().Replace(stream, ""), id => $"#{(ids.TryAdd(id.Value, ids.Count) ? ids.Count - 1 : ids[id.Value])}");
         // Two choices take turns in any order.
         return [.. text.Split('\n', StringSplitOptions.RemoveEmptyEntries).OrderBy(line => SecondChoice().IsMatch(line))];
