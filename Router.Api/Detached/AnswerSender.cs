@@ -87,6 +87,8 @@ internal sealed class AnswerSender(OwnAnswers own, AnswerStore store, AnswerBuff
         // A clean end would look like the answer's. The client asks again, maybe at another router.
         if (!hasEnded)
             context.Abort();
+        else if (!context.Response.HasStarted)
+            context.Response.ContentType = EventStream.ContentType;
     }
 
     /// <summary>A door passes on only what a mark follows.</summary>
