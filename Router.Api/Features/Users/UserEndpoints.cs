@@ -52,7 +52,7 @@ internal static partial class UserEndpoints
     private static async Task ExportAsync(HttpContext context, string user, UserList users, ILogger<UserList> log)
     {
         var found = UserList.Find(await users.ReadAsync(context.RequestAborted), user, "user");
-        LogAct(log, Caller.Of(context).Id, "exports", found.Id);
+        LogAct(log, Caller.Of(context).Id, "export", found.Id);
         (context.Response.ContentType, context.Response.Headers.CacheControl) = (JsonResponse.ContentType, "no-store");
         await context.Response.StartAsync(context.RequestAborted);
         await using var json = new Utf8JsonWriter(context.Response.Body);
@@ -77,7 +77,7 @@ internal static partial class UserEndpoints
     private static async Task<DeletedUser> DeleteAsync(HttpContext context, string user, UserList users, UserDirectory directory, ILogger<UserList> log)
     {
         var (found, counts) = (UserList.Find(await users.ReadAsync(context.RequestAborted), user, "user"), new Dictionary<string, int>());
-        LogAct(log, Caller.Of(context).Id, "deletes", found.Id);
+        LogAct(log, Caller.Of(context).Id, "delete the data of", found.Id);
         foreach (var store in context.RequestServices.GetServices<IUserData>())
             counts[store.Name] = await store.DeleteAsync(found.Ids, context.RequestAborted);
         await directory.ForgetSignInsAsync(found.Ids, context.RequestAborted);
@@ -90,7 +90,7 @@ internal static partial class UserEndpoints
         var into = await RequestBody.ReadAsync(context, body => body.RequiredText("into", 256));
         var all = await users.ReadAsync(context.RequestAborted);
         var (from, to) = (UserList.Find(all, user, "user"), UserList.Find(all, into, "into"));
-        LogAct(log, Caller.Of(context).Id, $"joins to {to.Id}", from.Id);
+        LogAct(log, Caller.Of(context).Id, "join", from.Id, $" to '{to.Id}'");
         await directory.JoinAsync(from.Id, to.Id, context.RequestAborted);
         var ids = directory.Joins.Find(to.Id) ?? [to.Id];
         foreach (var id in ids.Skip(1))
@@ -99,6 +99,6 @@ internal static partial class UserEndpoints
     }
 
     /// <summary>A warning, so that the default level keeps it.</summary>
-    [LoggerMessage(LogLevel.Warning, "The admin {Admin} {Act} the data of the user {User}.")]
-    private static partial void LogAct(ILogger log, string admin, string act, string user);
+    [LoggerMessage(LogLevel.Warning, "The admin '{Admin}' asked to {Act} the user '{User}'{Target}.")]
+    private static partial void LogAct(ILogger log, string admin, string act, string user, string target = "");
 }

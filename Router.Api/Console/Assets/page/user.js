@@ -58,7 +58,7 @@ export async function check(key) {
 }
 
 /** Asks the router again, after a credential has changed. */
-export async function askUser() {
+async function askUser() {
   const mine = ++begun, key = getKey() === refusedKey ? "" : getKey();
   clearTimeout(again);
   if (key !== accepted) accepted = null;
