@@ -53,7 +53,10 @@ public sealed class ExpertDirectoryTests
         await using var worker = await WorkerHost.StartAsync(new InstantLoader { LoadGate = id => id.Value == "code" ? loading.Task : Task.CompletedTask });
         await using (var host = await DirectoryHost.StartAsync(worker, Models("unix"), store))
         {
-            Assert.Equal(ExpertState.Loading, (await host.Directory.RegisterAsync(WorkerHost.Spec("code"), default)).State);
+            // Its header may be read already, while its load has not begun.
+            var registered = await host.Directory.RegisterAsync(WorkerHost.Spec("code"), default);
+            Assert.True(registered.State is ExpertState.Loading or ExpertState.Unloaded, $"{registered}");
+            await Eventually.HoldsAsync(() => host.Directory.Find(registered.Id)?.State == ExpertState.Loading);
             loading.SetResult();
             await host.Directory.RegisterAsync(WorkerHost.Spec("lexicon"), default);
             await host.HasPeersAsync("unix", "code", "lexicon");
