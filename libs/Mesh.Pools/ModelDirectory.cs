@@ -74,6 +74,11 @@ public sealed class ModelDirectory(
     /// <summary>Null unless the name means an ensemble whose members vote.</summary>
     public ConsensusSpec? ConsensusOf(string model) => experts.Ensembles.Any(ensemble => ensemble.Consensus is not null) ? experts.Named(model)?.Ensemble?.Consensus : null;
 
+    /// <summary>The samples that race for a request that does not say. As the ensemble's entry says, or else its first member's.</summary>
+    public int? RaceOf(string model) => !experts.HasRaces || experts.Named(model) is not { } target ? null
+        : (target.Expert is null ? (target.Ensemble ?? experts.Ensembles.FirstOrDefault(e => e.Name == Mixture))?.Race : null)
+            ?? (Describe(target).Members is [var first, ..] ? experts.RaceOf(first.Id) : null);
+
     public ServedModel Describe(ModelTarget target)
     {
         if (target.Expert is { } named && (_chooser.Replicas.Member(named.Id) ?? named) is var expert)

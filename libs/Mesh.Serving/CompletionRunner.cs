@@ -2,9 +2,12 @@ using Mesh.Contracts.Images;
 using Mesh.Contracts.Requests;
 using Mesh.Contracts.Tokens;
 using Mesh.Ensemble.TokenLoop;
+using Mesh.Pools;
 using Mesh.Serving.Answers;
+using Mesh.Serving.Racing;
 using Mesh.Serving.Requests;
 using Mesh.Serving.Running;
+using Microsoft.Extensions.Logging;
 
 namespace Mesh.Serving;
 
@@ -12,7 +15,7 @@ namespace Mesh.Serving;
 /// The last step of a request: waits for its places in the queue and has the source write each choice. A place belongs to the work. It is given back when
 /// all is generated, while a reader is so far behind that the work has to wait for it, and while it is another caller's turn.
 /// </summary>
-internal sealed class CompletionRunner(IAnswerSource source, MemoryPlanner memories, TimeProvider time)
+internal sealed class CompletionRunner(IAnswerSource source, MemoryPlanner memories, IdleReplicas idle, TimeProvider time, ILogger log)
 {
     /// <param name="parts">Has routed its first run.</param>
     public async Task RunAsync(PartRouter parts, IAnswerSink sink, CancellationToken cancellationToken)
@@ -40,6 +43,13 @@ internal sealed class CompletionRunner(IAnswerSource source, MemoryPlanner memor
                 throw overflow;
             await memories.WriteAsync(completion, async () =>
             {
+                if (run.Samples > 1 || run.Plan.Settings.Race > 1)
+                {
+                    var race = new Race(completion, parts.SharedObservers, outlet, sink, idle, time, log);
+                    if (await race.TryWriteAsync((one, token) =>
+                        new ChoiceWriter(source, one.Completion, one.Choice, slot, one, time).WriteWholeAsync(one.Run, token), stop.Token))
+                        return;
+                }
                 using var all = CancellationTokenSource.CreateLinkedTokenSource(stop.Token);
                 foreach (var choices in completion.Choices.Chunk(run.Model.Pool.Queue.Limits.MaxConcurrent))
                     await AllAsync([.. choices.Select(one => parts.WriteAsync(new(source, completion, one, slot, outlet, time), all.Token))], all);

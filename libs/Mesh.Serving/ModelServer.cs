@@ -4,6 +4,7 @@ using Mesh.Pools;
 using Mesh.Pools.Metering;
 using Mesh.Serving.Answers;
 using Mesh.Serving.Consensus;
+using Mesh.Serving.Racing;
 using Mesh.Serving.Requests;
 using Mesh.Serving.Running;
 using Mesh.Templates;
@@ -40,13 +41,14 @@ public sealed class ModelServer
     {
         (_models, _filters, _routing, _images) = (models, [.. filters], [.. routing], images is null ? null : new(images, maxImageTokens, time));
         (_planner, _log) = (new(models, _routing, maxTokens, _images), log);
-        _runner = new(source, new(_planner), time);
+        _runner = new(source, new(_planner), new(models), time, log);
     }
 
     /// <summary>Writes the request's events to <paramref name="sink"/>, and ends after the last one.</summary>
     /// <exception cref="ApiException">The request is refused or has failed, before or after the first event.</exception>
     public async Task AnswerAsync(AnswerRequest request, IAnswerSink sink, CancellationToken cancellationToken, IRequestMeter? meter = null)
     {
+        RaceRules.Check(request, _models);
         if (ConsensusPlan.Of(request, _models) is { } plan)
         {
             await using var consensus = new ConsensusSource(_models, _planner, _images, RouteAndRunAsync, meter, _log, cancellationToken);
@@ -54,8 +56,9 @@ public sealed class ModelServer
             return;
         }
         var run = await MemoryPlanner.ChooseAsync(request, one => _planner.PlanAsync(one, meter, sink, cancellationToken), _ => true);
-        using (run.Model)
-            await FilterAsync(run, sink, RouteAndRunAsync, cancellationToken);
+        using var lease = run.Model;
+        run.Samples = RaceRules.SamplesOf(request, _models);
+        await FilterAsync(run, sink, RouteAndRunAsync, cancellationToken);
     }
 
     /// <inheritdoc cref="AnswerPlanner.CountAsync"/>

@@ -31,6 +31,9 @@ internal sealed partial class PartRouter(AnswerRun whole, AnswerPlanner planner,
     /// <summary>The prompts that the client is told of.</summary>
     public ImmutableArray<ImmutableArray<int>> Prompts => (IsSplit ? whole : First).Plan.Prompts;
 
+    /// <inheritdoc cref="_shared"/>
+    public IEnumerable<IAnswerObserver> SharedObservers => _shared;
+
     /// <summary>The first part holds a model beside that of the whole question.</summary>
     public bool HasTwoLeases => OwnLeaseOf(First) is not null;
 

@@ -27,14 +27,15 @@ internal sealed class ReceiptFilter(ReceiptDesk receipts, TimeProvider time) : I
     /// <summary>What a receipt says, as it becomes known.</summary>
     private sealed class Notes(IAnswerSink sink, AnswerHashes hashes) : IAnswerSink, IAnswerObserver
     {
-        private readonly ConcurrentDictionary<(Completion? Of, ExpertPeer Replica), double> _weights = [];
+        private readonly ConcurrentDictionary<(CompletionChoice? Of, ExpertPeer Replica), double> _weights = [];
 
         public Label Label { get; private set; }
         public Completion? Completion { get; private set; }
 
         /// <summary>Every replica that was given the text, and what it weighed in all tokens that were sent.</summary>
         public Dictionary<ExpertPeer, double> Weights => _weights
-            .GroupBy(one => one.Key.Replica, one => one.Key.Of == Completion ? one.Value : 0).ToDictionary(all => all.Key, Enumerable.Sum);
+            .GroupBy(one => one.Key.Replica, one => Completion!.Choices.Contains(one.Key.Of) ? one.Value : 0)
+            .ToDictionary(all => all.Key, Enumerable.Sum);
 
         public ValueTask WriteAsync(AnswerEvent next, CancellationToken cancellationToken)
         {
@@ -45,7 +46,7 @@ internal sealed class ReceiptFilter(ReceiptDesk receipts, TimeProvider time) : I
 
         public void OnEnd(Completion completion, Ending ending, TimeSpan held) => Completion = completion;
 
-        public IChoiceObserver Observe(Completion completion, CompletionChoice choice) => new Weigher(this, completion);
+        public IChoiceObserver Observe(Completion completion, CompletionChoice choice) => new Weigher(this, choice);
 
         public void OnGrown(AnswerEvent.Grown grown) => hashes.Add(grown);
 
@@ -61,12 +62,12 @@ internal sealed class ReceiptFilter(ReceiptDesk receipts, TimeProvider time) : I
             string Of(CompletionChoice choice, int call) => values.GetValueOrDefault((choice.Index, call)) ?? ValueHash.Of("");
         }
 
-        private sealed class Weigher(Notes notes, Completion completion) : IChoiceObserver
+        private sealed class Weigher(Notes notes, CompletionChoice choice) : IChoiceObserver
         {
             public void OnAsked(ExpertPeer replica) => notes.OnRead(replica);
 
             public void OnWeight(ExpertPeer replica, float weight, int tokens) => notes._weights.AddOrUpdate(
-                (completion, replica), static (_, part) => part, static (_, sum, part) => sum + part, (double)(weight * tokens));
+                (choice, replica), static (_, part) => part, static (_, sum, part) => sum + part, (double)(weight * tokens));
         }
     }
 }

@@ -3,7 +3,7 @@ using Router.Api.Features.Usage.Storage;
 
 namespace Router.Api.Features.Usage;
 
-/// <summary>The tokens of one request for text, with all members of a consensus. It reads them when asked, so a token costs nothing more.</summary>
+/// <summary>The tokens of one request for text, with all members of a consensus or samples of a race. It reads them when asked, so a token costs nothing more.</summary>
 /// <param name="promptBytes">The size of the prompt, for another server, which tells its tokens only at the end of an answer.</param>
 internal sealed class AnswerTally(long promptBytes) : IAnswerObserver
 {

@@ -20,6 +20,9 @@ internal sealed class BudgetFilter(Budgets budgets) : IAnswerFilter
         {
             budgets.RequireRoom(charge, members * PromptOf(run.Plan, tally));
             var size = charge.Limit is null ? 0 : members * SizeOf(run, tally, isAlone: members == 1);
+            // Extra samples are a gift, so a race gets smaller rather than wait or overshoot.
+            if (run.Samples > 1 && size > 0)
+                size *= run.Samples = (int)Math.Clamp((charge.IsAdmitted ? charge.Size : budgets.FreeOf(charge)) / size, 1, run.Samples);
             if (!charge.IsAdmitted && !budgets.TryAdmit(charge, size, Admission.Any))
                 throw new BudgetReservedException(size);
             run.AddObserver(tally);

@@ -57,6 +57,9 @@ internal sealed class Budgets(UsageStore store, TimeProvider time, ILogger<Budge
     /// <returns>Null: the store has not been read yet.</returns>
     public long? LeftOf(string user, long limit) => _book.IsLoaded ? Math.Max(0, limit - _book.SpentBy(user)) : null;
 
+    /// <inheritdoc cref="UsageBook.FreeOf"/>
+    public long FreeOf(Charge charge) => _book.FreeOf(charge.User, charge.Limit ?? long.MaxValue);
+
     /// <summary>Only the first call after a start waits for the store.</summary>
     /// <returns>False: it is down, and has never been read.</returns>
     public async ValueTask<bool> LoadAsync(CancellationToken cancellationToken)

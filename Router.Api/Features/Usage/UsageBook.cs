@@ -53,6 +53,13 @@ internal sealed class UsageBook(TimeProvider time)
         }
     }
 
+    /// <summary>The tokens of the budget that are neither spent nor reserved by running requests. It can be negative.</summary>
+    public long FreeOf(string user, long limit)
+    {
+        lock (_gate)
+            return limit - SpentBy(user) - (_accounts.GetValueOrDefault(user)?.Running.Sum(one => one.Reserved) ?? 0) - StandingOf(user).Others;
+    }
+
     /// <summary>Begins to count a request, and reserves <paramref name="size"/> tokens for it.</summary>
     /// <param name="needsGrant">Only what the store has granted to this router may be given out.</param>
     /// <returns>False: the budget is spent or reserved.</returns>

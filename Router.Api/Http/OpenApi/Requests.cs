@@ -2,6 +2,7 @@ using System.ComponentModel;
 using System.ComponentModel.DataAnnotations;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Mesh.Contracts.Requests;
 
 namespace Router.Api.Http.OpenApi;
 
@@ -97,6 +98,8 @@ public sealed record MeshRequest
     [JsonPropertyName("override"), MaxLength(128), Description("The id of the ledger entry that allows a blocked text once.")] public string? Override { get; init; }
     [JsonPropertyName("experts"), MinLength(1), MaxLength(16), Description("Use only these experts.")] public IReadOnlyList<string>? Experts { get; init; }
     [JsonPropertyName("consensus"), Range(1, 16), Description("Take this many samples, and return one that has the most common result.")] public int? Consensus { get; init; }
+    [JsonPropertyName("race"), Range(1, RaceReport.MaxSamples), Description("So many idle replicas think, and the first to end answers. 1 is no race.")]
+    public int? Race { get; init; }
     [JsonPropertyName("escalate"), Description("The model that answers when the members or samples of a consensus disagree.")] public string? Escalate { get; init; }
 }
 

@@ -30,11 +30,12 @@ public abstract record CompletionHead
     [JsonPropertyName("mesh")] public AnswerMesh? Mesh { get; init; }
 }
 
-/// <summary>Where <c>mesh.labels</c> asks for it, and with memories, a consensus or a fallback.</summary>
+/// <summary>Where <c>mesh.labels</c> asks for it, and with memories, a consensus, a race or a fallback.</summary>
 public sealed record AnswerMesh([property: JsonPropertyName("label")] string Label, [property: JsonPropertyName("override")] AnswerOverride? Override = null)
 {
     [JsonPropertyName("memories")] public IReadOnlyList<UsedMemory>? Memories { get; init; }
     [JsonPropertyName("consensus")] public ConsensusReport? Consensus { get; init; }
+    [JsonPropertyName("race")] public RaceReport? Race { get; init; }
     [JsonPropertyName("fallback")] public FallbackReport? Fallback { get; init; }
 }
 

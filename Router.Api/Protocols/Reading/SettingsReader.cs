@@ -120,6 +120,7 @@ internal sealed class SettingsReader(ModelDirectory models, IOptions<RouterOptio
             Tier = ReadTier(body),
             SpareOnly = mesh?.Flag("spare_only") ?? false,
             Samples = (int?)mesh?.Integer("consensus", 1, ConsensusSpec.MaxMembers),
+            Race = (int?)mesh?.Integer("race", 1, RaceReport.MaxSamples),
             Escalate = mesh?.Text("escalate", 256),
             Receipt = mesh?.Flag("receipt") ?? false,
             Labels = mesh is { } labels ? LabelFields.Read(labels) : new(),

@@ -17,6 +17,9 @@ public sealed class ThoughtLimit(ITokenizer tokenizer, ThoughtStart start, int b
     /// <summary>What llama-server and vLLM call the budget.</summary>
     public static IReadOnlyList<string> Fields { get; } = ["reasoning_budget", "reasoning_budget_tokens", "thinking_budget_tokens", "thinking_token_budget"];
 
+    /// <summary>Tokens, with the marks.</summary>
+    public int Budget => budget;
+
     /// <summary>Set while the mark is due.</summary>
     private JsonTokenConstraint? Closing => !_thoughts.IsInside || _thoughts.TokenCount < budget ? null
         : _closing ??= new(tokenizer, new LiteralRule([start.Marks.Closing]), int.MaxValue, TokenSpelling.Of(tokenizer));

@@ -30,6 +30,9 @@ public sealed class ThoughtReader(ThoughtStart start, bool keepsMarks = false)
     /// <summary>The answer began at once, without a mark: every token was its own.</summary>
     public bool FoundNone { get; private set; }
 
+    /// <summary>The thought has more than white space.</summary>
+    public bool HasText => _begun;
+
     /// <summary>Tokens of the thought, its marks included.</summary>
     public int TokenCount => _place == Place.Before ? 0 : _tokens;
 

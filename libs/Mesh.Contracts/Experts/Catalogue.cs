@@ -25,6 +25,10 @@ public sealed record EnsembleSpec(string Name, IReadOnlyList<ExpertId> Experts)
     /// <summary>Null: its experts mix their tokens.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ConsensusSpec? Consensus { get; init; }
+
+    /// <summary>So many samples race where a request does not say; null: as its first expert's entry says.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? Race { get; init; }
 }
 
 /// <summary>Models that each write a whole answer, and vote on its result.</summary>

@@ -62,9 +62,17 @@ public sealed record SentExpert(ExpertSpec Spec, string? GivenName, IReadOnlyLis
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public bool? ThinksUnasked { get; init; }
 
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? Race { get; init; }
+
     public static SentExpert Of(ExpertSpec spec) =>
-        new(spec, spec.GivenName, spec.Aliases, spec.KeepAlive) { Tags = spec.Tags.Count > 0 ? spec.Tags : null, ThinksUnasked = spec.ThinksUnasked };
+        new(spec, spec.GivenName, spec.Aliases, spec.KeepAlive)
+        {
+            Tags = spec.Tags.Count > 0 ? spec.Tags : null,
+            ThinksUnasked = spec.ThinksUnasked,
+            Race = spec.Race,
+        };
 
     public ExpertSpec ToSpec() =>
-        Spec with { GivenName = GivenName, Aliases = Aliases, KeepAlive = KeepAlive, Tags = Tags ?? [], ThinksUnasked = ThinksUnasked };
+        Spec with { GivenName = GivenName, Aliases = Aliases, KeepAlive = KeepAlive, Tags = Tags ?? [], ThinksUnasked = ThinksUnasked, Race = Race };
 }

@@ -35,6 +35,10 @@ public sealed record ExpertSpec
     [JsonIgnore]
     public bool? ThinksUnasked { get; init; }
 
+    /// <summary>So many samples race where a request does not say; null: none do. Neither sent, stored nor compared.</summary>
+    [JsonIgnore]
+    public int? Race { get; init; }
+
     /// <summary>Set where this is a further replica of that expert, on another worker. Neither sent nor stored.</summary>
     [JsonIgnore]
     public ExpertId? ReplicaOf { get; init; }

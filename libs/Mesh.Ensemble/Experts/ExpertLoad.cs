@@ -10,7 +10,7 @@ public sealed class ExpertLoad
     private long _work, _tokens, _requests, _unread, _doubtedUntil = long.MinValue, _usedAt;
     private SavedPrompts? _saved;
     private volatile int _otherSessions;
-    private volatile bool _isLeaving, _isSilent;
+    private volatile bool _isLeaving, _isSilent, _isLent;
 
     /// <summary>This router's sessions that it takes part in now.</summary>
     public int Sessions => Volatile.Read(ref _sessions);
@@ -19,6 +19,12 @@ public sealed class ExpertLoad
     public int OtherSessions { get => _otherSessions; set => _otherSessions = value; }
 
     public int AllSessions => Sessions + OtherSessions;
+
+    /// <summary>One of its sessions is an extra sample of a race, which ends when a request comes.</summary>
+    public bool IsLent { get => _isLent; set => _isLent = value; }
+
+    /// <summary>The sessions that a new request would share it with.</summary>
+    public int LastingSessions => Math.Max(0, Sessions - (_isLent ? 1 : 0)) + OtherSessions;
 
     /// <summary>Tokens of this router's answers that it has voted on.</summary>
     public long Tokens => Interlocked.Read(ref _tokens);

@@ -16,9 +16,9 @@ public sealed class ExpertFilter
     public ExpertFilter(IEnumerable<ExpertId>? allowed, IEnumerable<ExpertId>? excluded = null, IEnumerable<ExpertId>? barred = null) =>
         (_allowed, _excluded, _barred) = (allowed is null ? [] : [[.. allowed]], SetOf(excluded), SetOf(barred));
 
-    private ExpertFilter(ExpertFilter one, ExpertFilter other) => (_allowed, _excluded, _barred, OwnMachines, Projector) =
+    private ExpertFilter(ExpertFilter one, ExpertFilter other) => (_allowed, _excluded, _barred, OwnMachines, Projector, Replicas) =
         ([.. one._allowed, .. other._allowed], [.. one._excluded, .. other._excluded], [.. one._barred, .. other._barred], one.OwnMachines || other.OwnMachines,
-            one.Projector ?? other.Projector);
+            one.Projector ?? other.Projector, one.Replicas ?? other.Replicas);
 
     public static ExpertFilter All { get; } = new(null);
 
@@ -27,6 +27,9 @@ public sealed class ExpertFilter
 
     /// <summary>Only replicas with this <see cref="ProjectorCard.Id"/> are admitted; null: any.</summary>
     public string? Projector { get; init; }
+
+    /// <summary>Only these are admitted. Unlike among the allowed names, an expert's name means just its first replica. Null: any.</summary>
+    public IReadOnlySet<ReplicaId>? Replicas { get; init; }
 
     /// <summary>Of an expert's first replica.</summary>
     public bool Admits(ExpertId expert) => Admits(expert, expert);
@@ -43,7 +46,7 @@ public sealed class ExpertFilter
     /// <summary>Whether it may write in the session.</summary>
     public bool Admits(ExpertPeer peer) =>
         peer.Writes && !(OwnMachines && peer.IsUntrusted) && (!peer.OnlyByName || Names(peer.Replica)) && Admits(peer.Id, peer.Replica.Name)
-        && (Projector is null || Projector == peer.Card.Projector?.Id);
+        && (Projector is null || Projector == peer.Card.Projector?.Id) && Replicas?.Contains(peer.Replica) != false;
 
     /// <summary>Whether it was asked for by its own name.</summary>
     public bool Names(ReplicaId replica) => IsIn(_allowed, replica.Name);

@@ -105,7 +105,7 @@ internal sealed class ReplicaChoice(EnsembleTokenLoop loop, SessionText text, in
     private double SecondsAt(ExpertPeer peer, int unread, int answer, long now)
     {
         var (load, pace) = (peer.Load, loop.PaceOf(peer));
-        var others = load.AllSessions;
+        var others = load.LastingSessions;
         var (token, perSession, promptToken) = pace.TimesAfter(load.IdleFor(now));
         return (load.Unread + unread * (1 + DelayShare * others)) * promptToken + answer * (pace.UsualWay + token + (1 + DelayShare) * others * perSession);
     }

@@ -190,7 +190,8 @@ internal sealed class Roster(EnsembleTokenLoop loop, GenerationRequest request, 
 
     private void Remember(Lane lane)
     {
-        if (lane.Seat.HasChoice)
+        // A session that is held to one replica has no choice, but its conversation's next turn has.
+        if (lane.Seat.HasChoice || (routing.Filter.Replicas is not null && text.Answered > 0))
             _choice.Remember(lane.Peer);
     }
 

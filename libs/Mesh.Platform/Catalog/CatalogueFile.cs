@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Requests;
 using Mesh.Contracts.Texts;
 using Mesh.Platform.Files;
 
@@ -59,7 +60,8 @@ internal sealed class CatalogueFile(string file, string? endpoint)
             Aliases = NamesOf(entry.Aliases, $"{at}.aliases"),
             KeepAlive = KeepAliveOf(entry, at),
             ThinksUnasked = entry.Reasoning,
-            Replicas = ReplicasOf(entry, $"{at}.replicas"),
+            Race = CountOf(entry.Race, $"{at}.race", RaceReport.MaxSamples),
+            Replicas = CountOf(entry.Replicas, $"{at}.replicas", ExpertSpec.MaxReplicas) ?? 1,
             Stages = entry.Split is { } split ? SplitSetting.Read(split) ?? throw Wrong($"{at}.split", $"is {Shown(split)}; it must be {SplitSetting.Rule}.") : null,
             ModelPath = model,
             DraftModelPath = entry.Draft is null ? null : ModelOf(entry.Draft, $"{at}.draft"),
@@ -89,7 +91,10 @@ internal sealed class CatalogueFile(string file, string? endpoint)
             throw Wrong($"{at}.experts", "lists no expert; it must be a list of at least one name.");
         var spec = new EnsembleSpec(name, []) { Aliases = NamesOf(entry.Aliases, $"{at}.aliases"), Description = entry.Description };
         string[] members = [.. (entry.Experts ?? []).Select((member, i) => member ?? throw Wrong($"{at}.experts[{i}]", "is null; it must be the name of an expert."))];
-        return new(spec with { Consensus = ConsensusOf(entry, members, at) }, members, new(file, at));
+        if (entry is { Consensus: true, Race: not null })
+            throw Wrong($"{at}.race", "is not allowed in a consensus, which needs every answer.");
+        var race = CountOf(entry.Race, $"{at}.race", RaceReport.MaxSamples);
+        return new(spec with { Consensus = ConsensusOf(entry, members, at), Race = race }, members, new(file, at));
     }
 
     private ConsensusSpec? ConsensusOf(Ensemble entry, string[] members, string at)
@@ -120,9 +125,9 @@ internal sealed class CatalogueFile(string file, string? endpoint)
             : KeepAliveTime.Read(given) ?? throw Wrong($"{at}.{(entry.KeepAlive is null ? "keep_alive" : "keepAlive")}", $"is {Shown(given)}; it must be {KeepAliveTime.Rule}.");
     }
 
-    private int ReplicasOf(Entry entry, string at) => entry.Replicas is not { } given ? 1
-        : given.ValueKind == JsonValueKind.Number && given.TryGetInt32(out var number) && number is >= 1 and <= ExpertSpec.MaxReplicas ? number
-        : throw Wrong(at, $"is {Shown(given)}; it must be a whole number from 1 to {ExpertSpec.MaxReplicas}.");
+    private int? CountOf(JsonElement? value, string at, int most) => value is not { } given ? null
+        : given.ValueKind == JsonValueKind.Number && given.TryGetInt32(out var number) && number >= 1 && number <= most ? number
+        : throw Wrong(at, $"is {Shown(given)}; it must be a whole number from 1 to {most}.");
 
     private static string Shown(JsonElement value) => value.GetRawText() is var text && text.Length <= 40 ? text : text[..40] + "...";
 
@@ -201,6 +206,7 @@ internal sealed class CatalogueFile(string file, string? endpoint)
         public bool? Consensus { get; init; }
         public Dictionary<string, JsonElement>? Weights { get; init; }
         public string? Escalate { get; init; }
+        public JsonElement? Race { get; init; }
         public IReadOnlyList<string?>? Aliases { get; init; }
         public string? Description { get; init; }
     }
@@ -222,6 +228,7 @@ internal sealed class CatalogueFile(string file, string? endpoint)
         public JsonElement? Split { get; init; }
         public JsonElement? KeepAlive { get; init; }
         public bool? Reasoning { get; init; }
+        public JsonElement? Race { get; init; }
 
         [JsonPropertyName("keep_alive")]
         public JsonElement? SnakeKeepAlive { get; init; }

@@ -51,7 +51,8 @@ internal sealed class CatalogueNames
 
         // Several files may each give the default ensemble aliases.
         EnsembleSpec[] resolved = [.. ensembles.Select(e => e.Spec.Consensus is null ? e.Spec with { Experts = MembersOf(e) } : ConsensusOf(e, ensembles))
-            .GroupBy(e => e.Name).Select(same => same.First() with { Aliases = [.. same.SelectMany(e => e.Aliases)] })];
+            .GroupBy(e => e.Name)
+            .Select(same => same.First() with { Aliases = [.. same.SelectMany(e => e.Aliases)], Race = same.Max(e => e.Race) })];
         return _faults.Count == 0 ? new(_experts, resolved) : throw new CatalogException(string.Join(Environment.NewLine, _faults));
     }
 

@@ -112,6 +112,13 @@ public sealed partial class ExpertDirectory(ReplicaTable table, ISpecStore store
     /// <summary>What its entry in the catalogue says. See <see cref="ExpertSpec.ThinksUnasked"/>.</summary>
     public bool? ThinksUnasked(ExpertId id) => _entries.GetValueOrDefault(ExpertOf(id))?.ThinksUnasked;
 
+    /// <summary>Whether any entry of the catalogue has a race.</summary>
+    public bool HasRaces => Ensembles.Any(one => one.Race is not null) || _entries.Values.Any(one => one.Race is not null);
+
+    /// <summary>What its entry says, or that of any of its servers. See <see cref="ExpertSpec.Race"/>.</summary>
+    public int? RaceOf(ExpertId id) => ReplicasOf(ExpertOf(id)).Prepend(ExpertOf(id))
+        .Select(replica => _entries.GetValueOrDefault(SpecOf(replica)?.ListedBy ?? replica)?.Race).FirstOrDefault(race => race is not null);
+
     /// <summary>Empty unless it is from Ollama's folder.</summary>
     public IReadOnlyList<ModelTag> TagsOf(ExpertId id) =>
         (_entries.GetValueOrDefault(ExpertOf(id)) ?? _layers.OnTrial.FirstOrDefault(spec => spec.Id == id))?.Tags ?? [];

@@ -58,7 +58,7 @@ public sealed class ServerChoice(Func<IEnumerable<ExpertPeer>> admitted, IReadOn
             var (model, pace) = (bid.Replica.Model, bid.Replica.Pace);
             var (token, known) = (pace.TokenSeconds ?? fastest, model.IsLoaded ? bid.Known : 0);
             var seconds = (model.IsLoaded ? 0 : MinLoadSeconds + model.Bytes / LoadBytesPerSecond)
-                + (whole.Tokens - known) * (pace.PromptTokenSeconds ?? token / PromptSpeedup) + UsualAnswerTokens * token * (1 + bid.Replica.Load.Sessions);
+                + (whole.Tokens - known) * (pace.PromptTokenSeconds ?? token / PromptSpeedup) + UsualAnswerTokens * token * (1 + bid.Replica.Load.LastingSessions);
             // The same request again is no conversation, and must not pile up on one server.
             return known > 0 && known == mostKnown && known < whole.Tokens ? seconds * AffinityFactor : seconds;
         }

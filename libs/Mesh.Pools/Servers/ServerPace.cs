@@ -51,6 +51,16 @@ public sealed class ServerPace(TimeProvider time)
         _counted[conversation] = tokens;
     }
 
+    /// <summary>Another server has answered this conversation, so its next turn shall not come here.</summary>
+    public void Forget(PromptPrefix conversation)
+    {
+        lock (_gate)
+        {
+            _newer.Remove(conversation.Hash);
+            _older.Remove(conversation.Hash);
+        }
+    }
+
     internal void AddWriting(int count) => Interlocked.Add(ref _writing, count);
 
     internal void OnFailed() => _failedAt = time.GetTimestamp();

@@ -17,7 +17,7 @@ public abstract record AnswerEvent
     /// <summary>The label that the answer will have.</summary>
     public sealed record Labelled(AnswerLabel Label) : AnswerEvent;
 
-    /// <summary>A field for the <c>mesh</c> object of the response. It comes before <see cref="Started"/>.</summary>
+    /// <summary>A field for the <c>mesh</c> object of the response. It comes before the first <see cref="Grown"/>.</summary>
     public sealed record Noted(string Name, byte[] Json) : AnswerEvent;
 
     /// <summary>The request has its places in the queue.</summary>

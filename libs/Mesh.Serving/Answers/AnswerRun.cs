@@ -43,6 +43,9 @@ public sealed class AnswerRun
     /// <summary>The experts that have read the prompt. All choices share them.</summary>
     internal SharedReaders Readers { get; } = new();
 
+    /// <summary>So many samples may race. A filter may lower it, but not below 1, which is no race.</summary>
+    public int Samples { get; set; } = 1;
+
     /// <summary>The members of one consensus share it.</summary>
     internal SampleSpread? Spread { get; set; }
 

@@ -45,7 +45,7 @@ public sealed class Completion
 
     public CompletionSettings Settings { get; internal set; }
 
-    /// <summary>The tokens of the other answers of a consensus.</summary>
+    /// <summary>The tokens of the other answers of a consensus or a race.</summary>
     public (int PromptTokens, int CompletionTokens) Discarded { get; internal set; }
 
     /// <summary>Another family may answer the next request for this model, so token ids cannot be sent back.</summary>
@@ -62,7 +62,7 @@ public sealed class Completion
     /// <inheritdoc cref="AnswerPlan.Prompts"/>
     public ImmutableArray<ImmutableArray<int>> Prompts { get; }
 
-    public IReadOnlyList<CompletionChoice> Choices { get; }
+    public IReadOnlyList<CompletionChoice> Choices { get; private set; }
 
     /// <summary>Whether thoughts can come before its text.</summary>
     public bool MayThink => _run.Plan.Reasoning is not null || Tokenizer is null;
@@ -99,6 +99,13 @@ public sealed class Completion
     /// <summary>Of a prompt that is no conversation.</summary>
     public string PromptTextOf(CompletionChoice choice) =>
         _run.Plan.Request.Added?.OriginalText ?? _run.Plan.ForServers?[choice.Index / Settings.Candidates].Prompt ?? Tokenizer!.DecodeWhole(PromptOf(choice));
+
+    /// <summary>Swaps choices with another sample of the same request, and takes its sampling.</summary>
+    internal void Exchange(Completion other)
+    {
+        (Choices, other.Choices, Settings) = (other.Choices, Choices, other.Settings);
+        FirstTokenAt = other.FirstTokenAt == 0 ? FirstTokenAt : other.FirstTokenAt;
+    }
 
     private static string Fingerprint(AnswerRun run)
     {

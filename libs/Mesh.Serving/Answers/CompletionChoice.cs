@@ -19,7 +19,7 @@ public sealed class CompletionChoice(int index, ITokenizer? tokenizer, Completio
     private readonly TokenSpelling? _spelling = settings.Form.Tools is null || tokenizer is null ? null : TokenSpelling.Of(tokenizer);
     private ToolCallFinder? _calls = CallsOf(settings, tokenizer, thoughts);
     private readonly bool _list = settings.LogProbabilities is not null || settings.Trace;
-    private readonly List<AnswerPiece>? _added = settings.TakesBack ? [] : null;   // the text is made anew from them
+    private List<AnswerPiece>? _added = settings.TakesBack ? [] : null;   // the text is made anew from them
     private (string Text, int[] Prompt, float[]? Scores)? _echo;
     private Withdrawal? _withdrawal;
     private long? _firstAt;   // set only where the time is limited
@@ -107,6 +107,40 @@ public sealed class CompletionChoice(int index, ITokenizer? tokenizer, Completio
 
     /// <summary>What the token loop has said last; null before that, and for another server's answer.</summary>
     public TokenEvent? Newest { get; internal set; }
+
+    /// <summary>Between <see cref="Hold"/> and <see cref="Release"/>. Nobody reads it, so it can take tokens back.</summary>
+    internal bool IsHeld { get; private set; }
+
+    /// <summary>The source sets it for another server's answer.</summary>
+    internal ThoughtPhase ThoughtPhase
+    {
+        get => _thoughts is null ? field : !_thoughts.IsOver ? ThoughtPhase.Open : _thoughts.HasText ? ThoughtPhase.Ended : ThoughtPhase.Skipped;
+        set;
+    }
+
+    /// <summary>A thought of so many tokens is ended for the model; null: none is. A token loop tells its own limit only to a held choice.</summary>
+    internal int? ThoughtBudget { get; set; } = settings.Form.ThoughtBudget;
+
+    /// <summary>Before its first piece.</summary>
+    internal void Hold() => (IsHeld, _added) = (true, _added ?? []);
+
+    /// <summary>A stream's choice begins again, and has one more of its pieces after each step. Any other stays as it is.</summary>
+    internal IEnumerable<CompletionChoice> Release()
+    {
+        IsHeld = false;
+        if (!settings.Stream)
+            yield break;
+        var (pieces, finish) = (_added!, Finish);
+        _added = [];
+        Restart();
+        _added = settings.TakesBack ? _added : null;
+        foreach (var (i, piece) in pieces.Index())
+        {
+            Add(piece);
+            (Newest, Finish) = (piece.Text is null ? piece.Event : null, i == pieces.Count - 1 ? finish : Finish);
+            yield return this;
+        }
+    }
 
     /// <summary>Takes over what the client knows from the router that began the answer.</summary>
     public void Restore(IEnumerable<string> callIds, int cachedTokens)

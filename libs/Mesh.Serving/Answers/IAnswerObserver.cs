@@ -26,7 +26,7 @@ public interface IAnswerObserver
     void OnAsked(ExpertPeer replica) { }
 
     /// <summary>Who listens to the token loop while it makes this choice. The choices of a request are made at the same time.</summary>
-    /// <param name="completion">Each member of a consensus has its own. <see cref="OnEnd"/> gets the one that is sent.</param>
+    /// <param name="completion">Each member of a consensus and each sample of a race has its own. <see cref="OnEnd"/> gets the one that is sent.</param>
     IChoiceObserver? Observe(Completion completion, CompletionChoice choice) => null;
 
     /// <summary>Only for a stream. Calls never overlap.</summary>

@@ -1,6 +1,5 @@
 using Mesh.Contracts.Requests;
 using Mesh.Pools;
-using Mesh.Sampling;
 using Mesh.Serving.Requests;
 
 namespace Mesh.Serving.Consensus;
@@ -10,12 +9,11 @@ namespace Mesh.Serving.Consensus;
 /// <param name="Escalation">Null: the vote also decides a disagreement.</param>
 internal sealed record ConsensusPlan(AnswerRequest Asked, IReadOnlyList<(AnswerRequest Request, decimal Weight)> Members, AnswerRequest? Escalation)
 {
-    /// <summary>Usual for self-consistency (Wang et al. 2022).</summary>
-    private const float SampleTemperature = 0.7f;
-
     private const string SamplesField = "mesh.consensus", EscalateField = "mesh.escalate";
 
-    public bool IsOfAnyFamily => Asked.Settings.Samples is null || Escalation is not null;
+    public bool AreSamples => Asked.Settings.Samples is not null;
+
+    public bool IsOfAnyFamily => !AreSamples || Escalation is not null;
 
     /// <summary>The last thing that the user said, or the prompt.</summary>
     public string Question => Asked.Input switch
@@ -40,7 +38,8 @@ internal sealed record ConsensusPlan(AnswerRequest Asked, IReadOnlyList<(AnswerR
 
         // All members read the same memories, or those without a correction could outvote the one that has it.
         var whole = request with { Id = null, Fallback = null, Settings = settings with { Stream = false, Samples = null, Escalate = null } };
-        var members = listed?.Members.Select(member => (ForModel(whole, member.Model), member.Weight)) ?? SamplesOf(whole, settings.Samples!.Value, models);
+        var members = listed?.Members.Select(member => (ForModel(whole, member.Model), member.Weight))
+            ?? Samples.Of(whole, settings.Samples!.Value, models.Find(settings.Model).Tag).Select(sample => (sample, 1m));
         var plan = new ConsensusPlan(request, [.. members], (settings.Escalate ?? listed?.Escalate) is { } larger ? ForModel(whole, larger) : null);
         return plan.Conflict() is var (field, reason) ? throw Invalid(field, reason) : plan;
     }
@@ -48,35 +47,13 @@ internal sealed record ConsensusPlan(AnswerRequest Asked, IReadOnlyList<(AnswerR
     private static AnswerRequest ForModel(AnswerRequest request, string model) =>
         request with { Settings = request.Settings with { Model = model, Ensemble = request.Settings.Ensemble is { } own ? own with { Experts = null, GateHash = null } : null } };
 
-    /// <summary>The first sample is the answer that the request would get alone. The others must be able to differ from it, or their agreement would mean nothing.</summary>
-    private static IEnumerable<(AnswerRequest, decimal)> SamplesOf(AnswerRequest request, int count, ModelDirectory models)
-    {
-        var (asked, tag) = (request.Settings.Sampling, models.Find(request.Settings.Model).Tag?.Parameters);
-        var drawn = asked;
-        if ((asked.Unset.HasFlag(SamplingFields.Temperature) ? tag?.Sampling?.Temperature : asked.Temperature) == 0)
-            drawn = drawn with { Temperature = SampleTemperature, Unset = drawn.Unset & ~SamplingFields.Temperature };
-        if ((asked.Unset.HasFlag(SamplingFields.TopK) ? tag?.Sampling?.TopK : asked.TopK) == 1)
-            drawn = drawn with { TopK = 0, Unset = drawn.Unset & ~SamplingFields.TopK };
-        var seed = asked.Unset.HasFlag(SamplingFields.Seed) ? tag?.Seed : asked.Seed;
-        for (var i = 0; i < count; i++)
-        {
-            var sampling = i == 0 ? asked : seed is null ? drawn : drawn with { Seed = unchecked(seed + i), Unset = drawn.Unset & ~SamplingFields.Seed };
-            yield return (request with { Settings = request.Settings with { Sampling = sampling } }, 1);
-        }
-    }
-
     private static ApiException Invalid(string field, string reason) => ApiErrors.Invalid(field, $"Invalid '{field}': {reason}");
 
     private (string Field, string Reason)? Conflict()
     {
-        const string OneAnswer = "a consensus gives one answer to one prompt.", NoIds = "the models of a consensus do not share token ids.";
-        return Asked switch
+        const string NoIds = "the models of a consensus do not share token ids.";
+        return Samples.ConflictOf(Asked, "a consensus") ?? Asked switch
         {
-            { Settings.Choices: > 1 } => ("n", OneAnswer),
-            { Settings.Candidates: > 1 } => ("best_of", OneAnswer),
-            { Input: AnswerInput.Text { Texts.Count: not 1 } } => (Asked.Input.Field, OneAnswer),
-            { Settings.Echo: true } => ("echo", "a consensus compares answers without their prompt."),
-            { Settings.Labels.Override: not null } => ("mesh.override", "an override allows one answer, but a consensus writes several."),
             { Settings: { Samples: null, Ensemble.Experts: not null } } => ("mesh.experts", "the catalogue names the members of this consensus."),
             { Settings: { Samples: null, Ensemble.GateHash: not null } } => ("mesh.gate_hash", "the members of this consensus answer without a gate."),
             _ when !IsOfAnyFamily => null,

@@ -62,14 +62,17 @@ internal sealed partial class ConsensusRun(ConsensusPlan plan, Func<MemberRun, C
             foreach (var i in _pending.FindAll(i => _members[i].Voted.IsCompleted))
             {
                 Check(_members[i], cancellationToken);
-                _ballots[i] = _members[i].Ballot;
+                _ballots[i] = _members[i].Ballot?.With(plan.AreSamples ? _members[i].ThoughtTokens : 0);
                 _pending.Remove(i);
             }
         }
         await Task.WhenAll(_pending.Select(i => _members[i].StopAsync()));
         return Tally.Of(_ballots, _weights);
 
-        bool IsDecided() => _pending.Count == 0 || (untilDisagreement ? Tally.Of(_ballots, _weights) is { IsSplit: true } : Tally.IsCertain(_ballots, _weights, _pending));
+        bool IsDecided() => _pending.Count == 0 || Tally.IsOpenText(_ballots, _weights)
+            || (untilDisagreement ? Tally.Of(_ballots, _weights) is { IsSplit: true } : Tally.IsCertain(_ballots, _weights, _pending, LeastThought));
+
+        int LeastThought(int i) => Array.Exists(_ballots, ballot => ballot is { Thought: > 0 }) ? Math.Max(1, _members[i].ThoughtTokens) : 0;
     }
 
     private MemberRun Start(AnswerRequest request, CancellationToken cancellationToken)

@@ -23,6 +23,9 @@ internal sealed class MemberRun(AnswerRequest request, CancellationToken aborted
     /// <summary>Null until it has a place in the queue.</summary>
     public Completion? Completion { get; private set; }
 
+    /// <summary>So far.</summary>
+    public int ThoughtTokens => Completion?.ThoughtTokens ?? 0;
+
     /// <param name="answer">Answers the member's request, with the member as its sink.</param>
     public void Start(Func<MemberRun, CancellationToken, Task> answer, ResultReader reader) => Voted = Task.Run(async () =>
     {

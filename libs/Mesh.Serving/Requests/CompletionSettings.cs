@@ -69,6 +69,9 @@ public sealed record CompletionSettings
     /// <summary>The model that answers when a consensus disagrees, instead of the one that the catalogue names.</summary>
     public string? Escalate { get; init; }
 
+    /// <summary>So many samples race, where replicas are idle. 1 is no race; null: as the model's entry says.</summary>
+    public int? Race { get; init; }
+
     public int? MaxTokens { get; init; }
 
     /// <summary>Before them the answer does not end by itself.</summary>

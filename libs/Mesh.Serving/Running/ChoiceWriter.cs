@@ -8,7 +8,7 @@ namespace Mesh.Serving.Running;
 /// <summary>Has a source write one choice, and passes the source's events on to the reader.</summary>
 /// <param name="outlet">Null where the answer is sent whole.</param>
 internal sealed class ChoiceWriter(
-    IAnswerSource source, Completion completion, CompletionChoice choice, QueueSlot slot, StreamOutlet? outlet, TimeProvider time)
+    IAnswerSource source, Completion completion, CompletionChoice choice, QueueSlot slot, IChoiceOutlet? outlet, TimeProvider time)
 {
     private int _charged;
 

@@ -15,7 +15,7 @@ internal sealed class ServerAnswer(ChoiceRequest request)
     /// <summary>The choice's tokens before this part, and before this server.</summary>
     private readonly int _start = request.Choice.TokenCount;
     private int _resumed = request.Choice.TokenCount;
-    private bool _hasMoreThanText, _isReasoning;
+    private bool _hasMoreThanText, _isReasoning, _hasThought, _isInMarks;
 
     /// <summary>Text that came after a call. Some APIs cannot interrupt a call's arguments, so it waits for the end.</summary>
     private List<ServerEvent>? _late;
@@ -42,12 +42,13 @@ internal sealed class ServerAnswer(ChoiceRequest request)
 
     public void OnFailed(ServerAttempt attempt)
     {
-        if (HasBegun && !Settings.Stream)
+        if (HasBegun && (!Settings.Stream || Choice.IsHeld))
         {
             // Nobody has seen it, so the next server begins again.
             Choice.TakeBack(Written);
             request.Observer.OnWeight(attempt.Peer, -1, attempt.Pieces);
             (_text.Length, _hasMoreThanText, _isReasoning, _late) = (0, false, false, null);
+            (Choice.ThoughtPhase, _hasThought, _isInMarks) = (ThoughtPhase.Open, false, false);
         }
         else if (Written >= request.MaxTokens)
             End(new(ServerEventKind.End, "") { IsCut = true }, null);
@@ -85,6 +86,8 @@ internal sealed class ServerAnswer(ChoiceRequest request)
     private void Append(in ServerEvent next, TokenTrace? trace)
     {
         var (kind, isReasoning) = (next.Kind, next.Kind == ServerEventKind.Reasoning);
+        if (Choice is { IsHeld: true, ThoughtPhase: ThoughtPhase.Open })
+            FollowThought(next);
         if (Settings.InlinesReasoning && isReasoning != _isReasoning)
             Take(AnswerPiece.Of(ServerEventKind.Text, isReasoning ? "<think>\n" : "\n</think>\n\n", trace));
         (_isReasoning, _hasMoreThanText) = (isReasoning, _hasMoreThanText || kind != ServerEventKind.Text);
@@ -99,6 +102,18 @@ internal sealed class ServerAnswer(ChoiceRequest request)
         foreach (var (i, token) in tokens.Index())
             Take(AnswerPiece.Of(kind, i == tokens.Count - 1 ? next.Text : "", trace,
                 token with { Top = [.. (token.Top ?? []).Take(Settings.LogProbabilities ?? 0)] }));
+    }
+
+    /// <summary>A server without a parser for reasoning sends it as text, between marks.</summary>
+    private void FollowThought(in ServerEvent next)
+    {
+        var text = next.Text.AsSpan().Trim();
+        if (next.Kind == ServerEventKind.Text && text is "<think>" or "</think>")
+            _isInMarks = text is "<think>";
+        else if (next.Kind == ServerEventKind.Reasoning || (_isInMarks && next.Kind == ServerEventKind.Text))
+            _hasThought |= !text.IsEmpty;
+        else if (!text.IsEmpty)
+            Choice.ThoughtPhase = _hasThought ? ThoughtPhase.Ended : ThoughtPhase.Skipped;
     }
 
     private void End(in ServerEvent end, TokenTrace? trace)

@@ -5,8 +5,16 @@ using Mesh.Serving.Answers;
 
 namespace Mesh.Serving.Running;
 
+/// <summary>Where a choice's events go.</summary>
+internal interface IChoiceOutlet
+{
+    ValueTask WriteAsync(AnswerEvent.Grown grown, CancellationToken cancellationToken);
+
+    ValueTask WriteProgressAsync(AnswerEvent.Progressed progressed, CancellationToken cancellationToken);
+}
+
 /// <summary>Lets the choices of a stream take turns at its sink, and gives up the request's places in the queue while the reader is behind.</summary>
-internal sealed class StreamOutlet(AnswerRun run, Completion completion, IAnswerSink sink, QueueSlot slot) : IDisposable
+internal sealed class StreamOutlet(AnswerRun run, Completion completion, IAnswerSink sink, QueueSlot slot) : IChoiceOutlet, IDisposable
 {
     private readonly SemaphoreSlim _turn = new(1, 1);
 

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using Mesh.Chat;
+using Mesh.Chat.Thoughts;
 using Mesh.Contracts.Experts;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Pools.Queueing;
@@ -75,6 +76,8 @@ internal sealed class TokenLoopSource(TimeProvider time, ILogger log) : IAnswerS
         var (settings, sampling, tokenizer, prompt) = (plan.Settings, plan.Settings.Sampling, model.RequireTokenizer(), PromptOf(plan, choice));
         var room = Math.Min(maxTokens, (plan.Request.Begun?.Origin.Window ?? PromptLimits.WindowOf(run.Writers)) - prompt.Length);
         var constraint = new AnswerConstraint(tokenizer, settings.Form, plan.Reasoning, room, settings.LeastTokens);
+        if (choice.IsHeld)
+            choice.ThoughtBudget = (constraint.Begin() as ThoughtLimit)?.Budget;
         return new()
         {
             Prompt = prompt.AsMemory(),

@@ -22,6 +22,17 @@ public sealed class TallyTests
     public void A_single_answer_ends_the_vote_only_if_it_outweighs_the_rest(int weight, bool isCertain) =>
         Assert.Equal(isCertain, Tally.IsCertain([BallotOf('A'), null], [weight, 1], [1]));
 
+    [Theory, InlineData(40, false), InlineData(60, true)]
+    public void Half_of_the_samples_decide_only_if_the_rest_cannot_think_more_briefly(int soFar, bool isCertain)
+    {
+        Ballot?[] ballots = [BallotOf('A')! with { Thought = 50 }, BallotOf('A')! with { Thought = 55 }, null, null];
+        Assert.Equal(isCertain, Tally.IsCertain(ballots, [1, 1, 1, 1], [2, 3], _ => soFar));
+    }
+
+    [Theory, InlineData("~--", "111", true), InlineData("/--", "111", false), InlineData("-~~", "111", false), InlineData("~--", "121", false)]
+    public void Only_the_best_members_finished_open_text_ends_a_vote(string ballots, string weights, bool ends) =>
+        Assert.Equal(ends, Tally.IsOpenText([.. ballots.Select(BallotOf)], [.. weights.Select(digit => (decimal)(digit - '0'))]));
+
     [Fact]
     public void An_outcome_is_certain_exactly_when_no_later_ballots_change_it()
     {

@@ -56,6 +56,31 @@ public sealed class ConsensusTests : PanelTest
         Assert.Equal((Prose, "not_compared", ""), (At(answer, Content), Report(answer, "outcome"), Report(answer, "agreement")));
     }
 
+    [Theory, InlineData(""), InlineData(Escalates)]
+    public async Task Open_text_of_the_best_member_is_sent_without_waiting_for_the_others(string fields)
+    {
+        await StartAsync(fields);
+        Say(Prose);
+        var answer = await VoteAsync();
+        Assert.Equal((Prose, "not_compared", "answered stopped stopped"), (At(answer, Content), Report(answer, "outcome"), OfMembers(answer, "status")));
+    }
+
+    [Fact]
+    public async Task A_tie_of_samples_goes_to_the_shorter_thought_and_a_tie_of_models_does_not()
+    {
+        await StartAsync();
+        Scripts["a"] = Scripts["b"] = Scripts["c"] = async call =>
+        {
+            var number = (int)call.Body["seed"]! + $"{call.Body["model"]}"[0] - 'a';
+            for (var i = 0; i < new[] { 9, 3, 0 }[number]; i++)
+                await call.DeltaAsync(new { reasoning = "Hm" });
+            await call.TextAsync($"{number}");
+            await call.EndAsync(10);
+        };
+        Assert.Equal("1", At(await AskAsync(Chat, $$""" {{Question}}, "seed": 0, "mesh": {"consensus": 3} """, "a"), Content));
+        Assert.Equal("0", At(await VoteAsync($"{Question}, \"seed\": 0"), Content));
+    }
+
     [Fact]
     public async Task A_failed_member_only_loses_its_vote()
     {

@@ -1,4 +1,8 @@
+using System.Text.RegularExpressions;
+using Mesh.Pools;
+using Mesh.Testing;
 using Mesh.Testing.Servers;
+using Microsoft.Extensions.DependencyInjection;
 using static Microsoft.Playwright.Assertions;
 
 namespace Router.Api.Tests.Console;
@@ -31,6 +35,41 @@ public sealed class ServerPageTests(Browser browser) : ConsoleTest(browser)
         await page.EvaluateAsync("location.hash = 'models'");
         await Button(page, $"Remove 127-0-0-1-{server.Url.Port}").ClickAsync();
         await Expect(page.Locator("#model-rows")).Not.ToContainTextAsync("heron");
+    }
+
+    [SkippableFact]
+    public async Task The_switch_lets_two_servers_race_and_the_answer_tells_how_that_went()
+    {
+        await using var slow = (await StandInServer.StartAsync()).AsVllm();
+        await using var quick = (await StandInServer.StartAsync()).AsVllm();
+        var go = new TaskCompletionSource();
+        slow.Routes[StandInServer.Chat] = call => call.StallAsync();
+        quick.Routes[StandInServer.Chat] = async call =>
+        {
+            await go.Task;
+            await call.DeltaAsync(new { reasoning = "Easy." });
+            await call.AnswerAsync("42");
+        };
+        foreach (var (id, server) in new[] { ("slow", slow), ("quick", quick) })
+            await Router.AskAsync("/mesh/experts", new { id, model_path = $"server:{server.Url}" });
+        await Eventually.HoldsAsync(() => Router.Services.GetRequiredService<ModelDirectory>().Ready.Count(peer => peer.Card.IsOnServer) == 2);
+        var page = await OpenAsync();
+        await page.Locator("#model").SelectOptionAsync(StandInServer.Model);
+        await page.Locator("#open-settings").ClickAsync();
+        await page.GetByLabel("Race: idle machines").CheckAsync();
+        await Screenshots.TakeAsync(page, "race-switch");
+        await page.Keyboard.PressAsync("Escape");
+        await page.Locator("#question").FillAsync("Hi");
+        await page.Keyboard.PressAsync("Enter");
+        await Expect(page.Locator("#loading")).ToContainTextAsync("If machines race");
+        await Eventually.HoldsAsync(() => slow.Calls.Any(call => call.Path == StandInServer.Chat));
+        go.SetResult();
+        await Expect(page.Locator(".finish")).ToHaveTextAsync("Complete");
+        await page.ReloadAsync();
+        await page.Locator(".race summary").ClickAsync();
+        await Expect(page.Locator(".race")).ToContainTextAsync(new Regex("The first of 2 thoughts.*quick.*shown.*Ended its thought"));
+        await Screenshots.TakeAsync(page, "race");
+        await CheckAsync(page, "a race");
     }
 
     [SkippableFact]

@@ -37,12 +37,12 @@ public abstract class ServerTest : IAsyncLifetime
     protected static StandInCall[] ChatsOf(StandInServer server) => [.. server.Calls.Where(call => call.Path == Chat)];
 
     /// <summary>The JSON of each event or line.</summary>
-    protected static JsonNode[] EventsOf(string body) =>
+    protected internal static JsonNode[] EventsOf(string body) =>
         [.. body.Split('\n').Select(line => line.StartsWith("data: ", StringComparison.Ordinal) ? line[6..] : line).Where(line => line.StartsWith('{'))
             .Select(line => JsonNode.Parse(line)!)];
 
     /// <summary>What all events have at a path such as <c>choices.0.text</c>, put together.</summary>
-    protected static string At(IEnumerable<JsonNode> events, string path) => string.Concat(events.Select(one => path.Split('.').Aggregate(
+    protected internal static string At(IEnumerable<JsonNode> events, string path) => string.Concat(events.Select(one => path.Split('.').Aggregate(
         (JsonNode?)one, (node, step) => int.TryParse(step, out var index) ? (node as JsonArray)?.ElementAtOrDefault(index) : (node as JsonObject)?[step])));
 
     protected async Task AddAsync(string id, string address)

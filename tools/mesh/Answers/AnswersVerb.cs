@@ -1,9 +1,11 @@
 using System.CommandLine;
+using System.Text.Json;
 using Mesh.Governance.Members;
 using Mesh.Platform.Paths;
 using Mesh.Serving.Grading;
 using Mesh.Tool.Answers.Consensus;
 using Mesh.Tool.Answers.Contests;
+using Mesh.Tool.Answers.Racing;
 using Mesh.Tool.Client;
 using Mesh.Tool.Keys;
 using Mesh.Tool.Questions;
@@ -28,17 +30,22 @@ internal static class AnswersVerb
         var experts = new Option<string?>("--experts") { Description = "Experts to ask alone, or 'none'. Default: the family of `mesh`." };
         var baseName = new Option<string?>("--base") { Description = "Base expert. Default: base." };
         var passes = new Option<int?>("--passes") { Description = "Tries for base and best expert. Default: 1." };
-        var time = new Option<TimeSpan?>("--time") { Description = "Start no more questions after this. Default: 3m.", CustomParser = Durations.Parse, HelpName = "time" };
+        var time = new Option<TimeSpan?>("--time")
+        {
+            Description = "Start no more questions after this. Default: 3m, or 1h for a race.",
+            CustomParser = Durations.Parse,
+            HelpName = "time",
+        };
         var full = new Option<bool>("--full") { Description = "Ask every expert everything, with extra tries." };
-        var tokens = new Option<int>("--tokens") { Description = "Maximum tokens per answer.", DefaultValueFactory = _ => 224 };
+        var tokens = new Option<int>("--tokens") { Description = "Maximum tokens per answer. A race has no default.", DefaultValueFactory = _ => 224 };
         var atOnce = new Option<int>("--parallel") { Description = "Concurrent questions.", DefaultValueFactory = _ => 16 };
         Numbers.AtLeast(tokens, 1);
-        var consensus = new ConsensusEval(terminal);
+        var (consensus, race) = (new ConsensusEval(terminal), new RaceEval(terminal));
         var verb = new Verb(
-            "answers", "Tell whether a mix or a consensus beats its experts, and recommend who should answer.",
+            "answers", "Tell whether a mix, a consensus or a race beats its experts, and recommend who should answer.",
             "mesh eval answers\nmesh eval answers --questions mine.jsonl --experts base,unix --json\nmesh eval answers --model panel --questions mine.jsonl --save catalog.json")
         {
-            questions, experts, baseName, passes, consensus.Model, consensus.Samples, consensus.Save, time, full, tokens, atOnce,
+            questions, experts, baseName, passes, consensus.Model, consensus.Samples, consensus.Save, race.Samples, time, full, tokens, atOnce,
         };
         var mesh = new MeshOptions(verb, terminal);
         verb.Does(terminal, async (arguments, cancellationToken) =>
@@ -55,6 +62,21 @@ internal static class AnswersVerb
             router.Service = Problem.Router;
             var (asker, isFull) = (new Asker(router, arguments.GetValue(tokens)), arguments.GetValue(full));
             var limits = new ContestRules([]) { AtOnce = arguments.GetValue(atOnce), Time = isFull ? null : arguments.GetValue(time) ?? UsualTime };
+            if (arguments.GetValue(race.Samples) is { } samples)
+            {
+                if (Array.Find<Option>([experts, baseName, passes, consensus.Samples, consensus.Save, atOnce], IsGiven) is { } other)
+                    throw ToolException.Usage($"{other.Name} does not apply to a race. Leave it out.");
+                var raced = await race.RunAsync(
+                    router, arguments.GetValue(consensus.Model) ?? "mesh", samples, asked, IsGiven(tokens) ? arguments.GetValue(tokens) : null,
+                    isFull ? null : arguments.GetValue(time) ?? RaceEval.UsualTime, cancellationToken);
+                if (mesh.IsJson(arguments))
+                    terminal.Print(JsonSerializer.Serialize(raced, Results.Json));
+                else
+                    raced.Show(terminal);
+                return ExitCode.Ok;
+
+                bool IsGiven(Option option) => arguments.GetResult(option) is { Implicit: false };
+            }
             if (consensus.IsAsked(arguments))
             {
                 if (Array.Find<Option>([experts, baseName, passes], option => arguments.GetResult(option) is not null) is { } other)

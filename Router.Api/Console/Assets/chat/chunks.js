@@ -34,6 +34,7 @@ export function take(message, chunk, request) {
   if (chunk.mesh?.parts) message.parts = chunk.mesh.parts.map(({ question, expert }) => ({ question, expert }));
   if (chunk.mesh?.fallback) message.fallback = chunk.mesh.fallback;
   if (chunk.mesh?.consensus) message.consensus = chunk.mesh.consensus;
+  if (chunk.mesh?.race) message.race = chunk.mesh.race;
   if (chunk.mesh?.memories) message.memories = chunk.mesh.memories;
   if (!choice) return tokens;
 

@@ -6,13 +6,17 @@ import { percent } from "../page/format.js";
 import { on, startNew } from "./session.js";
 
 let waiting = null;   // the model whose answer has not begun
-let reading = "";
+let reading = "", racing = "";
 const delay = 1000;   // ms of reading before its progress is shown
 
 export function startPicker() {
   document.addEventListener("experts", () => { list(); tell(); });
   $("model").addEventListener("input", tell);
-  on("started", ({ request }) => { waiting = request.model; tell(); });
+  on("started", ({ request }) => {
+    waiting = request.model;
+    racing = request.mesh?.race ? "If machines race, the thought appears when the first has ended." : "";
+    tell();
+  });
   on("grew", ({ message }) => { if (waiting && (message.content || message.thought || message.calls)) arrived(); });
   on("read", ({ total, processed, time_ms }) => {
     reading = time_ms >= delay && processed < total ? `Reading the prompt… ${percent(processed / total)}` : "";
@@ -58,12 +62,12 @@ function list() {
 
 function arrived() {
   waiting = null;
-  reading = "";
+  reading = racing = "";
   tell();
 }
 
 function tell() {
-  const text = reading || noteOf(waiting ?? $("model").value);
+  const text = reading || noteOf(waiting ?? $("model").value) || racing;
   if ($("loading").textContent !== text) $("loading").textContent = text;   // else a reader would tell it again
 }
 

@@ -20,6 +20,7 @@ export function requestFor(before, { content, thought }) {
   }
   const isConsensus = modelOf(request.model)?.consensus;
   if (isConsensus || request.continue_final_message) request.mesh.consensus = undefined;
+  if (isConsensus || request.mesh.consensus) request.mesh.race = undefined;
   // Log-probabilities only fill the instruments. Not every server has them, and a member that refused them would lose its vote.
   return isConsensus || (isOnServer(request.model) && !areInstrumentsOpen()) ? withoutLogprobs(request) : request;
 }
@@ -51,7 +52,7 @@ async function* send(body, reader) {
   yield* id ? follow(id, reader, { response, controller }) : stream(response);
 }
 
-/** Thousands of chunks can come at once, as from a consensus. They would be one long task. */
+/** Thousands of chunks can come at once, as from a consensus or a race. They would be one long task. */
 export async function* sliced(chunks) {
   let since = performance.now();
   for await (const chunk of chunks) {

@@ -16,6 +16,7 @@ import { edit } from "./edit.js";
 import { thumbs } from "./feedback.js";
 import { labelOf } from "./labels.js";
 import { correctButton, memoriesOf } from "./memory.js";
+import { raceOf } from "./race.js";
 import { answerAgain, continueAnswer, isRunning } from "./session.js";
 
 export function questionTurn(message) {
@@ -67,7 +68,7 @@ export function answerTurn(message, question) {
     parts.replaceChildren(...(parts.hidden ? [] : message.parts).map(part =>
       element("li", {}, element("b", { textContent: part.expert ?? "nobody" }), ` answered “${part.question}”`)));
     answer.hidden = message.finish === "tool_calls" && message.content === "";
-    notes.replaceChildren(...fallbackOf(message), ...consensusOf(message), ...memoriesOf(message));
+    notes.replaceChildren(...fallbackOf(message), ...consensusOf(message), ...raceOf(message), ...memoriesOf(message));
     tools.replaceChildren(versions,
       ...(canContinue(message) ? [continueButton(message)] : []),
       ...(message.content ? [copyButton("Copy the answer", () => message.content)] : []),
@@ -115,7 +116,8 @@ function endingOf(message) {
 
 function figuresOf(message) {
   if (!message.usage) return "";
-  return [count(message.usage.completion_tokens, "token"), !message.consensus && speed(message.speed)].filter(Boolean).join(" · ");
+  const cameAtOnce = message.consensus || message.race?.samples.length > 0;
+  return [count(message.usage.completion_tokens, "token"), !cameAtOnce && speed(message.speed)].filter(Boolean).join(" · ");
 }
 
 const fallbackOf = ({ fallback }) =>

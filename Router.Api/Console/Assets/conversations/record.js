@@ -27,6 +27,7 @@ const fields = Object.entries({
   parts: listOf(shape({ question: text, expert: maybe(text) })),
   memories: listOf(shape({ id: maybe(name), correction: text })),
   consensus: shape({ model: maybe(text), agreement: maybe(number), members: listOf(member), escalation: maybe(member) }),
+  race: shape({ outcome: text, reason: maybe(text), samples: listOf(shape({ replicas: listOf(text), status: text, tokens: number })) }),
 });
 
 export const recordOf = ({ id, title, at, leaf, all }) => ({ id, title, at, leaf, messages: all });

@@ -8,6 +8,7 @@ import { thinkingOf } from "./thinking.js";
 import { readTools } from "./tools.js";
 
 const most = { stops: 4, stopCharacters: 256 };   // OpenAI's four, and the router's length
+const racers = 4;   // the number that docs/results.md measures
 const escapes = { "\\n": "\n", "\\t": "\t", "\\\\": "\\" };
 
 // Version 1 stored its defaults too, which the user never chose.
@@ -90,6 +91,9 @@ export function requestOf() {
     max_completion_tokens: number("max_tokens"), seed: number("seed"), stop: stops.length ? stops : undefined,
     tools: tools.length ? tools : undefined, enable_thinking: thinkingOf($("model").value),
     stream: true, stream_options: { include_usage: true }, return_progress: true, logprobs: true, top_logprobs: 8,
-    mesh: { trace: true, labels: true, k: number("k"), gate: text("gate"), mix: text("mix"), speculation: number("speculation"), consensus: number("samples") },
+    mesh: {
+      trace: true, labels: true, k: number("k"), gate: text("gate"), mix: text("mix"), speculation: number("speculation"),
+      consensus: number("samples"), race: $("race").checked ? racers : undefined,
+    },
   };
 }

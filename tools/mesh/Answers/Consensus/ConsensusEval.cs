@@ -13,7 +13,7 @@ namespace Mesh.Tool.Answers.Consensus;
 /// <summary>The options of <c>mesh eval answers</c> that measure a consensus, and their run.</summary>
 internal sealed class ConsensusEval(Terminal terminal)
 {
-    public Option<string?> Model { get; } = new("--model") { Description = "Measure this consensus, and fit its weights." };
+    public Option<string?> Model { get; } = new("--model") { Description = "Measure this consensus, and fit its weights. Or the model of a race." };
 
     public Option<int?> Samples { get; } = new("--samples") { Description = "Measure a vote of so many samples of --model." };
 

@@ -16,7 +16,7 @@ internal sealed class ConsensusResults
     public ConsensusResults(ConsensusSpec consensus, bool areSamples, LabelledQuestion[] questions, Contender[] models, int[] numbers)
     {
         var (count, current) = (consensus.Members.Count, consensus.Members.Select(member => member.Weight).ToArray());
-        var polls = Array.ConvertAll(numbers, i => new Poll(i, questions[i].Question, models[..count]));
+        var polls = Array.ConvertAll(numbers, i => new Poll(i, questions[i].Question, models[..count], areSamples));
         var (alone, now) = (models[..(areSamples ? 1 : count)], Array.ConvertAll(polls, poll => poll.Replay(current)));
         var (weights, votes) = areSamples ? (current, now) : (WeightFit.Of(polls, count), WeightFit.CrossValidate(polls, count));
         var together = ContenderOf(areSamples ? $"{count} samples" : "consensus, fitted weights", votes);

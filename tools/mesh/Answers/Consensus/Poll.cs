@@ -5,11 +5,13 @@ using Mesh.Tool.Answers.Contests;
 namespace Mesh.Tool.Answers.Consensus;
 
 /// <summary>What the members, each asked alone, have answered to the question of this number.</summary>
-internal sealed class Poll(int number, string question, Contender[] members)
+/// <param name="areSamples">Of one model, so the shorter thought wins a tie.</param>
+internal sealed class Poll(int number, string question, Contender[] members, bool areSamples = false)
 {
     /// <summary>One for each member; null where its request failed.</summary>
     public Ballot?[] Ballots { get; } = [.. members.Select(member => member.Replies[number] is { Failure: null } reply
-        ? new Ballot(new ResultReader(question).Read(reply.Text, reply.IsAtLimit), reply.IsAtLimit) : (Ballot?)null)];
+        ? new Ballot(new ResultReader(question).Read(reply.Text, reply.IsAtLimit), reply.IsAtLimit, areSamples ? reply.ThoughtTokens : 0)
+        : (Ballot?)null)];
 
     public bool IsRight(int member) => members[member].Right[number];
 
@@ -21,7 +23,9 @@ internal sealed class Poll(int number, string question, Contender[] members)
     {
         var (lengths, escalates) = (Array.ConvertAll(members, one => one.Replies[number]!.Tokens), larger?.Replies[number] is { Failure: null });
         var (ballots, pending, written) = (new Ballot?[members.Length], new Queue<int>(Enumerable.Range(0, members.Length).OrderBy(i => lengths[i])), 0);
-        while (!(escalates ? Tally.Of(ballots, weights) is { IsSplit: true } : Tally.IsCertain(ballots, weights, pending)) && pending.TryDequeue(out var next))
+        while (!Tally.IsOpenText(ballots, weights)
+            && !(escalates ? Tally.Of(ballots, weights) is { IsSplit: true } : Tally.IsCertain(ballots, weights, pending, i => Math.Min(Ballots[i]?.Thought ?? 0, written)))
+            && pending.TryDequeue(out var next))
             (ballots[next], written) = (Ballots[next], lengths[next]);
         var (tally, tokens) = (Tally.Of(ballots, weights), lengths.Sum(length => Math.Min(length, written)));
         return escalates && tally is { IsSplit: true }

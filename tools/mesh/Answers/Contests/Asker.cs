@@ -21,6 +21,9 @@ internal sealed record Reply(string Text, int Tokens, int Asked = 0, int Mixed =
     /// <summary>It ended at the token limit, so its last sentence is not its conclusion.</summary>
     public bool IsAtLimit { get; init; }
 
+    /// <summary>Of <see cref="Tokens"/>. Only a member of a consensus has them counted.</summary>
+    public int ThoughtTokens { get; init; }
+
     /// <summary>Why the request failed. The reply is empty then.</summary>
     public ToolException? Failure { get; init; }
 }
@@ -30,7 +33,7 @@ internal sealed record Reply(string Text, int Tokens, int Asked = 0, int Mixed =
 /// <param name="isEnough">Stops the reply when its text so far is all that is needed. Null: the whole reply, with its figures.</param>
 internal delegate Task<Reply> Ask(string model, string question, int attempt, Predicate<string>? isEnough, CancellationToken cancellationToken);
 
-/// <summary>Asks as any client does, so that what is measured is what people get. Feedback has no say.</summary>
+/// <summary>Asks as any client does, so that what is measured is what people get. Feedback has no say, and nothing races.</summary>
 /// <param name="mostTokens">Of an answer.</param>
 internal sealed class Asker(GovernanceClient router, int mostTokens)
 {
@@ -44,8 +47,8 @@ internal sealed class Asker(GovernanceClient router, int mostTokens)
     public async Task<Reply> AskAsync(string model, string question, int attempt, Predicate<string>? isEnough, CancellationToken cancellationToken)
     {
         var (trace, experts) = (isEnough is null, model.Split(MeshMembers.Plus));
-        var request = experts.Length == 1 ? RequestOf(model, question, attempt, stream: !trace, new { trace, learning = false })
-            : RequestOf("mesh", question, attempt, stream: !trace, new { trace, learning = false, experts });
+        var request = experts.Length == 1 ? RequestOf(model, question, attempt, stream: !trace, new { trace, learning = false, race = 1 })
+            : RequestOf("mesh", question, attempt, stream: !trace, new { trace, learning = false, race = 1, experts });
         if (isEnough is not null)
             return await ReadUntilAsync(request, isEnough, cancellationToken);
         var choice = router.Read(await router.PostAsync(Path, request, cancellationToken, Longer), ChatJson.Default.Chat).Choices.Single();
@@ -66,9 +69,13 @@ internal sealed class Asker(GovernanceClient router, int mostTokens)
     {
         try
         {
-            var request = RequestOf(model, question, attempt, stream: false, new { learning = false, memory = false });
+            var request = RequestOf(model, question, attempt, stream: false, new { learning = false, memory = false, race = 1 });
             var (choices, usage) = router.Read(await router.PostAsync(Path, request, cancellationToken, Longer), ChatJson.Default.Chat);
-            return new(choices.Single().Message.Content ?? "", usage?.CompletionTokens ?? 0) { IsAtLimit = choices[0].FinishReason == "length" };
+            return new(choices.Single().Message.Content ?? "", usage?.CompletionTokens ?? 0)
+            {
+                IsAtLimit = choices[0].FinishReason == "length",
+                ThoughtTokens = usage?.CompletionTokensDetails?.ReasoningTokens ?? 0,
+            };
         }
         catch (ToolException fault)
         {
@@ -107,7 +114,9 @@ internal sealed class Asker(GovernanceClient router, int mostTokens)
 
     internal sealed record Chat(Choice[] Choices, Usage? Usage = null);
 
-    internal sealed record Usage(int CompletionTokens = 0);
+    internal sealed record Usage(int CompletionTokens = 0, UsageDetails? CompletionTokensDetails = null);
+
+    internal sealed record UsageDetails(int ReasoningTokens = 0);
 
     internal sealed record Choice(Said Message, Trace? Mesh = null, string? FinishReason = null);
 

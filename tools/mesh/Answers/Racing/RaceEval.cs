@@ -1,0 +1,81 @@
+using System.CommandLine;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using Mesh.Contracts.Requests;
+using Mesh.Serving.Grading;
+using Mesh.Tool.Answers.Contests;
+using Mesh.Tool.Client;
+using Spectre.Console;
+
+namespace Mesh.Tool.Answers.Racing;
+
+/// <summary><c>mesh eval answers --race</c>. It asks one question at a time, because a race needs idle replicas.</summary>
+internal sealed class RaceEval(Terminal terminal)
+{
+    public static readonly TimeSpan UsualTime = TimeSpan.FromHours(1);
+
+    /// <summary>A long thought on a processor.</summary>
+    private static readonly TimeSpan MaxAnswerTime = TimeSpan.FromHours(3);
+
+    public Option<int?> Samples { get; } = new("--race") { Description = "Measure a race of so many thoughts of --model." };
+
+    /// <param name="maxTokens">Null: the router's limit.</param>
+    /// <param name="time">No question starts after it. Null: all are asked.</param>
+    public async Task<RaceResults> RunAsync(
+        GovernanceClient router, string model, int samples, LabelledQuestion[] questions, int? maxTokens, TimeSpan? time, CancellationToken cancellationToken)
+    {
+        if (samples is < 2 or > RaceReport.MaxSamples)
+            throw ToolException.Usage($"--race must be 2 to {RaceReport.MaxSamples}.");
+        var (order, start) = (Enumerable.Range(0, questions.Length).ToArray(), terminal.Clock.GetTimestamp());
+        new Random(1).Shuffle(order);
+        List<(TimedReply One, TimedReply Race)> pairs = [];
+        await terminal.Error.Progress().StartAsync(async progress =>
+        {
+            var bar = progress.AddTask(Markup.Escape(model), maxValue: questions.Length);
+            // A model that is not loaded has no idle replica, and its load is no part of an answer's time.
+            await AskAsync(order[0], race: 1, tokens: 1);
+            foreach (var i in order.TakeWhile((_, asked) => asked == 0 || time is null || terminal.Clock.GetElapsedTime(start) < time))
+            {
+                pairs.Add((await AskAsync(i, race: 1, maxTokens), await AskAsync(i, samples, maxTokens)));
+                bar.Increment(1);
+            }
+        });
+        return new(samples, pairs, questions.Length);
+
+        // With one seed for both, a race's first sample is the answer that was given alone.
+        async Task<TimedReply> AskAsync(int i, int race, int? tokens)
+        {
+            var request = JsonSerializer.Serialize(new
+            {
+                model,
+                messages = new[] { new { role = "user", content = questions[i].Question } },
+                seed = i * RaceReport.MaxSamples,
+                max_tokens = tokens,
+                enable_thinking = true,
+                prompt_cache_retention = "in_memory",
+                mesh = new { race, learning = false, memory = false },
+            });
+            var began = terminal.Clock.GetTimestamp();
+            var answer = router.Read(await router.PostAsync("v1/chat/completions", request, cancellationToken, MaxAnswerTime), RaceJson.Default.Answer);
+            var (choice, waited) = (answer.Choices.Single(), answer.Usage?.CompletionTokens ?? 0);
+            var isAtLimit = choice.FinishReason == "length";
+            return new(questions[i].IsRight(choice.Message.Content ?? "", isAtLimit), isAtLimit, terminal.Clock.GetElapsedTime(began), waited, answer.Mesh?.Race);
+        }
+    }
+
+    internal sealed record Answer(Asker.Choice[] Choices, Asker.Usage? Usage = null, Notes? Mesh = null);
+
+    internal sealed record Notes(RaceReport? Race = null);
+}
+
+/// <param name="Tokens">Of the answer that was sent, with its thought.</param>
+/// <param name="Report">Null unless a race was asked for.</param>
+internal sealed record TimedReply(bool IsRight, bool IsAtLimit, TimeSpan Time, int Tokens, RaceReport? Report)
+{
+    public int AllTokens => Tokens + (Report?.Samples.Where(sample => !sample.Chosen).Sum(sample => sample.Tokens) ?? 0);
+}
+
+[JsonSourceGenerationOptions(
+    PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower, RespectRequiredConstructorParameters = true, RespectNullableAnnotations = true)]
+[JsonSerializable(typeof(RaceEval.Answer))]
+internal sealed partial class RaceJson : JsonSerializerContext;
