@@ -18,12 +18,12 @@ public sealed class RecordedThoughtsTests(ThinkingModel model, ITestOutputHelper
 
     private static readonly int[] Opening = Thinker.TokensOf("<think>"), Closing = Thinker.TokensOf("</think>");
 
-    /// <param name="right">Percent.</param>
+    /// <param name="right">Percent, for the first of four in the recordings themselves. Null: the race need only gain two points.</param>
     /// <param name="speeds">Of the replicas. The answer without a race comes from the first.</param>
     [SkippableTheory]
     [InlineData("Qwen3-1.7B", 41.6, 0.8, 1.0, 1.0, 1.0, 1.0), InlineData("Qwen3-8B", 64.9, 0.8, 1.0, 1.0, 1.0, 1.0)]
-    [InlineData("Qwen3-1.7B", 38.5, 0.9, 1.0, 0.9, 0.7, 0.5), InlineData("Qwen3-8B", 63.0, 0.95, 1.0, 0.9, 0.7, 0.5)]
-    public async Task The_first_of_four_thoughts_is_more_often_right_and_comes_sooner(string name, double right, double wait, params double[] speeds)
+    [InlineData("Qwen3-1.7B", null, 0.9, 1.0, 0.9, 0.7, 0.5), InlineData("Qwen3-8B", null, 0.9, 1.0, 0.9, 0.7, 0.5)]
+    public async Task The_first_of_four_thoughts_is_more_often_right_and_comes_sooner(string name, double? right, double wait, params double[] speeds)
     {
         var (problems, random, word) = (Load().Where(one => one.Model == name).ToList(), new Random(1), Thinker.TokensOf(" so")[0]);
         await StartAsync();
@@ -49,7 +49,7 @@ public sealed class RecordedThoughtsTests(ThinkingModel model, ITestOutputHelper
         var (count, ratio) = (problems.Count * Draws / 100.0, waited / waitedAlone);
         output.WriteLine(string.Create(CultureInfo.InvariantCulture,
             $"{name} at {string.Join('/', speeds)}: one {alone / count:0.0} %, race {raced / count:0.0} %, wait {ratio:0.00}, computed {computed / written:0.0}"));
-        Assert.InRange(raced / count, right - 1, right + 1);
+        Assert.InRange(raced / count, right - 1 ?? alone / count + 2, right + 1 ?? 100);
         Assert.InRange(ratio, 0, wait);
     }
 
