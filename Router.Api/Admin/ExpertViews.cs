@@ -52,6 +52,7 @@ internal sealed class ExpertViews(ExpertDirectory experts, ModelDirectory models
         var voted = IsOnFleet(status.Id) ? experts.ExpertOf(status.Id) : status.Id;
         return experts.IsOffline(status.Id)
             ? ("offline", audits.IsWrong(status.Id) ? "It failed an audit: its answers do not match its declared model. See /mesh/audits." : "Taken offline manually.")
+            : status.Rest is not null ? ("resting", status.Reason)
             : status.IsAway ? ("away", experts.SpecOf(status.Id) is { Source.IsOnServer: true } ? status.Reason : "Its machine is not connected.")
             : status is { State: ExpertState.Refused, Server.IsRefused: false } ? ("away", status.Reason)
             : !node.MaySpeak && IsLoaded(status) ? ("halted", node.IsHalted ? "The mesh is halted; it stays loaded." : "This router has lost its lease; it stays loaded.")

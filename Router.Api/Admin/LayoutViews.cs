@@ -13,7 +13,7 @@ internal sealed class LayoutViews(MachineViews machines, ExpertViews views, Expe
     public MeshLayout Now()
     {
         var statuses = experts.Now.All.Select(row => row.Status).Where(status => status.Memory is not null).ToLookup(MachineOf);
-        var hosts = machines.All(byComputer: false).Where(row => row.State is not ("away" or "unreachable" or "quarantined" or "offline"))
+        var hosts = machines.All(byComputer: false).Where(row => row.State is not ("away" or "resting" or "unreachable" or "quarantined" or "offline"))
             .Select(row => MachineOf(row, statuses[row.Name])).OfType<LayoutMachine>().DistinctBy(one => one.Name).ToDictionary(one => one.Name);
         var placed = (node.Configuration?.Tunings ?? []).ToDictionary(tuning => tuning.Expert, tuning => tuning.Machines);
         var all = experts.Experts.Select(id => ModelOf(id, hosts, placed.GetValueOrDefault(id))).OfType<LayoutModel>();

@@ -22,7 +22,7 @@ public sealed record MachineTotals(
 public sealed record MachineView(
     string Name,
     [property: Description("worker or joined.")] string Kind,
-    [property: Description("That of its most available model, as in /mesh/experts. away: it is not connected.")] string State,
+    [property: Description("That of its most available model, as in /mesh/experts. away: it is not connected. resting: it yields to its owner.")] string State,
     [property: Description("own or untrusted.")] string Trust,
     [property: Description("As it reports it. Null until it has connected, or if it runs an earlier release.")] HardwareView? Hardware,
     [property: Description("At most 16; those that match the search come first.")] IReadOnlyList<MachineModelView> Models,
@@ -35,6 +35,10 @@ public sealed record MachineView(
 {
     [Description("The host name of a worker's computer. For a joined machine, and a worker of an earlier release, it is the name.")]
     public string HostName { get; init; } = Name;
+
+    [Description("Why it rests, for people. Left out while it lends.")]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Rest { get; init; }
 
     [Description("Its parts of split models, at most 16. Left out where it has none.")]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

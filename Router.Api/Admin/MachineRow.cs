@@ -8,7 +8,7 @@ internal sealed class MachineRow(string name, bool isJoined, bool isOwn)
 {
     /// <summary>The most available first. A machine has the first one that any of its models has.</summary>
     public static readonly ImmutableArray<string> States =
-        ["ready", "canary", "loading", "unloaded", "halted", "draining", "away", "unreachable", "quarantined", "offline", "refused", "unknown"];
+        ["ready", "canary", "loading", "unloaded", "halted", "draining", "resting", "away", "unreachable", "quarantined", "offline", "refused", "unknown"];
 
     private readonly List<ReplicaRow> _replicas = [];
     private int _state = States.Length - 1;
@@ -36,8 +36,12 @@ internal sealed class MachineRow(string name, bool isJoined, bool isOwn)
     /// <summary>Null for a joined machine, and for a worker that does not announce itself.</summary>
     public WorkerProfile? Profile { get; init; }
 
+    /// <inheritdoc cref="ExpertStatus.Rest"/>
+    public string? Rest { get; private set; }
+
     public string State => (States[_state], Profile) switch
     {
+        _ when Rest is not null => "resting",
         (("ready" or "canary" or "loading") and var state, _) => state,
         (_, { Hardware: null }) => "away",
         (_, not null) when _replicas.Count == 0 => "ready",
@@ -64,6 +68,7 @@ internal sealed class MachineRow(string name, bool isJoined, bool isOwn)
             _replicas.Add(replica);
         Rank(replica is { Status.HostsOnlyStages: true, State: "refused" } or { State: "connected" } ? "ready" : replica.State);
         _isAway |= replica.Status.IsAway;
+        Rest ??= replica.Status.Rest;
         Computer ??= replica.Status.Computer;
         if (replica.Speed?.TokensPerSecond > (Fastest?.TokensPerSecond ?? 0))
             Fastest = replica.Speed;

@@ -73,6 +73,7 @@ internal sealed class MachineViews(
         Stages = machine.Stages.Count > 0 ? [.. machine.Stages.Take(MaxModels)] : null,
         HostsOnlyStages = machine.HostsOnlyStages,
         HostName = machine.HostName,
+        Rest = machine.Rest,
         Gave = machine.Names.Select(name => work.GivenBy(name, machine.IsJoined))
             .Aggregate((sum, next) => new(sum.Requests + next.Requests, sum.Tokens + next.Tokens)),
         Took = machine.IsJoined && node.Configuration?.FindMachine(machine.Name) is { HasDoor: true } && doors.Of(machine.Name) is var took

@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using System.Text.Json.Serialization;
 
 namespace Router.Api.Admin;
 
@@ -14,6 +15,10 @@ public sealed record MapNode(
     [property: Description("worker, joined, server, router (a computer with no worker), or rest (all that are left out).")] string Kind,
     string HostName, string State)
 {
+    [Description("Why it rests, for people. Left out while it lends.")]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Rest { get; init; }
+
     [Description("Main memory, with the GPUs that share it. Null where it is not known.")]
     public MapMemory? Memory { get; init; }
 

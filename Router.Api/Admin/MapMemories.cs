@@ -9,7 +9,7 @@ internal static class MapMemories
     {
         if (machine.Computer is not { } computer)
             return default;
-        var (used, onGpus) = machine.State == "away" ? default : UseOf(machine);
+        var (used, onGpus) = machine.State is "away" or "resting" ? default : UseOf(machine);
         var gpus = computer.Gpus.Where(gpu => !gpu.SharesMemory).Sum(gpu => gpu.TotalBytes);
         return gpus == 0 ? (new(used, computer.MemoryBytes), null) : (new(Math.Max(0, used - onGpus), computer.MemoryBytes), new(onGpus, gpus));
     }

@@ -87,7 +87,7 @@ internal sealed class MapViews(MachineViews machines, ExpertViews views, ExpertD
     {
         var (main, gpu) = MapMemories.Of(row);
         var stages = row.Stages.Select(part =>
-            new MapModel(part.Id, part.Name, row.State == "away" ? row.State : part.State, 0, busy.Contains(part.Id), part.Stage));
+            new MapModel(part.Id, part.Name, row.State is "away" or "resting" ? row.State : part.State, 0, busy.Contains(part.Id), part.Stage));
         var whole =
             from replica in row.Replicas
             let id = replica.Status.Id
@@ -98,6 +98,7 @@ internal sealed class MapViews(MachineViews machines, ExpertViews views, ExpertD
         List<MapModel> all = [.. stages, .. whole];
         return new(row.Id, row.Kind, row.HostName, row.State)
         {
+            Rest = row.Rest,
             Memory = main,
             GpuMemory = gpu,
             Models = [.. all.Take(MaxModels)],

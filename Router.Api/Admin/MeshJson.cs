@@ -13,6 +13,7 @@ namespace Router.Api.Admin;
 /// <summary>An expert as the mesh API shows it.</summary>
 /// <param name="State">
 /// unknown, unloaded, loading, ready, refused, draining, unreachable, away while its machine is not connected, offline when somebody took it out,
+/// resting while its machine yields to its owner,
 /// quarantined when people decided it, canary while it is only tried, or halted while it is loaded and the mesh may not speak.
 /// </param>
 /// <param name="Reason">Why it does not answer, or how far its download is; for people.</param>

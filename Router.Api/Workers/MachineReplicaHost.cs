@@ -52,7 +52,7 @@ internal sealed class MachineReplicaHost(
         // Another gateway's actor must be given the specification first.
         else if (routes.Choose(replica.Id, machine))
             wanted = Wanted.Inspected;
-        return routes.Of(replica.Id) is not null ? await AskRunnerAsync(replica, wanted, cancellationToken) : new()
+        return routes.Of(replica.Id) is not null ? AwayIfResting(replica, await AskRunnerAsync(replica, wanted, cancellationToken)) : new()
         {
             Id = replica.Id.Name,
             State = ExpertState.Unreachable,
@@ -62,4 +62,9 @@ internal sealed class MachineReplicaHost(
             Memory = replica.Status.Memory,
         };
     }
+
+    /// <summary>A resting machine says "refused" for the sake of earlier releases. But nothing is wrong with its model, which keeps its place.</summary>
+    private static ExpertStatus AwayIfResting(Replica replica, ExpertStatus status) => status is { Rest: not null, State: ExpertState.Refused, IsHost: false }
+        ? status with { State = ExpertState.Unreachable, IsAway = true, Model = status.Model ?? replica.Card, StreamUrl = null, Speed = null, UsedBytes = 0 }
+        : status;
 }

@@ -50,7 +50,9 @@ internal sealed class ServerReplicaHost(ServerLinks links, StatusPoll poll, Time
             {
                 State = ExpertState.Unreachable,
                 IsAway = true,
-                Reason = server.State == ExpertState.Unloaded ? "Its server does not list it." : $"Its server cannot be asked. {server.Reason}".TrimEnd(),
+                Rest = server.Rest,
+                Reason = server.Rest is not null ? server.Reason
+                    : server.State == ExpertState.Unloaded ? "Its server does not list it." : $"Its server cannot be asked. {server.Reason}".TrimEnd(),
             };
         connection?.Model = model;
         return status with { Progress = 1, LoadsOnRequest = !model.IsLoaded, Speed = connection?.Pace.Speed, ActiveSessions = connection?.Load.Sessions ?? 0 };

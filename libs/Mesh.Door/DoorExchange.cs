@@ -14,13 +14,16 @@ internal sealed class DoorExchange(HttpContext context, DoorForwarder gateways, 
     private Func<Task>? _sendBody;
     private bool _isLost;
 
+    /// <inheritdoc cref="KeptRequest.IsLeftToThisMachine"/>
+    public bool IsLeftHere { get; private set; }
+
     /// <summary>Call it once. It disposes the exchange.</summary>
-    /// <returns>False: the home is lost, the client has had nothing, and the local router can be asked.</returns>
+    /// <returns>False: the home is lost or <see cref="IsLeftHere"/>, the client has had nothing, and the local router can be asked.</returns>
     public async Task<bool> TryAnswerAsync()
     {
         using var client = new HttpMessageInvoker(this);
         var error = await gateways.SendAsync(context, new Transform(context.Request, this), client);
-        if (_isLost && kept is { Body.IsSpent: false })
+        if ((_isLost || IsLeftHere) && kept is { Body.IsSpent: false })
             return false;
         await gateways.ReportAsync(context, error);
         return true;
@@ -59,13 +62,15 @@ internal sealed class DoorExchange(HttpContext context, DoorForwarder gateways, 
             if (kept is not null && RouterErrors.AbsenceOf(response, reader.Batch.Span) is { } absence
                 && await wait.IsLostAsync(null, absence) && !kept.Body.IsSpent)
                 throw new HttpRequestException(HttpRequestError.ConnectionError, "The home's router is away.");
+            if (IsLeftHere = kept?.IsLeftToThisMachine(RouterErrors.CodeOf(response) ?? reader.Code) == true)
+                throw new HttpRequestException("The home has no replica.");
             passed = reader;
             PassOn(response, reader, wait);
             return response;
         }
         catch (Exception fault) when (kept is not null && ResponseReader.IsBreak(fault) && !cancellationToken.IsCancellationRequested)
         {
-            _isLost = await wait.IsLostAsync(fault);
+            _isLost = !IsLeftHere && await wait.IsLostAsync(fault);
             await _leave.CancelAsync();
             await Task.WhenAny(sending);   // the upload must end before the router reads the body
             throw;

@@ -47,8 +47,10 @@ internal sealed class DoorMiddleware(DoorForwarder gateways, PageRules pages, Ti
         }
         if (kept is not null && (kept.IsOnlyHere || _local.AreAskedBy(context.Request)))
             await AnswerHereAsync(context, kept, _home.IsLost);
-        else if (_home.IsLost || !await new DoorExchange(context, gateways, _home, kept, memory).TryAnswerAsync())
+        else if (_home.IsLost)
             await AnswerHereAsync(context, kept!, isAlone: true);
+        else if (new DoorExchange(context, gateways, _home, kept, memory) is var exchange && !await exchange.TryAnswerAsync())
+            await AnswerHereAsync(context, kept!, isAlone: !exchange.IsLeftHere);
     }
 
     private Task AnswerHereAsync(HttpContext context, KeptRequest kept, bool isAlone)

@@ -14,6 +14,9 @@ public interface IDoorMachine
     /// <summary>Whether the name means a model of this machine that the home does not have under that name.</summary>
     bool IsOnlyHere(string model);
 
+    /// <summary>Whether the machine has this model, but rests. Its owner still gets answers from it.</summary>
+    bool WithholdsFromMesh(string? model) => false;
+
     /// <summary>Whether a halt can reach the machine now. Just after its start, this may wait for a few seconds.</summary>
     ValueTask<bool> IsConnectedAsync(CancellationToken cancellationToken);
 

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Mesh.Contracts.Requests;
 using Mesh.Governance.Http.Doors;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.RequestDecompression;
@@ -26,6 +27,10 @@ internal sealed class KeptRequest(HttpContext context, RequestDelegate router, I
     public bool IsOnlyHere => _model is not null && machine.IsOnlyHere(_model);
 
     public bool CanBeAnswered => Body.IsWhole && machine.CanAnswer(_model);
+
+    /// <summary>Whether the home has no replica for it, while this machine has one that rests.</summary>
+    /// <param name="code">Of the home's error.</param>
+    public bool IsLeftToThisMachine(string? code) => code == ApiErrors.NoneReady && Body.IsWhole && machine.WithholdsFromMesh(_model);
 
     /// <exception cref="IOException">The body is malformed or incomplete.</exception>
     public async Task KeepAsync()

@@ -14,9 +14,12 @@ internal static class RouterErrors
     {
         if (response.StatusCode is not (HttpStatusCode.BadGateway or HttpStatusCode.ServiceUnavailable or HttpStatusCode.Forbidden))
             return null;
-        var code = response.Headers.TryGetValues(DoorErrors.Header, out var codes) ? codes.First() : CodeOfReleased(MessageOf(body));
+        var code = CodeOf(response) ?? CodeOfReleased(MessageOf(body));
         return code is DoorErrors.Unreachable or DoorErrors.CertificateRequired or ApiErrors.ShuttingDown ? code : null;
     }
+
+    /// <summary>Null for a success, and from a release that sends no codes.</summary>
+    public static string? CodeOf(HttpResponseMessage response) => response.Headers.TryGetValues(DoorErrors.Header, out var codes) ? codes.First() : null;
 
     /// <summary>The adapter for homes of a release that sends no codes.</summary>
     public static string? CodeOfReleased(string? message) => message switch

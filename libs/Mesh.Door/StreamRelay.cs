@@ -27,9 +27,9 @@ internal sealed class StreamRelay(HttpContext context, KeptRequest? request, Doo
             return;
         await leave.CancelAsync();
         var isLost = (fault is not null || home.Code == ApiErrors.ShuttingDown) && await wait.IsLostAsync(fault, home.Code);
-        if (isLost && _marks is not null && request is { CanBeAnswered: true })
+        if (_marks is not null && request is not null && (isLost ? request.CanBeAnswered : request.IsLeftToThisMachine(home.Code)))
         {
-            if (await ResumeAsync(request, new(IsAlone: true, _marks)) is { } reason)
+            if (await ResumeAsync(request, new(IsAlone: isLost, _marks)) is { } reason)
                 await _client.FailAsync($"{Broke} This machine cannot continue it. {reason}");
         }
         else if (fault is null)

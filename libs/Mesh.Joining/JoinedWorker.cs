@@ -8,6 +8,7 @@ using Mesh.Governance.Members;
 using Mesh.Inference.Windows;
 using Mesh.Joining.Dialling;
 using Mesh.Joining.Fetching;
+using Mesh.Joining.Lending;
 using Mesh.Joining.Local;
 using Mesh.Joining.Replicas;
 using Mesh.Ledger.Leases;
@@ -152,6 +153,7 @@ public static class JoinedWorker
         builder.AddRunner(options.StartPhases);
         builder.Services.AddSingleton<IHostLifetime, CallersLifetime>();
         builder.Services.AddSingleton<IStreamGuard, DialledGuard>().AddSingleton<OnDemandLease>().AddSingleton<IConnectionListenerFactory>(listener);
+        builder.Services.AddSingleton(new MachineRest(machine)).AddSingleton<MeshWork>().AddSingleton<LentModels>();
         builder.Services.AddSingleton(services => ActivatorUtilities.CreateInstance<JoinedExperts>(services, machine, specs));
         builder.Services.AddSingleton<ExpertFinder>(services => name => services.GetRequiredService<JoinedExperts>().Find(name.Value));
         var evicts = ServedModels.AreFetched(options.Folder, options.Models);
@@ -199,6 +201,7 @@ public static class JoinedWorker
                 {
                     { State: ExpertState.Refused } => $"{status.Id} cannot run here: {status.Reason}",
                     _ when rejection is not null => $"The mesh rejected {status.Id}: {rejection}",
+                    _ when experts.IsResting => null,
                     { State: ExpertState.Ready } when node.IsHalted => $"The mesh is halted. {status.Id} will answer again when it is resumed.",
                     { State: ExpertState.Ready } when lease.IsMissed =>
                         $"This machine has lost contact with governance. {status.Id} will answer again when contact is back.",

@@ -4,6 +4,7 @@ using Mesh.Governance.Http.Certificates;
 using Mesh.Governance.Http.Joining;
 using Mesh.Joining.Dialling;
 using Mesh.Joining.Fetching;
+using Mesh.Joining.Lending;
 using Mesh.Joining.Local;
 using Mesh.Joining.Replicas;
 using Mesh.Platform.Paths;
@@ -45,11 +46,15 @@ internal sealed class MachineRun : IAsyncDisposable
         _app = JoinedWorker.Build(options with { Models = served, Hooks = options.Hooks with { Configure = Add + options.Hooks.Configure } },
             _joined.Machine, [.. servers], models.Membership.Facts, clock, _listener, say);
         _app.MapJoined(entrance.OnGateways);
+        Get<HubModels>().Schedule = (spec, download, token) => models.All.Any(model => model.Spec.Id == spec.Id && model.Origin != ModelOrigin.Own)
+            ? Rest.OutsideAsync(download, token) : download(token);
         Experts.Set(models.All);
         models.Listed += Experts.Set;
     }
 
     private JoinedExperts Experts => Get<JoinedExperts>();
+
+    private MachineRest Rest => Get<MachineRest>();
 
     private bool Follows => _options.Models is null;
 
@@ -59,7 +64,9 @@ internal sealed class MachineRun : IAsyncDisposable
     {
         // Not the caller's token: the connections have to outlast the steps that still run when it leaves.
         using var end = new CancellationTokenSource();
-        Task[] running = [TellAsync(end.Token), EnterAsync(isAhead, end.Token)];
+        var lender = new Lender(
+            new(_options.Folder), Rest, Get<MeshWork>(), Get<LentModels>(), () => new IdleProbe(TimeProvider.System), _say, TimeProvider.System);
+        Task[] running = [lender.RunAsync(end.Token), TellAsync(end.Token), EnterAsync(isAhead, end.Token)];
         try
         {
             await await Task.WhenAny(running).WaitAsync(cancellationToken);
@@ -121,15 +128,22 @@ internal sealed class MachineRun : IAsyncDisposable
         if (!isAhead)
             await StartAsync(ended);   // only now, with the genesis: it is governed from its first answer on
         var follower = new ModelFollower(_models, token => _entrance.AnyAsync(gateway => gateway.OffersAsync(token), token),
-            token => ServedModels.FetchAsync(_options.Folder, _entrance, _app.Services, _models, _say, token), _say, _clock);
-        if (Follows && _models.All.Count == 0)
-            await FetchFirstAsync(follower, ended);
+            token => Rest.OutsideAsync(stop => ServedModels.FetchAsync(_options.Folder, _entrance, _app.Services, _models, _say, stop), token), _say, _clock);
+        var first = Follows && _models.All.Count == 0 ? FetchFirstAsync(follower, ended) : Task.CompletedTask;
+        // A rest puts the download off, and the mesh shall hear why.
+        await await Task.WhenAny(first, Rest.WaitUntilAsync(isResting: true, ended));
         _ = loading ?? Experts.LoadAsync();
         _ = new StandingWatch(() => Experts.All.Count(expert => expert.HasRemoteStreams), registrar.AskStandingAsync, Experts.OnRejected, _say, _clock)
             .RunAsync(ended);
         _ = Get<JoinedStages>().TellHaltsAsync(node, _say, ended);
         var serving = UnlessRefusedAsync(_entrance.ServeAsync(_listener, ended));
-        await await Task.WhenAny(serving, RegisterAsync(), follower.RunAsync(() => MayChange() && (Follows || HasVotes()), ended));
+        await await Task.WhenAny(serving, RegisterAsync(), FollowAsync());
+
+        async Task FollowAsync()
+        {
+            await first;
+            await follower.RunAsync(() => MayChange() && (Follows || HasVotes()), ended);
+        }
 
         bool HasVotes() => _models.Membership.IsOwn
             && (node.Configuration?.Tunings.Any(_models.IsVotedHere) == true || _models.All.Any(model => model.Origin == ModelOrigin.Fetched));
@@ -175,7 +189,7 @@ internal sealed class MachineRun : IAsyncDisposable
         {
             var machine = Get<OwnMachine>();
             machine.FollowHalts(ended);
-            _local = new(machine, run, router => new DoorMachine(machine, _models, router, () => _listener.ConnectedFor, _say, _clock), _say);
+            _local = new(machine, run, router => new DoorMachine(machine, _models, router, () => _listener.ConnectedFor, _say, _clock) { Rest = Rest }, _say);
             _ = _models.FollowFoldersAsync(_clock, ended);
         }
         _door.Open(_models.Membership.Door, _local);

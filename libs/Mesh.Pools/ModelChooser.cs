@@ -157,6 +157,7 @@ internal sealed class ModelChooser(
 
     public static NotReadyException NotReady(ExpertStatus expert) => expert.MissingBytes > 0
         ? new($"The expert '{expert.Id}' is waiting for memory: {expert.Reason}", expert.Id)
+        : expert.Rest is not null ? new($"The expert '{expert.Id}' cannot answer now. {expert.Reason}", expert.Id)
         : new($"The expert '{expert.Id}' is {(expert.IsAway ? "away" : expert.State.ToString().ToLowerInvariant())}{(expert.Reason is { } why ? $": {why}" : ".")}", expert.Id);
 
     /// <summary>Of a consensus, those that are there now, the best first.</summary>
@@ -194,6 +195,8 @@ internal sealed class ModelChooser(
             : [.. NamesBy(lineup).Select(name => AbleOf(pool, name)).OfType<ExpertStatus>().Take(MemberDraw.MaxWhole + 1)];
         if (members.Count == 0 && MemoryWait(all) is { } waiting)
             throw waiting;
+        if (members.Find(e => e.Rest is not null) is { } resting && !members.Exists(e => Replicas.IsWorthWaitingFor(e.Id)))
+            throw NotReady(resting);
         if (ownMachines && members.Count == 0)
             throw ApiErrors.NoExperts("No expert runs on the mesh's own machines, and the request allows no others.");
         var isWhole = members.Count <= MemberDraw.MaxWhole;
@@ -245,6 +248,8 @@ internal sealed class ModelChooser(
     private ModelChoice Together(List<ExpertStatus> named, string parameter, string subject)
     {
         var members = named.Where(e => !e.Model!.EmbeddingsOnly).DistinctBy(e => e.Id).ToList();
+        if (members.Count > 0 && members.TrueForAll(e => e.Rest is not null))
+            throw NotReady(members[0]);
         var pool = members.Count == 0 ? pools.All[0] : PoolOf(members[0].Id);
         if (members.Find(e => PoolOf(e.Id) != pool) is { } other)
             throw ApiErrors.Invalid(parameter, $"{subject} cannot answer together: '{members[0].Id}' and '{other.Id}' are of different families.", "model_not_supported");
@@ -269,6 +274,8 @@ internal sealed class ModelChooser(
             .OrderBy(e => e.Id != Generalist).ThenBy(e => e.Model!.Ranks != ranks).FirstOrDefault();
         if (embedder is null && writers.FirstOrDefault(e => e.Model!.IsSplit) is { } split)
             throw NoEmbeddings(split);
+        if (embedder is null && encoders.Concat(writers).FirstOrDefault(e => e.Rest is not null) is { } resting)
+            throw NotReady(resting);
         return embedder is null ? throw new NotReadyException("No expert is ready.", null) : new(PoolOf(embedder.Id), [embedder], IsAlone: true);
 
         bool CanAnswer(ExpertStatus expert) => !expert.Model!.IsSplit && Replicas.IsWorthWaitingFor(expert.Id);

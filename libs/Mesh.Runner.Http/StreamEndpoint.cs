@@ -20,6 +20,12 @@ public interface IStreamGuard
     bool Check(ExpertId expert, ReadOnlySpan<char> ticket, out string routerOrReason);
 }
 
+/// <summary>A feature of a stream's request, by which a joined machine counts the stream and hands it over.</summary>
+public interface IStreamWatcher
+{
+    void OnOpened(StepStream steps);
+}
+
 /// <summary>Marks the endpoint that belongs to the stream's port.</summary>
 public sealed class StreamPortOnly;
 
@@ -68,6 +74,7 @@ public static class StreamEndpoint
             var idleBeats = int.TryParse(context.Request.Headers[StreamContract.IdleBeatsHeader], out var beats) ? beats : 1;
             var steps = new StepStream(expert, time, signs ? sender => new SessionHeads(id, node, sender) : null, idleBeats,
                 context.Request.Headers.ContainsKey(StreamContract.NoticesHeader));
+            context.Features.Get<IStreamWatcher>()?.OnOpened(steps);
             using var leased = lease is null ? null : new LeasedInput(context.Request.Body, lease, steps.IsBusy, () =>
             {
                 context.Abort();

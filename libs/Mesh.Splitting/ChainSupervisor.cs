@@ -119,6 +119,9 @@ internal sealed partial class ChainSupervisor(
         var (host, layers) = (stage.Assignment.Host, stage.Assignment.Order.Layers);
         var reason = $"The stage with layers {layers.First}-{layers.End - 1} on '{host.Name}' is lost.";
         LogLost(planner.Expert, reason, why);
+        // A machine that rests comes back on the same connection, and has done nothing wrong.
+        if (host is StageHosting.MachineHost { IsPresent: false, Tunnel.Ended.IsCancellationRequested: false })
+            return reason;
         var isRepeated = _breaks.TryGetValue(host.Name, out var last) && last.Host == host && time.GetElapsedTime(last.At) < Probation;
         _breaks[host.Name] = (host, time.GetTimestamp());
         survey.Note(planner.Expert, host, isRepeated ? $"{reason} {why}" : reason, excludes: isRepeated);

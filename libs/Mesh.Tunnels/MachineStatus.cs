@@ -17,9 +17,15 @@ public static class MachineStatus
     private const float MostSpeed = 1e7f;
     private static readonly TimeSpan LongestKeepAlive = TimeSpan.FromDays(3650);
 
-    public static ExpertStatus Clean(ExpertStatus told, string machine) => told.Server is { } listing
+    public static ExpertStatus Clean(ExpertStatus told, string machine) => WithRest(told, machine, told.Server is { } listing
         ? ExpertStatus.OfServer(told.Id, Listings.Clean(listing)) with { ServerExamples = told.ServerExamples, Computer = told.Computer is { } computer ? Clean(computer) : null }
-        : CleanModel(told, machine);
+        : CleanModel(told, machine));
+
+    /// <summary>A machine that goes on answering cannot claim to rest, and none can name another.</summary>
+    private static ExpertStatus WithRest(ExpertStatus told, string machine, ExpertStatus clean) =>
+        clean.State is ExpertState.Refused or ExpertState.Draining && Line(told.Rest, MostNameLength) is { } rest
+            ? clean with { Rest = rest, Reason = ExpertStatus.RestOf(machine, rest) }
+            : clean;
 
     private static ExpertStatus CleanModel(ExpertStatus told, string machine) => new()
     {
@@ -52,7 +58,7 @@ public static class MachineStatus
     };
 
     /// <summary>For the entry that stands for an own machine as a host of stages.</summary>
-    public static ExpertStatus CleanHost(ExpertStatus told, string machine) => new()
+    public static ExpertStatus CleanHost(ExpertStatus told, string machine) => WithRest(told, machine, new()
     {
         Id = told.Id,
         State = ExpertState.Refused,
@@ -62,7 +68,7 @@ public static class MachineStatus
         Memory = told.Memory is { } memory ? Clean(memory, machine) : null,
         Computer = told.Computer is { } computer ? Clean(computer) : null,
         UsedBytes = Math.Clamp(told.UsedBytes, 0, MostBytes),
-    };
+    });
 
     /// <summary>A path on somebody else's machine is nobody's business here.</summary>
     public static ModelCard CleanCard(ModelCard card, string machine) => card with

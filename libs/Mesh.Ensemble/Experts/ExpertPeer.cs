@@ -58,6 +58,9 @@ public interface IExpertPool
     /// <summary>Why its host refuses a replica that has left the pool; null: it does not.</summary>
     string? RefusalOf(ReplicaId replica) => null;
 
+    /// <summary>Why the machine of a replica that has left the pool rests; null: it does not.</summary>
+    string? RestOf(ReplicaId replica) => null;
+
     /// <summary>Completes when <see cref="Peers"/> is no longer <paramref name="seen"/>.</summary>
     Task WaitForChangeAsync(ImmutableArray<ExpertPeer> seen, CancellationToken cancellationToken);
 }

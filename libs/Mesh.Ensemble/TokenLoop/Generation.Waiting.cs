@@ -74,6 +74,9 @@ internal sealed partial class Generation
         foreach (var lane in _roster.Lanes)
         {
             isAnyListed |= lane.Seat.Replicas.Length > 0;
+            // Nor does a machine that rests. The routing first gets a few turns to have another replica loaded.
+            if (now - _noneSince > 4 * RoutingInterval.Ticks && _loop.Pool.RestOf(lane.Peer.Replica) is { } rest)
+                refusal = $"The answer cannot go on. {rest}";
             if (!lane.Peer.Card.IsSplit)
                 continue;
             // It was there while it kept the step waiting, so the grace begins anew.

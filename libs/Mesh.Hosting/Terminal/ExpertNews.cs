@@ -130,7 +130,7 @@ internal sealed class ExpertNews(Action<string> write, bool isTerminal, TimeProv
                 news.Add((name, outage, outage == "away" ? null : status.Reason));
             else if (status.State == "ready" && (expert.Said is not null || !expert.WasReady) && IsNew(expert, "ready"))
                 news.Add((name, "ready", null));
-            else if (status.State is "quarantined" or "connected" && IsNew(expert, status.State))
+            else if (status.State is "quarantined" or "connected" or "resting" && IsNew(expert, status.State))
                 news.Add((name, status.State, null));
             // The load of one that was unloaded on purpose is no outage.
             expert.WasReady = status.State == "ready" || (expert.WasReady && status.State is not ("unloaded" or "waiting"));

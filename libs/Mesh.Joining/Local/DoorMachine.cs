@@ -2,6 +2,7 @@ using Mesh.Contracts.Experts;
 using Mesh.Door;
 using Mesh.Governance.Http.Doors;
 using Mesh.Governance.Members;
+using Mesh.Joining.Lending;
 
 namespace Mesh.Joining.Local;
 
@@ -18,11 +19,15 @@ internal sealed class DoorMachine(
 
     private readonly long _began = time.GetTimestamp();
 
+    public required MachineRest Rest { get; init; }
+
     public bool MayAnswerAlone => machine.MayAnswerAlone;
 
     public bool HasOwnModels => models.HasOwn;
 
     public bool CanAnswer(string? model) => machine is { MayAnswerAlone: true, Node.IsHalted: false } && router.Find(model).Count > 0;
+
+    public bool WithholdsFromMesh(string? model) => Rest.IsResting && !machine.Node.IsHalted && router.Find(model).Count > 0;
 
     public async ValueTask<bool> IsConnectedAsync(CancellationToken cancellationToken)
     {

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Mesh.Contracts.Experts;
 using Mesh.Joining.Dialling;
+using Mesh.Joining.Lending;
 using Mesh.Runner;
 using Mesh.Tunnels;
 using Microsoft.AspNetCore.Mvc;
@@ -33,23 +34,26 @@ internal static class ExpertNews
     /// <param name="timeout">Milliseconds after that in which the gateway asks again, if the line works.</param>
     /// <returns>A body if there are news.</returns>
     private static async Task<IResult> WaitAsync(
-        string seen, int wait, int timeout, HttpContext context, [FromServices] JoinedExperts experts, [FromServices] ModelRunner host, [FromServices] TimeProvider time)
+        string seen, int wait, int timeout, HttpContext context, [FromServices] JoinedExperts experts, [FromServices] ModelRunner host, [FromServices] TimeProvider time,
+        [FromServices] MachineRest rest)
     {
         var (line, longest) = (context.Features.Get<DialledConnection>(), Bounded(wait));
         line?.Expect(longest + Bounded(timeout));
-        var (started, unset, changed, told) = (time.GetTimestamp(), new MeshClock(TimeProvider.System), host.Changed, Describe(experts, context));
+        var (started, unset, changed, told) = (time.GetTimestamp(), new MeshClock(TimeProvider.System), Changes(), Describe(experts, context));
         var isNew = MachineTunnel.TagOf(Json(told)) != seen;
         while (!isNew && !context.RequestAborted.IsCancellationRequested && longest - time.GetElapsedTime(started) is { TotalMilliseconds: >= 1 } left)
         {
-            var pause = told.Any(e => e.State is ExpertState.Loading or ExpertState.Draining) ? LoadingPause : Pause;
-            await changed.WaitAsync(pause < left ? pause : left, time, context.RequestAborted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            var pause = told.Any(e => e is { State: ExpertState.Loading or ExpertState.Draining, Rest: null }) ? LoadingPause : Pause;
+            await Task.WhenAny([.. changed, Task.Delay(pause < left ? pause : left, time, context.RequestAborted)]);
             // The gateway may have given the line up meanwhile, and no head is valid until a new connection has set the clock.
             if (unset.Ahead.Duration() > MaxJump)
                 line?.Abort();
-            changed = host.Changed;
+            changed = Changes();
             isNew = !Describe(experts, context).SequenceEqual(told);
         }
         return isNew ? Results.Text("new") : Results.NoContent();
+
+        Task[] Changes() => [host.Changed, rest.Changed];
     }
 
     private static IReadOnlyList<ExpertStatus> Describe(JoinedExperts experts, HttpContext context) =>

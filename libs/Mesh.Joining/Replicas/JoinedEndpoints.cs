@@ -1,6 +1,7 @@
 using System.Text;
 using Mesh.Contracts.Experts;
 using Mesh.Governance.Http.Hosting;
+using Mesh.Joining.Lending;
 using Mesh.Runner;
 using Mesh.Runner.Http;
 using Mesh.Tunnels;
@@ -15,6 +16,7 @@ internal static class JoinedEndpoints
 
     public static void MapJoined(this WebApplication app, Action<string[]> onGateways)
     {
+        app.Use(app.Services.GetRequiredService<MeshWork>().InvokeAsync);
         app.MapExpertNews(onGateways);
         app.MapOrders();
         app.MapPost("/experts/{name}/embedding", EmbedAsync);
@@ -43,7 +45,7 @@ internal static class JoinedEndpoints
         var halted = Results.Problem(HaltRule.Reason, statusCode: StatusCodes.Status503ServiceUnavailable);
         if (await lease.WaitAsync(request.HttpContext.RequestAborted) is not { } held)
             return halted;
-        var vectors = await expert.EmbedAsync(bytes);
+        var vectors = await expert.EmbedAsync(bytes, request.HttpContext.RequestAborted);
         return held.IsCancellationRequested ? halted : Results.Bytes(vectors);
     }
 

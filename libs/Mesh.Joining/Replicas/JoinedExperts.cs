@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Mesh.Contracts.Experts;
 using Mesh.Governance.Members;
 using Mesh.Joining.Dialling;
+using Mesh.Joining.Lending;
 using Mesh.Joining.Local;
 using Mesh.Platform.Catalog;
 using Mesh.Runner;
@@ -12,18 +13,22 @@ namespace Mesh.Joining.Replicas;
 
 /// <summary>The experts that this machine brings: named after it, and after their models where it has several.</summary>
 public sealed class JoinedExperts(
-    string machine, IReadOnlyList<ExpertSpec> specs, ModelRunner host, ModelIdentities identities, JoinedStages? stages = null, JoinedServers? servers = null)
+    string machine, IReadOnlyList<ExpertSpec> specs, ModelRunner host, ModelIdentities identities, JoinedStages? stages = null, JoinedServers? servers = null,
+    MachineRest? rest = null)
 {
     private readonly ConcurrentDictionary<ExpertId, string> _rejected = [];
     private readonly ConcurrentDictionary<string, bool> _former = [];
     private volatile IReadOnlyList<MachineModel> _all = [.. specs.Select(spec => new MachineModel(spec, ModelOrigin.Named, spec.Id))];
-    private volatile bool _isOrdered, _hasLoaded;
+    private volatile bool _isOrdered, _hasLoaded, _hasSkipped;
 
     /// <summary>It has a stage, or has joined only for stages.</summary>
     public bool IsStageHost => OffersNothing || stages?.HeldBytes > 0;
 
     /// <summary>Those that the mesh may ask the runner for.</summary>
     internal IEnumerable<MachineModel> Offered => _all.Where(model => model is { Replica: not null, IsServer: false });
+
+    /// <summary>It loads nothing for the mesh then.</summary>
+    public bool IsResting => rest is { IsResting: true };
 
     private bool OffersNothing => _all.All(model => model.Replica is null);
 
@@ -48,7 +53,7 @@ public sealed class JoinedExperts(
             _ = host.RemoveAsync(gone.Spec.Id);
         foreach (var added in models.ExceptBy(before.Select(model => model.Spec), model => model.Spec))
             if (_hasLoaded && added.Origin == ModelOrigin.Fetched)
-                host.Want(Wanted.Loaded, added.Spec);
+                Load(added.Spec);
     }
 
     /// <param name="name">In the mesh.</param>
@@ -60,18 +65,23 @@ public sealed class JoinedExperts(
         // A computer may have a whole library of its own. Those models wait for a request.
         ExpertSpec[] models = [.. Offered.Where(model => model.Origin != ModelOrigin.Own).Select(model => model.Spec)];
         foreach (var spec in models.Where(HubModels.IsNamed))
-            host.Want(Wanted.Loaded, spec);
+            Load(spec);
         foreach (var spec in models.Where(spec => !HubModels.IsNamed(spec)))
             if (!_isOrdered && _all.Any(model => model.Spec == spec))
-                await host.Want(Wanted.Loaded, spec).Loading;
+                await (Load(spec)?.Loading ?? Task.CompletedTask);
         _hasLoaded = true;
     }
+
+    /// <summary>Makes up for the loads that fell into a rest.</summary>
+    public Task LoadSkippedAsync() => Interlocked.Exchange(ref _hasSkipped, false) ? LoadAsync() : Task.CompletedTask;
 
     /// <returns>False: it never had such an expert. The mesh hears of a removal only a moment later.</returns>
     public async Task<bool> ObeyAsync(string name, MachineOrder order)
     {
         if (SpecOf(name) is not { } spec)
             return _former.ContainsKey(name);
+        if (IsResting)
+            return true;
         _isOrdered |= order == MachineOrder.Unload;
         if (order == MachineOrder.Unload)
             await host.WantAsync(Wanted.Unloaded, spec);
@@ -83,12 +93,12 @@ public sealed class JoinedExperts(
     /// <summary>Asked for all the time, they never count as forgotten.</summary>
     public IReadOnlyList<HostedExpert> All => [.. Offered.Select(model => host.Want(Wanted.Unchanged, model.Spec))];
 
-    public IReadOnlyList<ExpertStatus> Describe() => [.. All.Select(Describe), .. servers?.Describe() ?? []];
+    public IReadOnlyList<ExpertStatus> Describe() => [.. All.Select(Describe).Concat(servers?.Describe() ?? []).Select(Mark)];
 
     /// <summary>Its room for stages is known only when its own models have taken theirs.</summary>
     public IReadOnlyList<ExpertStatus> DescribeWithHost() =>
         // The memory of a machine that brings only servers is theirs.
-        stages is null || !_hasLoaded || !(Offered.Any() || OffersNothing) ? Describe() : [.. Describe(), stages.Describe(isAlone: OffersNothing)];
+        stages is null || !_hasLoaded || !(Offered.Any() || OffersNothing) ? Describe() : [.. Describe(), Mark(stages.Describe(isAlone: OffersNothing))];
 
     /// <summary>The mesh knows a replica by the digest in its first card, so no card is told before the files are hashed.</summary>
     public ExpertStatus Describe(HostedExpert expert)
@@ -120,6 +130,16 @@ public sealed class JoinedExperts(
             throw new CatalogException($"--examples is for one model, but there are {specs.Count}. Give each its own \"examples\" in a catalogue, and name that with --models.");
         return specs.Count == 1 ? [specs[0] with { Id = ExpertId.Parse(machine), Examples = examples ?? specs[0].Examples }]
             : [.. specs.Select(s => s with { Id = MachineModel.ReplicaOf(machine, s.Id) })];
+    }
+
+    private ExpertStatus Mark(ExpertStatus status) => rest?.Mark(status) ?? status;
+
+    private HostedExpert? Load(ExpertSpec spec)
+    {
+        if (!IsResting)
+            return host.Want(Wanted.Loaded, spec);
+        _hasSkipped = true;
+        return null;
     }
 
     private ExpertSpec? SpecOf(string name) => Offered.FirstOrDefault(model => model.Replica?.Value == name)?.Spec;

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Servers;
 using Mesh.Governance.Http;
+using Mesh.Joining.Lending;
 using Mesh.Runner.Experts;
 using Mesh.Runner.Http;
 using Mesh.Servers.Relaying;
@@ -12,8 +13,8 @@ namespace Mesh.Joining.Replicas;
 
 /// <summary>The servers that this machine brings. It tells the mesh their lists, and passes its requests on while it has the lease. Safe for concurrent use.</summary>
 public sealed class JoinedServers(
-    IReadOnlyList<ExpertSpec> all, Action<string> say, IMeshNode node, OnDemandLease lease, IHardwareSource hardware, IOptions<WorkerOptions> options, TimeProvider time)
-    : IAsyncDisposable
+    IReadOnlyList<ExpertSpec> all, Action<string> say, IMeshNode node, OnDemandLease lease, IHardwareSource hardware, IOptions<WorkerOptions> options, TimeProvider time,
+    MeshWork work) : IAsyncDisposable
 {
     /// <summary>Only a gateway of an earlier release shows it.</summary>
     private const string NeedsUpdate = "It is another server, which this mesh can use only after an update.";
@@ -31,7 +32,7 @@ public sealed class JoinedServers(
     public void Start()
     {
         var via = new MeshVia(node);
-        _servers = [.. _specs.Select(spec => new JoinedServer(spec, () => via.Value, Tell, time))];
+        _servers = [.. _specs.Select(spec => new JoinedServer(spec, () => via.Value, Tell, time) { Tally = work.Tally })];
     }
 
     public IEnumerable<ExpertStatus> Describe() => _specs.Select(spec => Find(spec.Id.Value)?.Listing is not { } listing
@@ -65,6 +66,13 @@ public sealed class JoinedServers(
     {
         _isLeaving = true;
         await Task.WhenAll(_running.Keys).WaitAsync(options.Value.DrainTimeout, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    /// <summary>For a rest. A server that cannot unload its models keeps them.</summary>
+    public async Task UnloadAsync()
+    {
+        using var deadline = new CancellationTokenSource(options.Value.DrainTimeout, time);
+        await Task.WhenAll(_servers.Select(server => server.UnloadUsedAsync(deadline.Token))).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     public async ValueTask DisposeAsync()

@@ -35,18 +35,20 @@ public sealed partial record ProcessorLoad(double Total, double Busy, IReadOnlyD
             if (Words(core[3..]).Select(Number).ToArray() is [var id, var user, var nice, var system, var idle, var io, var irq, var soft, ..]
                 && allowed?.Any(range => range[0] <= id && id <= range[^1]) != false)
                 (total, busy) = (total + user + nice + system + irq + soft + idle + io, busy + user + nice + system + irq + soft);
+        // Not every kernel lists the children.
+        var byParent = File.Exists($"{proc}/{self}/task/{self}/children") ? null
+            : Folders(proc).Select(folder => (int)Number(Path.GetFileName(folder))).Where(id => id > 0)
+                .ToLookup(id => Fields(id) is [_, var parent, ..] ? Number(parent) : 0);
+        var own = Family(self, id => byParent?[id] ?? ChildrenOf(id)).ToDictionary(id => id, _ => 0.0);
         // One sum, because the time of a child that ends goes to its parent.
-        var own = Family(self, ChildrenOf).Sum(id => Fields(id).Skip(11).Take(4).Sum(Number));
-        return total > 0 && Fields(self).Length > 14 ? new(total * Tick, busy * Tick, new Dictionary<int, double> { [self] = own * Tick }) : null;
+        own[self] = own.Keys.Sum(id => Fields(id).Skip(11).Take(4).Sum(Number)) * Tick;
+        return total > 0 && Fields(self).Length > 14 ? new(total * Tick, busy * Tick, own) : null;
 
         // Those after the name, which may hold spaces and brackets.
         string[] Fields(int id) => Read($"{proc}/{id}/stat") is var stat ? Words(stat[(stat.LastIndexOf(')') + 1)..]) : [];
 
-        // Not every kernel lists the children.
-        IEnumerable<int> ChildrenOf(int id) => File.Exists($"{proc}/{self}/task/{self}/children")
-            ? Folders($"{proc}/{id}/task").SelectMany(task => Words(Read($"{task}/children"))).Select(child => (int)Number(child))
-            : Folders(proc).Select(folder => (int)Number(Path.GetFileName(folder)))
-                .Where(other => other > 0 && Fields(other) is [_, var parent, ..] && Number(parent) == id);
+        IEnumerable<int> ChildrenOf(int id) =>
+            Folders($"{proc}/{id}/task").SelectMany(task => Words(Read($"{task}/children"))).Select(child => (int)Number(child));
     }
 
     /// <summary>This process and its descendants.</summary>

@@ -31,6 +31,8 @@ public sealed class ExpertFamily : IExpertPool
 
     public string? RefusalOf(ReplicaId replica) => _now().Find(replica) is { State: ReplicaState.Refused } row ? row.Status.Reason : null;
 
+    public string? RestOf(ReplicaId replica) => _now().Find(replica)?.Status is { Rest: not null, IsAway: true } status ? status.Reason : null;
+
     public async Task WaitForChangeAsync(ImmutableArray<ExpertPeer> seen, CancellationToken cancellationToken)
     {
         for (var now = _now(); now.Families.MembersOf(this).Peers == seen; now = _now())

@@ -92,7 +92,7 @@ internal sealed class Lifecycle(OrderRunner orders, HostChoice hosts, Moves move
         row = Observe(row, report);
         if (row.State == ReplicaState.Refused && before.Report?.State != ExpertState.Refused && !row.IsReference && !report.IsHost)
             log.LogRefused(row.Id, report.Reason);
-        if (report.IsAway && !before.Observed.IsAway && row is { Card: not null, Spec.ListedBy: null, FleetWorker: null })
+        if (report is { IsAway: true, Rest: null } && !before.Observed.IsAway && row is { Card: not null, Spec.ListedBy: null, FleetWorker: null })
             log.LogAway(row.Id);
         return (row.State, row.Wanted) switch
         {
@@ -193,7 +193,7 @@ internal sealed class Lifecycle(OrderRunner orders, HostChoice hosts, Moves move
             log.LogWaiting(row.Id, reason);
         else if (row.State != ReplicaState.Away)
             log.LogLost(row.Id, reason);
-        row = Observe(row, row.Observed with { State = ExpertState.Unreachable, Reason = reason, StreamUrl = null, MissingBytes = 0 }) with
+        row = Observe(row, row.Observed with { State = ExpertState.Unreachable, Reason = reason, StreamUrl = null, MissingBytes = 0, Rest = row.Report?.Rest }) with
         {
             NeedsCheck = true,
             IsOverdue = time.GetElapsedTime(row.HeardAt) >= MaxSilence,

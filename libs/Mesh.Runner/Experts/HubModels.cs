@@ -16,6 +16,9 @@ public sealed partial class HubModels(IConfiguration configuration, TextWriter p
     private static readonly TimeSpan FirstPause = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan LongestPause = TimeSpan.FromMinutes(5);
 
+    /// <summary>Runs the download of an expert's file, which gives its path. A machine that rests puts it off.</summary>
+    public Func<ExpertSpec, Func<CancellationToken, Task<string>>, CancellationToken, Task<string>>? Schedule { get; set; }
+
     /// <summary>Whether it names a model of the hub.</summary>
     public static bool IsNamed(ExpertSpec spec) => ModelName.IsOfHub(spec.ModelPath);
 
@@ -95,7 +98,8 @@ public sealed partial class HubModels(IConfiguration configuration, TextWriter p
         // Made anew each time: by then there may be a token.
         using var hub = new ModelHub(Settings(), time) { CheckSize = checkSize, WithProjectors = name == expert.Spec.ModelPath && expert.Spec.ProjectorPath is null };
         var progress = new Watching(expert, new(people, isTerminal: false, time));
-        var path = (await hub.PullAsync(HubName.Parse(name), progress, expert.Stopping)).Path;
+        Func<CancellationToken, Task<string>> pull = async token => (await hub.PullAsync(HubName.Parse(name), progress, token)).Path;
+        var path = await (Schedule is null || Has(expert.Spec with { ModelPath = name }) ? pull(expert.Stopping) : Schedule(expert.Spec, pull, expert.Stopping));
         if (name != expert.Spec.ModelPath || expert.Spec.StagedVersion is not { } version)
             return path;
         // As a rule it is staged already, but the copy may have come to a worker with a cache of its own.

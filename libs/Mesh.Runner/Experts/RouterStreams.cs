@@ -80,6 +80,16 @@ public sealed class RouterStreams(Func<bool> isAlive)
             _closed.TrySetResult();
     }
 
+    private void Leave(Member member, string reason)
+    {
+        lock (_gate)
+        {
+            member.Notices?.Leaving();
+            member.Farewell = reason;
+            member.EndIfLeft();
+        }
+    }
+
     private void Count(Member member, int change)
     {
         lock (_gate)
@@ -88,6 +98,7 @@ public sealed class RouterStreams(Func<bool> isAlive)
                 return;
             member.Sessions += change;
             _sessions += change;
+            member.EndIfLeft();
             OnChanged();
         }
     }
@@ -132,6 +143,12 @@ public sealed class RouterStreams(Func<bool> isAlive)
         /// <summary>The number of other sessions that its router knows.</summary>
         public int Told { get; set; }
 
+        /// <summary>Set once this stream alone is to end.</summary>
+        internal string? Farewell { get; set; }
+
+        /// <summary>Tells only this router that the expert leaves, and ends its stream when it has released all sessions.</summary>
+        public void Leave(string reason) => all.Leave(this, reason);
+
         /// <param name="first">The first step of a session.</param>
         public void OnBegun(StepRequest first)
         {
@@ -143,5 +160,11 @@ public sealed class RouterStreams(Func<bool> isAlive)
         public void OnReleased() => all.Count(this, -1);
 
         public void Dispose() => all.Remove(this);
+
+        internal void EndIfLeft()
+        {
+            if (Farewell is not null && Sessions == 0)
+                notices?.Complete(Farewell);
+        }
     }
 }

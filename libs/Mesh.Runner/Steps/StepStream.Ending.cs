@@ -28,6 +28,7 @@ public sealed partial class StepStream
                 running = slot.TakeCancellation();
             }
         }
+        Tally?.OnEnded(this, session, accepted);
         // A worker that stops waits for the head too.
         if (_heads?.End(session, wasOpen ? _member.OnReleased : null) != true && wasOpen)
             _member.OnReleased();
@@ -52,7 +53,10 @@ public sealed partial class StepStream
             await _idle.Task;
         }
         foreach (var (session, accepted) in _sessions)
+        {
+            Tally?.OnEnded(this, session, accepted);
             _expert.Release(session, accepted);
+        }
     }
 
     private void CancelAll()

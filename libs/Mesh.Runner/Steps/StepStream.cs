@@ -39,7 +39,13 @@ public sealed partial class StepStream
         _member = expert.Routers.Open(notices ? _sender : null);
     }
 
+    /// <summary>To be set before it runs.</summary>
+    public StepTally? Tally { get; set; }
+
     internal HostedExpert Expert => _expert;
+
+    /// <inheritdoc cref="RouterStreams.Member.Leave"/>
+    public void Leave(string reason) => _member.Leave(reason);
 
     /// <summary>Serves until the router closes its side, breaks a rule (which it is told) or <paramref name="cancellationToken"/> fires.</summary>
     /// <returns>Which rule was broken, or null.</returns>
@@ -122,6 +128,7 @@ public sealed partial class StepStream
         slot.Limit = end + slot.Request.Credit;
         var accepted = slot.Request.Credit > 0 ? end : int.MaxValue;
         bool isNew, starts;
+        Tally?.OnStep(this, slot.Request);
         lock (_gate)
         {
             DropParked(session);

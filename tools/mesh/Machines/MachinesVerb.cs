@@ -97,6 +97,8 @@ internal static class MachinesVerb
                 facts is { Share: > 0 } ? (facts.Share * 100).ToString(facts.Share < 0.1 ? "0.0#" : "0", CultureInfo.InvariantCulture) + " %" : "-"));
         terminal.Out.Write(table);
         var all = machines.Select(machine => machine.Facts).OfType<MachineFacts>().ToList();
+        foreach (var alike in all.Where(facts => facts.Rest is not null).GroupBy(facts => facts.Rest, facts => facts.Name))
+            terminal.Print(Plain.Of($"{Plain.Some([.. alike])}: resting, because {alike.Key}."));
         ShowUsage(terminal, all.FindAll(facts => facts.Gave?.Requests > 0 || facts.Took is not null));
         foreach (var alike in all.Where(facts => facts.Hardware is not null).GroupBy(facts => Describe(facts.Hardware!), facts => facts.Name))
             terminal.Print(Plain.Of($"{Plain.Some([.. alike])}: {alike.Key}"));

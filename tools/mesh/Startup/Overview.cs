@@ -10,7 +10,7 @@ internal static class Overview
         ("Everyday commands", "run open launch pull list ps stop rm serve down why doctor"),
         ("Models and answers", "chat remember experts models requests cache verify"),
         ("Hosting", "up service api-keys users usage backup restore"),
-        ("Several machines", "join leave pair invite machines revoke fleet"),
+        ("Several machines", "join lend leave pair invite machines revoke fleet"),
         ("Proposals and votes", "status propose waiting show approve reject withdraw checks notify phase selfprompt"),
         ("Keys, halts and the ledger", "init member keys sign halt resume override ledger"),
         ("Measuring and training", "eval train learn fieldprint simulate"),

@@ -30,7 +30,7 @@ const small = className => element("div", { className: `hint ${className}` });
 
 const rowOf = ({ name, kind }) => element("tr", { tabIndex: -1 },
   element("th", { scope: "row" }, element("div", { className: "name" }), small("whose")),
-  element("td", { className: "condition" }, element("span", { className: "state" }), small("gateways")),
+  element("td", { className: "condition" }, element("span", { className: "state" }), small("why"), small("gateways")),
   element("td", { className: "hosts" }, element("div"),
     element("details", {}, element("summary", { className: "hint" }), element("div"))),
   ...Object.entries(facts).map(([className, label]) => element("td", { className, "data-label": label }, element("div"), small("more"))),
@@ -45,6 +45,7 @@ function update(row, machine, gateways) {
   set(part(".whose"), isJoined ? whose(machine.trust === "own") : machine.trust === "own" ? "runs the mesh" : "runs the mesh, untrusted");
   set(part(".state"), machine.state);
   part(".state").className = `state ${machine.state}`;
+  set(part(".why"), machine.rest ?? "");
   set(part(".gateways"), dialled.length > 0 ? `via ${dialled.join(", ")}` : "");
   const stages = machine.stages ?? [];
   const models = [
@@ -69,7 +70,7 @@ const lineOf = ({ id, state, told }, machine) => element("div", {},
   told ? element("span", { className: "hint", textContent: ` ${told}` }) : null);
 
 const toldOf = (model, machine) => [
-  model.replica_of && `replica of ${model.replica_of}`, model.only_by_name, !isAvailable(model) && model.state !== "away" && model.reason,
+  model.replica_of && `replica of ${model.replica_of}`, model.only_by_name, !isAvailable(model) && !["away", "resting"].includes(model.state) && model.reason,
   model.state === "loading" && percent(model.progress), machine.model_count > 1 && speed(model.tokens_per_second), audited(model),
 ].filter(Boolean).join(" · ");
 

@@ -23,7 +23,7 @@ export function cardOf(node, isHome, choose) {
   return element("div", { className: "node", "data-kind": node.kind, "data-role": role, onclick: () => choose(node) },
     element("button", { type: "button" }, icon, span("host")),
     element("div", { className: "doing" }, span("standing"), span("work")),
-    element("div", { className: "gauges" }), element("ul"));
+    element("div", { className: "why" }), element("div", { className: "gauges" }), element("ul"));
 }
 
 export function updateCard(card, node, flows, isBusy) {
@@ -38,6 +38,7 @@ export function updateCard(card, node, flows, isBusy) {
   Object.assign(part("button"), { title: name, ariaLabel: `Find ${name} in the ${node.kind === "server" ? "list of models" : "table"}` });
   set(part(".standing"), node.states ? "together" : [card.dataset.role, node.state].filter(Boolean).join(" · "));
   set(part(".work"), requests > 0 ? count(requests, "request") : asks ? "asking" : "");
+  set(part(".why"), node.rest ?? "");
   const isAway = node.state === "away";
   fill(part(".gauges"), [node.memory, node.gpu_memory, isAway], () => [gauge("RAM", node.memory, isAway), gauge("GPU", node.gpu_memory, isAway)]);
   const lines = node.states ? Object.entries(node.states).map(([state, number]) => [state, state, number.toLocaleString("en"), false])
