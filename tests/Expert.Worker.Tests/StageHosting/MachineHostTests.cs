@@ -1,5 +1,6 @@
 using System.Net;
 using Mesh.Contracts.Experts;
+using Mesh.Joining.Lending;
 using Mesh.Joining.Replicas;
 using Mesh.Ledger.Leases;
 using Mesh.Splitting.StageHosting;
@@ -55,6 +56,22 @@ public sealed class MachineHostTests
         await Eventually.HoldsAsync(() => mesh.Said.Contains("Freed layers 0-1 of arithmetic."));
         Assert.Contains("Running layers 0-1 of arithmetic on the CPU.", mesh.Said);
         Assert.Contains("It has left", (await Assert.ThrowsAsync<StageException>(() => host.RunAsync(Wider))).Message);
+    }
+
+    [Fact, Trait("Tier", "Full")]
+    public async Task A_machine_that_rests_frees_its_stage_and_is_a_host_again_afterwards()
+    {
+        await using var mesh = await new StageMesh().StartAsync();
+        var rest = mesh.Machine.Services.GetRequiredService<MachineRest>();
+        await using var stage = await mesh.Host(true).RunAsync(Wider);
+        rest.Set("a test says so", isHandingOver: true);
+        await mesh.Machine.Services.GetRequiredService<MeshWork>().HandOverAsync(default);
+        await Eventually.HoldsAsync(() => stage.Lost.IsCancellationRequested && mesh.Said.Contains("Freed layers 0-1 of arithmetic."));
+        await Eventually.HoldsAsync(() => mesh.Hosts.All.Count == 1 && mesh.Tunnel.Experts is [{ Rest: "a test says so" }]);
+
+        rest.Set(null, isHandingOver: false);
+        await Eventually.HoldsAsync(() => mesh.Hosts.All.Count == 2);
+        await using var again = await mesh.Host(true).RunAsync(Wider);
     }
 
     [Fact]

@@ -8,6 +8,7 @@ using Mesh.Inference.Chains;
 using Mesh.Joining;
 using Mesh.Joining.Dialling;
 using Mesh.Joining.Fetching;
+using Mesh.Joining.Lending;
 using Mesh.Joining.Replicas;
 using Mesh.Runner.Experts;
 using Mesh.Splitting.Stages;
@@ -82,6 +83,7 @@ internal sealed class StageMesh : IAsyncDisposable
                 context.Request.QueryString = QueryString.Create(context.Request.Query.Where(part => part.Key != "stages"));
             return next(context);
         });
+        Machine.Use(Machine.Services.GetRequiredService<MeshWork>().InvokeAsync);
         Machine.MapExpertNews(_ => { });
         Machine.MapStages();
         Machine.MapPost("/experts/sam/stream", context => context.Request.Body.CopyToAsync(Stream.Null));
