@@ -30,7 +30,8 @@ internal sealed class KeptRequest(HttpContext context, RequestDelegate router, I
 
     /// <summary>Whether the home has no replica for it, while this machine has one that rests.</summary>
     /// <param name="code">Of the home's error.</param>
-    public bool IsLeftToThisMachine(string? code) => code == ApiErrors.NoneReady && Body.IsWhole && machine.WithholdsFromMesh(_model);
+    public bool IsLeftToThisMachine(string? code) =>
+        code is ApiErrors.NoneReady or "model_not_found" && Body.IsWhole && machine.WithholdsFromMesh(_model);
 
     /// <exception cref="IOException">The body is malformed or incomplete.</exception>
     public async Task KeepAsync()
@@ -74,12 +75,12 @@ internal sealed class KeptRequest(HttpContext context, RequestDelegate router, I
     /// <summary>Adds the models that are only here to the home's response, if that is a list of models.</summary>
     public async Task AddModelsAsync(HttpResponseMessage home, CancellationToken cancellationToken)
     {
-        if (!ModelLists.IsAskedBy(context.Request) || !home.IsSuccessStatusCode || !machine.HasOwnModels)
+        if (!ModelLists.IsAskedBy(context.Request) || !home.IsSuccessStatusCode || !(machine.HasOwnModels || machine.WithholdsFromMesh(null)))
             return;
         await using var captured = new CapturedResponse(context);
         using var own = await captured.StartAsync(() => AnswerAsync(new(IsAlone: false)), cancellationToken);
         if (own.IsSuccessStatusCode)
-            await ModelLists.MergeAsync(home, own, machine.IsOnlyHere, cancellationToken);
+            await ModelLists.MergeAsync(home, own, machine.IsOnlyHere, machine.WithholdsFromMesh(null), cancellationToken);
     }
 
     private async Task<(ReadOnlyMemory<byte> Bytes, bool IsWhole)> ReadAsync(Stream body, long? length)

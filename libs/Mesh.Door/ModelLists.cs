@@ -14,8 +14,9 @@ internal static class ModelLists
         && Paths.Contains(request.Path.Value?.TrimEnd('/'), StringComparer.OrdinalIgnoreCase);
 
     /// <summary>An entry that is only here takes the place of the home's with the same name.</summary>
+    /// <param name="rests">The home then leaves out models that this machine still runs for its owner.</param>
     public static async Task MergeAsync(
-        HttpResponseMessage home, HttpResponseMessage local, Func<string, bool> isOnlyHere, CancellationToken cancellationToken)
+        HttpResponseMessage home, HttpResponseMessage local, Func<string, bool> isOnlyHere, bool rests, CancellationToken cancellationToken)
     {
         var (all, own) = (await ReadAsync(home, cancellationToken), await ReadAsync(local, cancellationToken));
         foreach (var name in Lists)
@@ -23,7 +24,7 @@ internal static class ModelLists
             if (all[name] is not JsonArray list || own[name] is not JsonArray more)
                 continue;
             var before = list.Count;
-            foreach (var entry in more.Where(entry => isOnlyHere(NameOf(entry))))
+            foreach (var entry in more.Where(entry => isOnlyHere(NameOf(entry)) || (rests && list.All(other => NameOf(other) != NameOf(entry)))))
             {
                 list.RemoveAll(other => NameOf(other) == NameOf(entry));
                 list.Add(entry!.DeepClone());

@@ -61,6 +61,8 @@ public sealed class LendingWalk : IAsyncLifetime
         await Eventually.HoldsAsync(async () => (string?)(await SeenAsync())["state"] == "resting", limit: Running.Limit);
         await _desk.AnswersAsync("sam", Paused);
         Assert.Matches(Right, await _laptop.ChatAsync("sam"));
+        Assert.Contains("42", await _laptop.RunAsync("run", "sam", "What is 17 + 25?"));
+        await _laptop.ListsAsync("^200 mesh .*\"(sam|arithmetic)\"");
         Assert.Matches(Paused, await _desk.ChatAsync("sam"));
     }
 }

@@ -70,7 +70,7 @@ function tell() {
 function noteOf(name) {
   const expert = expertOf(name);
   if (expert?.replicas_ready > 0) return "";
-  if (expert?.state === "resting") return `${name} cannot answer now. ${expert.reason}`;
+  if (expert?.state === "resting") return expert.reason;
   if (expert?.state === "away") return `${name} is away: its machine is not connected.`;
   if (expert?.state === "loading") return expert.reason && !expert.model ? `${name}: ${expert.reason}` : `Loading ${name}… ${percent(expert.progress)}`;
   if (!waiting) return "";
