@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Mesh.EndToEnd.Tests.Pairing;
 using Mesh.Testing;
+using Mesh.Testing.Hub;
 
 namespace Mesh.EndToEnd.Tests.Household;
 
@@ -26,10 +27,7 @@ public sealed class LendingWalk : IAsyncLifetime
     public async Task A_paused_machine_answers_only_its_owner_also_after_a_restart_and_then_lends_again()
     {
         Assert.Contains("has not joined", await _laptop.RunAsync(1, "lend"));
-        await _desk.Start("serve", Running.Model, "--lan", "--Mesh:Gateway:Address=127.0.0.1", $"--Mesh:Gateway:Port={JoinableMesh.TwoPorts()}")
-            .SaysAsync("can join with");
-        var token = (await JsonAsync(_desk, "invite", "--name", "sam", "--own"))["token"];
-        var machine = _laptop.Start("join", (string)token!, "--models", JoinedProcess.Model);
+        var machine = _laptop.Start("join", await InviteAsync(Running.Model), "--models", JoinedProcess.Model);
         await machine.SaysAsync("answers in the mesh");
         await _desk.AnswersAsync("sam", Right);
         await Eventually.HoldsAsync(async () => (long)(await JsonAsync(_laptop, "lend"))["gave"]!["tokens"]! > 0, limit: Running.Limit);
@@ -48,17 +46,46 @@ public sealed class LendingWalk : IAsyncLifetime
 
         Assert.Equal("lending", (string?)(await JsonAsync(_laptop, "lend", "--resume"))["state"]);
         await _desk.AnswersAsync("sam", Right);
-        Assert.Equal("ready", (string?)(await SeenAsync())["state"]);
+        Assert.Equal("ready", (string?)(await SeenAsync())!["state"]);
+    }
+
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task A_machine_that_joins_during_a_pause_downloads_its_model_only_afterwards(bool fromHub)
+    {
+        await using var hub = await StandInHub.StartAsync();
+        hub.Add("ada/sums-GGUF", "sums.gguf", await File.ReadAllBytesAsync(JoinedProcess.Model));
+        _laptop.Set($"HF_HOME={_laptop.Data}/hub", $"HF_ENDPOINT={hub.Url}", "HF_TOKEN=");
+        var folder = Directory.CreateDirectory(Path.Combine(_laptop.Data, "joined")).FullName;
+        await File.WriteAllTextAsync(Path.Combine(folder, "lending.json"), """{"pausedUntil":"2999-01-01T00:00:00Z"}""");
+        string[] models = fromHub ? ["--models", "hf:ada/sums-GGUF/sums.gguf"] : [];
+        _laptop.Start(["join", await InviteAsync(JoinedProcess.Model), .. models]);
+        await IsShownRestingAsync();
+        Assert.Empty(hub.Requests);
+        Assert.Empty(Directory.GetFiles(folder, "*.gguf*", SearchOption.AllDirectories));
+
+        await _laptop.RunAsync("lend", "--resume");
+        await Eventually.HoldsAsync(async () => (string?)(await SeenAsync())?["models"]!.AsArray().FirstOrDefault()?["state"] == "ready", limit: Running.Limit);
     }
 
     private static async Task<JsonNode> JsonAsync(HomeComputer computer, params string[] words) =>
         JsonNode.Parse(Regex.Match(await computer.RunAsync([.. words, "--json"]), "{.*}").Value)!;
 
-    private async Task<JsonNode> SeenAsync() => (await _desk.Http.GetFromJsonAsync<JsonNode>("/mesh/machines?search=sam"))!["machines"]![0]!;
+    /// <summary>Starts the home with this model.</summary>
+    private async Task<string> InviteAsync(string model)
+    {
+        await _desk.Start("serve", model, "--lan", "--Mesh:Gateway:Address=127.0.0.1", $"--Mesh:Gateway:Port={JoinableMesh.TwoPorts()}")
+            .SaysAsync("can join with");
+        return (string)(await JsonAsync(_desk, "invite", "--name", "sam", "--own"))["token"]!;
+    }
+
+    private async Task<JsonNode?> SeenAsync() =>
+        (await _desk.Http.GetFromJsonAsync<JsonNode>("/mesh/machines?search=sam"))!["machines"]!.AsArray().FirstOrDefault();
+
+    private Task IsShownRestingAsync() => Eventually.HoldsAsync(async () => (string?)(await SeenAsync())?["state"] == "resting", limit: Running.Limit);
 
     private async Task IsRestingAsync()
     {
-        await Eventually.HoldsAsync(async () => (string?)(await SeenAsync())["state"] == "resting", limit: Running.Limit);
+        await IsShownRestingAsync();
         await _desk.AnswersAsync("sam", Paused);
         Assert.Matches(Right, await _laptop.ChatAsync("sam"));
         Assert.Contains("42", await _laptop.RunAsync("run", "sam", "What is 17 + 25?"));

@@ -15,9 +15,9 @@ public sealed class ProbeTests : IDisposable
         if (listsChildren)
             Write("7/task/7/children=", "7/task/9/children=20 ", "20/task/20/children=21 ");
         Write("7/status=Name:\tmesh\nCpus_allowed_list:\t0-1\n");
-        var before = Sample(busy: 0, idle: 0, each: 0);
+        var before = Sample(busy: 0, idle: 10, each: 0);
 
-        Assert.Equal(0.25, Sample(busy: 70, idle: 30, each: 30).OthersSince(before)!.Value, 3);
+        Assert.Equal(0.25, Sample(busy: 70, idle: 40, each: 30).OthersSince(before)!.Value, 3);
         Assert.Null(before.OthersSince(before));
     }
 
@@ -25,7 +25,7 @@ public sealed class ProbeTests : IDisposable
     public void Cores_that_this_process_may_not_use_do_not_count()
     {
         Write("7/status=Cpus_allowed_list:\t2,5-6\n");
-        var before = Sample(busy: 0, idle: 0, each: 0);
+        var before = Sample(busy: 0, idle: 10, each: 0);
         Assert.Equal(1, Sample(busy: 10, idle: 90, each: 0).OthersSince(before));
     }
 
