@@ -128,7 +128,8 @@ internal sealed class MachineRun : IAsyncDisposable
         if (!isAhead)
             await StartAsync(ended);   // only now, with the genesis: it is governed from its first answer on
         var follower = new ModelFollower(_models, token => _entrance.AnyAsync(gateway => gateway.OffersAsync(token), token),
-            token => Rest.OutsideAsync(stop => ServedModels.FetchAsync(_options.Folder, _entrance, _app.Services, _models, _say, stop), token), _say, _clock);
+            token => Rest.OutsideAsync(stop => ServedModels.FetchAsync(_options.Folder, _entrance, _app.Services, _models, _say, stop), token),
+            _say, _clock);
         var first = Follows && _models.All.Count == 0 ? FetchFirstAsync(follower, ended) : Task.CompletedTask;
         // A rest puts the download off, and the mesh shall hear why.
         await await Task.WhenAny(first, Rest.WaitUntilAsync(isResting: true, ended));

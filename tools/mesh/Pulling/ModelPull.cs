@@ -159,6 +159,9 @@ internal sealed class ModelPull(MeshModels models, Terminal terminal)
             {
                 Reason = MemoryMissing,
             };
+        // A home of an earlier release says "refused" of a machine that rests, which still answers its owner.
+        if (expert.Reason?.Contains("' rests: ", StringComparison.Ordinal) == true)
+            return expert;
         return expert.State == "refused" ? throw new ToolException(ExitCode.Refused, $"The model '{expert.Called}' was refused: {expert.Reason}") : expert;
     }
 
