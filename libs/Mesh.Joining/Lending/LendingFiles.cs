@@ -26,7 +26,8 @@ public sealed class LendingFiles(string folder)
     private string ReportPath => Path.Combine(folder, "nodes", "lent.json");
 
     /// <returns>Null: the file is damaged, or out of reach.</returns>
-    public LendingLimits? ReadLimits() => File.Exists(LimitsPath) ? Read(LimitsPath, text => JsonSerializer.Deserialize(text, LendingJson.Default.LendingLimits)) : new();
+    public LendingLimits? ReadLimits() =>
+        File.Exists(LimitsPath) ? Read(LimitsPath, text => JsonSerializer.Deserialize(text, LendingJson.Default.LendingLimits)) : new();
 
     /// <summary>A damaged file counts as one without limits.</summary>
     /// <exception cref="IOException">They were not stored.</exception>

@@ -99,7 +99,8 @@ public sealed partial class HubModels(IConfiguration configuration, TextWriter p
         using var hub = new ModelHub(Settings(), time) { CheckSize = checkSize, WithProjectors = name == expert.Spec.ModelPath && expert.Spec.ProjectorPath is null };
         var progress = new Watching(expert, new(people, isTerminal: false, time));
         Func<CancellationToken, Task<string>> pull = async token => (await hub.PullAsync(HubName.Parse(name), progress, token)).Path;
-        var path = await (Schedule is null || Has(expert.Spec with { ModelPath = name }) ? pull(expert.Stopping) : Schedule(expert.Spec, pull, expert.Stopping));
+        var path = await (Schedule is null || Has(expert.Spec with { ModelPath = name }) ? pull(expert.Stopping)
+            : Schedule(expert.Spec, pull, expert.Stopping));
         if (name != expert.Spec.ModelPath || expert.Spec.StagedVersion is not { } version)
             return path;
         // As a rule it is staged already, but the copy may have come to a worker with a cache of its own.
