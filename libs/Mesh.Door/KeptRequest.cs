@@ -1,4 +1,5 @@
 using System.Buffers;
+using Mesh.Contracts.Requests;
 using Mesh.Governance.Http.Doors;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.RequestDecompression;
@@ -26,6 +27,11 @@ internal sealed class KeptRequest(HttpContext context, RequestDelegate router, I
     public bool IsOnlyHere => _model is not null && machine.IsOnlyHere(_model);
 
     public bool CanBeAnswered => Body.IsWhole && machine.CanAnswer(_model);
+
+    /// <summary>Whether the home has no replica for it, while this machine has one that rests.</summary>
+    /// <param name="code">Of the home's error.</param>
+    public bool IsLeftToThisMachine(string? code) =>
+        code is ApiErrors.NoneReady or "model_not_found" && Body.IsWhole && machine.WithholdsFromMesh(_model);
 
     /// <exception cref="IOException">The body is malformed or incomplete.</exception>
     public async Task KeepAsync()
@@ -69,12 +75,12 @@ internal sealed class KeptRequest(HttpContext context, RequestDelegate router, I
     /// <summary>Adds the models that are only here to the home's response, if that is a list of models.</summary>
     public async Task AddModelsAsync(HttpResponseMessage home, CancellationToken cancellationToken)
     {
-        if (!ModelLists.IsAskedBy(context.Request) || !home.IsSuccessStatusCode || !machine.HasOwnModels)
+        if (!ModelLists.IsAskedBy(context.Request) || !home.IsSuccessStatusCode || !(machine.HasOwnModels || machine.WithholdsFromMesh(null)))
             return;
         await using var captured = new CapturedResponse(context);
         using var own = await captured.StartAsync(() => AnswerAsync(new(IsAlone: false)), cancellationToken);
         if (own.IsSuccessStatusCode)
-            await ModelLists.MergeAsync(home, own, machine.IsOnlyHere, cancellationToken);
+            await ModelLists.MergeAsync(home, own, machine.IsOnlyHere, machine.WithholdsFromMesh(null), cancellationToken);
     }
 
     private async Task<(ReadOnlyMemory<byte> Bytes, bool IsWhole)> ReadAsync(Stream body, long? length)
