@@ -6,6 +6,7 @@ using Mesh.Platform.Paths;
 using Mesh.Pools.Experts;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;
+using Router.Api.Features.Requests;
 using Router.Api.Local;
 using Router.Api.Settings;
 using Router.Api.Workers;
@@ -33,6 +34,7 @@ public sealed class LocalRouter : ILocalRouter
             builder.AddExperts();
             builder.AddRouterApi();
             builder.Services.AddMachine(machine);
+            builder.Services.AddAloneRecords();
             builder.Services.AddSingleton<ILocalRouter>(services => new LocalRouter(services));
             builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0));
             addDoor(builder);

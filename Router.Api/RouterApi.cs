@@ -159,6 +159,7 @@ public static class RouterApi
         app.MapLabs();
         app.MapRequests();
         app.MapRunningRequests();
+        AloneEndpoint.Map(app);
         app.MapUsage();
         app.MapObservations();
         app.MapLabels();

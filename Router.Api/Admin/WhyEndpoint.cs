@@ -3,6 +3,7 @@ using System.Threading.RateLimiting;
 using Mesh.Contracts.Records;
 using Mesh.Contracts.Requests;
 using Mesh.Diagnosis;
+using Mesh.Governance.Http.Doors;
 using Microsoft.AspNetCore.Mvc;
 using Router.Api.Features.Requests;
 using Router.Api.Http;
@@ -27,7 +28,7 @@ internal sealed class WhyQuery
 }
 
 /// <summary><c>GET /mesh/why</c>. It makes one report at a time, because the models need the cores.</summary>
-internal sealed class WhyEndpoint(RequestLog log, LayoutViews layout, TimeProvider time) : IDisposable
+internal sealed class WhyEndpoint(RequestLog log, LayoutViews layout, TimeProvider time, IOwnMachine? machine = null) : IDisposable
 {
     private static readonly TimeSpan Period = TimeSpan.FromDays(1), Limit = TimeSpan.FromSeconds(25);
     private readonly ConcurrencyLimiter _turns = new(new() { PermitLimit = 1, QueueLimit = 16 });
@@ -35,7 +36,7 @@ internal sealed class WhyEndpoint(RequestLog log, LayoutViews layout, TimeProvid
     public static void Map(IEndpointRouteBuilder app) => app
         .MapGet("/mesh/why", async ([AsParameters] WhyQuery query, HttpContext context, WhyEndpoint why) =>
             TypedResults.Json(await why.ExplainAsync(query, context), RecordJson.Default.WaitReport))
-        .Describe<WaitReport>("Mesh", "Ranks the causes of waiting by the time lost, each with its cure. A user sees only their own.");
+        .Describe<WaitReport>("Mesh", "Names what went wrong, and ranks the causes of waiting, each with its cure. A user sees only their own.");
 
     public void Dispose() => _turns.Dispose();
 
@@ -68,6 +69,7 @@ internal sealed class WhyEndpoint(RequestLog log, LayoutViews layout, TimeProvid
         {
             IsVisible = Authentication.IsAdmin(context) ? null : isVisible,
             Machines = query.Machines is { Length: > 0 } machines ? machines.ToHashSet() : null,
+            IsOnMachine = machine is not null,
         };
         return query.Id is not { Length: > 0 } id ? question
             : await log.FindAsync(id, cancellationToken) is { } one && isVisible(one)

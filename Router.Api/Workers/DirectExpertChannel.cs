@@ -162,8 +162,10 @@ internal sealed partial class DirectExpertChannel : IExpertConnection
     /// </summary>
     private void CountSilence(int beats)
     {
-        if (!_pending.IsEmpty && Interlocked.Increment(ref _waited) >= SilentBeats)
+        if (!_pending.IsEmpty && Interlocked.Increment(ref _waited) is >= SilentBeats and var missed)
         {
+            var now = _time.GetTimestamp();
+            Load.LastSilence = new(now - (long)(missed * StreamContract.Heartbeat.TotalSeconds * _time.TimestampFrequency), now);
             Load.IsSilent = true;
             // A frame may have come in between.
             if (Interlocked.CompareExchange(ref _waited, 0, 0) < SilentBeats)

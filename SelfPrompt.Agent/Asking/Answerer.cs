@@ -25,8 +25,9 @@ internal sealed class Answerer(
         var report = (answer is null ? null : facts.LastReport) ?? await facts.WhyAsync(Period.LastDay(question.Asked), cancellationToken);
         var causes = report.Causes.Select(cause =>
             cause with { Text = Handles.Printable(cause.Text), Cure = cause.Cure with { Text = Handles.Printable(cause.Cure.Text) } });
-        question.Change(view =>
-            view with { IsOver = true, Answer = answer, Model = model, Notice = notice, Findings = report with { Causes = [.. causes] } });
+        var troubles = report.Troubles.Select(one => one with { Text = Handles.Printable(one.Text), Advice = Handles.Printable(one.Advice) });
+        var findings = report with { Causes = [.. causes], Troubles = [.. troubles] };
+        question.Change(view => view with { IsOver = true, Answer = answer, Model = model, Notice = notice, Findings = findings });
     }
 
     private async Task<(string? Answer, string? Model, string? Notice)> AskModelsAsync(

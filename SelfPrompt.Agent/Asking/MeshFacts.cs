@@ -120,7 +120,20 @@ internal sealed class MeshFacts(MeshClient mesh, DateTimeOffset now)
         }
     }
 
-    private string CausesOf(WaitReport report) => report.Causes.Count == 0 ? "No cause of waiting was found."
+    private string CausesOf(WaitReport report) => report.Troubles.Count == 0 ? WaitsOf(report)
+        : $"{report.Troubles.Count} troubles:\n{Lines(report.Troubles, Describe, MaxCauses)}" + (report.Causes.Count == 0 ? "" : $"\n{WaitsOf(report)}");
+
+    /// <summary>Without its text, whose names and codes may come from any machine.</summary>
+    private string Describe(Trouble trouble) => $"- {trouble.Requests} requests " + trouble.Kind switch
+    {
+        TroubleKind.Failure => "failed",
+        TroubleKind.Takeover => "were taken over by another machine",
+        TroubleKind.Absence => "missed a machine that was away",
+        TroubleKind.BusyProcessor => "ran while other programs kept the processor busy",
+        _ => "were answered by a machine that could not reach the home",
+    } + (trouble.Machine is { } machine ? $" ({Handles.Of("machine", machine)})." : ".");
+
+    private string WaitsOf(WaitReport report) => report.Causes.Count == 0 ? "No cause of waiting was found."
         : $"{report.Causes.Count} causes:\n" + Lines(report.Causes, cause =>
             Invariant($"- {cause.Requests} requests lost {cause.LostSeconds:0.##} s. {Handles.Hide(cause.Text)} ")
             + $"{(cause.Cure.Done ? "Cured already" : "Cure")}: {Handles.Hide(cause.Cure.Text)}", MaxCauses);

@@ -20,7 +20,8 @@ internal sealed class RequestRecords(MeshClient mesh)
     {
         var path = $"mesh/requests?limit=1000&since={since.UtcDateTime:O}&{Filter("model", models)}";
         var list = (await mesh.GetAsync(path, cancellationToken)).Deserialize(RecordJson.Default.RequestList)!;
-        return [.. list.Requests.Where(request => models.Count == 0 || models.Contains(request.Model)).OrderBy(request => request.At)];
+        // An answer that a machine gave alone says nothing of the mesh's layout.
+        return [.. list.Requests.Where(request => !request.Alone && (models.Count == 0 || models.Contains(request.Model))).OrderBy(request => request.At)];
     }
 
     /// <summary>The number of the newest record. The router reads no file if that is still <paramref name="known"/>.</summary>

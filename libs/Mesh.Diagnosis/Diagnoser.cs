@@ -19,6 +19,9 @@ public sealed record WaitQuestion(DateTimeOffset Since, DateTimeOffset Until)
 
     /// <summary>Only causes with a change that stays within these machines. Null: all causes.</summary>
     public IReadOnlySet<string>? Machines { get; init; }
+
+    /// <summary>The layout is that of a machine's local router, so it also explains the answers that were given alone.</summary>
+    public bool IsOnMachine { get; init; }
 }
 
 /// <summary>Says why people waited, and what would help. It asks no model, and the same input gives the same report.</summary>
@@ -34,7 +37,10 @@ public static class Diagnoser
     public static WaitReport Explain(
         IEnumerable<RequestRecord> records, MeshLayout layout, WaitQuestion question, CancellationToken cancellationToken = default)
     {
-        var jobs = Job.Of(records.Where(record => !record.Background), layout, cancellationToken);
+        var users = records.Where(record => !record.Background).ToList();
+        var shown = users.FindAll(record => question.IsVisible?.Invoke(record) != false && (question.Request ?? record).Number == record.Number);
+        // The times of a request that missed a machine say nothing of the layout, and must lead to no change of it.
+        var jobs = Job.Of(users.Where(record => record.Absences is null && (!record.Alone || question.IsOnMachine)), layout, cancellationToken);
         var visible = jobs.Where(job => question.IsVisible?.Invoke(job.Record) != false).ToHashSet();
         var asked = question.Request is { } one ? visible.Where(job => job.Record.Number == one.Number).ToHashSet() : visible;
         var byModel = visible.ToLookup(job => job.Record.Model);
@@ -51,9 +57,11 @@ public static class Diagnoser
                 IdOf(suspect), suspect.Kind, suspect.Describe(losses), Math.Round(lost, 3), losses.Count, losses.Max(loss => loss.Record.Number),
                 search?.Find(suspect, all) ?? new(suspect.Advice) { Done = HasStopped(all, related) });
         List<WaitCause> named = [.. causes.Take(MaxCauses).Where(cause => question.Machines is null || cause.Cure.Change is not null)];
-        return new(question.Since, question.Until, asked.Count, Math.Round(asked.Sum(job => job.Record.Seconds), 3),
-            named)
-        { Request = question.Request };
+        return new(question.Since, question.Until, shown.Count, Math.Round(shown.Sum(record => record.Seconds), 3), named)
+        {
+            Request = question.Request,
+            Troubles = question.Machines is null ? Troubles.Find(shown) : [],
+        };
     }
 
     private static IEnumerable<Suspect> Suspects(List<Job> jobs, MeshLayout layout, bool isOfOneRequest) =>

@@ -48,6 +48,9 @@ internal sealed class DoorExchange(HttpContext context, DoorForwarder gateways, 
         message.Headers.Add(DoorErrors.StreamHeader, "1");
         if (kept is { Body.IsWhole: true })
             message.Headers.Add(DoorJournal.Header, DoorJournal.Version);
+        var attempt = new HomeAttempt(home.Time);
+        context.Features.Set(attempt);
+        message.Headers.Add(HomeAttempt.Header, attempt.Id);
         ResponseReader? passed = null;
         var wait = new HomeWait(home, message, () => passed is not { IsBound: true } && kept is { CanBeAnswered: true }, context.RequestAborted);
         var sending = SendHomeAsync(message);

@@ -13,6 +13,10 @@ internal sealed class DoorMiddleware(DoorForwarder gateways, PageRules pages, Ti
     private readonly DoorMemory _memory = new();
     private readonly LocalAnswers _local = new();
     private readonly CancellationTokenSource _closed = new(Timeout.InfiniteTimeSpan, time);
+    private RecordCourier? _courier;
+
+    /// <summary>Before the first request.</summary>
+    public void Carry(IAloneRecords records) => _courier = new(records, gateways, _home, _closed.Token);
 
     public Task InvokeAsync(HttpContext context, RequestDelegate next) => pages.RefusalOf(context.Request) is var (code, message)
         ? DoorErrors.SendAsync(context, StatusCodes.Status403Forbidden, code, message)
@@ -36,6 +40,8 @@ internal sealed class DoorMiddleware(DoorForwarder gateways, PageRules pages, Ti
             return;
         context.Request.Headers.Remove(DoorJournal.Header);
         context.Request.Headers.Remove(DoorErrors.StreamHeader);
+        context.Request.Headers.Remove(HomeAttempt.Header);
+        await (_courier?.BeforeAsync(context.Request) ?? Task.CompletedTask);
         try
         {
             await (kept?.KeepAsync() ?? Task.CompletedTask);

@@ -82,6 +82,8 @@ public sealed class DoorServer(IConfiguration settings, Func<IHttpForwarder, Doo
     Action<IApplicationBuilder> IStartupFilter.Configure(Action<IApplicationBuilder> next) => app =>
     {
         var door = app.ApplicationServices.GetRequiredService<DoorMiddleware>();
+        if (app.ApplicationServices.GetService<IAloneRecords>() is { } records)
+            door.Carry(records);
         app.ApplicationServices.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping.Register(() => door.CloseAfter(ShutdownTimeout));
         next(app.UseWhen(context => context.Connection.LocalPort == _port, port => port.UseHostFiltering().UseCors().Use(door.InvokeAsync)));
     };

@@ -19,6 +19,9 @@ internal sealed class HomeWatch(FailoverHandler gateways, TimeProvider time, IDo
     private volatile bool _isDisposed;
     private long _signs;
 
+    /// <summary>The home was lost, and answers again.</summary>
+    public event Action? Returned;
+
     public TimeProvider Time => time;
 
     /// <summary>Never on a machine without a router: it has nothing better to do than to try the home.</summary>
@@ -66,6 +69,8 @@ internal sealed class HomeWatch(FailoverHandler gateways, TimeProvider time, IDo
                 _returning = isLost ? time.CreateTimer(_ => Probe(), null, ReturnInterval, ReturnInterval) : null;
             local.OnAlone(isLost);
         }
+        if (!isLost)
+            Returned?.Invoke();
     }
 
     public void Dispose()

@@ -1,5 +1,6 @@
 using Mesh.Contracts.Requests;
 using Mesh.Governance.Http.Doors;
+using Microsoft.AspNetCore.Http.Features;
 
 namespace Mesh.Door;
 
@@ -13,6 +14,7 @@ internal sealed class StreamRelay(HttpContext context, KeptRequest? request, Doo
     private readonly ClientStream _client = new(context.Response.Body, context.Request.Path, context.RequestAborted);
     private readonly PathString _path = context.Request.Path;
     private readonly CancellationToken _aborted = context.RequestAborted;
+    private readonly HomeAttempt _attempt = context.Features.GetRequiredFeature<HomeAttempt>();
 
     /// <summary>Null: the home sends none, or there was no room for all.</summary>
     private List<byte[]>? _marks;
@@ -22,7 +24,8 @@ internal sealed class StreamRelay(HttpContext context, KeptRequest? request, Doo
     public async Task RunAsync(ResponseReader home, HomeWait wait, CancellationTokenSource leave)
     {
         _marks = home.HasMarks ? [] : null;
-        var fault = await CopyAsync(home);
+        _attempt.RequestId = context.Response.Headers["x-request-id"];
+        var fault = await CopyAsync(home, _attempt);
         if (fault is null && home.Error is null)
             return;
         await leave.CancelAsync();
@@ -51,7 +54,7 @@ internal sealed class StreamRelay(HttpContext context, KeptRequest? request, Doo
             await rest.ReadAsync();
             if (!response.IsSuccessStatusCode || !call.IsResumed)
                 return RouterErrors.MessageOf(rest.Batch.Span) ?? Retry;
-            return await CopyAsync(rest) is null ? rest.Error : Retry;
+            return await CopyAsync(rest, null) is null ? rest.Error : Retry;
         }
         catch (Exception fault) when (ResponseReader.IsBreak(fault))
         {
@@ -60,12 +63,14 @@ internal sealed class StreamRelay(HttpContext context, KeptRequest? request, Doo
     }
 
     /// <summary>Stops before a batch with an error event.</summary>
+    /// <param name="attempt">Set for the home's stream.</param>
     /// <returns>What broke the stream, if anything did.</returns>
-    private async Task<Exception?> CopyAsync(ResponseReader reader)
+    private async Task<Exception?> CopyAsync(ResponseReader reader, HomeAttempt? attempt)
     {
         while (reader.Error is null)
         {
             await _client.SendAsync(reader.Batch);
+            attempt?.OnEvents();
             if (reader.IsLast)
                 break;
             if (reader.Mark is { } mark && _marks is not null && memory.TryTake(mark.Length))

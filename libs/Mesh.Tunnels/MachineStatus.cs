@@ -41,6 +41,7 @@ public static class MachineStatus
             : null,
         Model = told.Model is { } card ? CleanCard(card, machine) : null,
         CacheInRam = told.CacheInRam,
+        Processor = told.Processor is { Seconds: >= 0 and < MostBytes, OthersSeconds: >= 0 and < MostBytes } use ? use : null,
         ActiveSessions = Math.Clamp(told.ActiveSessions, 0, MostCount),
         Speed = told.Speed is { } speed
             ? new(Clamp(speed.TokensPerSecond, MostSpeed), Clamp(speed.PromptTokensPerSecond, MostSpeed), Math.Clamp(speed.Threads, 0, MostCount))

@@ -1,5 +1,6 @@
 using Mesh.Contracts.Records;
 using Mesh.Governance.Http;
+using Mesh.Governance.Http.Doors;
 using Mesh.Governance.Http.Hosting;
 using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -20,14 +21,16 @@ internal static class RequestEndpoint
     public static void AddRequests(this IServiceCollection services)
     {
         services.TryAddSingleton<IRequestStore>(provider => new RequestFile(
-            Path.Combine(
-                GovernanceOptions.DataFolder(provider.GetRequiredService<IConfiguration>()), "requests",
-                provider.GetRequiredService<IMeshNode>().Name),
-            provider.GetRequiredService<TimeProvider>(), provider.GetRequiredService<ILogger<RequestFile>>()));
+            FolderOf(provider), provider.GetRequiredService<TimeProvider>(), provider.GetRequiredService<ILogger<RequestFile>>()));
         services.AddSingleton<IUserData, RequestData>().AddSingleton<IRecordedAnswers, RequestData>();
         services.AddSingleton<RequestLog>().AddSingleton<RunningRequests>()
             .AddSingleton<RequestRecorder>().AddSingleton<IAnswerRecorder>(provider => provider.GetRequiredService<RequestRecorder>());
     }
+
+    /// <summary>For a machine's local router. Its door brings these records to the home.</summary>
+    public static void AddAloneRecords(this IServiceCollection services) => services
+        .AddSingleton(provider => new AloneOutbox(provider.GetRequiredService<IRequestStore>(), FolderOf(provider)))
+        .AddSingleton<IAloneRecords>(provider => provider.GetRequiredService<AloneOutbox>());
 
     public static void MapRequests(this IEndpointRouteBuilder app) => app.MapGet("/mesh/requests", ListAsync)
         .WithNumbers("limit", "offset", "after")
@@ -36,6 +39,9 @@ internal static class RequestEndpoint
     /// <summary>An admin sees all records, and anybody else their own.</summary>
     public static Func<RequestRecord, bool> VisibleTo(HttpContext context) =>
         OnlyOwner(context) is { } owner ? record => record.Owner == owner : _ => true;
+
+    private static string FolderOf(IServiceProvider provider) => Path.Combine(
+        GovernanceOptions.DataFolder(provider.GetRequiredService<IConfiguration>()), "requests", provider.GetRequiredService<IMeshNode>().Name);
 
     private static string? OnlyOwner(HttpContext context) => Authentication.IsAdmin(context) ? null : Caller.Of(context).Id;
 

@@ -1,6 +1,7 @@
 using Mesh.Contracts.Records;
 using Mesh.Contracts.Requests;
 using Mesh.Governance.Http;
+using Mesh.Governance.Http.Doors;
 using Mesh.Pools.Experts;
 using Mesh.Pools.Memory;
 using Mesh.Pools.Metering;
@@ -14,9 +15,10 @@ using Router.Api.Http.Security;
 namespace Router.Api.Features.Requests;
 
 /// <summary>Gives each request a recording, and ends that before the client has the end of its answer.</summary>
+/// <param name="outbox">Only a machine's local router has one.</param>
 internal sealed class RequestRecorder(
-    RequestLog log, RequestMetrics metrics, RunningRequests running, ExpertDirectory experts, Residency residency, IMeshNode node, TimeProvider time)
-    : IAnswerRecorder
+    RequestLog log, RequestMetrics metrics, RunningRequests running, ExpertDirectory experts, Residency residency, IMeshNode node, TimeProvider time,
+    AloneOutbox? outbox = null) : IAnswerRecorder
 {
     private readonly PromptHistory _history = new(time);
 
@@ -84,19 +86,30 @@ internal sealed class RequestRecorder(
     private Recording Create(HttpContext? context)
     {
         var (id, door) = context is null ? default : ((string?)context.Response.Headers["x-request-id"], DoorRequests.MachineOf(context));
+        var (own, home) = (Carried<OwnDoorRequest>(context), Carried<HomeAttempt>(context));
+        var doorId = home?.Id ?? (door is null ? null : (string?)context!.Request.Headers[HomeAttempt.Header]);
+        id = home?.RequestId ?? id;
         var blank = new RequestRecord(id ?? $"req_{Guid.NewGuid():n}", default, "")
         {
             RequestId = id,
             Key = context is null ? null : door ?? Authentication.KeyName(context),
             Door = door is not null,
+            Alone = own is { IsAlone: true },
+            DoorId = Guid.TryParseExact(doorId, "n", out var valid) ? $"{valid:n}" : null,
             Owner = context is null ? "" : Caller.Of(context).Id,
         };
-        return new(blank, context?.Request.Path.StartsWithSegments("/v1") ?? true, Keep, experts, residency, _history, time);
+        return new(blank, context?.Request.Path.StartsWithSegments("/v1") ?? true, Keep, experts, residency, _history, time) { Home = home };
     }
+
+    /// <summary>A detached answer gets a request's items, but not its features.</summary>
+    private static T? Carried<T>(HttpContext? context) where T : class =>
+        (T?)(context?.Features.Get<T>() is { } feature ? context.Items[typeof(T)] = feature : context?.Items[typeof(T)]);
 
     private void Keep(StoredRequest request)
     {
         log.Add(request);
         metrics.OnEnd(request.Record);
+        if (request.Record.Alone)
+            outbox?.OnAdded();
     }
 }

@@ -118,6 +118,10 @@ public sealed record ExpertStatus
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ExpertSpeed? Speed { get; init; }
 
+    /// <summary>Null until it has worked for a second, and from an earlier release.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ProcessorUse? Processor { get; init; }
+
     /// <summary>Null where its batches are not aligned.</summary>
     public Alignment? Alignment { get; init; }
 

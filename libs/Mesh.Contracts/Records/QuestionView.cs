@@ -43,6 +43,7 @@ public sealed record QuestionView(string Id, bool IsOver, IReadOnlyList<string> 
             lines.Add($"\nMeasured from {Local(found.Since)} to {Local(found.Until)}:");
             lines.AddRange(found.Causes
                 .Select((cause, i) => Invariant($"{i + 1}. {cause.LostSeconds:0.#} s lost: {cause.Text}\n   {cause.Cure.Lead}: {cause.Cure.Text}"))
+                .Concat(found.Troubles.Select(trouble => $"! {trouble.Text}\n   {trouble.Advice}"))
                 .DefaultIfEmpty(found.Requests == 0 ? "There were no requests." : "No cause of waiting was found."));
         }
         lines.AddRange(Tasks.Select(task => $"\nStarted the task {task.Kind}: mesh selfprompt status {task.Run}"));

@@ -7,6 +7,7 @@ namespace Mesh.Contracts.Records;
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
 [JsonSerializable(typeof(RequestList)), JsonSerializable(typeof(RunningList)), JsonSerializable(typeof(WaitReport))]
+[JsonSerializable(typeof(AloneRecords))]
 public sealed partial class RecordJson : JsonSerializerContext;
 
 public sealed class RecordEnum<T>() : JsonStringEnumConverter<T>(JsonNamingPolicy.SnakeCaseLower) where T : struct, Enum;

@@ -25,6 +25,9 @@ public sealed record ReplicaWork(string Expert, string Replica, string Machine)
     /// <summary>Null on a machine without a GPU, and for a model that was told to stay on the CPU.</summary>
     public GpuUse? Gpu { get; init; }
 
+    /// <summary>The share of its machine's processor that other programs used meanwhile, 0 to 1. Null: it was not measured.</summary>
+    public double? OthersShare { get; init; }
+
     /// <summary>Set for a split model.</summary>
     public IReadOnlyList<StageTime>? Stages { get; init; }
 }

@@ -19,6 +19,13 @@ public sealed record RequestRecord(string Id, DateTimeOffset At, string Model)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Door { get; init; }
 
+    /// <summary>That machine answered it without its home.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Alone { get; init; }
+
+    /// <summary>What its door calls it. If the door's machine takes it over, that machine's record replaces the home's with this id.</summary>
+    public string? DoorId { get; init; }
+
     /// <summary>Tells its caller from a later one of the same name. Only the router knows it.</summary>
     [JsonIgnore]
     public string? Owner { get; init; }
@@ -71,6 +78,9 @@ public sealed record RequestRecord(string Id, DateTimeOffset At, string Model)
 
     /// <summary>Those that worked on it or that it waited for, the busiest first; at most 16.</summary>
     public IReadOnlyList<ReplicaWork> Replicas { get; init => field = value ?? []; } = [];
+
+    /// <summary>The machines that it waited for in vain, or that another took over from; at most 16. Null: none.</summary>
+    public IReadOnlyList<Absence>? Absences { get; init; }
 }
 
 [JsonConverter(typeof(RecordEnum<RequestOutcome>))]

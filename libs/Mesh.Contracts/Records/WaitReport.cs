@@ -11,6 +11,9 @@ public sealed record WaitReport(DateTimeOffset Since, DateTimeOffset Until, int 
 {
     /// <summary>Set where one request was asked about.</summary>
     public RequestRecord? Request { get; init; }
+
+    /// <summary>Failures, missing machines and busy processors. Empty for a healthy mesh.</summary>
+    public IReadOnlyList<Trouble> Troubles { get; init => field = value ?? []; } = [];
 }
 
 /// <param name="Id">Letters, digits and '-'. The same cause of the same models has the same id in every report.</param>

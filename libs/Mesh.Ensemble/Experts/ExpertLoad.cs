@@ -32,6 +32,9 @@ public sealed class ExpertLoad
     /// <summary>A step is under way and several heartbeats are missing. Sessions do not wait for it if there is another replica.</summary>
     public bool IsSilent { get => _isSilent; set => _isSilent = value; }
 
+    /// <summary>The last time in which it was <see cref="IsSilent"/>, from its last sign of life on. Null: it never was.</summary>
+    public Silence? LastSilence { get; set; }
+
     /// <summary>Through this router and through others.</summary>
     public KnownPrompts Prompts { get; } = new();
 
@@ -93,6 +96,9 @@ public sealed class ExpertLoad
         Interlocked.Decrement(ref _outstanding);
     }
 }
+
+/// <summary>Between two timestamps.</summary>
+public sealed record Silence(long Since, long Until);
 
 /// <summary>A step that counts in its expert's load.</summary>
 public readonly struct StepUnderWay(ExpertLoad load, TimeProvider time) : IDisposable

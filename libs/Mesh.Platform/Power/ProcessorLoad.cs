@@ -14,10 +14,15 @@ public sealed partial record ProcessorLoad(double Total, double Busy, IReadOnlyD
     /// <summary>Linux and macOS count in hundredths of a second.</summary>
     private const double Tick = 0.01;
 
+    /// <summary>In a child of the mesh, the id of its parent. That process and its descendants are then no other programs.</summary>
+    public const string ParentVariable = "MESH_PARENT_PID";
+
+    private static int Root => int.TryParse(Environment.GetEnvironmentVariable(ParentVariable), out var parent) ? parent : Environment.ProcessId;
+
     /// <summary>On Linux, only the cores that this process may use count. It reads a few dozen small files there, so keep it off a request's path.</summary>
     /// <returns>Null: the system does not tell.</returns>
     public static ProcessorLoad? Sample() =>
-        OperatingSystem.IsWindows() ? OfWindows() : OperatingSystem.IsMacOS() ? OfMac() : OfLinux("/proc", Environment.ProcessId);
+        OperatingSystem.IsWindows() ? OfWindows() : OperatingSystem.IsMacOS() ? OfMac() : OfLinux("/proc", Root);
 
     /// <returns>From 0 to 1, which is all cores. Null: no time has passed.</returns>
     public double? OthersSince(ProcessorLoad earlier)
@@ -71,7 +76,7 @@ public sealed partial record ProcessorLoad(double Total, double Busy, IReadOnlyD
         List<(int Id, int Parent)> all = [];
         for (var found = Process32FirstW(snapshot, entry); found != 0; found = Process32NextW(snapshot, entry))
             all.Add((entry[2], entry[8]));
-        var own = Family(Environment.ProcessId, id => all.Where(one => one.Parent == id).Select(one => one.Id));
+        var own = Family(Root, id => all.Where(one => one.Parent == id).Select(one => one.Id));
         return new((kernel + user) / 1e7, (kernel + user - idle) / 1e7, own.ToDictionary(id => id, TimeOf));   // the kernel's time includes the idle time
     }
 
@@ -83,7 +88,7 @@ public sealed partial record ProcessorLoad(double Total, double Busy, IReadOnlyD
         if (host_statistics(MacHost.Value, CpuLoadInfo, ticks, ref count) != 0)
             return null;
         var busy = (double)ticks[0] + ticks[1] + ticks[3];
-        return new((busy + ticks[2]) * Tick, busy * Tick, Family(Environment.ProcessId, ChildrenOf).ToDictionary(id => id, TimeOf));
+        return new((busy + ticks[2]) * Tick, busy * Tick, Family(Root, ChildrenOf).ToDictionary(id => id, TimeOf));
 
         static IEnumerable<int> ChildrenOf(int id)
         {

@@ -8,6 +8,8 @@ namespace Mesh.Tool.Requests;
 /// <summary>What <c>mesh requests</c> and <c>mesh why</c> say in the same way.</summary>
 internal static class RecordWords
 {
+    private const int MaxAbsences = 2;
+
     private static readonly TimeSpan Longest = TimeSpan.FromDays(3650);
 
     public static Option<TimeSpan?> Since(string description) => new("--since") { Description = description, CustomParser = Durations.Parse };
@@ -30,7 +32,21 @@ internal static class RecordWords
             ? local.ToString("HH:mm:ss", CultureInfo.InvariantCulture)
             : local.ToString("MMM d HH:mm", CultureInfo.InvariantCulture);
 
+    /// <summary>Each part of its time, without the waits for machines that were away. Those are <c>Away</c>.</summary>
+    public static (double Away, double Load, double Queue, double Read, double Write) PhasesOf(RequestRecord record)
+    {
+        var all = record.Absences ?? [];
+        return (all.Sum(one => one.Seconds), Rest(record.LoadSeconds, one => one.LoadSeconds), record.QueueSeconds,
+            Rest(record.ReadSeconds, one => one.ReadSeconds), Rest(record.WriteSeconds, one => one.WriteSeconds));
+
+        double Rest(double seconds, Func<Absence, double> part) => Math.Max(0, seconds - all.Sum(part));
+    }
+
+    public static string NameOf(Absence absence) => absence.Name is { } name ? $"'{name}'" : "the home";
+
+    /// <summary>Without those that were away and wrote nothing.</summary>
     public static string MachinesOf(RequestRecord record) => record.Replicas
+        .Where(work => work.Tokens > 0 || record.Absences?.Any(one => one.Machine == work.Machine) != true)
         .SelectMany(work => (work.Stages?.Select(stage => stage.Machine) ?? [work.Machine])
             .Select(name => name == work.Machine ? work.HostName ?? name : name))
         .Distinct().ToArray() switch
@@ -40,8 +56,15 @@ internal static class RecordWords
         var all => $"{all[0]} +{all.Length - 1}",
     };
 
-    /// <summary>How it ended, unless it just finished, and why the cache missed.</summary>
-    public static string Note(RequestRecord record) => string.Join(", ", new[] { Outcome(record), Miss(record.CacheMiss) }.OfType<string>());
+    /// <summary>How it ended, unless it just finished, which machines it missed, and why the cache missed.</summary>
+    public static string Note(RequestRecord record) => string.Join(", ", ((string?[])
+        [Outcome(record), .. (record.Absences ?? []).Take(MaxAbsences).Select(Note), record.Alone ? "given alone" : null, Miss(record.CacheMiss)]).OfType<string>());
+
+    private static string Note(Absence absence) => absence switch
+    {
+        { TakenOverBy: not null } => $"{(absence.Planned ? "handed over by" : "taken over from")} {NameOf(absence)}",
+        _ => $"{NameOf(absence)} {(absence.Planned ? "stopped or rested" : "was away")}",
+    };
 
     private static string? Outcome(RequestRecord record) => record.Outcome switch
     {

@@ -59,7 +59,8 @@ internal static class RequestsVerb
             var longest = list.Requests.Max(record => record.Seconds);
             string[] head = ["ID", "WHEN", "KEY", "MODEL", "MACHINE", "IN", "CACHED", "OUT", "TIME", "", "NOTE"];
             Columns.Print([head, .. list.Requests.Select(record => RowOf(record, longest, terminal))], terminal.Print);
-            terminal.Print($"\n{Number(list.Requests.Count)} of {Number(list.Total)}. L loading, Q queue, R reading, W writing. `mesh why ID` explains one.");
+            var away = list.Requests.Any(record => PhasesOf(record).Away > 0) ? "A waiting for an absent machine, " : "";
+            terminal.Print($"\n{Number(list.Requests.Count)} of {Number(list.Total)}. {away}L loading, Q queue, R reading, W writing. `mesh why ID` explains one.");
         }
         if (list.Days.Count == 0)
             return;
@@ -79,8 +80,8 @@ internal static class RequestsVerb
     private static string Bar(RequestRecord record, double longest)
     {
         var width = record.Seconds > 0 ? (int)Math.Ceiling(BarWidth * record.Seconds / longest) : 0;
+        var (away, load, queue, _, write) = PhasesOf(record);
         return string.Concat(Enumerable.Range(0, width).Select(i => (i + 0.5) / width * record.Seconds).Select(at =>
-            at < record.LoadSeconds ? 'L' : at < record.LoadSeconds + record.QueueSeconds
-                ? 'Q' : at < record.Seconds - record.WriteSeconds ? 'R' : 'W'));
+            at < away ? 'A' : at < away + load ? 'L' : at < away + load + queue ? 'Q' : at < record.Seconds - write ? 'R' : 'W'));
     }
 }

@@ -6,7 +6,7 @@ using static Mesh.Tool.Requests.RecordWords;
 
 namespace Mesh.Tool.Requests;
 
-/// <summary><c>mesh why</c>: the causes of waiting, each with its cure.</summary>
+/// <summary><c>mesh why</c>: what went wrong, and the causes of waiting, each with its cure.</summary>
 internal static class WhyVerb
 {
     public static Command Create(Terminal terminal)
@@ -37,8 +37,13 @@ internal static class WhyVerb
         else
             terminal.Print(report.Requests == 0 ? $"No requests are recorded since {When(report.Since, terminal)}."
                 : $"{Count(report.Requests, "request")} since {When(report.Since, terminal)} took {Time(report.Seconds)} in all.");
-        if (report is { Requests: > 0, Causes: [] })
+        if (report is { Requests: > 0, Causes: [], Troubles: [] })
             terminal.Print("No avoidable waiting was found.");
+        foreach (var trouble in report.Troubles)
+        {
+            terminal.Print($"\n!  {trouble.Text}");
+            terminal.Print($"   {trouble.Advice}{(report.Request is null ? $" `mesh why {trouble.Latest}` shows the last one." : "")}");
+        }
         foreach (var (i, cause) in report.Causes.Index())
         {
             terminal.Print($"\n{i + 1}. {Time(cause.LostSeconds)} lost: {cause.Text}");
@@ -62,13 +67,15 @@ internal static class WhyVerb
         };
         var note = Note(record) is { Length: > 0 } words ? $" ({words})" : "";
         var thoughts = record.ReasoningTokens > 0 ? $", {Number(record.ReasoningTokens)} of them thinking" : "";
+        var phases = PhasesOf(record);
+        var away = string.Concat(record.Absences?.Where(one => one.Seconds > 0).Select(one => $"\n  waiting  {Time(one.Seconds)} for {NameOf(one)}") ?? []);
         terminal.Print($"""
             Request {record.Number} for '{record.Model}' at {When(record.At, terminal)} took {Time(record.Seconds)}{note}.
-              machine  {MachinesOf(record)}
-              loading  {Time(record.LoadSeconds)}{load}
-              queue    {Time(record.QueueSeconds)}
-              reading  {Time(record.ReadSeconds)} for {Count(record.PromptTokens, "token")}, {Number(record.CachedTokens)} of them cached
-              writing  {Time(record.WriteSeconds)} for {Count(record.CompletionTokens, "token")}{thoughts}
+              machine  {MachinesOf(record)}{away}
+              loading  {Time(phases.Load)}{load}
+              queue    {Time(phases.Queue)}
+              reading  {Time(phases.Read)} for {Count(record.PromptTokens, "token")}, {Number(record.CachedTokens)} of them cached
+              writing  {Time(phases.Write)} for {Count(record.CompletionTokens, "token")}{thoughts}
             """);
     }
 }

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Runtime.InteropServices;
 using Expert.Worker.Child;
 using Mesh.Hosting.Starting;
+using Mesh.Platform.Power;
 using Mesh.Platform.Processes;
 using ServiceDefaults;
 
@@ -58,6 +59,7 @@ internal sealed class WorkerProcess(IReadOnlyDictionary<string, string> variable
         foreach (var (name, value) in variables)
             start.Environment[name] = value;
         (start.Environment[PortVariable], start.Environment[StartVariable]) = ($"{port}", $"{how}");
+        start.Environment[ProcessorLoad.ParentVariable] = $"{Environment.ProcessId}";
         using var child = Process.Start(start)!;
         ProcessId = child.Id;
         var lines = Task.WhenAll(CopyAsync(child.StandardOutput, output.WriteLine), CopyAsync(child.StandardError, output.WriteError));

@@ -1,12 +1,18 @@
-// The causes of waiting, each with its cure.
+// What went wrong, and the causes of waiting, each with its cure.
 
 import { typed } from "../governance/commands.js";
 import { hint } from "../learning/parts.js";
 import { element } from "../page/dom.js";
 import { time } from "./words.js";
 
-export const causesOf = report => report.causes.length === 0 ? hint("No avoidable waiting was found.")
-  : element("ol", { className: "causes" }, ...report.causes.map(({ text, lost_seconds, cure }) => element("li", {},
+const kinds = { failure: "Failed", takeover: "Taken over", absence: "Away", busy_processor: "Busy", alone: "Alone" };
+
+const troubleOf = ({ kind, text, advice }) => element("li", {},
+  element("strong", { textContent: kinds[kind] ?? "Trouble" }),
+  element("div", {}, element("p", { textContent: text }), element("p", { textContent: advice })));
+
+export const causesOf = ({ causes, troubles = [] }) => causes.length + troubles.length === 0 ? hint("No avoidable waiting was found.")
+  : element("ol", { className: "causes" }, ...troubles.map(troubleOf), ...causes.map(({ text, lost_seconds, cure }) => element("li", {},
     element("strong", { textContent: `${time(lost_seconds)} lost` }),
     element("div", {},
       element("p", { textContent: text }),

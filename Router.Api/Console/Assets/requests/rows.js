@@ -5,11 +5,12 @@ import { get } from "../page/client.js";
 import { element } from "../page/dom.js";
 import { facts } from "../page/tables.js";
 import { causesOf } from "./causes.js";
-import { machinesOf, notesOf, number, phases, secondsOf, time, when } from "./words.js";
+import { machinesOf, notesOf, number, phases, secondsIn, secondsOf, time, when } from "./words.js";
 
 /** The list sets `--longest`, in seconds. */
 export function rowOf(record) {
-  const parts = Object.entries(phases).map(([phase, name]) => ({ phase, name, seconds: record[`${phase}_seconds`] }));
+  const parts = Object.entries(phases).map(([phase, name]) => ({ phase, name, seconds: secondsIn(record, phase) }))
+    .filter(({ phase, seconds }) => phase !== "away" || seconds > 0);
   const label = parts.map(({ name, seconds }) => `${name} ${time(seconds)}`).join(", ");
   const bar = element("span", { className: "time-bar", role: "img", ariaLabel: label, title: label },
     ...parts.map(({ phase, seconds }) => element("span", { "data-phase": phase, "--seconds": seconds })));

@@ -58,7 +58,7 @@ async function look() {
       const asked = explained, report = await get(`/mesh/why?since=${since}`);
       if (asked !== explained) return 0;
       explained = { news, at: Date.now() };
-      fill(causes, report.causes, () => [causesOf(report)]);
+      fill(causes, [report.causes, report.troubles], () => [causesOf(report)]);
     }
     set(failure, "");
   } catch (error) {

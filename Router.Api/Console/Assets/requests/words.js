@@ -6,10 +6,18 @@ export const time = seconds => seconds < 1 ? `${Math.round(seconds * 1000)}\u00a
   : seconds < 120 ? `${seconds.toFixed(seconds < 10 ? 1 : 0)}\u00a0s`
   : seconds < 7200 ? `${Math.round(seconds / 60)}\u00a0min` : `${(seconds / 3600).toFixed(1)}\u00a0h`;
 
-/** In the order in which a request passes them. */
-export const phases = { load: "Loading", queue: "Queue", read: "Reading", write: "Writing" };
+/** The wait for absent machines, and then the others in the order in which a request passes them. */
+export const phases = { away: "Machine away", load: "Loading", queue: "Queue", read: "Reading", write: "Writing" };
 
-export const secondsOf = record => Object.keys(phases).reduce((sum, phase) => sum + record[`${phase}_seconds`], 0);
+const sum = numbers => numbers.reduce((all, one) => all + (one ?? 0), 0);
+
+export const secondsOf = record => sum(Object.keys(phases).map(phase => record[`${phase}_seconds`]));
+
+/** A record's times include those of its absences. */
+export function secondsIn(record, phase) {
+  const absences = record.absences ?? [], field = `${phase}_seconds`;
+  return phase === "away" ? sum(absences.map(secondsOf)) : Math.max(0, record[field] - sum(absences.map(absence => absence[field])));
+}
 
 const outcomes = { length: "token limit", abandoned: "client left", refused: "refused", failed: "failed" };
 const misses = {
@@ -19,10 +27,18 @@ const misses = {
 
 const endOf = record => record.error === "request_cancelled" ? ["cancelled by an admin"] : [outcomes[record.outcome], record.error];
 
-export const notesOf = record => [...endOf(record), misses[record.cache_miss?.reason],
+function absenceOf({ machine, host_name, planned, taken_over_by }) {
+  const name = host_name ?? (machine || "the home");
+  return taken_over_by ? `${planned ? "handed over by" : "taken over from"} ${name}` : `${name} ${planned ? "stopped or rested" : "was away"}`;
+}
+
+export const notesOf = record => [...endOf(record), ...(record.absences ?? []).map(absenceOf), record.alone && "given alone",
+  misses[record.cache_miss?.reason],
   record.replicas.some(work => work.load === "no_worker") ? "waited for a worker" : undefined];
 
-export const machinesOf = record => [...new Set(record.replicas.flatMap(work =>
+const workersOf = record => record.replicas.filter(work => work.tokens > 0 || !record.absences?.some(({ machine }) => machine === work.machine));
+
+export const machinesOf = record => [...new Set(workersOf(record).flatMap(work =>
   (work.stages ?? [work]).map(({ machine }) => machine === work.machine ? work.host_name ?? machine : machine)))].join(", ");
 
 export function when(at) {

@@ -49,9 +49,9 @@ const line = text => element("p", {}, text);
 const hint = text => element("p", { className: "hint" }, text);
 const when = time => new Date(time).toLocaleString(undefined, { dateStyle: "medium", timeStyle: "short" });
 
-const findings = ({ since, until, requests, causes }) => [
+const findings = ({ since, until, requests, causes, troubles }) => [
   element("h4", {}, `Measured from ${when(since)} to ${when(until)}`),
-  requests ? causesOf({ causes }) : line("There were no requests."),
+  requests ? causesOf({ causes, troubles }) : line("There were no requests."),
 ];
 
 function localTime() {

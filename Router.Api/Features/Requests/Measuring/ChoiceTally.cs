@@ -7,7 +7,8 @@ namespace Router.Api.Features.Requests.Measuring;
 
 /// <summary>Counts the tokens of one choice. It takes no lock, and allocates nothing once every expert has answered.</summary>
 /// <param name="family">Of the experts that write now.</param>
-internal sealed class ChoiceTally(Func<string> family, TimeProvider time) : IChoiceObserver
+/// <param name="part">The number of the part that is written now.</param>
+internal sealed class ChoiceTally(Func<string> family, Func<int> part, TimeProvider time) : IChoiceObserver
 {
     private const int MaxExperts = 64;
 
@@ -17,6 +18,8 @@ internal sealed class ChoiceTally(Func<string> family, TimeProvider time) : ICho
     private int _tokens;
 
     public Dictionary<ExpertPeer, ReplicaTokens> Replicas { get; } = [];
+
+    public AbsenceWatch Absences { get; } = new(time);
 
     /// <param name="begun">When the first of them got its slot.</param>
     /// <param name="ended">When the last one ended.</param>
@@ -36,7 +39,10 @@ internal sealed class ChoiceTally(Func<string> family, TimeProvider time) : ICho
         else
             _tokenTimes.Add(elapsed / tokens, tokens);
         _tokens += tokens;
+        Absences.OnRound(tokens);
     }
+
+    public void OnAsked(ExpertPeer replica) => Absences.OnAsked(replica, part());
 
     public void OnVote(ExpertId expert, float weight, TimeSpan? answered, int tokens)
     {
@@ -51,7 +57,11 @@ internal sealed class ChoiceTally(Func<string> family, TimeProvider time) : ICho
     }
 
     /// <summary>A negative weight takes back the tokens of a server that has failed.</summary>
-    public void OnWeight(ExpertPeer replica, float weight, int tokens) => Of(replica).Asked += weight < 0 ? -tokens : tokens;
+    public void OnWeight(ExpertPeer replica, float weight, int tokens)
+    {
+        Of(replica).Asked += weight < 0 ? -tokens : tokens;
+        Absences.OnWritten(replica);
+    }
 
     public void OnMixed(ExpertPeer replica, bool agrees)
     {

@@ -4,6 +4,7 @@ using Mesh.Contracts.Requests;
 using Mesh.Contracts.Steps;
 using Mesh.Ensemble.Experts;
 using Mesh.Ensemble.TokenLoop;
+using Mesh.Governance.Http.Doors;
 using Mesh.Pools;
 using Mesh.Pools.Experts;
 using Mesh.Pools.Memory;
@@ -32,10 +33,14 @@ internal sealed class Recording(
     private DateTimeOffset _started;
     private string? _name;
     private long _arrived;
+    private TimeSpan _atHome;
     private bool _hasEnded;
 
     /// <summary>Null unless it asks for text.</summary>
     public RequestKind? Kind { get; set; }
+
+    /// <summary>Set where a machine's door has asked the home first.</summary>
+    public HomeAttempt? Home { get; init; }
 
     public void Begin(string model, TimeSpan? keepAlive)
     {
@@ -43,7 +48,7 @@ internal sealed class Recording(
         {
             if (_clock is not null)
                 return;
-            (_clock, _arrived) = (new(time), time.GetTimestamp());
+            (_clock, _arrived, _atHome) = (new(time), time.GetTimestamp(), Home?.Elapsed ?? default);
             var seconds = keepAlive < TimeSpan.Zero ? -1 : keepAlive?.TotalSeconds;
             _record = _record with { At = time.GetUtcNow(), Model = model, KeepAliveSeconds = seconds };
             _name = ListedName();
@@ -87,7 +92,7 @@ internal sealed class Recording(
     public IChoiceObserver Observe(Completion completion, CompletionChoice choice)
     {
         lock (_gate)
-            return _choices[choice] = new(() => choice.PartFamily ?? completion.Family, time);
+            return _choices[choice] = new(() => choice.PartFamily ?? completion.Family, () => choice.Parts.Count, time);
     }
 
     /// <summary>A stream of llama-server has no event behind its last token, and its client may ask for the record at once.</summary>
@@ -133,19 +138,37 @@ internal sealed class Recording(
             foreach (var (choice, tally) in _choices)
                 if (choice.Parts.Count == 0 && tally.Replicas.Count == 1 && tally.Replicas.First() is { Key.Card.IsOnServer: true } server)
                     server.Value.Asked = choice.TokenCount;
-            keep(new(_record.Owner!, WithAnswer(error) with
+            var outcome = OutcomeOf(error, hasLeft);
+            if (error?.Code == ApiErrors.NoneReady && _completion is null)
+                _replicas.OnNoneFound(error is NotReadyException { Expert: { } missing } ? [experts.ExpertOf(missing)] : Members());
+            keep(new(_record.Owner!, WithAbsences(WithAnswer(error) with
             {
                 Model = name,
                 Background = Kind == RequestKind.Background,
-                Outcome = OutcomeOf(error, hasLeft),
+                Outcome = outcome,
                 Error = error?.Code ?? error?.Type,
                 LoadSeconds = load,
                 QueueSeconds = queue,
                 ReadSeconds = read,
                 WriteSeconds = write,
                 Replicas = _replicas.Describe(_choices.Values),
-            }, counts));
+            }), counts));
         }
+    }
+
+    private IReadOnlyList<ExpertId> Members() => experts.Named(_record.Model) is not { } target ? []
+        : target.Expert is { } expert ? [expert.Id] : target.Ensemble is { } ensemble ? ensemble.Experts ?? [] : experts.Experts;
+
+    private RequestRecord WithAbsences(RequestRecord record)
+    {
+        // After an answer, a stream also ends because its model is unloaded.
+        foreach (var (choice, tally) in _choices)
+            tally.Absences.End(
+                peer => _replicas.IsAway(peer) || (record.Error == ApiErrors.NoneReady && AbsenceWatch.IsCut(peer)),
+                wasWaiting: record.Outcome is not (RequestOutcome.Finished or RequestOutcome.Length) && choice.Finish == FinishReason.None);
+        var gaps = _choices.Values.Select(tally => tally.Absences.Gaps).ToList();
+        record = record.WithAbsences(gaps, _replicas.Missed(gaps.SelectMany(all => all), _arrived, time), _replicas);
+        return Home is null ? record : record.After(Home, _atHome, _completion?.Request.Begun?.Tokens.Sum(all => all.Count()) ?? 0, record.Key ?? "");
     }
 
     private static RequestState StateOf(PhaseClock clock) => clock.Current switch

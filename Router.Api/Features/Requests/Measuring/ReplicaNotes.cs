@@ -26,8 +26,29 @@ internal sealed class ReplicaNotes(ExpertDirectory experts, Residency residency)
     public void OnAsked(ExpertPeer peer)
     {
         var note = Of(peer.Replica.Name);
+        if (note.Peer is null)
+            note.Processor = experts.Find(peer.Replica.Name)?.Processor;
         (note.Peer, note.LoadNumber) = (peer, residency.LoadOf(peer.Replica.Name).Number);
     }
+
+    /// <summary>For a request that has found no replica: it has needed any of these experts'.</summary>
+    public void OnNoneFound(IEnumerable<ExpertId> wanted)
+    {
+        if (_notes.Values.All(note => note.Peer is null))
+            foreach (var replica in wanted.SelectMany(experts.ReplicasOf).Where(id => experts.Find(id) is { IsHost: false }).Take(MaxReplicas))
+                Of(replica);
+    }
+
+    public (string Machine, string? HostName) PlaceOf(ExpertPeer peer) => PlaceOf(peer.Replica.Name, Of(peer.Replica.Name));
+
+    public bool IsAway(ExpertPeer peer) => peer.Load.IsSilent || IsAway(peer.Replica.Name);
+
+    /// <summary>Those that are away, and that no choice has noticed, each with the time for which it was silent since the timestamp.</summary>
+    public IEnumerable<(ReplicaWork Work, TimeSpan Silent)> Missed(IEnumerable<Gap> noticed, long since, TimeProvider time) =>
+        from one in _notes.ExceptBy(noticed.Select(gap => gap.Peer.Replica.Name), one => one.Key)
+        where one.Value.Peer is { } peer ? IsAway(peer) : IsAway(one.Key)
+        let silence = one.Value.Peer?.Load.LastSilence
+        select (Describe(one.Key, one.Value), silence?.Until > since ? time.GetElapsedTime(Math.Max(since, silence.Since), silence.Until) : default);
 
     /// <summary>The status of an unloaded replica no longer says where its cache was.</summary>
     public void Refresh()
@@ -59,13 +80,27 @@ internal sealed class ReplicaNotes(ExpertDirectory experts, Residency residency)
         ];
     }
 
-    private ReplicaWork Describe(ExpertId id, Note note)
+    private bool IsAway(ExpertId replica) => experts.Find(replica) is { IsAway: true } or { State: ExpertState.Unreachable };
+
+    private (string Machine, string? HostName) PlaceOf(ExpertId id, Note note)
     {
-        var (source, status) = (experts.SpecOf(id)?.Source, note.Status is { State: ExpertState.Ready } ready ? ready : null);
+        var source = experts.SpecOf(id)?.Source;
         var server = source is { Kind: SourceKind.Server, ModelPath: var path }
             ? ServerAddress.OrNull(path)?.Url.GetComponents(UriComponents.SchemeAndServer | UriComponents.Path, UriFormat.UriEscaped)
             : null;
         var machine = source?.Machine ?? server?.TrimEnd('/') ?? note.Peer?.Host ?? note.Status?.Worker ?? "";
+        return (machine, source is { RunsOnWorker: true } ? experts.Workers.FirstOrDefault(one => one.Name == machine)?.HostName : null);
+    }
+
+    /// <summary>To a worker, the other workers of its computer are other programs. So its measure counts only while they rest.</summary>
+    private double? OthersShareOf(Note note) => note is { Peer: not null, Status: { } status } && status.Processor?.OthersSince(note.Processor) is { } share
+        && !experts.ListOwn().Any(other => other.ActiveSessions > 0 && other.Worker != status.Worker && other.Memory?.Machine == status.Memory?.Machine)
+            ? share
+            : null;
+
+    private ReplicaWork Describe(ExpertId id, Note note)
+    {
+        var ((machine, hostName), status) = (PlaceOf(id, note), note.Status is { State: ExpertState.Ready } ready ? ready : null);
         var chain = status?.Chain ?? note.Peer?.Chain;
         var offload = chain?.Offload ?? (note.Peer?.Card ?? status?.Model)?.Offload;
         // Only a model that should have been on a GPU has a reason why it is not.
@@ -73,7 +108,8 @@ internal sealed class ReplicaNotes(ExpertDirectory experts, Residency residency)
             || chain?.Stages.Any(stage => stage.Offload?.Reason is not null) == true;
         return new((note.Peer?.Id ?? experts.ExpertOf(id)).Value, id.Value, machine)
         {
-            HostName = source is { RunsOnWorker: true } ? experts.Workers.FirstOrDefault(one => one.Name == machine)?.HostName : null,
+            HostName = hostName,
+            OthersShare = OthersShareOf(note),
             Load = note.Load?.Reason,
             EvictedBy = note.Load?.EvictedBy?.Value,
             Gpu = wantsGpu && offload is not null
@@ -92,5 +128,8 @@ internal sealed class ReplicaNotes(ExpertDirectory experts, Residency residency)
         public ExpertStatus? Status;
         public LoadCause? Load;
         public long LoadNumber;
+
+        /// <summary>When it was first asked.</summary>
+        public ProcessorUse? Processor;
     }
 }

@@ -38,9 +38,7 @@ internal sealed class RequestTable(Sql sql, int maxRecords, TimeProvider time) :
             numbered.Add(new(owner, record with { Number = last }, counts));
             if (record.Background || record.Number <= totals?.Through)
                 continue;
-            var wasRead = record is { CompletionTokens: > 0 } or { Outcome: RequestOutcome.Finished or RequestOutcome.Length };
-            var (prompt, cached) = wasRead ? (record.PromptTokens, record.CachedTokens) : (0, 0);
-            days.Add(new(owner, new(DayOf(record.At), record.Key, 1, prompt, cached, record.CompletionTokens) { Door = record.Door }));
+            days.Add(new(owner, UseOf(record, 1)));
         }
         Insert(numbered);
         AddDays(days);
@@ -85,6 +83,7 @@ internal sealed class RequestTable(Sql sql, int maxRecords, TimeProvider time) :
         {
             RequestOrder.Oldest => $"arrived, number",
             RequestOrder.Slowest => $"seconds DESC, number DESC",
+            RequestOrder.Stored => $"number",
             _ => (FormattableString)$"number DESC",
         };
         return sql.Query(
@@ -111,6 +110,15 @@ internal sealed class RequestTable(Sql sql, int maxRecords, TimeProvider time) :
         return sql.Query($"DELETE FROM requests WHERE owner = {owner} RETURNING 1", _ => 0).Count;
     }
 
+    /// <summary>Deletes the home's record with this <see cref="RequestRecord.DoorId"/>, and takes it out of its day.</summary>
+    public void DeleteTakenOver(string owner, string doorId) => sql.InTransaction(() =>
+    {
+        var pattern = $"%\"door_id\":\"{doorId}\"%";
+        AddDays(sql.Query(
+            $"DELETE FROM requests WHERE owner = {owner} AND background = {false} AND record LIKE {pattern} RETURNING owner, record",
+            row => new OwnedDay(owner, UseOf(RecordOf(row), -1))));
+    });
+
     public void Move(string from, string to) => sql.InTransaction(() =>
     {
         sql.Run($"UPDATE requests SET owner = {to} WHERE owner = {from}");
@@ -129,6 +137,14 @@ internal sealed class RequestTable(Sql sql, int maxRecords, TimeProvider time) :
     private static DayUse UseOf(DbDataReader row) =>
         new(DateOnly.FromDayNumber(row.GetInt32(0)), row[1] as string, row.GetInt64(3), row.GetInt64(4), row.GetInt64(5), row.GetInt64(6))
         { Door = row.GetBoolean(2) };
+
+    /// <param name="sign">-1 takes it back.</param>
+    private DayUse UseOf(RequestRecord record, int sign)
+    {
+        var wasRead = record is { CompletionTokens: > 0 } or { Outcome: RequestOutcome.Finished or RequestOutcome.Length };
+        var (prompt, cached) = wasRead ? (record.PromptTokens, record.CachedTokens) : (0, 0);
+        return new(DayOf(record.At), record.Key, sign, sign * prompt, sign * cached, sign * record.CompletionTokens) { Door = record.Door };
+    }
 
     private static IEnumerable<FormattableString> MachinesOf(RequestRecord record) => record.Replicas
         .SelectMany<ReplicaWork, string?>(work => [work.Machine, work.HostName, .. work.Stages?.Select(stage => stage.Machine) ?? []])
@@ -176,4 +192,4 @@ internal sealed class RequestTable(Sql sql, int maxRecords, TimeProvider time) :
     private DateOnly DayOf(DateTimeOffset moment) => DateOnly.FromDateTime(TimeZoneInfo.ConvertTime(moment, time.LocalTimeZone).DateTime);
 }
 
-internal enum RequestOrder { Newest, Oldest, Slowest }
+internal enum RequestOrder { Newest, Oldest, Slowest, Stored }

@@ -33,7 +33,7 @@ public sealed class ObservingTests
         var start = _time.GetUtcNow();
         var (traffic, experts) = TrafficSums.Of(Enumerable.Range(0, 6).Select(i =>
         {
-            var (tally, begun) = (new ChoiceTally(() => "", _time), start.AddMinutes(i / 2).AddSeconds(i % 2 * 0.5));
+            var (tally, begun) = (new ChoiceTally(() => "", () => 0, _time), start.AddMinutes(i / 2).AddSeconds(i % 2 * 0.5));
             _time.Advance(TimeSpan.FromMilliseconds(100));
             tally.OnRound(TimeSpan.FromMilliseconds(100), 1);
             tally.OnRound(TimeSpan.FromMilliseconds(40), 4);
@@ -101,7 +101,7 @@ public sealed class ObservingTests
     [Fact]
     public void Counting_tokens_allocates_nothing_once_every_expert_is_known()
     {
-        var window = new ChoiceTally(() => "", _time);
+        var window = new ChoiceTally(() => "", () => 0, _time);
         Count();
         var before = GC.GetAllocatedBytesForCurrentThread();
         for (var i = 0; i < 1000; i++)
