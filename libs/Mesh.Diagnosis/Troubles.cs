@@ -27,18 +27,28 @@ internal static class Troubles
 
     private static IEnumerable<Trouble> Failures(IEnumerable<RequestRecord> records) =>
         from record in records.Where(HasFailed)
-        let away = record.Absences?.FirstOrDefault(one => one.TakenOverBy is null && one.Name is not null)
+        let away = record.Absences?.Where(one => one.TakenOverBy is null && one.Name is not null).MinBy(one => one.Planned)
         let machine = away?.Name ?? record.Replicas.Select(work => work.HostName ?? work.Machine).FirstOrDefault(name => name is not "")
         group record by (record.Error, Machine: machine, IsAway: away is not null, IsPlanned: away is { Planned: true }) into same
         let key = same.Key
-        let place = key.Machine is null ? "" : !key.IsAway ? $" on {Quoted(key.Machine)}"
-            : $", because {Quoted(key.Machine)} {(key.IsPlanned ? "had stopped or was resting" : "was away")}"
-        select Of(TroubleKind.Failure, same, key.Machine,
-            $"{Count(same.Count(), "request")} for {Listed(same.Select(one => Quoted(one.Model)))} failed with {Quoted(key.Error ?? "error")}{place}.",
-            key.IsAway ? $"Bring {Quoted(key.Machine!)} back, or put the model on a second machine. {Machines}"
-            : key.Error == ApiErrors.ShuttingDown ? "The router was stopping. Ask again."
-            : "`mesh list` shows the state of each model, and `mesh doctor` checks this computer.") with
-        { Error = key.Error };
+        select Failure([.. same], key.Error, key.Machine, key.IsAway, key.IsPlanned) with { Error = key.Error };
+
+    /// <summary>A rest is no failure, but its owner should know whom it has turned away.</summary>
+    private static Trouble Failure(List<RequestRecord> records, string? error, string? machine, bool isAway, bool isPlanned)
+    {
+        var (requests, code) = ($"{Count(records.Count, "request")} for {Listed(records.Select(one => Quoted(one.Model)))}", Quoted(error ?? "error"));
+        var (kind, text, advice) = (machine is null ? null : Quoted(machine)) switch
+        {
+            { } name when isPlanned => (TroubleKind.Absence, $"{requests} got {code}, because {name} had stopped or was resting.",
+                "That is no fault. To have the model at all times, put it on a second machine."),
+            { } name when isAway => (TroubleKind.Failure, $"{requests} failed with {code}, because {name} was away.",
+                $"Bring {name} back, or put the model on a second machine. {Machines}"),
+            var name => (TroubleKind.Failure, $"{requests} failed with {code}{(name is null ? "" : $" on {name}")}.", error == ApiErrors.ShuttingDown
+                ? "The router was stopping. Ask again."
+                : "`mesh list` shows the state of each model, and `mesh doctor` checks this computer."),
+        };
+        return Of(kind, records, machine, text, advice);
+    }
 
     private static IEnumerable<Trouble> Takeovers(IEnumerable<RequestRecord> records) =>
         from hit in Hits(records)

@@ -1,5 +1,6 @@
 using Mesh.Contracts.Experts;
 using Mesh.Platform.Catalog;
+using Mesh.Platform.Power;
 using Mesh.Runner.Experts;
 using Mesh.Runner.Steps;
 using Microsoft.Extensions.Hosting;
@@ -21,6 +22,7 @@ public sealed partial class ModelRunner(
     private readonly Dictionary<ExpertId, HostedExpert> _experts = [];
     private readonly TokenizerSender _tokenizers = new();
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly ProcessorMeter _processor = new(ProcessorLoad.Sample, time);
     private StatusFeed? _feed;
     private bool _draining;
 
@@ -126,6 +128,7 @@ public sealed partial class ModelRunner(
             IsWanted = isWanted,
             Tuning = new(old is not null && old.Spec == spec ? old.Tuning.Ordered : spec.Tuning, _ofMachine.GetValueOrDefault(spec.Id)),
             OnChanged = Feed.OnChanged,
+            Processor = _processor.Open(),
             Memory = old?.Memory ?? new(SystemMemory.Here.Id, budget.Bytes),
             Computer = old?.Computer ?? OwnComputer.With(null),
             KeepAlive = spec.KeepAlive ?? options.Value.ParseKeepAlive(),

@@ -1,5 +1,4 @@
 using Mesh.Contracts.Experts;
-using Mesh.Platform.Power;
 using Mesh.Runner.Experts;
 
 namespace Mesh.Runner;
@@ -15,7 +14,6 @@ internal sealed class StatusFeed(Func<HostedExpert[]> replicas, TimeProvider tim
     private static readonly TimeSpan LoadingPace = TimeSpan.FromMilliseconds(250), WorkingPace = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
-    private readonly ProcessorMeter _processor = new(ProcessorLoad.Sample, time);
     private Dictionary<ExpertId, ExpertStatus> _statuses = [];
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -73,7 +71,6 @@ internal sealed class StatusFeed(Func<HostedExpert[]> replicas, TimeProvider tim
     private ExpertStatus Number(HostedExpert replica)
     {
         var (status, known) = (replica.Describe(), _statuses.GetValueOrDefault(replica.Spec.Id));
-        status = status with { Processor = _processor.Add(status.Id, isWorking: status.ActiveSessions > 0, known?.Processor) };
         return known is not null && status with { Revision = known.Revision } == known ? known : status with { Revision = ++_revision };
     }
 }

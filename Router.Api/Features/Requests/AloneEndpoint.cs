@@ -1,6 +1,8 @@
+using System.Text;
 using System.Text.Json;
 using Mesh.Contracts.Records;
 using Mesh.Contracts.Requests;
+using Mesh.Contracts.Steps;
 using Microsoft.AspNetCore.Http.HttpResults;
 using Router.Api.Http;
 using Router.Api.Http.Json;
@@ -90,9 +92,9 @@ internal static class AloneEndpoint
         };
     }
 
-    private static string Text(string? text) => string.Concat((text ?? "").EnumerateRunes().Where(rune => !System.Text.Rune.IsControl(rune)).Take(MaxText));
+    private static string Text(string? text) => string.Concat((text ?? "").EnumerateRunes().Where(rune => !Rune.IsControl(rune)).Take(MaxText));
 
     private static double Seconds(double seconds) => Math.Clamp(seconds, 0, MaxSeconds);
 
-    private static int Tokens(int count) => Math.Clamp(count, 0, Mesh.Contracts.Steps.StepLimits.Tokens);
+    private static int Tokens(int count) => Math.Clamp(count, 0, StepLimits.Tokens);
 }

@@ -98,7 +98,10 @@ internal sealed class RequestRecorder(
             DoorId = Guid.TryParseExact(doorId, "n", out var valid) ? $"{valid:n}" : null,
             Owner = context is null ? "" : Caller.Of(context).Id,
         };
-        return new(blank, context?.Request.Path.StartsWithSegments("/v1") ?? true, Keep, experts, residency, _history, time) { Home = home };
+        return new(blank, context?.Request.Path.StartsWithSegments("/v1") ?? true, Keep, experts, residency, _history, time)
+        {
+            Home = blank.Alone ? home : null,
+        };
     }
 
     /// <summary>A detached answer gets a request's items, but not its features.</summary>

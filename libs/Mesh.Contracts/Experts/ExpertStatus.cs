@@ -173,9 +173,16 @@ public sealed record ExpertStatus
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsAway { get; init; }
 
+    /// <summary>Why its joined machine rests, as a clause for people. Null: it lends. A router treats it as away, and that is no fault.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Rest { get; init; }
+
     /// <summary>How long it stays loaded without a request, by its machine's settings. Null or negative: until memory is short.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public TimeSpan? KeepAlive { get; init; }
+
+    /// <summary>The <see cref="Reason"/> that goes with a <see cref="Rest"/>.</summary>
+    public static string RestOf(string machine, string rest) => $"The machine '{machine}' rests: {rest}.";
 
     /// <summary>A server that answers counts as unloaded, because the mesh has nothing to load for it.</summary>
     public static ExpertStatus OfServer(ExpertId id, ServerListing listing) =>

@@ -55,6 +55,9 @@ public sealed class HostedExpert : IProgress<float>
     /// <summary>Is called when its phase changes, and when work begins after a rest. It must not block.</summary>
     public Action OnChanged { get; init; } = () => { };
 
+    /// <summary>From <see cref="ProcessorMeter.Open"/>.</summary>
+    internal Func<bool, ProcessorUse?>? Processor { get; init; }
+
     public ExpertSpec Spec { get; }
 
     /// <summary>Changed under its host's lock.</summary>
@@ -187,6 +190,7 @@ public sealed class HostedExpert : IProgress<float>
             HubFile = Path.GetFileName(Downloads.GetValueOrDefault(Spec.ModelPath)),
             Model = state == ExpertState.Refused || (IsFetching && _phase is Phase.Inspecting or Phase.Freeing) ? null : Card,
             Speed = _backend?.Speed,
+            Processor = Processor?.Invoke(_backend is { ActiveSessions: > 0 }),
             ActiveSessions = _backend?.ActiveSessions ?? 0,
             CacheInRam = _backend?.CacheInRam ?? false,
             Alignment = _backend?.Alignment,

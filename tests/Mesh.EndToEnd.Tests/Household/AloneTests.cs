@@ -18,6 +18,8 @@ public sealed class HomeAndLaptop : IAsyncLifetime
 
     internal HomeComputer Laptop { get; } = new();
 
+    internal Running Home => _home!;
+
     internal Running Machine { get; private set; } = null!;
 
     private string Catalogue => Path.Combine(Desk.Data, "catalogue.json");
@@ -93,6 +95,35 @@ public sealed class AloneTests(HomeAndLaptop house) : IClassFixture<HomeAndLapto
         Assert.Matches("answers alone.*Sums", await Laptop.RunAsync("ps"));
 
         await house.StartHomeAsync();
+        await Laptop.AnswersAsync("sam", InMesh);
+        await Laptop.PrintsAsync("Sums:1.5 +sam .* given alone", "requests");
+        await Laptop.PrintsAsync("'sam' could not reach the home", "why");
+    }
+
+    [SkippableFact, Trait("Tier", "Full")]
+    public async Task Why_names_a_frozen_home_and_a_frozen_laptop()
+    {
+        Skip.If(OperatingSystem.IsWindows(), "Signals.");
+        await Laptop.AnswersAsync("sam", InMesh);
+        var id = "";
+        await house.Home.WhileFrozenAsync(async () =>
+        {
+            var answer = await Laptop.ChatAsync("adder");
+            Assert.Matches(Alone, answer);
+            id = (string)JsonNode.Parse(answer.Split(' ', 3)[2])!["id"]!;
+        });
+        await Laptop.AnswersAsync("sam", InMesh);
+        await Laptop.PrintsAsync("waiting .* for the home.*The home stopped answering, and 'sam' took over", "why", id);
+        Assert.Contains("taken over from the home, given alone", await house.Desk.RunAsync("why", id));
+
+        await Laptop.RunAsync("pull", Running.Model);
+        await house.Desk.AnswersAsync("code", "^200");
+        await house.Machine.WhileFrozenAsync(async () => Assert.Matches("^503 .*no_experts", await house.Desk.ChatAsync("code")));
+        var summary = await house.Desk.RunAsync("why");
+        Assert.Contains("for 'code' failed with 'no_experts', because 'sam' was away", summary);
+        Assert.DoesNotContain("No avoidable", summary);
+        Assert.DoesNotContain("for 'code'", await Laptop.RunAsync("why"));
+        await Laptop.RunAsync("rm", "code");
         await Laptop.AnswersAsync("sam", InMesh);
     }
 

@@ -85,6 +85,9 @@ internal sealed partial class HomeComputer : IAsyncDisposable
 
     public Task ListsAsync(string pattern) => MatchesAsync(() => AskAsync("/v1/models"), pattern);
 
+    /// <summary>Runs a command that only asks, until it prints the pattern.</summary>
+    public Task PrintsAsync(string pattern, params string[] words) => MatchesAsync(() => RunAsync(words), pattern);
+
     public async ValueTask DisposeAsync()
     {
         foreach (var program in _started)

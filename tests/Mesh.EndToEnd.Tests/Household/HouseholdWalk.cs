@@ -128,6 +128,7 @@ public sealed class HouseholdWalk : IAsyncLifetime
         await _bridge.ShapeAsync("desk", "pfifo");
         await _bridge.MoveAsync("desk", "192.0.2.1");
         await Laptop.AnswersAsync("sums", InMesh);
+        await Desk.PrintsAsync($"^(?!.*client left).*for {Tokens} tokens.*'sam' took over 1 answer after", "why", (string)chunks[0]["id"]!);
     }
 
     private async Task StartAloneAsync(Running laptop)

@@ -40,5 +40,20 @@ internal sealed class Running(string[] command, string folder) : IAsyncDisposabl
         return Said;
     }
 
+    /// <summary>Stops its process where it is, until the work is done. Its connections stay open.</summary>
+    public async Task WhileFrozenAsync(Func<Task> work)
+    {
+        var (stop, resume) = OperatingSystem.IsMacOS() ? (17, 19) : (19, 18);
+        Assert.Equal(0, MeshFixture.Kill(_process.Id, stop));
+        try
+        {
+            await work();
+        }
+        finally
+        {
+            Assert.Equal(0, MeshFixture.Kill(_process.Id, resume));
+        }
+    }
+
     public ValueTask DisposeAsync() => _process.DisposeAsync();
 }

@@ -22,6 +22,9 @@ public sealed class HealthyMeshTests
             await mesh.JoinAsync();
         await Task.WhenAll(Enumerable.Range(0, random.Next(1, 3)).Select(_ => TalkAsync(mesh, names, new(random.Next()))));
         await mesh.ExpectAsync(null);
+        // Other programs may well keep the test machine busy.
+        var report = JsonSerializer.Deserialize(await mesh.Home.Http.GetStringAsync("/mesh/why"), RecordJson.Default.WaitReport)!;
+        Assert.DoesNotContain(report.Troubles, trouble => trouble.Kind != TroubleKind.BusyProcessor);
         await mesh.Home.RunAsync("selfprompt", "run");
         Assert.Contains("\"proposals\":[]", await mesh.Home.AskAsync("/governance/proposals"));
         var all = await mesh.Home.Http.GetStringAsync("/mesh/requests?background=true");

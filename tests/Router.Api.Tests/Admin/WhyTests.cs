@@ -21,6 +21,18 @@ public sealed class WhyTests
             CacheMiss = new(MissReason.StartChanged, 9000, 12),
         }));
 
+    /// <summary>A request that waited 3 of its 4 seconds for a laptop, until the desktop took over.</summary>
+    internal static void AddTakenOver(RouterHost router) => router.Services.GetRequiredService<RequestLog>().Add(new(
+        "key:other", new("chatcmpl-moved", DateTimeOffset.UtcNow.AddMinutes(-1), "smol")
+        {
+            PromptTokens = 30,
+            CompletionTokens = 10,
+            ReadSeconds = 3.25,
+            WriteSeconds = 0.75,
+            Replicas = [new("smol", "smol", "worker-1") { HostName = "desktop", Tokens = 10 }, new("smol", "laptop", "laptop")],
+            Absences = [new("laptop") { TakenOverBy = "desktop", ReadSeconds = 3 }],
+        }));
+
     [Fact]
     public async Task An_admin_hears_of_all_requests_and_a_user_only_of_their_own()
     {

@@ -1,12 +1,28 @@
 using System.Text.Json.Nodes;
 using Mesh.Tool;
 using Mesh.Tool.Tests.Governance;
+using Router.Api.Tests.Admin;
 using Router.Api.Tests.Features.Requests;
 
 namespace Router.Api.Tests.Commands;
 
 public sealed class RequestsCommandTests
 {
+    [Fact]
+    public async Task The_wait_for_an_absent_machine_is_no_reading_and_why_names_it()
+    {
+        await using var router = await RouterHost.StartAsync();
+        WhyTests.AddTakenOver(router);
+        Assert.Matches(@"smol +desktop +30 .* A{12}RW{3} +taken over from 'laptop'", await RunAsync("requests"));
+        Assert.Matches(@"machine  desktop\s+waiting  3.0 s for 'laptop'[^!]*reading  250 ms", await RunAsync("why", "chatcmpl-moved"));
+        var summary = await RunAsync("why");
+        Assert.Contains("'laptop' stopped answering, and 'desktop' took over 1 answer", summary);
+        Assert.DoesNotContain("No avoidable", summary);
+        Assert.Equal("takeover", (string?)JsonNode.Parse(await RunAsync("why", "--json"))!["troubles"]![0]!["kind"]);
+
+        async Task<string> RunAsync(params string[] words) => (await new CommandLine($"{router.Address}", "").RunAsync(words)).Output;
+    }
+
     [Fact]
     public async Task A_running_request_is_listed_cancelled_and_then_shown_as_cancelled()
     {

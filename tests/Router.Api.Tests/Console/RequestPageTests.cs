@@ -36,6 +36,19 @@ public sealed class RequestPageTests(Browser browser) : ConsoleTest(browser)
     }
 
     [SkippableFact]
+    public async Task A_takeover_is_named_and_its_wait_is_no_reading()
+    {
+        WhyTests.AddTakenOver(Router);
+        var page = await OpenAsync(width: 390, height: 800);
+        await page.GetByRole(AriaRole.Link, new() { Name = "Requests", Exact = true }).ClickAsync();
+        await Expect(page.Locator("#causes")).ToContainTextAsync("Taken over'laptop' stopped answering, and 'desktop' took over 1 answer.");
+        await Expect(page.Locator("#request-list .hint")).ToContainTextAsync("· desktop · 30 in, 10 out · taken over from laptop");
+        await Expect(page.Locator(".time-bar")).ToHaveAttributeAsync("title", new Regex(@"^Machine away 3.0\ss, .* Reading 250\sms"));
+        Assert.True(await page.Locator("#requests").EvaluateAsync<bool>("sheet => sheet.scrollWidth <= sheet.clientWidth"));
+        await CheckAsync(page, "requests-takeover");
+    }
+
+    [SkippableFact]
     public async Task A_running_request_is_shown_and_its_button_ends_it()
     {
         Loop.Stall();

@@ -1,4 +1,5 @@
 using Mesh.Contracts.Records;
+using Mesh.Ensemble.Experts;
 using Mesh.Governance.Http.Doors;
 
 namespace Router.Api.Features.Requests.Measuring;
@@ -12,12 +13,11 @@ internal static class Absences
     /// <param name="choices">They run at the same time, so the longest wait counts.</param>
     /// <param name="others">Replicas that are away and had no part in a choice, with the time for which each was silent.</param>
     public static RequestRecord WithAbsences(
-        this RequestRecord record, IEnumerable<List<Gap>> choices, IEnumerable<(ReplicaWork Work, TimeSpan Silent)> others, ReplicaNotes replicas)
+        this RequestRecord record, IEnumerable<List<Gap>> choices, IEnumerable<(Absence Absence, TimeSpan Silent)> others, ReplicaNotes replicas)
     {
         var hasFailed = record is { Error: not null, CompletionTokens: 0 };
-        var all = choices.SelectMany(gaps => gaps.GroupBy(gap => replicas.PlaceOf(gap.Peer), Of)).Concat(others.Select(other => new Absence(other.Work.Machine)
+        var all = choices.SelectMany(gaps => gaps.GroupBy(gap => replicas.PlaceOf(gap.Peer), Of)).Concat(others.Select(other => other.Absence with
         {
-            HostName = other.Work.HostName,
             LoadSeconds = hasFailed ? record.LoadSeconds : 0,
             ReadSeconds = hasFailed && !choices.Any() ? record.ReadSeconds : other.Silent.TotalSeconds,
         }));
@@ -37,8 +37,8 @@ internal static class Absences
         Absence Of((string Machine, string? HostName) place, IEnumerable<Gap> gaps) => new(place.Machine)
         {
             HostName = place.HostName,
-            Planned = gaps.All(gap => gap.IsPlanned),
-            TakenOverBy = gaps.Select(gap => gap.Successor).OfType<Mesh.Ensemble.Experts.ExpertPeer>().Select(replicas.PlaceOf)
+            Planned = gaps.All(gap => gap.IsPlanned || replicas.IsResting(gap.Peer.Replica.Name)),
+            TakenOverBy = gaps.Select(gap => gap.Successor).OfType<ExpertPeer>().Select(replicas.PlaceOf)
                 .Select(next => next.HostName == place.HostName ? next.Machine : next.HostName ?? next.Machine).FirstOrDefault(),
             AfterTokens = gaps.First().Tokens,
             ReadSeconds = gaps.Where(gap => gap.Tokens == 0).Sum(gap => gap.Waited.TotalSeconds),

@@ -39,7 +39,7 @@ internal sealed class Recording(
     /// <summary>Null unless it asks for text.</summary>
     public RequestKind? Kind { get; set; }
 
-    /// <summary>Set where a machine's door has asked the home first.</summary>
+    /// <summary>Set where a machine's door has asked the home first, and lost it.</summary>
     public HomeAttempt? Home { get; init; }
 
     public void Begin(string model, TimeSpan? keepAlive)

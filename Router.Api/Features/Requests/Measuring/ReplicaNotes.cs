@@ -43,12 +43,16 @@ internal sealed class ReplicaNotes(ExpertDirectory experts, Residency residency)
 
     public bool IsAway(ExpertPeer peer) => peer.Load.IsSilent || IsAway(peer.Replica.Name);
 
+    public bool IsResting(ExpertId replica) => experts.Find(replica) is { Rest: not null };
+
     /// <summary>Those that are away, and that no choice has noticed, each with the time for which it was silent since the timestamp.</summary>
-    public IEnumerable<(ReplicaWork Work, TimeSpan Silent)> Missed(IEnumerable<Gap> noticed, long since, TimeProvider time) =>
+    public IEnumerable<(Absence Absence, TimeSpan Silent)> Missed(IEnumerable<Gap> noticed, long since, TimeProvider time) =>
         from one in _notes.ExceptBy(noticed.Select(gap => gap.Peer.Replica.Name), one => one.Key)
         where one.Value.Peer is { } peer ? IsAway(peer) : IsAway(one.Key)
         let silence = one.Value.Peer?.Load.LastSilence
-        select (Describe(one.Key, one.Value), silence?.Until > since ? time.GetElapsedTime(Math.Max(since, silence.Since), silence.Until) : default);
+        let place = PlaceOf(one.Key, one.Value)
+        select (new Absence(place.Machine) { HostName = place.HostName, Planned = IsResting(one.Key) },
+            silence?.Until > since ? time.GetElapsedTime(Math.Max(since, silence.Since), silence.Until) : default);
 
     /// <summary>The status of an unloaded replica no longer says where its cache was.</summary>
     public void Refresh()
@@ -80,7 +84,9 @@ internal sealed class ReplicaNotes(ExpertDirectory experts, Residency residency)
         ];
     }
 
-    private bool IsAway(ExpertId replica) => experts.Find(replica) is { IsAway: true } or { State: ExpertState.Unreachable };
+    /// <summary>A gateway says "loading", without the card that it had, while it waits for a machine's sign of life.</summary>
+    private bool IsAway(ExpertId replica) => experts.Find(replica) is { IsAway: true } or { State: ExpertState.Unreachable }
+        || experts.Now.Find(new(replica)) is { IsJoined: true, Card: not null, Status: { State: ExpertState.Loading, Model: null, Download: null } };
 
     private (string Machine, string? HostName) PlaceOf(ExpertId id, Note note)
     {

@@ -36,6 +36,44 @@ public abstract class RequestLogContract : IDisposable
     }
 
     [SkippableFact]
+    public async Task A_machines_record_replaces_the_homes_once_whichever_comes_first()
+    {
+        await RestartAsync();
+        var cut = new RequestRecord("a", Time.GetUtcNow(), "smol") { DoorId = "d1", Outcome = RequestOutcome.Abandoned, CompletionTokens = 16 };
+        var whole = cut with { Alone = true, Outcome = default, CompletionTokens = 45, Absences = [new("") { TakenOverBy = "sam", WriteSeconds = 2 }] };
+        Log.Add(new("sam", cut));
+        Log.Add(new("kim", cut));
+        for (var sent = 0; sent < 2; sent++)
+            await Log.TakeOverAsync("sam", [whole, whole with { Id = "b", DoorId = "d2" }], default);
+        Log.Add(new("sam", cut with { Id = "b", DoorId = "d2" }));
+        await RestartAsync();
+
+        var list = await Log.ListAsync(new(Owner: "sam"), RequestOrder.Oldest, 10, 0, default);
+        Assert.Equal([("a", true), ("b", true)], list.Requests.Select(record => (record.Id, record.Alone)));
+        Assert.Equal(whole.Absences, list.Requests[0].Absences);
+        Assert.Equal([(2, 90)], list.Days.Select(day => (day.Requests, day.CompletionTokens)));
+        Assert.Equal(3, (await AllAsync()).Count);
+    }
+
+    [SkippableFact]
+    public async Task A_record_from_before_format_35_is_stored_and_read_as_it_was()
+    {
+        const string Old = """{"id":"a","at":"2000-01-01T00:00:00+00:00","model":"smol","number":1,"key":"sam","door":true,"outcome":"failed","error":"no_experts","""
+            + """
+            "prompt_tokens":3,"cached_tokens":0,"completion_tokens":0,"reasoning_tokens":0,"queue_seconds":0,"load_seconds":0,"read_seconds":2,"write_seconds":0,
+            """ + """
+            "replicas":[{"expert":"smol","replica":"smol","machine":"worker-1","tokens":0}]}
+            """;
+        await RestartAsync();
+        Log.Add(new("sam", JsonSerializer.Deserialize(Old, StoredJson.Default.RequestRecord)!));
+        await AllAsync();
+        await RestartAsync();
+        var record = Assert.Single(await AllAsync());
+        Assert.True(record is { Alone: false, DoorId: null, Absences: null, Replicas: [{ OthersShare: null }] });
+        Assert.Equal(Old, JsonSerializer.Serialize(record, StoredJson.Default.RequestRecord));
+    }
+
+    [SkippableFact]
     public async Task Each_filter_and_order_finds_its_records()
     {
         Time.Advance(TimeSpan.FromHours(12));
