@@ -96,7 +96,7 @@ public sealed class AloneTests(HomeAndLaptop house) : IClassFixture<HomeAndLapto
 
         await house.StartHomeAsync();
         await Laptop.AnswersAsync("sam", InMesh);
-        await Laptop.PrintsAsync("Sums:1.5 +sam .* given alone", "requests");
+        await Laptop.PrintsAsync("Sums:1.5 +sam .* given alone", "requests", "--model", "Sums:1.5");
         await Laptop.PrintsAsync("'sam' could not reach the home", "why");
     }
 
@@ -120,9 +120,9 @@ public sealed class AloneTests(HomeAndLaptop house) : IClassFixture<HomeAndLapto
         await house.Desk.AnswersAsync("code", "^200");
         await house.Machine.WhileFrozenAsync(async () => Assert.Matches("^503 .*no_experts", await house.Desk.ChatAsync("code")));
         var summary = await house.Desk.RunAsync("why");
-        Assert.Contains("for 'code' failed with 'no_experts', because 'sam' was away", summary);
+        Assert.Matches("code'[^!]* failed with 'no_experts', because 'sam' was away", summary);
         Assert.DoesNotContain("No avoidable", summary);
-        Assert.DoesNotContain("for 'code'", await Laptop.RunAsync("why"));
+        Assert.DoesNotContain("code'", await Laptop.RunAsync("why"));
         await Laptop.RunAsync("rm", "code");
         await Laptop.AnswersAsync("sam", InMesh);
     }
