@@ -15,7 +15,7 @@ public sealed partial record ProcessorLoad(double Total, double Busy, IReadOnlyD
     private const double Tick = 0.01;
 
     /// <summary>In a child of the mesh, the id of its parent. That process and its descendants are then no other programs.</summary>
-    public const string ParentVariable = "MESH_PARENT_PID";
+    public const string ParentVariable = "MESH_RUNNER_PARENT";
 
     private static int Root => int.TryParse(Environment.GetEnvironmentVariable(ParentVariable), out var parent) ? parent : Environment.ProcessId;
 
