@@ -71,11 +71,12 @@ internal sealed partial class Race(
         await first.Seated.WaitAsync(cancellationToken);
         foreach (var request in Samples.Of(_whole.Plan.Request, _whole.Samples, _whole.Model.Tag).Skip(1))
         {
+            var plan = PlanOf(request);
             if (first.State is RacerState.Ended or RacerState.Failed
                 || idle.Borrow([.. experts.Select(all => all.Except(first.Replicas).ToArray())]) is not { } borrowed)
                 break;
             first.Stay();
-            Start(new(PlanOf(request), _whole.Model) { Observers = [.. observers] }, borrowed);
+            Start(new(plan, _whole.Model) { Observers = [.. observers] }, borrowed);
         }
 
         Racer Start(AnswerRun run, ExpertPeer[] replicas)
