@@ -66,6 +66,10 @@ internal sealed class ExpertViews(ExpertDirectory experts, ModelDirectory models
             : (StateNames[status.State], status.Reason);
     }
 
+    /// <inheritdoc cref="ExpertView.AnsweredBy"/>
+    private string? StandInOf(ExpertId id) => experts.Now.Groups.Lost.ContainsKey(id)
+        && models.BestTrustedOf(id) is { Model: not null, State: ExpertState.Ready or ExpertState.Unloaded or ExpertState.Loading } best ? MachineOf(best.Id) : null;
+
     private bool IsOnFleet(ExpertId replica) => experts.Now.Find(new(replica)) is { FleetWorker: not null };
 
     public List<ExpertView> WithRoles(IEnumerable<ExpertStatus> page)
@@ -102,6 +106,7 @@ internal sealed class ExpertViews(ExpertDirectory experts, ModelDirectory models
             ExampleCount = experts.ExamplesOf(status.Id).Count,
             Machine = MachineOf(status.Id),
             HostName = HostOf(status),
+            AnsweredBy = StandInOf(status.Id),
             ReplicaOf = expert == status.Id ? null : expert.Value,
             Replicas = [.. replicas.Take(MaxReplicaNames).Select(replica => replica.Value)],
             ReplicaCount = replicas.Count,

@@ -65,6 +65,9 @@ internal sealed class MachineNeeds(
             Experts = [.. needs.Experts.Select(need => need with { Naming = NamingOf(need.Spec.Id, embedder) })],
             Listed = isComplete ? [.. experts.ListOwn().Select(expert => expert.Id).Where(id => !experts.IsUnlisted(id) && !experts.IsOnTrial(id))] : null,
             Ensembles = experts.Ensembles,
+            // A model of the hub is downloaded again by itself.
+            Lost = [.. experts.Now.Groups.Lost.Select(lost => experts.UntunedSpecOf(lost.Key) is { Source.Kind: SourceKind.File } spec
+                ? new LostModel(spec, lost.Value) : null).OfType<LostModel>()],
         };
     }
 

@@ -122,6 +122,10 @@ public sealed record ExpertView(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? MissingBytes { get; init; }
 
+    [Description("Only while its file is missing on the mesh's workers: the trusted machine that has the same one, and answers under its name.")]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? AnsweredBy { get; init; }
+
     [Description("Only for an entry that is no model, but another server. Its state is connected while it answers.")]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ServerView? Server { get; init; }

@@ -68,6 +68,7 @@ internal static class ExpertServices
         services.AddSingleton<IRunners>(provider => provider.GetRequiredService<IWorkers>());
         services.AddSingleton(provider => ActivatorUtilities.CreateInstance<ExpertTransport>(provider, () => Now(provider).Wanted.Specs.Count));
         services.AddSingleton<IReplicaHost, WorkerReplicaHost>().AddSingleton<IReplicaHost, MachineReplicaHost>().AddHostedService<FleetFollower>();
+        services.AddHostedService<KnownModelsNote>();
 
         static ReplicaSnapshot Now(IServiceProvider provider) => provider.GetRequiredService<ReplicaTable>().Now;
     }

@@ -21,7 +21,7 @@ public static class GatewayServices
         builder.Services.AddSingleton<MachineDownloads>().AddSingleton<MachineTunnels>().AddSingleton<MachineRelay>();
         builder.Services.AddSingleton(services => ActivatorUtilities.CreateInstance<FleetRelay>(services, services.GetRequiredService<MachineTunnels>().Changes));
         if (GatewayListener.CanOpen(builder.Configuration))
-            builder.Services.AddHostedService<GatewayReporter>().AddHostedService<LanFollower>()
+            builder.Services.AddHostedService<GatewayReporter>().AddHostedService<LanFollower>().AddHostedService<FileRecovery>()
                 .AddHostedService(services => services.GetRequiredService<MachineTunnels>())
                 .AddHostedService(services => services.GetRequiredService<FleetRelay>());
     }

@@ -45,6 +45,7 @@ internal sealed class MachineRun : IAsyncDisposable
         _app = JoinedWorker.Build(options with { Models = served, Hooks = options.Hooks with { Configure = Add + options.Hooks.Configure } },
             _joined.Machine, [.. servers], models.Membership.Facts, clock, _listener, say);
         _app.MapJoined(entrance.OnGateways);
+        HeldFiles.Map(_app, models);
         Experts.Set(models.All);
         models.Listed += Experts.Set;
     }

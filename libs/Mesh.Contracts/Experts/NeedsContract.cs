@@ -24,6 +24,9 @@ public sealed record MeshNeeds(bool UntrustedReplicas, IReadOnlyList<NeededExper
     public IReadOnlyList<ExpertId>? Listed { get; init; }
 
     public IReadOnlyList<EnsembleSpec> Ensembles { get; init; } = [];
+
+    /// <summary>The experts whose files a gateway should fetch from a trusted machine.</summary>
+    public IReadOnlyList<LostModel> Lost { get; init; } = [];
 }
 
 /// <summary>How clients ask the mesh for an expert, so that a machine can answer in the same way when it is alone.</summary>

@@ -60,6 +60,21 @@ public sealed partial class ExpertDirectory
             await ApplyAsync(_layers with { Stored = stored });
     }
 
+    /// <summary>Stores what has changed of <see cref="StoredExperts.Known"/>. It writes without the turn, so a store that hangs holds up no vote.</summary>
+    /// <exception cref="SpecStoreException">Nothing was stored.</exception>
+    public async Task RememberAsync(CancellationToken cancellationToken)
+    {
+        // Read first: an older snapshot does not have what the store knows.
+        if (!_hasReadStore)
+            return;
+        var now = Now;
+        if (KnownModel.After(now.All, now.Groups, now.Wanted.Known) is var known && known.ToHashSet().SetEquals(now.Wanted.Known.Values))
+            return;
+        await store.ChangeAsync(stored => stored with { Known = known }, cancellationToken);
+        using var turn = await TakeTurnAsync(cancellationToken);
+        await ApplyAsync(_layers with { Stored = _layers.Stored with { Known = known } });
+    }
+
     /// <summary>Makes the expert known and starts loading it. The same specification again changes nothing; another one replaces it.</summary>
     /// <returns>At once: <see cref="ExpertState.Loading"/> usually, or <see cref="ExpertState.Refused"/> with the reason.</returns>
     /// <exception cref="SpecStoreException">Nothing was stored.</exception>
@@ -228,6 +243,7 @@ public sealed partial class ExpertDirectory
             Tunings = layers.Governed.Models.Tunings.Concat(layers.OnTrial.Select(spec => spec.Tuning).OfType<ModelTuning>())
                 .DistinctBy(tuning => tuning.Expert).ToDictionary(tuning => tuning.Expert),
             Examples = _examples,
+            Known = (layers.Stored.Known ?? []).ToDictionary(known => known.Id),
             Untrusted = WithModels([.. layers.Governed.Joined.Where(joined => !joined.IsOwn).Select(joined => joined.Spec.Id)]),
             Offline = WithModels([.. layers.Stored.Offline.SelectMany(id => layers.FleetWorkers.Select(worker => worker.ReplicaOf(id)).Prepend(id))]),
             ListedServers = [.. wanted.Where(layers.Servers.Has).Select(spec => spec.Id)],

@@ -94,7 +94,7 @@ public sealed partial class ExpertDirectory(ReplicaTable table, ISpecStore store
         ?? (OwnNameOf(id) is { } own && (ExpertOf(id) == id || IsOnlyOwn(own, id)) ? own : ReadableIdOf(id));
 
     /// <summary>A replica's <see cref="ModelCard.OwnName"/>, if that name means its expert in this mesh.</summary>
-    public string? OwnNameOf(ExpertId replica) => RowOf(replica) is { IsJoined: true, IsUntrusted: false, Card.OwnName: { } name }
+    public string? OwnNameOf(ExpertId replica) => Now.OwnNameOf(RowOf(replica)) is { } name
         && this.Named(name)?.Expert?.Id == ExpertOf(replica) ? name : null;
 
     /// <summary>The name of the file that its id was made of, else that id.</summary>
@@ -127,7 +127,7 @@ public sealed partial class ExpertDirectory(ReplicaTable table, ISpecStore store
 
     /// <summary>No list may show a name twice.</summary>
     private bool IsOnlyOwn(string name, ExpertId replica) => name != NameOf(ExpertOf(replica))
-        && ReplicasOf(ExpertOf(replica)).FirstOrDefault(other => RowOf(other)?.Card?.OwnName == name) == replica;
+        && ReplicasOf(ExpertOf(replica)).FirstOrDefault(other => Now.OwnNameOf(RowOf(other)) == name) == replica;
 
     private Replica? RowOf(ExpertId name) => Now.Find(new(name)) is { IsReference: false } row ? row : null;
 }

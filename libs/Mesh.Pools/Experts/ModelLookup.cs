@@ -36,7 +36,7 @@ public static class ModelLookup
 
     /// <summary>See <see cref="ModelCard.OwnName"/>. The machine that joined first has the name.</summary>
     private static ExpertId? WithOwnName(this ExpertDirectory experts, string model) => experts.Now.All.FirstOrDefault(row =>
-        row is { IsUntrusted: false, Card.OwnName: { } name }
+        experts.Now.OwnNameOf(row) is { } name
         && (model.Equals(name, StringComparison.OrdinalIgnoreCase) || model.Equals(name + Latest, StringComparison.OrdinalIgnoreCase)))
         is { } found ? experts.ExpertOf(found.Id.Name) : null;
 

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Mesh.Contracts.Experts;
+using Mesh.Pools.Replicas;
 
 namespace Mesh.Pools.Experts;
 
@@ -20,6 +21,10 @@ public sealed record StoredExperts
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<GivenExamples>? Examples { get; init; }
 
+    /// <summary>The router keeps these by itself. Null: none, as in earlier releases.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<KnownModel>? Known { get; init; }
+
     public StoredExperts With(ExpertSpec spec) =>
         this with { Specs = [.. Specs.Where(s => s.Id != spec.Id), spec], Removed = [.. Removed.Where(r => !Brings(spec, r))], Examples = ExamplesWithout(spec.Id) };
 
@@ -31,6 +36,7 @@ public sealed record StoredExperts
         Offline = [.. Offline.Where(o => o != id)],
         Removed = [.. Removed.Where(r => r != id), id],
         Examples = ExamplesWithout(id),
+        Known = Known?.Where(known => known.Id != id).ToList(),
     };
 
     public StoredExperts WithOffline(ExpertId id, bool offline) =>

@@ -14,6 +14,7 @@ public sealed class ReplicaGroups
     private readonly HashSet<ExpertId> _onlyByName = [], _undecided = [];
     private readonly Dictionary<ExpertPeer, ExpertPeer> _peers = [];
     private readonly Dictionary<string, ExpertId> _byServerName = [];
+    private readonly Dictionary<ExpertId, string> _lost = [];
 
     /// <summary>Without any experts.</summary>
     internal ReplicaGroups()
@@ -24,7 +25,10 @@ public sealed class ReplicaGroups
     /// <param name="sharesOwn">See <see cref="ReplicaOptions.UntrustedReplicas"/>.</param>
     /// <param name="before">A peer that has not changed stays the same object.</param>
     /// <param name="onTrial">No machine's model becomes a replica of these, since users could no longer ask it.</param>
-    internal ReplicaGroups(IReadOnlyList<Replica> all, bool sharesOwn, ReplicaGroups before, IReadOnlySet<ExpertId>? onTrial = null)
+    /// <param name="known">See <see cref="WantedReplicas.Known"/>.</param>
+    internal ReplicaGroups(
+        IReadOnlyList<Replica> all, bool sharesOwn, ReplicaGroups before, IReadOnlySet<ExpertId>? onTrial = null,
+        IReadOnlyDictionary<ExpertId, KnownModel>? known = null)
     {
         var joined = all.Where(row => row is { IsJoined: true, IsOnServer: false }).OrderBy(row => row.IsUntrusted).ToList();
         var brought = joined.Select(row => row.Card).Where(card => card?.Digest is not null).Select(card => ModelTraits.Of(card!)).ToHashSet();
@@ -37,6 +41,13 @@ public sealed class ReplicaGroups
                 continue;
             }
             group = Add(new(own), own);
+            if (known?.GetValueOrDefault(own.Id.Name)?.LostDigestOf(own) is { } lost)
+            {
+                // The worker has no header to compare, so only a trusted machine's counts.
+                _lost[own.Id.Name] = lost;
+                foreach (var held in joined.Where(row => !row.IsUntrusted && row.Card?.Digest == lost).Select(row => ModelTraits.Of(row.Card!)).Distinct())
+                    Alike(lost, held).Add(group);
+            }
             if (onTrial?.Contains(own.Expert) == true || own.Card is not { } card || ModelTraits.Of(card) is var traits && !brought.Contains(traits))
                 continue;
             Compared.Add(own.Id);
@@ -49,7 +60,10 @@ public sealed class ReplicaGroups
         {
             if (row.Card is not { Digest: { } digest } card)
             {
-                Add(new(row), row);
+                // It cannot answer before it has told its digest. Until then it stays where it was listed.
+                var former = row is { IsUntrusted: false, Card: null, State: ReplicaState.Away or ReplicaState.Inspecting }
+                    && known?.GetValueOrDefault(row.Id.Name)?.ReplicaOf is { } expert ? _groups.GetValueOrDefault(expert) : null;
+                Add(former ?? new(row), row);
                 continue;
             }
             var (traits, alike) = (ModelTraits.Of(card), Alike(digest, ModelTraits.Of(card)));
@@ -64,7 +78,8 @@ public sealed class ReplicaGroups
             // While a worker still reads its files, a model that may be the same gets no vote.
             else if (same is null)
                 _undecided.Add(row.Id.Name);
-            else if (!sharesOwn && row.IsUntrusted && !group.IsUntrusted)
+            // Without the worker's file, no audit could check an untrusted machine's claim.
+            else if ((!sharesOwn || _lost.ContainsKey(group.Expert)) && row.IsUntrusted && !group.IsUntrusted)
                 _onlyByName.Add(row.Id.Name);
         }
         foreach (var namesakes in all.Where(row => row.IsOnServer).OrderBy(row => row.IsUntrusted).GroupBy(row => ServerNames.KeyOf(row.Source.ServerModel!)))
@@ -78,6 +93,9 @@ public sealed class ReplicaGroups
 
     /// <summary>The names of the experts, without their further replicas, in order of registration. It is another list after every change of a state.</summary>
     public IReadOnlyList<ExpertId> Experts { get; } = [];
+
+    /// <summary>The workers' experts that lack their files, with the digests that those had. Trusted machines with the same files answer for them.</summary>
+    public IReadOnlyDictionary<ExpertId, string> Lost => _lost;
 
     /// <summary>The workers' replicas that need a digest. A worker has to read its whole file for one, so only those that look like a machine's model are asked.</summary>
     internal List<ReplicaId> Compared { get; } = [];

@@ -44,6 +44,10 @@ public sealed class ReplicaSnapshot
     /// <summary>Also finds the reference of an audit.</summary>
     public Replica? Find(ReplicaId id) => _index.TryGetValue(id.Name, out var at) ? _rows[at] : null;
 
+    /// <summary>A trusted machine's <see cref="ModelCard.OwnName"/>, also while the machine has been away since the start.</summary>
+    internal string? OwnNameOf(Replica? row) => row is not { IsJoined: true, IsUntrusted: false } ? null
+        : row.Card is { } card ? card.OwnName : Wanted.Known.GetValueOrDefault(row.Id.Name)?.OwnName;
+
     internal void OnReplaced() => _replaced.SetResult();
 
     /// <summary>The await brings the caller's own context in. A combinator on the bare task would go through the thread pool, which a seeded simulation cannot order.</summary>

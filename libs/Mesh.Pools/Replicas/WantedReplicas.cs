@@ -40,6 +40,9 @@ public sealed record WantedReplicas(IReadOnlyList<ExpertSpec> Specs)
     /// <summary>The replicas that <see cref="FleetWorker.ReplicaOf"/> names stay on these workers.</summary>
     public IReadOnlyList<FleetWorker> FleetWorkers { get; init; } = [];
 
+    /// <summary>What replicas were before the last restart.</summary>
+    public IReadOnlyDictionary<ExpertId, KnownModel> Known { get; init; } = new Dictionary<ExpertId, KnownModel>();
+
     /// <summary>Replicas on untrusted machines.</summary>
     public ImmutableHashSet<ExpertId> Untrusted { get; init; } = [];
 

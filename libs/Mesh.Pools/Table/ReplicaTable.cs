@@ -179,7 +179,7 @@ public sealed class ReplicaTable
     /// <summary>Makes the groups and families, and does what follows from them.</summary>
     private (ReplicaGroups, ExpertFamilies) Sort()
     {
-        var groups = new ReplicaGroups(_rows.Listed, _options.UntrustedReplicas, Now.Groups, _rows.Wanted.OnTrial);
+        var groups = new ReplicaGroups(_rows.Listed, _options.UntrustedReplicas, Now.Groups, _rows.Wanted.OnTrial, _rows.Wanted.Known);
         var families = new ExpertFamilies(_rows.Listed, _rows.Wanted, groups, Now.Families, _options.TokenizerGrace, _time);
         // A replica that moves to another file of its model keeps its digest meanwhile.
         Change(groups.Compared.Select(id => _rows.Find(id)!).Where(row => row.Hashing == Order.None || row.Hashing.File != row.Card!.Weights?.Id),

@@ -79,6 +79,7 @@ public sealed class RestoreTests(RestoreTests.Saved saved) : IClassFixture<Resto
         var ran = await RestoreAsync(Secret, "--models", _folder.Path);
         var place = Path.Combine(Data, "models", "base.gguf");
         Assert.Contains($"Copy it to {place}.", ran.Output);
+        Assert.True(Directory.Exists(Path.GetDirectoryName(place)));
         Assert.Equal(pulled, Assert.Single(StateFile.ReadExperts(Path.Combine(Data, "dapr", "state.db")).Specs).ModelPath);
         Assert.True(new AllowedFiles(Data).Has(pulled));
         var named = ModelCatalog.ReadAll(Start()["Mesh:Models"]!, Data).Experts;

@@ -18,6 +18,9 @@ internal sealed class ModelFinder(Manifest manifest, string data, string[] folde
     /// <summary>A line for each model that has moved or is missing.</summary>
     public List<string> Notes { get; } = [];
 
+    /// <summary>Where the missing files belong.</summary>
+    public List<string> Places { get; } = [];
+
     private ILookup<string, string> Nearby => field ??= folders.Where(Directory.Exists)
         .SelectMany(folder => BestEffort.Try(() => Directory.EnumerateFileSystemEntries(folder, "*", Search).Take(MaxEntries).ToArray()) ?? [])
         .ToLookup(NameOf);
@@ -60,6 +63,8 @@ internal sealed class ModelFinder(Manifest manifest, string data, string[] folde
         var place = _located[path] = found ?? FreePlace(NameOf(path));
         if (found != path)
             Notes.Add(found is null ? $"Missing: {path}. Copy it to {place}." : $"Found {found}.");
+        if (found is null)
+            Places.Add(place);
         return place;
     }
 

@@ -51,6 +51,9 @@ internal sealed class Restore(string data, string[] folders, Terminal terminal)
                 $"Missing: {path}. A vote chose that path. Put the file there, or run `mesh propose admit-expert {spec.Id} --model FILE`."));
 
         cancellationToken.ThrowIfCancellationRequested();
+        finder.Places.ForEach(place => Directory.CreateDirectory(Path.GetDirectoryName(place)!));
+        if (finder.Places.Count > 0 && StateFile.ReadExperts(Path.Combine(prepared, StateFile.Folder, StateFile.State)).Known?.Any(one => one.Digest is not null) == true)
+            finder.Notes.Add("A file that a trusted machine holds needs no copying: the mesh fetches it from there.");
         File.Delete(OwnModels.ReturnedIn(data));   // they were meant for another mesh
         RestoredFolder.Commit(prepared, data);
         return (manifest, finder.Notes);

@@ -109,7 +109,7 @@ internal sealed record ExpertAnswer(
     string? Name = null, IReadOnlyList<string>? Aliases = null, string? Pool = null, bool? Loaded = null, long UsedBytes = 0, DateTimeOffset? ExpiresAt = null,
     string? Device = null, int? GpuLayers = null, int? Layers = null, string? DeviceReason = null, string? ReplicaOf = null, string? OnlyByName = null, int? CpuExpertLayers = null,
     string? SourceHash = null, bool? Kept = null, ChainAnswer? Chain = null, long? MissingBytes = null, string? OnServer = null,
-    RoleAnswer? InMesh = null, string? Machine = null, IReadOnlyList<string>? Ensembles = null)
+    RoleAnswer? InMesh = null, string? Machine = null, IReadOnlyList<string>? Ensembles = null, string? AnsweredBy = null)
 {
     public string Called => Name ?? Id;
 
@@ -128,7 +128,7 @@ internal sealed record ExpertAnswer(
     public bool IsLoaded => Loaded ?? State == "ready";
 
     /// <summary>Whether it answers with text, at once or after a load.</summary>
-    public bool CanWrite => State is "ready" or "unloaded" && Model is not { EmbeddingsOnly: true };
+    public bool CanWrite => (State is "ready" or "unloaded" || AnsweredBy is not null) && Model is not { EmbeddingsOnly: true };
 
     public bool IsCalled(string name) => name == Id || name == Name || Aliases?.Contains(name) == true;
 }

@@ -55,6 +55,8 @@ internal static class ListVerb
         Columns.Print(rows, print);
         foreach (var tuned in experts.EnumerateArray().Where(expert => Text(expert, "voted") is not null))
             print(Plain.Of($"Voted for {Text(tuned, "name")}: {Text(tuned, "voted")}."));
+        foreach (var lost in experts.EnumerateArray().Where(expert => Text(expert, "answered_by") is not null))
+            print(Plain.Of($"{Text(lost, "name")} lacks its file at the home, so {Text(lost, "answered_by")} answers for it."));
         foreach (var waiting in experts.EnumerateArray().Where(expert => Field(expert, "missing_bytes").ValueKind == JsonValueKind.Number))
             print(Plain.Of($"{Text(waiting, "name")} is waiting for memory: {Text(waiting, "reason")}"));
     }

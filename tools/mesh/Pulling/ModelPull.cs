@@ -31,7 +31,7 @@ internal sealed class ModelPull(MeshModels models, Terminal terminal)
         var found = await models.FindAsync(model, cancellationToken);
         if (found is null && model.Files is { } files)
             return await AddAsync(files, cancellationToken);
-        var isIncomplete = found is { State: "refused" } or { Model: null, Reason: not null };
+        var isIncomplete = found is { AnsweredBy: null } and ({ State: "refused" } or { Model: null, Reason: not null });
         if (found is null ? model.Hub is not null : found.IsDownload && (Updates || isIncomplete))
         {
             await DownloadAsync(found?.Id ?? model.Pulled, model.Word, isChange: Updates || found is null or { State: "refused" }, cancellationToken);
@@ -140,7 +140,7 @@ internal sealed class ModelPull(MeshModels models, Terminal terminal)
     /// <summary>Waits for the header alone. A request then waits for the weights, while the router prepares the tokenizer.</summary>
     private async Task<ExpertAnswer> WaitForHeaderAsync(ExpertAnswer expert, CancellationToken cancellationToken)
     {
-        for (var began = terminal.Clock.GetTimestamp(); expert is { Model: null, State: "loading" or "unknown" or "unreachable" or "unloaded" };)
+        for (var began = terminal.Clock.GetTimestamp(); expert is { Model: null, AnsweredBy: null, State: "loading" or "unknown" or "unreachable" or "unloaded" };)
         {
             if (terminal.Clock.GetElapsedTime(began) > HeaderTimeout)
                 throw new ToolException(ExitCode.TimedOut, $"The model '{expert.Called}' is still {expert.State}. {expert.Reason}".TrimEnd());
@@ -159,6 +159,11 @@ internal sealed class ModelPull(MeshModels models, Terminal terminal)
             {
                 Reason = MemoryMissing,
             };
+        if (expert.AnsweredBy is { } machine)
+        {
+            Note = $"Its file is missing at the home, so {machine} answers until it is fetched again.";
+            return expert;
+        }
         return expert.State == "refused" ? throw new ToolException(ExitCode.Refused, $"The model '{expert.Called}' was refused: {expert.Reason}") : expert;
     }
 

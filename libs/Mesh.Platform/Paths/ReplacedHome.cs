@@ -1,0 +1,20 @@
+using Mesh.Platform.Files;
+
+namespace Mesh.Platform.Paths;
+
+/// <summary>The mark in the data folder of a home whose mesh was restored elsewhere (format 34). No backup takes it along.</summary>
+public static class ReplacedHome
+{
+    public const string Warning = "This home was replaced: its mesh was restored from a backup elsewhere. Its machines refuse it, and what it stores stays only here.";
+
+    public const string Remedy = "Stop it with `mesh down`. To move the mesh back, back up the new home and restore that.";
+
+    public static bool IsMarked(string data) => File.Exists(FileIn(data));
+
+    /// <exception cref="IOException">It is not known to be on disk.</exception>
+    public static void Mark(string data) => DurableFile.Write(FileIn(data), []);
+
+    public static void Unmark(string data) => File.Delete(FileIn(data));
+
+    private static string FileIn(string data) => Path.Combine(data, "replaced.mark");
+}
