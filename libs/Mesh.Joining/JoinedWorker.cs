@@ -83,7 +83,7 @@ public static class JoinedWorker
             ExpertSpec[] fetched = isNew ? [] : [.. ServedModels.Fetched(options.Folder)
                 .Where(spec => options.Models is null || known.Namings.GetValueOrDefault(spec.Id.Value)?.Tuning?.Names(joined.Machine) == true)];
             var models = new MachineModels(options.Folder, joined.Machine, known, named, fetched, say);
-            await using var run = new MachineRun(options, folder, identity, models, entrance, clock, say);
+            await using var run = new MachineRun(options, folder, identity, models, entrance, clock, new BundledSummary(() => models.All, say).Say);
             if (!await run.RunAsync(isAhead, cancellationToken))
                 return;
             known = models.Membership;

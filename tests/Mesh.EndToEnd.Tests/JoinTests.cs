@@ -108,6 +108,7 @@ public abstract class JoinContract<TMesh>(TMesh mesh) : IClassFixture<TMesh>, ID
         {
             await mesh.AnswersAsync("pi.arithmetic", machine);
             await machine.SaysAsync("pi.arithmetic answers as a replica of 'arithmetic'.", Limit);
+            Assert.DoesNotMatch(@"% of|pi\.unix", machine.Said);
             machine.Interrupt();
             Assert.Equal(0, await machine.ExitAsync(Limit));
         }

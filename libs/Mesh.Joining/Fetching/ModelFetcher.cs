@@ -17,13 +17,16 @@ namespace Mesh.Joining.Fetching;
 /// <summary>Gets the experts that the mesh needs most into a folder, with a catalogue of them. Models of the hub are only named: they are downloaded when they load.</summary>
 /// <param name="folder">Holds nothing else. Files are named by their hashes, so the mesh chooses no path.</param>
 /// <param name="ask">Makes a call to any gateway that answers.</param>
-/// <param name="progress">Gets a line for each tenth of a download.</param>
+/// <param name="progress">Gets a line for each tenth of a download, unless that is small.</param>
 public sealed class ModelFetcher(string folder, Func<Func<IOfferSource, Task>, Task> ask, FileHashes hashes, Action<string> say, TextWriter progress, TimeProvider time)
 {
     private const string Partial = ".partial";
 
     /// <summary>Stays free on the disk.</summary>
     private const long Reserve = 64L << 20;
+
+    /// <summary>A smaller download is over before anybody has read ten lines about it.</summary>
+    private const long MinShownBytes = 16L << 20;
 
     /// <summary>It gives up after so long without an answer or a byte.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1), Pause = TimeSpan.FromSeconds(1);
@@ -190,8 +193,8 @@ public sealed class ModelFetcher(string folder, Func<Func<IOfferSource, Task>, T
 
     private async Task DownloadAsync(ExpertId id, (int Index, OfferedFile File, string Name)[] files, CancellationToken cancellationToken)
     {
-        var lines = new ProgressLines(progress, isTerminal: false, time);
         var (done, total) = (0L, files.Sum(one => one.File.Bytes));
+        var lines = new ProgressLines(total < MinShownBytes ? TextWriter.Null : progress, isTerminal: false, time);
         foreach (var (index, file, name) in files)
         {
             var path = Path.Combine(folder, name);

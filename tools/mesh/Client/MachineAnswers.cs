@@ -17,7 +17,8 @@ internal sealed record MachinePageAnswer(IReadOnlyList<MachineFacts> Machines, i
 /// <param name="Kind">worker or joined.</param>
 internal sealed record MachineFacts(
     string Name, string Kind, string State, string Trust, HardwareAnswer? Hardware, IReadOnlyList<MachineModelAnswer> Models, int ModelCount, float? TokensPerSecond, int Sessions,
-    double Share, IReadOnlyList<MachineStageAnswer>? Stages = null, bool HostsOnlyStages = false, MachineUsage? Gave = null, MachineUsage? Took = null);
+    double Share, IReadOnlyList<MachineStageAnswer>? Stages = null, bool HostsOnlyStages = false, MachineUsage? Gave = null, MachineUsage? Took = null,
+    string? HostName = null);
 
 internal sealed record MachineUsage(long Requests, long Tokens);
 

@@ -35,7 +35,7 @@ internal static class MachinesVerb
                 return ExitCode.Ok;
             }
             if (known.Machines.Count + workers.Count > 0)
-                Show(terminal,
+                Show(terminal, new(workers.ConvertAll(w => w.Facts), known.Gateways),
                     [.. workers.Select(w => ((MachineAnswer?)null, (MachineFacts?)w.Facts)), .. known.Machines.Select(m => (m, joined.GetValueOrDefault(m.Name)?.Facts))]);
             if (known.Machines.Count == 0)
                 terminal.Say($"No machine has joined.");
@@ -82,21 +82,21 @@ internal static class MachinesVerb
     }
 
     /// <summary>The names of CPUs and GPUs are too long for a column, so they follow the table, once for all machines that are alike.</summary>
-    private static void Show(Terminal terminal, (MachineAnswer? Joined, MachineFacts? Facts)[] machines)
+    private static void Show(Terminal terminal, HostNames hosts, (MachineAnswer? Joined, MachineFacts? Facts)[] machines)
     {
         var table = Tables.Table("machine", "trust", "experts", "connected to", "state", "tokens/s", "sessions", "share").NoBorder();
         foreach (var (joined, facts) in machines)
             table.AddRow(Tables.Cells(
-                joined?.Name ?? facts!.Name,
+                joined?.Name ?? hosts.Of(facts!),
                 joined is null ? facts!.Trust : joined.Own ? "own" : "untrusted",
                 facts is { ModelCount: > 0 } or { Stages.Count: > 0 } ? ModelsOf(facts) : facts is { HostsOnlyStages: true } ? "-" : string.Join(", ", joined?.Experts ?? []),
-                joined is null ? "(a worker)" : joined.Gateways.Count > 0 ? string.Join(", ", joined.Gateways) : "none",
+                joined is null ? "(a worker)" : joined.Gateways.Count > 0 ? string.Join(", ", hosts.OfGateways(joined.Gateways)) : "none",
                 facts?.State ?? "-",
                 facts?.TokensPerSecond is > 0 and { } speed ? speed.ToString(speed < 100 ? "0.0" : "0", CultureInfo.InvariantCulture) : "-",
                 facts is null ? "-" : $"{facts.Sessions}",
                 facts is { Share: > 0 } ? (facts.Share * 100).ToString(facts.Share < 0.1 ? "0.0#" : "0", CultureInfo.InvariantCulture) + " %" : "-"));
         terminal.Out.Write(table);
-        var all = machines.Select(machine => machine.Facts).OfType<MachineFacts>().ToList();
+        var all = machines.Select(machine => machine.Facts).OfType<MachineFacts>().Select(facts => facts with { Name = hosts.Of(facts) }).ToList();
         ShowUsage(terminal, all.FindAll(facts => facts.Gave?.Requests > 0 || facts.Took is not null));
         foreach (var alike in all.Where(facts => facts.Hardware is not null).GroupBy(facts => Describe(facts.Hardware!), facts => facts.Name))
             terminal.Print(Plain.Of($"{Plain.Some([.. alike])}: {alike.Key}"));
