@@ -160,9 +160,9 @@ internal sealed class MachineRun : IAsyncDisposable
         {
             await call;
         }
-        catch (JoinRefusedException)
+        catch (JoinRefusedException refused)
         {
-            _models.Hear(known => known with { Door = known.Door is { } door ? door with { IsOwn = false } : null });
+            _models.Hear(known => known.Refused(refused.Message));
             throw;
         }
     }

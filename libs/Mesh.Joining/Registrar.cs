@@ -20,7 +20,7 @@ internal sealed class Registrar(MachineModels models, Entrance entrance, ModelRu
     public async Task RegisterAsync(IReadOnlyList<ExpertId> experts, JoinToken? token, CancellationToken cancellationToken)
     {
         await entrance.JoinAsync(experts, token, cancellationToken);
-        models.Hear(known => known with { Registered = experts });
+        models.Hear(known => known with { Registered = experts, Refusal = null });
     }
 
     public async Task UpdateAsync(CancellationToken cancellationToken)

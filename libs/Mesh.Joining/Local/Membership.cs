@@ -29,8 +29,14 @@ public sealed record Membership(MeshFacts Facts)
 
     public IReadOnlyList<EnsembleSpec> Ensembles { get; init; } = [];
 
+    /// <summary>Why the mesh has put this own machine out (format 34). Null: it has not.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Refusal { get; init; }
+
     [JsonIgnore]
     public bool IsOwn => Door is { IsOwn: true };
+
+    internal Membership Refused(string why) => this with { Door = Door is null ? null : Door with { IsOwn = false }, Refusal = IsOwn ? why : Refusal };
 
     /// <returns>Null: there is none that can be read. The machine then waits for its home.</returns>
     public static Membership? Read(string folder)

@@ -150,6 +150,7 @@ public sealed class AloneTests(HomeAndLaptop house) : IClassFixture<HomeAndLapto
         await machine.SaysAsync("answers in the mesh");
         await house.Desk.RunAsync("revoke", "kim");
         await machine.EndsAsync(1);
+        Assert.Matches("revoked.*`mesh join`.*`mesh leave`", await other.RunAsync(1, "run", "sam", "Hello"));
         await house.KillHomeAsync();
         await (machine = other.Start("join")).SaysAsync("Trying again");
         await other.RunAsync("down");

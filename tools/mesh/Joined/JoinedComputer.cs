@@ -17,6 +17,8 @@ internal sealed class JoinedComputer(string data)
 {
     public const string FolderName = "joined";
 
+    public const string AfterRefusal = "`mesh join` pairs again. `mesh leave` ends the membership, and keeps the models for a mesh of this computer's own.";
+
     private static readonly TimeSpan SwitchTimeout = TimeSpan.FromMinutes(2), PollInterval = TimeSpan.FromMilliseconds(100);
 
     /// <summary>In which a <c>mesh serve</c> that has stopped its own mesh takes the request to go on.</summary>
@@ -27,9 +29,13 @@ internal sealed class JoinedComputer(string data)
     /// <summary>Whether <c>mesh serve</c> and <c>mesh run</c> start the machine.</summary>
     public bool IsMachine => Directory.Exists(Folder) && IsOwn && (!HasOwnMesh || (File.Exists(MergedMark) && Note is { StaysApart: null } && !IsHome));
 
-    private bool IsOwn => MachineFolder.WasAdmittedIn(Folder) && Membership.Read(Folder) is { IsOwn: true };
+    /// <summary>Says that its mesh has put it out, as by a revocation. Null: it has not, or the machine has left since.</summary>
+    public string? Refusal => MachineFolder.WasAdmittedIn(Folder) && Membership.Read(Folder)?.Refusal is { } why
+        ? $"The mesh that this computer joined has put it out: {why}" : null;
 
-    private bool HasOwnMesh => File.Exists(DataLock.In(data));
+    public bool HasOwnMesh => File.Exists(DataLock.In(data));
+
+    private bool IsOwn => MachineFolder.WasAdmittedIn(Folder) && Membership.Read(Folder) is { IsOwn: true };
 
     /// <summary>It has joined its own mesh, or that mesh was restored here.</summary>
     private bool IsHome => LogOf(data) is { } log && log == LogOf(Folder);

@@ -56,6 +56,13 @@ internal sealed class MeshAccess(MeshOptions options, ParseResult arguments, Ter
         if (found is { Data: null })
             return found;
         var data = found?.Data ?? (options.NamesData(arguments) ? options.Data(arguments) : Installation.DataOf(Installation.Root));
+        if (found is null && new JoinedComputer(data) is { Refusal: { } refusal } computer)
+        {
+            // A new mesh would know none of the names that the machine had.
+            if (model is { Hub: null, Files: null } && !computer.HasOwnMesh)
+                throw new ToolException(ExitCode.Refused, $"{refusal} {JoinedComputer.AfterRefusal}");
+            terminal.Say($"{refusal} {JoinedComputer.AfterRefusal}");
+        }
         // Before the start, so that a wrong name leaves no mesh behind.
         if (found is null && model?.MissingFile is not null)
             throw model.Unknown();

@@ -7,6 +7,7 @@ using Mesh.Platform.Files;
 using Mesh.Platform.Paths;
 using Mesh.Tool.Chat;
 using Mesh.Tool.Client;
+using Mesh.Tool.Joined;
 
 namespace Mesh.Tool.Pulling;
 
@@ -46,6 +47,8 @@ internal sealed class MeshModels(GovernanceClient router, string? data, Terminal
     public async Task<ToolException> UnknownAsync(GivenModel model, CancellationToken cancellationToken)
     {
         var unknown = model.Unknown();
+        if (data is not null && new JoinedComputer(data).Refusal is { } refusal)
+            return new(unknown.Code, $"{unknown.Message} {refusal} {JoinedComputer.AfterRefusal}");
         if (!router.IsAlone || model.MissingFile is not null)
             return OtherDoor is null ? unknown : new(unknown.Code, $"{unknown.Message} For the mesh that this computer has joined, add --url {OtherDoor}");
         var names = (await AllAsync(cancellationToken)).Select(expert => expert.Called).DefaultIfEmpty("none");

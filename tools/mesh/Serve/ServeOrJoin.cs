@@ -31,6 +31,8 @@ internal static class ServeOrJoin
             {
                 if (computer.IsMachine)
                     Console.WriteLine("This computer has joined another mesh. With these settings it starts a separate one of its own.");
+                else if (computer.Refusal is { } refusal)
+                    Console.WriteLine(PlainText.Of($"{refusal} {JoinedComputer.AfterRefusal}"));
                 await ServeHost.RunAsync(words, time);
                 if (!computer.IsAskedToSwitch)
                     return;
