@@ -35,6 +35,11 @@ public sealed class PhoneWalk : IDisposable
         await Running.ToEndAsync([.. mesh, "down"], _data.Path);
         await plain.EndsAsync(0);
 
+        await using var local = new Running(serve[..^1], _data.Path);
+        await local.SaysAsync($"Phones cannot reach this mesh.*mesh serve --host {Desk} --port 9000");
+        await Running.ToEndAsync([.. mesh, "down"], _data.Path);
+        await local.EndsAsync(0);
+
         await using var service = new Running(["env", "MESH_SERVICE=1", .. serve, "0.0.0.0", "--cert", certificate, "--verbose"], _data.Path);
         await service.SaysAsync($"{secure} .*phone-link");
         await CheckAsync(secure);

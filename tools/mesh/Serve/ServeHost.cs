@@ -74,6 +74,8 @@ internal sealed class ServeHost : IDisposable
         }
         else if (configuration[HostApiKey.Setting] is { Length: > 0 })
             throw new StartException($"{HostApiKey.Name} needs --host with a network address.");
+        else if (LockedOut.Find(mesh.Data, configuration) is { } phones)
+            host._link = new([phones.Message, phones.Remedy], []);
         // The sidecar, Dapr's clients and the child all read these from the environment.
         foreach (var (name, value) in MeshStart.MakeTokens(configuration).Append((StatusLine.Variable, "true")))
             Environment.SetEnvironmentVariable(name, value);
