@@ -30,6 +30,7 @@ public static class GatewayEndpoints
                 path != "pairing/resignations" && RefusalOfOldRelease(context) is { } refusal ? Task.FromResult(refusal)
                 : acts.SendAsync(CallerOf(context)?.Name, path, context.Request.Body, context.RequestAborted));
         gateway.MapOffers(ForMachineAsync);
+        gateway.MapPost("/replaced", (HttpContext context, [FromServices] ReplacedEndpoint replaced) => replaced.TakeAsync(context));
         gateway.MapGet("/genesis", TellGenesisAsync);
         gateway.MapGet("/tunnel", OpenAsync).DisableRequestTimeout();
         gateway.MapGet("/door-facts", (HttpContext context, [FromServices] DoorRelay doors) =>

@@ -60,6 +60,8 @@ public static class MeshStart
         LastStart.Write(mesh.Data, configuration);
         if (mesh.Data == Installation.Data)
             Console.WriteLine($"Everything is kept in {mesh.Data}.");
+        if (ReplacedHome.IsMarked(mesh.Data))
+            Console.WriteLine($"warning: {ReplacedHome.Warning} {ReplacedHome.Remedy}");
         return folder;
     }
 

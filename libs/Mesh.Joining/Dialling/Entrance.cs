@@ -28,6 +28,7 @@ internal sealed partial class Entrance(MachineFolder folder, MeshTrust trust, Tl
     private readonly Channel<string[]> _named = Channel.CreateBounded<string[]>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropOldest });
     private readonly GatewayAddresses _addresses = new(folder, clock, say);
     private readonly NewestHome _home = new(folder, say);
+    private readonly AloneNote _alone = new(folder.Folder);
 
     /// <summary>By node. A gateway holds one tunnel of each machine, so two addresses of one gateway would keep ending each other's.</summary>
     private readonly ConcurrentDictionary<string, SemaphoreSlim> _tunnels = [];
@@ -58,6 +59,7 @@ internal sealed partial class Entrance(MachineFolder folder, MeshTrust trust, Tl
             }
             catch (HttpRequestException fault)
             {
+                _alone.OnFailed(fault.Message);
                 var mayWait = !isNew || pause < LongestPause;
                 if (mayWait && await _addresses.SearchAsync(cancellationToken))
                     continue;
@@ -101,6 +103,7 @@ internal sealed partial class Entrance(MachineFolder folder, MeshTrust trust, Tl
             }
             catch (HttpRequestException fault) when (isKnown || failures < MostFailures)
             {
+                _alone.OnFailed(fault.Message);
                 // A full queue shows that the mesh is there.
                 failures = fault.StatusCode == HttpStatusCode.TooManyRequests ? 0 : failures + 1;
                 if (pause == Pause)
@@ -185,7 +188,7 @@ internal sealed partial class Entrance(MachineFolder folder, MeshTrust trust, Tl
                 say($"Connected to {gateway.Address}.");
                 (var connected, _addresses.Answered) = (clock.GetTimestamp(), gateway.Address);
                 _addresses.Note(gateway.Address, isConnected: true);
-                await HoldAsync(listener, stream, home, cancellationToken);
+                await HoldAsync(listener, stream, gateway.Address, home, cancellationToken);
                 cancellationToken.ThrowIfCancellationRequested();
                 // A gateway that drops each connection at once must not be dialled in a tight loop.
                 if (clock.GetElapsedTime(connected) >= LongestPause)
@@ -199,6 +202,8 @@ internal sealed partial class Entrance(MachineFolder folder, MeshTrust trust, Tl
             catch (Exception fault) when (!cancellationToken.IsCancellationRequested && fault is HttpRequestException or IOException)
             {
                 _addresses.Note(gateway.Address, isConnected: false, fault.Message);
+                _alone.OnFailed(_addresses.Faults);
+                await TellIfOldAsync(gateway, fault, cancellationToken);
             }
             finally
             {
@@ -270,6 +275,7 @@ internal sealed partial class Entrance(MachineFolder folder, MeshTrust trust, Tl
             catch (Exception fault) when (!cancellationToken.IsCancellationRequested && fault is HttpRequestException or JsonException or IOException)
             {
                 faults.Add(fault);
+                await TellIfOldAsync(ClientOf(address), fault, cancellationToken);
             }
         var busy = faults.OfType<HttpRequestException>().Where(GatewayClient.IsBusy).MaxBy(fault => fault.StatusCode is not null);
         throw new HttpRequestException(string.Join(' ', faults.Select(fault => fault.Message)), busy, busy?.StatusCode);

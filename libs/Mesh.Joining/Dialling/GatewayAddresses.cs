@@ -39,6 +39,16 @@ public sealed class GatewayAddresses(MachineFolder folder, TimeProvider time, Ac
         }
     }
 
+    /// <summary>Why the last attempts failed.</summary>
+    public string Faults
+    {
+        get
+        {
+            lock (_gate)
+                return string.Join(' ', All.Select(_faults.GetValueOrDefault).OfType<string>());
+        }
+    }
+
     /// <summary>Says once when no gateway at all can be reached.</summary>
     public void Note(string address, bool isConnected, string? fault = null)
     {
@@ -49,7 +59,7 @@ public sealed class GatewayAddresses(MachineFolder folder, TimeProvider time, Ac
             if (_isSaidCutOff || !IsCutOff)
                 return;
             _isSaidCutOff = true;
-            say($"{string.Join(' ', All.Select(known => _faults[known]))} Trying again.");
+            say($"{Faults} Trying again.");
         }
     }
 

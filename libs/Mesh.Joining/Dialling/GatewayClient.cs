@@ -161,7 +161,7 @@ internal sealed partial class GatewayClient : IDisposable
         catch (HttpRequestException fault)
         {
             throw new HttpRequestException(
-                $"{Address} cannot be reached: {(fault.InnerException ?? fault).Message}{LocalNetworkPrivacy.AdviceFor(fault)}", fault);
+                $"{Address} cannot be reached: {(fault.InnerException ?? fault).Message.TrimEnd('.')}.{LocalNetworkPrivacy.AdviceFor(fault)}", fault);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
@@ -184,7 +184,7 @@ internal sealed partial class GatewayClient : IDisposable
             if (Newest?.Accepts(home) != false)
                 return true;
             _foreign = $"The gateway at {Address} is an old home of this mesh, which was restored from a backup since. "
-                + "Nothing was sent to it. `mesh join ADDRESS` names the new home.";
+                + "This machine refuses it. `mesh join ADDRESS` names the new home.";
             return false;
         }
         _foreign = $"The server at {Address} is not a gateway of this mesh: the mesh's authority did not sign its certificate. Nothing was sent to it.";

@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 using Mesh.EndToEnd.Tests.LastRelease;
 using Mesh.EndToEnd.Tests.Pairing;
 using Mesh.Testing;
+using Microsoft.Data.Sqlite;
 
 namespace Mesh.EndToEnd.Tests.Backups;
 
@@ -80,6 +81,58 @@ public sealed class RestoreWalk : IAsyncLifetime
         machine = Join(Running.Tool, $"127.0.0.1:{_gateway}");
         await machine.SaysAsync("is an old home");
         Assert.DoesNotContain("Connected to", machine.Said);
+
+        // Both sides say why they are apart.
+        await first.Program.SaysAsync("This home was replaced");
+        Assert.Matches("warning +home +This home was replaced", await DoctorAsync("first", first.Router.BaseAddress!.Port));
+        await machine.SaysAsync("Chat at");
+        Assert.Matches("answers alone.*is an old home", await RunAsync("laptop", "ps"));
+        Assert.Matches("warning +home +This machine cannot reach its mesh.*is an old home", await DoctorAsync("laptop", _door));
+        await DownAsync(first);
+        await (await ServeAsync("first", _gateway)).Program.SaysAsync("This home was replaced");
+    }
+
+    [SkippableFact]
+    public async Task A_model_that_only_the_laptop_has_keeps_its_name_and_comes_back_to_the_home()
+    {
+        Skip.IfNot(OperatingSystem.IsLinux(), "This walk needs Linux.");
+        var old = await ServeAsync("old", _gateway, "--lan", Copy("unix", "disk/smol.gguf"));
+        await old.Program.SaysAsync("can join with");
+        var machine = Join(Running.Tool, $"127.0.0.1:{_gateway}", "--name", "sam");
+        await RunAsync("old", "pair", await machine.SaysAsync(Running.Digits), "--own");
+        await machine.SaysAsync("replica of 'smol'");
+        await RunAsync("laptop", "pull", Copy("lexicon", "own/new.gguf"));
+        await Eventually.HoldsAsync(() => StoredOf("old") is var stored && stored.Contains("\"digest\":\"") && stored.Contains("\"ownName\":\"new\""),
+            "the home remembers both", Running.Limit, () => StoredOf("old"));
+        Assert.DoesNotContain("worker-", await RunAsync("old", "machines"));
+        await RunAsync("old", "backup", Backup);
+        await DownAsync(old);
+        await StopAsync(machine);
+        Directory.Delete(PathOf("disk"), recursive: true);
+
+        // Without the folder nothing is fetched, so the laptop must be the one that answers.
+        Assert.Contains("the mesh fetches it from there", await RunAsync("new", "restore", Backup));
+        var folder = Path.Combine(PathOf("new"), "models");
+        Directory.Delete(folder);
+        var home = await ServeAsync("new", _gateway);
+        var listed = "";
+        await Eventually.HoldsAsync(async () => Regex.IsMatch(listed = await RunAsync("new", "list"), "MESH smol .* new +- +away"),
+            "the names are as before", Running.Limit, () => listed);
+        Assert.DoesNotMatch(@"sam(\.\w+)? +- ", listed);
+        machine = Join(Running.Tool);
+        await AnswersAsync(home, "smol", machine);
+        await AnswersAsync(home, "mesh", machine);
+        await machine.SaysAsync("Chat at");
+        await ClientOf(_door).AskAsync("Hello", "smol", maxTokens: 2);
+        Assert.Contains("so sam answers", await RunAsync("new", "pull", "smol"));
+        await home.Program.SaysAsync("Create it to get the file back");
+
+        Directory.CreateDirectory(folder);
+        await Eventually.HoldsAsync(async () => Regex.IsMatch(listed = await RunAsync("new", "list"), @"smol +\S+ MB +(ready|unloaded)"),
+            "the home has its file", Running.Limit, () => $"{listed} {home.Program.Said}");
+        Assert.Equal(File.ReadAllBytes(Copy("unix", "smol.gguf")), File.ReadAllBytes(Assert.Single(Directory.GetFiles(folder))));
+        await StopAsync(machine);
+        await AnswersAsync(home, "smol", home.Program);
     }
 
     [SkippableFact]
@@ -107,6 +160,18 @@ public sealed class RestoreWalk : IAsyncLifetime
         await AnswersAsync(home, "sam", Join(released));
         await VoteReachesMachineAsync(home, "4000");
     }
+
+    /// <summary>The router's stored experts. It writes what it has learned a moment later.</summary>
+    private string StoredOf(string home)
+    {
+        using var store = new SqliteConnection($"Data Source={PathOf($"{home}/dapr/state.db")};Mode=ReadOnly;Pooling=False");
+        store.Open();
+        using var read = new SqliteCommand("SELECT value FROM state WHERE key = 'router||experts'", store);
+        return $"{read.ExecuteScalar()}";
+    }
+
+    private Task<string> DoctorAsync(string folder, int port) =>
+        RunAsync(folder, "doctor", $"--Mesh:Port={port}", "--Mesh:Sidecar=embedded", "--Mesh:Gpu=off");
 
     private async Task<Running> PairAsync(string[] program, Home home)
     {

@@ -55,6 +55,7 @@ internal sealed class Restore(string data, string[] folders, Terminal terminal)
         if (finder.Places.Count > 0 && StateFile.ReadExperts(Path.Combine(prepared, StateFile.Folder, StateFile.State)).Known?.Any(one => one.Digest is not null) == true)
             finder.Notes.Add("A file that a trusted machine holds needs no copying: the mesh fetches it from there.");
         File.Delete(OwnModels.ReturnedIn(data));   // they were meant for another mesh
+        ReplacedHome.Unmark(data);
         RestoredFolder.Commit(prepared, data);
         return (manifest, finder.Notes);
     }

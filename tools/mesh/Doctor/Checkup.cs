@@ -23,6 +23,8 @@ internal static class Checkup
             Start("models", () => [FolderChecks.Models(settings)]),
             StartAsync("dapr", async () => [await DaprCheck.RunAsync(settings, time)]),
             StartAsync("ports", () => PortCheck.RunAsync(settings, DataOf(settings), time, cancellationToken)),
+            Start("phones", () => HouseholdChecks.Phones(settings, DataOf(settings))),
+            Start("home", () => [.. HouseholdChecks.Home(DataOf(settings))]),
             Start("proxy", () => ProxyCheck.Run(settings)),
         ];
         var all = await Task.WhenAll(checks).WaitAsync(cancellationToken);

@@ -3,7 +3,9 @@ using System.Globalization;
 using System.Text.Json;
 using Mesh.Contracts.Experts;
 using Mesh.Hub.Progress;
+using Mesh.Joining.Dialling;
 using Mesh.Platform.Catalog;
+using Mesh.Platform.Paths;
 using Mesh.Tool.Client;
 using Mesh.Tool.Machines;
 using Mesh.Tool.Pulling;
@@ -28,7 +30,7 @@ internal static class PsVerb
             var running = all.Zip(raw.GetProperty("experts").EnumerateArray()).Where(e => e.First.IsLoaded || e.First is { State: "loading", Model: not null }).ToArray();
             var experts = running.Select(e => e.Second);
             if (router.IsAlone && !mesh.IsJson(arguments))
-                terminal.Print(Problem.Alone);
+                terminal.Print(Plain.Of($"{Problem.Alone} {WhyAlone(mesh.Data(arguments), router.Url)}".TrimEnd()));
             if (mesh.IsJson(arguments))
                 terminal.Print(JsonSerializer.Serialize<object>(router.IsAlone ? new { experts, alone = true } : new { experts }));
             else if (running.Length == 0)
@@ -44,6 +46,11 @@ internal static class PsVerb
         });
         return command;
     }
+
+    /// <summary>Null unless the address is this computer's door.</summary>
+    private static string? WhyAlone(string data, Uri url) =>
+        DoorAddress.FolderOf(data) is { } folder && url.IsLoopback && DoorAddress.Last(folder)?.EndsWith($":{url.Port}", StringComparison.Ordinal) == true
+            ? AloneNote.Read(folder) : null;
 
     /// <summary>A GPU's name is too long for a column, so it follows the table, once for all experts that are alike.</summary>
     private static void Show(Terminal terminal, ExpertAnswer[] experts)
