@@ -48,6 +48,7 @@ internal sealed class MachineRun : IAsyncDisposable
         _app.MapJoined(entrance.OnGateways);
         Get<HubModels>().Schedule = (spec, download, token) => models.All.Any(model => model.Spec.Id == spec.Id && model.Origin != ModelOrigin.Own)
             ? Rest.OutsideAsync(download, token) : download(token);
+        HeldFiles.Map(_app, models);
         Experts.Set(models.All);
         models.Listed += Experts.Set;
     }
@@ -174,9 +175,9 @@ internal sealed class MachineRun : IAsyncDisposable
         {
             await call;
         }
-        catch (JoinRefusedException)
+        catch (JoinRefusedException refused)
         {
-            _models.Hear(known => known with { Door = known.Door is { } door ? door with { IsOwn = false } : null });
+            _models.Hear(known => known.Refused(refused.Message));
             throw;
         }
     }
