@@ -4,7 +4,7 @@ using System.Text.Json.Serialization;
 
 namespace Mesh.Contracts.Requests;
 
-[Description("How a race of thoughts came to its answer.")]
+[Description("How a race came to its answer.")]
 public sealed record RaceReport(
     [property: Description("`won`; `first` if no sample could win, so the first that was started answers; or `alone` if there was no race.")] string Outcome,
     [property: Description("In the order in which they started. Empty if there was no race.")] IReadOnlyList<SampleReport> Samples)
@@ -19,7 +19,7 @@ public sealed record RaceReport(
 
 public sealed record SampleReport(
     [property: Description("Where it ran: one replica for each expert.")] IReadOnlyList<string> Replicas,
-    [property: Description("As the race was decided: `ended` its thought, still `thinking`, `cut_off`, `no_reasoning`, `failed`, or `yielded` its replica.")]
+    [property: Description("As the race was decided: `ended` its reasoning, still `thinking`, `cut_off`, `no_reasoning`, `failed`, or `yielded` its replica.")]
     string Status,
     [property: Description("The tokens that it had written by then.")] int Tokens,
     [property: Description("Its answer was sent.")] bool Chosen);

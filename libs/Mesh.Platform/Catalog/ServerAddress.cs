@@ -64,7 +64,8 @@ public sealed record ServerAddress(Uri Url, string? KeyVariable, string? KeyFile
         var isPlain = spec is { Replicas: 1, KeepAlive: null, ThinksUnasked: null }
             && spec == new ExpertSpec { Id = spec.Id, ModelPath = spec.ModelPath, Description = spec.Description };
         return !Is(spec.ModelPath) ? null
-            : FaultOf(spec.ModelPath, isAtRunTime) ?? (isPlain ? null : "A server takes only a name, aliases, a description, examples and a race. Set everything else at the server.");
+            : FaultOf(spec.ModelPath, isAtRunTime)
+                ?? (isPlain ? null : "A server takes only a name, aliases, a description, examples and a race. Set everything else at the server.");
     }
 
     /// <summary>The same for an address alone.</summary>

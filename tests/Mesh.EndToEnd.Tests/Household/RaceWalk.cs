@@ -57,7 +57,8 @@ public sealed class RaceWalk(ITestOutputHelper output) : IAsyncLifetime
     private async Task RaceAsync(string model, int samples)
     {
         await _desk.ListsAsync(model);
-        await Eventually.HoldsAsync(async () => (await AskAsync(model, 0, samples, "Hi"))["mesh"]!["race"]!["samples"]!.AsArray().Count == samples, "all replicas race", Running.Limit);
+        await Eventually.HoldsAsync(
+            async () => (await AskAsync(model, 0, samples, "Hi"))["mesh"]!["race"]!["samples"]!.AsArray().Count == samples, "all replicas race", Running.Limit);
         // The first sample must be cut off and a later one must end its thought, so that the winner does not depend on who is faster.
         var seed = 0;
         while (HasAnswer(await AskAsync(model, seed, 1)) || !HasAnswer(await AskAsync(model, seed + 1, 1)))

@@ -67,7 +67,7 @@ public sealed class ServerPageTests(Browser browser) : ConsoleTest(browser)
         await Expect(page.Locator(".finish")).ToHaveTextAsync("Complete");
         await page.ReloadAsync();
         await page.Locator(".race summary").ClickAsync();
-        await Expect(page.Locator(".race")).ToContainTextAsync(new Regex("The first of 2 thoughts.*quick.*shown.*Ended its thought"));
+        await Expect(page.Locator(".race")).ToContainTextAsync(new Regex("The first of 2 samples.*quick.*shown.*Ended its reasoning"));
         await Screenshots.TakeAsync(page, "race");
         await CheckAsync(page, "a race");
     }

@@ -168,7 +168,8 @@ public sealed class RaceTests(ThinkingModel model) : ThinkersTest(model)
         await StartAsync("\"race\": 4");
         foreach (var (path, body, text) in new[]
         {
-            ("/v1/messages", BodyOf("\"max_tokens\": 99, \"thinking\": {\"type\": \"adaptive\"}"), "delta.text"), ("/api/chat", BodyOf("\"think\": true", "mesh"), "message.content"),
+            ("/v1/messages", BodyOf("\"max_tokens\": 99, \"thinking\": {\"type\": \"adaptive\"}"), "delta.text"),
+            ("/api/chat", BodyOf("\"think\": true", "mesh"), "message.content"),
             ("/v1/responses", """{"model": "alpha", "input": "Hi"}""", "response.output.1.content.0.text"),
         })
         {

@@ -14,7 +14,7 @@ export function startPicker() {
   $("model").addEventListener("input", tell);
   on("started", ({ request }) => {
     waiting = request.model;
-    racing = request.mesh?.race ? "If machines race, the thought appears when the first has ended." : "";
+    racing = request.mesh?.race ? "If machines race, the reasoning appears when the first has ended it." : "";
     tell();
   });
   on("grew", ({ message }) => { if (waiting && (message.content || message.thought || message.calls)) arrived(); });

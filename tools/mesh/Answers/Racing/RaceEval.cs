@@ -17,7 +17,7 @@ internal sealed class RaceEval(Terminal terminal)
     /// <summary>A long thought on a processor.</summary>
     private static readonly TimeSpan MaxAnswerTime = TimeSpan.FromHours(3);
 
-    public Option<int?> Samples { get; } = new("--race") { Description = "Measure a race of so many thoughts of --model." };
+    public Option<int?> Samples { get; } = new("--race") { Description = "Measure a race of so many samples of --model." };
 
     /// <param name="maxTokens">Null: the router's limit.</param>
     /// <param name="time">No question starts after it. Null: all are asked.</param>
