@@ -2,6 +2,7 @@ using System.Net.Http.Json;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Mesh.EndToEnd.Tests.Pairing;
+using Mesh.Governance.Acts;
 using Mesh.Testing;
 using Mesh.Testing.Models;
 using Mesh.Testing.Servers;
@@ -34,7 +35,13 @@ public sealed class RaceWalk(ITestOutputHelper output) : IAsyncLifetime
         await _desk.Start("serve", model, "--Mesh:Gateway:Address=127.0.0.1", $"--Mesh:Gateway:Port={JoinableMesh.TwoPorts()}").SaysAsync("The mesh is up");
         var token = JsonNode.Parse(Regex.Match(await _desk.RunAsync("invite", "--name", "sam", "--own", "--json"), "{.*}").Value)!["token"];
         _laptop.Start("join", (string)token!, "--models", model);
-        await RaceAsync("qwen35", 2);
+        var notes = await RaceAsync("qwen35", 2);
+
+        // Both have read the question, but only the winner's tokens were sent.
+        var winner = notes["race"]!["samples"]![1]!["replicas"]![0];
+        var shares = SignedAct.Parse<AnswerStatement>($"{notes["receipt"]!["note"]}").Act.Machines!
+            .Select(machine => (machine.Replica.Value == $"{winner}", machine.Share));
+        Assert.Equal([(false, 0), (true, 10_000)], shares.Order());
     }
 
     [SkippableFact]
@@ -54,7 +61,8 @@ public sealed class RaceWalk(ITestOutputHelper output) : IAsyncLifetime
 
     private static JsonNode MessageOf(JsonNode answer) => answer["choices"]![0]!["message"]!;
 
-    private async Task RaceAsync(string model, int samples)
+    /// <returns>The race's <c>mesh</c> object.</returns>
+    private async Task<JsonNode> RaceAsync(string model, int samples)
     {
         await _desk.ListsAsync(model);
         await Eventually.HoldsAsync(
@@ -74,6 +82,7 @@ public sealed class RaceWalk(ITestOutputHelper output) : IAsyncLifetime
         output.WriteLine($"next turn: {next.ToJsonString()}");
         Assert.InRange((int)next["prompt_tokens_details"]!["cached_tokens"]!, 0.9 * (int)raced["usage"]!["prompt_tokens"]!, int.MaxValue);
         Assert.Equal($"{MessageOf(await AskAsync(model, seed + winner, 1))}", $"{message}");
+        return raced["mesh"]!;
 
         static bool HasAnswer(JsonNode answer) => $"{MessageOf(answer)["reasoning_content"]}".Length > 0 && $"{MessageOf(answer)["content"]}".Length > 1;
     }
@@ -91,7 +100,7 @@ public sealed class RaceWalk(ITestOutputHelper output) : IAsyncLifetime
             max_tokens = 16,
             enable_thinking = true,
             logit_bias = "abcdefghijkl".Select(letter => $"{letter}").Append("</think>").ToDictionary(text => text, _ => 50),
-            mesh = new { race },
+            mesh = new { race, receipt = true },
         });
         var body = await response.Content.ReadAsStringAsync();
         Assert.True(response.IsSuccessStatusCode, body);

@@ -37,6 +37,7 @@ public sealed class CatalogueFileTests : IDisposable
     [InlineData("chat_template", "\"\""), InlineData("chat_template", "\".\""), InlineData("chat_template", "\"absent\"")]
     [InlineData("replicas", "0"), InlineData("replicas", "65"), InlineData("replicas", "1.5"), InlineData("replicas", "\"2\"")]
     [InlineData("examples", "\"a\""), InlineData("examples", """["a"]"""), InlineData("examples", """["a", "b", "c", "d", null]"""), InlineData("examples", "[1]")]
+    [InlineData("race", "0"), InlineData("race", "17"), InlineData("race", "true")]
     [InlineData("split", "0"), InlineData("split", "17"), InlineData("split", "\"yes\"")]
     [InlineData("split", """true, "replicas": 2"""), InlineData("split", """3, "adapters": [ { "path": "b.gguf" } ]""")]
     public void So_is_a_wrong_field(string field, string value) =>

@@ -24,6 +24,17 @@ public sealed class CatalogueNamesTests : IDisposable
     }
 
     [Fact]
+    public void A_race_of_an_expert_a_server_or_an_ensemble_reaches_a_router_without_the_file()
+    {
+        var catalogue = Read("""{ "ensembles": [ { "name": "mesh", "aliases": ["all"] } ] }""", """
+            { "experts": [ { "path": "a.gguf", "race": 4 }, { "path": "server:http://localhost:1", "race": 3 } ],
+              "ensembles": [ { "name": "mesh", "race": 2 } ] }
+            """);
+        var received = SentCatalogue.Parse(SentCatalogue.Of("", catalogue).ToJson()).ToCatalogue();
+        Assert.Equal([4, 3, 2], received.Experts.Select(spec => spec.Race).Append(received.Ensembles.Single().Race));
+    }
+
+    [Fact]
     public void An_ensemble_names_experts_of_the_whole_list_by_name_id_or_alias()
     {
         var catalogue = Read("""
@@ -74,6 +85,7 @@ public sealed class CatalogueNamesTests : IDisposable
     [InlineData("""{ "name": "e", "experts": ["a", "small"] }""", "experts[1]", "once")]
     [InlineData("""{ "name": "e", "experts": ["a"], "aliases": ["E"] }""", "aliases[0]", "an ensemble")]
     [InlineData("""{ "name": "mesh", "consensus": true }""", "consensus", "default ensemble")]
+    [InlineData("""{ "name": "e", "experts": ["a"], "consensus": true, "race": 2 }""", "race", "needs every answer")]
     [InlineData("""{ "name": "e", "experts": ["a"], "escalate": "a" }""", "escalate", "needs")]
     [InlineData("""{ "name": "e", "experts": ["a", "c"], "consensus": true }""", "experts[1]", "no such expert")]
     [InlineData("""{ "name": "e", "experts": ["a"], "consensus": true, "escalate": "c" }""", "escalate", "no such expert")]

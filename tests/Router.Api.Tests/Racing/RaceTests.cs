@@ -188,6 +188,17 @@ public sealed class RaceTests(ThinkingModel model) : ThinkersTest(model)
     }
 
     [Fact]
+    public async Task A_background_response_races_under_the_id_that_it_began_with()
+    {
+        await StartAsync();
+        Lead(1, Short);
+        using var begun = await Router.PostAsync("/v1/responses", $$"""{"model": "alpha", "input": "Hi", "background": true, {{Race}} }""");
+        var (id, answer) = ($"{JsonNode.Parse(await begun.Content.ReadAsStringAsync())!["id"]}", Array.Empty<JsonNode>());
+        await Eventually.HoldsAsync(async () => At(answer = [JsonNode.Parse(await Router.Client.GetStringAsync($"/v1/responses/{id}"))!], "status") == "completed");
+        Assert.Equal((id, "It is 42.", "won"), (At(answer, "id"), At(answer, "output.1.content.0.text"), At(answer, "mesh.race.outcome")));
+    }
+
+    [Fact]
     public async Task What_a_race_cannot_give_is_refused()
     {
         await StartAsync();

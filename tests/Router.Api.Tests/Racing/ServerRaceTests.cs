@@ -134,6 +134,7 @@ public sealed class ServerRaceTests : ServerTest, IAsyncLifetime
         var line = new CommandLine($"{Router.Address}", Data.Path);
         JsonNode[] results = [JsonNode.Parse((await line.RunAsync("eval", "answers", "--model", "model", "--race", "4", "--questions", questions, "--json")).Output)!];
         Assert.Equal(("pays", "0", "100"), (At(results, "verdict.outcome"), At(results, "rows.0.percent"), At(results, "rows.1.percent")));
+        Assert.Contains("'nope'", (await line.RunAsync("eval", "answers", "--model", "nope", "--race", "4", "--questions", questions)).Error);
         Assert.Contains("2 to 16", (await line.RunAsync("eval", "answers", "--race", "1")).Error);
         Assert.Contains("--parallel does not apply", (await line.RunAsync("eval", "answers", "--race", "4", "--parallel", "2")).Error);
     }

@@ -60,7 +60,7 @@ internal sealed class RaceResults
             _ => "Too few questions to tell.",
         };
         var (wait, cost) = (Rows[1].Seconds / Math.Max(1e-9, Rows[0].Seconds), Rows[1].Tokens / Math.Max(1, Rows[0].Tokens));
-        return new(outcome, Rows[0].Name, lead, Invariant($"{opening} It leads one answer by {Verdict.InWords(lead)}. ")
+        return new(outcome, Rows[0].Name, lead, Invariant($"{opening} The race leads one answer by {Verdict.InWords(lead)}. ")
             + Invariant($"It takes {wait:0.00} of the time, and computes {cost:0.0} times the tokens."));
     }
 
