@@ -107,6 +107,7 @@ public sealed class CompanySignInTests(Browser browser, TestProvider provider) :
         await nginx.ListeningAsync();
         var page = await VisitAsync(new(nginx.Address, "/llm/"));
         await SignInAsync(page, "ann");
+        await Expect(page.Locator("#model option").Nth(1)).ToBeAttachedAsync();   // the page's scripts run
         await AskAsync(page, "Hi");
         var session = await SessionAsync(page, "/llm/");
         var restarted = await StartAsync();

@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Mesh.Contracts.Records;
+using Mesh.Testing;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Playwright;
 using Router.Api.Tests.Console.Governance;
@@ -134,8 +135,13 @@ public sealed class SelfPromptPageTests(Browser browser) : ConsoleTest(browser)
 
         async Task AgainAsync()
         {
-            await page.WaitForLoadStateAsync(LoadState.NetworkIdle);
-            await page.RunAndWaitForRequestAsync(() => page.Clock.FastForwardAsync(2000), r => r.Url.EndsWith("/selfprompt/runs", StringComparison.Ordinal));
+            // The page sets its timer only when the last look has ended, and on a busy machine the network is never idle.
+            var looks = _agent.Looks;
+            await Eventually.HoldsAsync(async () =>
+            {
+                await page.Clock.FastForwardAsync(2000);
+                return _agent.Looks > looks;
+            });
         }
 
         async Task SilentAsync()
