@@ -144,7 +144,8 @@ public sealed class RaceTests(ThinkingModel model) : ThinkersTest(model)
         Assert.Equal(0, Thinkers[2].Asked + Thinkers[3].Asked);
 
         Array.ForEach(Thinkers, one => one.Say(Short));
-        Router.Experts["m1"].Load.OtherSessions = 1;
+        // Both, since the first sample may take a busy replica and leave the idle one to another sample.
+        Router.Experts["alpha"].Load.OtherSessions = Router.Experts["m1"].Load.OtherSessions = 1;
         var answer = await AskAsync();
         Assert.Equal(("It is 42.", "alone", 3), (At(answer, Content), At(answer, "mesh.race.outcome"), Thinkers.Sum(one => one.Asked)));
         Assert.Contains("idle", At(answer, "mesh.race.reason"));

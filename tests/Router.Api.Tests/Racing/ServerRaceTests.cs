@@ -47,7 +47,13 @@ public sealed class ServerRaceTests : ServerTest, IAsyncLifetime
         foreach (var winner in new[] { 3, 0, 2 })
         {
             var turn = $$"""{"role": "user", "content": "{{winner}} {{new string('x', 2000)}}"}""";
-            Lead(winner, call => call.AnswerAsync("<think>", "Hm.", "</think>", "\n", "Yes"));
+            Lead(winner, async call =>
+            {
+                foreach (var piece in new[] { "<think>", "Hm.", "</think>", "\n", "Yes" })
+                    await call.TextAsync(piece);
+                // With many more tokens than pieces, no speed is measured. So the clock has no say in the next turn.
+                await call.EndAsync(99);
+            });
             await AskAsync(Chat, $$""" "messages": [{{turn}}], "seed": 5, "temperature": 0, "mesh": {"race": 4} """);
             Assert.Equal(["5 0.0", "6 0.7", "7 0.7", "8 0.7"],
                 _servers.Select(server => ChatsOf(server)[^1].Body).Select(body => $"{body["seed"]} {(double)body["temperature"]!:0.0}").Order());
