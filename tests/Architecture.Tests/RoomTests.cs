@@ -21,6 +21,7 @@ public sealed class RoomTests
         ["Mesh.Serving"] = ["Mesh.Pools"],
         ["Mesh.Diagnosis"] = ["Mesh.Pools", "Mesh.Governance"],
         ["Mesh.Memory"] = [],
+        ["Mesh.Mcp"] = ["Mesh.Platform"],
         ["Mesh.Ledger"] = ["Mesh.Platform"],
         ["Mesh.Servers"] = ["Mesh.Platform"],
         ["Mesh.Tunnels"] = ["Mesh.Runner", "Mesh.Servers", "Mesh.Governance.Http"],
@@ -43,7 +44,7 @@ public sealed class RoomTests
         // A name of the hub is checked before it is stored.
         ["Protocols"] = (["Settings", "State", "Http", "Detached"], ["Mesh.Serving", "Mesh.Platform", "Mesh.Hub"]),
         ["Protocols/Grpc"] = (["Settings", "Http"], ["Mesh.Pools", "Mesh.Governance.Http"]),
-        ["Features"] = (["Settings", "State", "Http"], ["Mesh.Serving", "Mesh.Governance.Http", "Mesh.Fieldprint", "Mesh.Memory"]),
+        ["Features"] = (["Settings", "State", "Http"], ["Mesh.Serving", "Mesh.Governance.Http", "Mesh.Fieldprint", "Mesh.Memory", "Mesh.Mcp"]),
         ["Admin"] = (["Settings", "Http", "Protocols", "Features"], ["Mesh.Serving", "Mesh.Governance.Http", "Mesh.Hub", "Mesh.Diagnosis"]),
         ["Fleets"] = (["State", "Http"], ["Mesh.Pools", "Mesh.Governance.Http"]),
         // A machine's router has other stores than the home's.
