@@ -25,6 +25,8 @@ using Router.Api.Features.Requests;
 using Router.Api.Features.Requests.Observing;
 using Router.Api.Features.Requests.Running;
 using Router.Api.Features.SignIn;
+using Router.Api.Features.Tools;
+using Router.Api.Features.Tools.Loop;
 using Router.Api.Features.Usage;
 using Router.Api.Features.Users;
 using Router.Api.Fleets;
@@ -88,7 +90,9 @@ public static class RouterApi
         services.AddChats();
         services.AddUsage();
         services.AddUsers();
-        services.AddSingleton<IAnswerServer>(provider => ActivatorUtilities.CreateInstance<CountingServer>(provider, provider.GetRequiredService<RecallingServer>()));
+        services.AddTools();
+        services.AddSingleton<IAnswerServer>(provider => ActivatorUtilities.CreateInstance<ToolLoop>(
+            provider, ActivatorUtilities.CreateInstance<CountingServer>(provider, provider.GetRequiredService<RecallingServer>())));
         services.AddHttpContextAccessor().AddSingleton<ImageFetcher>().AddSingleton<ImageConverter>().AddSingleton<IImageLoader, ImageLoader>();
         services.AddSingleton(CreateServer);
         services.AddSingleton<AnswerBuffers>().AddSingleton<RouterClock>().AddSingleton<SettingsReader>().AddSingleton<Responder>();
@@ -165,6 +169,7 @@ public static class RouterApi
         app.MapLabels();
         app.MapMemories();
         app.MapChats();
+        app.MapTools();
         app.MapGovernance();
         app.MapOwnerSessions();
         app.MapOwnerKeys();

@@ -54,6 +54,10 @@ internal interface IKnownLabels
     /// <summary>Whether the answer with this id is external or quarantined.</summary>
     bool IsTainted(string completion);
 
+    /// <summary>Remembers more texts of an external answer, for a client that sends them back without the results of its tools.</summary>
+    /// <param name="asked">The values of its request.</param>
+    Task AddExternalAsync(string completion, IReadOnlyList<RequestPart> asked, IEnumerable<string> texts, CancellationToken cancellationToken);
+
     /// <summary>Fetches what other routers have told, if the request has an answer that this router has not heard of.</summary>
     /// <returns>False: it has such an answer, and the database is down.</returns>
     ValueTask<bool> CatchUpAsync(IReadOnlyList<RequestPart> parts, CancellationToken cancellationToken);

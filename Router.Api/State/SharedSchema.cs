@@ -74,6 +74,7 @@ internal static class SharedSchema
         Users,
         ChatSchema.First,
         AnswerSchema.Tables,
+        CallSchema.Tables,
     ];
 
     /// <summary>All or nothing. Routers that start together take turns.</summary>

@@ -29,8 +29,10 @@ public readonly record struct AnswerForm(Rule? Grammar = null, ToolSet? Tools = 
 
     /// <summary>The form for the next answer of this conversation. A model whose template knows no tools may repeat one call for ever.</summary>
     public AnswerForm After(IReadOnlyList<ChatTurn> turns, Func<bool> knowsCalls) =>
-        Tools is not { Mode: ToolMode.Auto } || !RepeatedCalls.End(turns) || knowsCalls() ? this
-        : Grammar is null ? this with { ForbidsCalls = true } : this with { Tools = null };
+        Tools is not { Mode: ToolMode.Auto } || !RepeatedCalls.End(turns) || knowsCalls() ? this : WithoutCalls();
+
+    /// <summary>The form for an answer that must be text. Its tools must not be forced.</summary>
+    public AnswerForm WithoutCalls() => Grammar is null ? this with { ForbidsCalls = true } : this with { Tools = null };
 
     /// <summary>An answer that must have a form has it from its first token on, unless the request asks for reasoning.</summary>
     public bool MayThink(ITokenizer tokenizer, ChatEnd end) => IsFree || (end == ChatEnd.NewAnswer && tokenizer.Thoughts is not null && TemplateVariables.AsksToThink(Template));

@@ -79,6 +79,16 @@ internal sealed class AnswerLabels : IValueQuarantine, IKnownLabels
             Record(new(completion, keys, known.Label, known.Reason));
     }
 
+    public async Task AddExternalAsync(string completion, IReadOnlyList<RequestPart> asked, IEnumerable<string> texts, CancellationToken cancellationToken)
+    {
+        var before = asked.LastOrDefault(part => part.Source != PartSource.Answer)?.Hash;
+        var keys = texts.Where(text => text.Length > 0).Select(text => RequestPart.Of(PartSource.Answer, text)).Select(one => KeyOf(one.Hash, one.Length, before));
+        lock (_gate)
+            Record(new(completion, [.. keys.Union(_answers.Values.GetValueOrDefault(completion) ?? [])], Label.External, null));
+        if (_shared is not null)
+            await _shared.SettleAsync(cancellationToken);
+    }
+
     /// <summary>Of a value; null: nothing is known of it.</summary>
     public KnownLabel? Find(string key)
     {

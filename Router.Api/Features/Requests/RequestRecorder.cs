@@ -44,6 +44,9 @@ internal sealed class RequestRecorder(
         if (request.Settings.Kind == RequestKind.Preview)
             return answer(null);
         var recording = context?.Features.Get<IRequestMeter>() as Recording ?? Create(context);
+        // All rounds of a request with tools are one record, which the loop has begun.
+        if (request.Round is not null)
+            return answer(recording);
         recording.Kind = request.Settings.Kind;
         recording.Begin(request.Settings.Model, request.Settings.KeepAlive);
         var cancellation = context?.Features.Get<RequestCancellation>();

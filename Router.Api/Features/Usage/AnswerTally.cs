@@ -16,6 +16,9 @@ internal sealed class AnswerTally(long promptBytes) : IAnswerObserver
 
     public string Model { get; set; } = "";
 
+    /// <summary>It is a later round of a request that has been counted.</summary>
+    public bool IsLaterRound { get; init; }
+
     /// <summary>The client got an error. Then the prompt counts only if some of the answer was written.</summary>
     public bool HasFailed { get; set; }
 
@@ -41,7 +44,7 @@ internal sealed class AnswerTally(long promptBytes) : IAnswerObserver
             var written = _completions.Sum(one => (long)one.CompletionTokens);
             var estimate = HasEnded || written > 0 ? promptBytes / BytesPerToken : 0;
             var read = _completions.Sum(one => one.PromptTokens is > 0 and var known ? known : estimate);
-            return (Model, _completions.Count == 0 ? default : new(1, HasFailed && written == 0 ? 0 : read, written));
+            return (Model, _completions.Count == 0 ? default : new(IsLaterRound ? 0 : 1, HasFailed && written == 0 ? 0 : read, written));
         }
     }
 }

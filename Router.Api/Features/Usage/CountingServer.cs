@@ -21,7 +21,11 @@ internal sealed class CountingServer(
     public async Task AnswerAsync(AnswerRequest request, IAnswerSink sink, CancellationToken cancellationToken)
     {
         var (context, settings) = (http.HttpContext!, request.Settings);
-        var tally = new AnswerTally(BytesOf(request.Input, context.Request.ContentLength)) { Model = usage.NameOf(settings.Model) };
+        var tally = new AnswerTally(BytesOf(request.Input, context.Request.ContentLength))
+        {
+            Model = usage.NameOf(settings.Model),
+            IsLaterRound = request.Round?.Created is not null,
+        };
         var (charge, members) = (UsageMiddleware.ChargeOf(context, tally.Read), MembersOf(settings));
         filter.Current.Value = new(charge, tally, members);
         try

@@ -18,7 +18,7 @@ internal sealed class DoorRequests(RequestDelegate next, IMeshNode node, TimePro
     [
         "/v1", "/api", .. RateLimits.LlamaPaths.Select(path => new PathString(path)), "/health", "/alive", "/console", "/openapi",
         "/mesh/status", "/mesh/pool", "/mesh/experts", "/mesh/suggestions", "/mesh/select", "/mesh/aggregate", "/mesh/labels", "/mesh/feedback", "/mesh/learning", "/mesh/memories",
-        "/mesh/answers",
+        "/mesh/answers", "/mesh/tools",
         "/mesh/requests", "/mesh/usage", "/mesh/why", "/mesh/me", "/mesh/chats",
     ];
 

@@ -54,7 +54,11 @@ internal sealed class AnswerBuffer : IDisposable
     private ReadOnlySpan<byte> EventEnd => EventStream.EndOf(_contentType);
 
     /// <summary>For a buffer that was made before its request had a token for halts.</summary>
-    public void CutAt(CancellationToken halted) => _halted = halted.UnsafeRegister(static buffer => ((AnswerBuffer)buffer!).Cut(), this);
+    public void CutAt(CancellationToken halted)
+    {
+        _halted.Dispose();
+        _halted = halted.UnsafeRegister(static buffer => ((AnswerBuffer)buffer!).Cut(), this);
+    }
 
     /// <summary>Sends what is written until the writer has completed. Ends quietly when the reader is gone.</summary>
     public Task SendAsync() => SendAsync(_pipe.Reader, isLastWord: false);

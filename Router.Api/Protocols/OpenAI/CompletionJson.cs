@@ -43,18 +43,18 @@ internal static class CompletionJson
 
     public static void WriteUsage(Utf8JsonWriter json, Completion completion)
     {
-        var (prompt, answer) = (completion.PromptTokens, completion.CompletionTokens);
+        var (prompt, cached, answer, thought) = completion.Usage;
         json.WriteStartObject(Names.Usage);
         json.WriteNumber(Names.PromptTokens, prompt);
         json.WriteNumber(Names.CompletionTokens, answer);
         json.WriteNumber(Names.TotalTokens, prompt + answer);
         json.WriteStartObject("prompt_tokens_details"u8);
-        json.WriteNumber("cached_tokens"u8, completion.CachedTokens);
+        json.WriteNumber("cached_tokens"u8, cached);
         json.WriteEndObject();
         if (completion.MayThink)
         {
             json.WriteStartObject("completion_tokens_details"u8);
-            json.WriteNumber(Names.ReasoningTokens, completion.ThoughtTokens);
+            json.WriteNumber(Names.ReasoningTokens, thought);
             json.WriteEndObject();
         }
         json.WriteEndObject();

@@ -29,6 +29,9 @@ internal abstract class AnswerFormat
 
     public AnswerLabel? Label => _label;
 
+    /// <summary>What the mesh's own tools have done so far.</summary>
+    public ToolLog Tools { get; } = new();
+
     protected bool HasReceipt => _receipt is not null;
 
     /// <summary>Sets a stream up, before its model may be loaded. It writes nothing.</summary>
@@ -55,6 +58,9 @@ internal abstract class AnswerFormat
 
     /// <summary>The reader has to drop the end of what it has. Only where <see cref="CompletionSettings.Events"/> is set, which some APIs have no words for.</summary>
     public virtual void TakeBack(EventStream events, Completion completion, CompletionChoice choice, Withdrawal withdrawal) => throw new NotSupportedException();
+
+    /// <summary>A step of the mesh's own tools, which <see cref="Tools"/> has already.</summary>
+    public virtual void Step(EventStream events, Completion completion, AnswerEvent.ToolStep step) => throw new NotSupportedException();
 
     /// <summary>Why an answer ended.</summary>
     public virtual void Close(EventStream events, Completion completion, CompletionChoice choice) { }

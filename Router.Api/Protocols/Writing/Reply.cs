@@ -21,6 +21,9 @@ internal class Reply(HttpContext context, AnswerFormat format, AnswerBuffers buf
     /// <summary>Set by <see cref="AnswerEvent.Started"/>.</summary>
     protected Completion Completion { get; private set; } = null!;
 
+    /// <summary>The header cannot name a better label than this. A stream sends it before any tool has run.</summary>
+    public Label LeastLabel { get; init; }
+
     /// <summary>Whether it is too late for headers.</summary>
     protected virtual bool HasSent => false;
 
@@ -34,7 +37,7 @@ internal class Reply(HttpContext context, AnswerFormat format, AnswerBuffers buf
     public void CountUsage()
     {
         if (Completion is not null)
-            DoorUsage.Count(context, Completion.PromptTokens + Completion.Discarded.PromptTokens, Completion.CompletionTokens + Completion.Discarded.CompletionTokens);
+            DoorUsage.Count(context, Completion.Usage.Prompt + Completion.Discarded.PromptTokens, Completion.Usage.Completion + Completion.Discarded.CompletionTokens);
     }
 
     public virtual ValueTask WriteAsync(AnswerEvent next, CancellationToken cancellationToken)
@@ -45,7 +48,7 @@ internal class Reply(HttpContext context, AnswerFormat format, AnswerBuffers buf
                 format.OnLabel(label);
                 if (HasSent)
                     break;
-                context.Response.Headers[LabelHeader] = label.Label.Name();
+                context.Response.Headers[LabelHeader] = label.Label.Join(LeastLabel).Name();
                 if (label.Override is { } used)
                     context.Response.Headers[OverrideHeader] = used.Id;
                 break;
@@ -59,6 +62,9 @@ internal class Reply(HttpContext context, AnswerFormat format, AnswerBuffers buf
                 if (completion.Tokenizer is null && !HasSent)
                     WarningHeader.Add(context.Response, completion.Settings.NotForServers);
                 NameFallback(completion);
+                break;
+            case AnswerEvent.ToolStep step:
+                format.Tools.Add(step);
                 break;
             case AnswerEvent.Finished(var completion):
                 NameFallback(completion);

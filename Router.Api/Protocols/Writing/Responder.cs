@@ -1,3 +1,4 @@
+using Mesh.Contracts.Labels;
 using Mesh.Contracts.Requests;
 using Mesh.Serving;
 using Mesh.Serving.Answers;
@@ -31,11 +32,18 @@ internal sealed class Responder(IAnswerServer server, AnswerBuffers buffers, ILo
             request = request with { Settings = request.Settings with { Ensemble = (request.Settings.Ensemble ?? new()) with { OwnMachines = true } } };
         if (request.Settings.Kind == RequestKind.Background)
             BackgroundRequests.Mark(context);
+        var runsTools = request.Hosted is { HasWork: true };
+        // A machine that took the stream over would have to run its calls again.
+        if (runsTools)
+            DoorRequests.ForbidTakeover(context);
         var replay = request.Settings.Stream ? JournalReplay.For(context) : null;
         if (replay is not null)
             request = request with { Begun = replay.Begun };
         var reply = request.Settings.Stream
             ? new StreamedReply(context, format, buffers, log, replay ?? (IStreamJournal?)JournalRecorder.For(context))
+            {
+                LeastLabel = runsTools ? Label.External : Label.Trusted,
+            }
             : new Reply(context, format, buffers);
         try
         {

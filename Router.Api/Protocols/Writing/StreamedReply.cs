@@ -53,7 +53,7 @@ internal sealed partial class StreamedReply(
 
     public override async ValueTask WriteAsync(AnswerEvent next, CancellationToken cancellationToken)
     {
-        if (next is AnswerEvent.Grown or AnswerEvent.Closed or AnswerEvent.Progressed)
+        if (next is AnswerEvent.Grown or AnswerEvent.Closed or AnswerEvent.Progressed or AnswerEvent.ToolStep)
         {
             await _wire!.Events.EnterAsync(cancellationToken);
             try
@@ -88,7 +88,7 @@ internal sealed partial class StreamedReply(
             if (next is not AnswerEvent.Started)
                 return;
             wire.Answer.CutAt(Completion.Halted);
-            _isOpen = new bool[Completion.Choices.Count];
+            _isOpen ??= new bool[Completion.Choices.Count];
         }
         finally
         {
@@ -107,6 +107,14 @@ internal sealed partial class StreamedReply(
             journal?.OnPinged(wire.Events);
             return true;
         }
+        if (next is AnswerEvent.ToolStep step)
+        {
+            Begin();
+            Open(wire, Completion.Choices[0]);
+            Format.Tools.Add(step);
+            Format.Step(wire.Events, Completion, step);
+            return true;
+        }
         if (next is not AnswerEvent.Grown(var choice, var withdrawal))
         {
             Format.Close(wire.Events, Completion, ((AnswerEvent.Closed)next).Choice);
@@ -115,9 +123,7 @@ internal sealed partial class StreamedReply(
         }
         Begin();
         journal?.OnStep(wire.Events, choice);
-        if (!_isOpen![choice.Index])
-            Format.Open(wire.Events, Completion, choice);
-        _isOpen[choice.Index] = true;
+        Open(wire, choice);
         if (withdrawal is not null)
             Format.TakeBack(wire.Events, Completion, choice, withdrawal);
         if (choice.HasNews)
@@ -126,6 +132,13 @@ internal sealed partial class StreamedReply(
             return false;
         journal?.OnStepped(wire.Events);
         return true;
+    }
+
+    private void Open(Wire wire, CompletionChoice choice)
+    {
+        if (!_isOpen![choice.Index])
+            Format.Open(wire.Events, Completion, choice);
+        _isOpen[choice.Index] = true;
     }
 
     private void Ping()

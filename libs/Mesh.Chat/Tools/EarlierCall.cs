@@ -15,7 +15,8 @@ public static class EarlierCall
     /// <summary>Some proxies put a signature of many kilobytes behind an id.</summary>
     private const int MaxId = 256;
 
-    private static readonly JsonSerializerOptions Readable = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+    /// <summary>Writes JSON that a model can read: letters are not escaped.</summary>
+    public static readonly JsonSerializerOptions Readable = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
     /// <summary>The id of a call, or the one that a result names. Null: there is none.</summary>
     public static string? Id(in JsonFields owner, string field) => Start(Text(owner, field), MaxId);

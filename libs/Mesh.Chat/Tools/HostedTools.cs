@@ -5,7 +5,7 @@ namespace Mesh.Chat.Tools;
 
 /// <summary>
 /// Tools that OpenAI and Anthropic run themselves or teach their own models. Coding agents declare them by default, so they are left out
-/// beside other tools.
+/// beside other tools, unless the mesh's owner has set up that MCP server or a search.
 /// </summary>
 public static partial class HostedTools
 {
@@ -21,7 +21,7 @@ public static partial class HostedTools
     /// <summary>For a type that is forced or unknown.</summary>
     /// <param name="supported">The types that this API takes, as a part of a sentence.</param>
     public static ApiException Refusal(string path, string type, string supported) => ApiErrors.Unsupported(path,
-        $"Unsupported value for '{path}': '{type}'. The mesh has no tools of its own. It can ask the client to call these types: {supported}.");
+        $"Unsupported value for '{path}': '{type}'. The mesh does not have this tool. It can ask the client to call these types: {supported}.");
 
     // Anthropic's end in the date of their version.
     [GeneratedRegex(@"^(web_search|web_fetch|x_search|file_search|tool_search|code_interpreter|code_execution|image_generation|mcp|computer|local_shell|shell|apply_patch"

@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using System.Text;
 
 namespace Mesh.Chat.Tools;
 
@@ -12,10 +13,16 @@ public sealed class ToolCall(int index, string name, Tool? tool)
     private int _taken;
 
     public int Index { get; } = index;
-    public string Id { get; set; } = "call_" + RandomNumberGenerator.GetString("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789", 24);
+    public string Id { get; set; } = NewId();
     public string Name => tool?.OwnName ?? name;
     public string? Namespace => tool?.Namespace;
     public bool IsCustom => _input is not null;
+
+    /// <inheritdoc cref="Tool.IsHosted"/>
+    public bool IsHosted { get; init; } = tool?.IsHosted == true;
+
+    /// <summary>All that was written of them, whether or not it was sent. Empty arguments are an empty object.</summary>
+    public string WholeArguments => _arguments.Length == 0 ? "{}" : Encoding.UTF8.GetString(_arguments.GetBuffer(), 0, (int)_arguments.Length);
 
     /// <summary>False once its name was sent.</summary>
     public bool IsNew { get; private set; } = true;
@@ -24,6 +31,8 @@ public sealed class ToolCall(int index, string name, Tool? tool)
     public ReadOnlySpan<byte> Arguments => _arguments.GetBuffer().AsSpan(_taken, (int)_arguments.Length - _taken);
 
     public bool HasNews => IsNew || Arguments.Length > 0;
+
+    public static string NewId() => "call_" + RandomNumberGenerator.GetString("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789", 24);
 
     /// <summary>Takes the next byte of the arguments' JSON.</summary>
     public void Append(byte next)

@@ -24,6 +24,9 @@ public sealed record Tool(string Name, string Definition, Rule Arguments)
     /// <summary>The client wants a text, and no JSON. See <see cref="CustomTool"/>.</summary>
     public bool IsCustom { get; init; }
 
+    /// <summary>The mesh runs it, and not the client.</summary>
+    public bool IsHosted { get; init; }
+
     /// <summary>What <see cref="Arguments"/> was made of; null: it takes none.</summary>
     public string? Schema { get; private init; }
 
@@ -43,13 +46,13 @@ public sealed record Tool(string Name, string Definition, Rule Arguments)
     public static string NameIn(string? space, string name) => space is null ? name : $"{space.TrimEnd('_')}__{name}";
 
     /// <summary>The <c>name</c> of a tool or a namespace. It stands in a call's markup, so it has no character that could end it there.</summary>
-    public static string ReadName(in JsonFields tool)
-    {
-        var name = tool.RequiredText("name", MaxName);
-        return name.Length > 0 && !name.Any(character => char.IsControl(character) || Markup.Contains(character))
+    public static string ReadName(in JsonFields tool) => CheckName(tool.RequiredText("name", MaxName), tool.Path("name"));
+
+    /// <inheritdoc cref="ReadName"/>
+    public static string CheckName(string name, string path) =>
+        name.Length is > 0 and <= MaxName && !name.Any(character => char.IsControl(character) || Markup.Contains(character))
             ? name
-            : throw ApiErrors.Invalid(tool.Path("name"), $"Invalid '{tool.Path("name")}': expected a name without control characters and without any of {Markup}");
-    }
+            : throw ApiErrors.Invalid(path, $"Invalid '{path}': expected a name without control characters and without any of {Markup}");
 }
 
 /// <summary>The tools of a request and what the client wants done with them.</summary>
@@ -62,21 +65,26 @@ public sealed record ToolSet(IReadOnlyList<Tool> Tools, ToolMode Mode, bool Para
     public bool IsForced => Mode != ToolMode.Auto;
 
     /// <summary>Null when there are none, or none may be called.</summary>
-    public static ToolSet? Read(JsonFields body)
+    /// <param name="isServed">Says which entries the mesh runs itself. They are no part of the result.</param>
+    /// <param name="hasHosted">The request has such a tool, so a forced call needs none of these.</param>
+    public static ToolSet? Read(JsonFields body, Func<JsonFields, bool>? isServed = null, bool hasHosted = false)
     {
-        var tools = body.Array("tools", MaxTools)?.EnumerateArray().Select((tool, i) => ReadTool(body, tool, i)).OfType<Tool>().ToArray() ?? [];
+        var tools = body.Array("tools", MaxTools)?.EnumerateArray().Select((tool, i) => ReadTool(body, tool, i, isServed)).OfType<Tool>().ToArray() ?? [];
+        if (hasHosted && tools.Length == 0)
+            return null;
         var (mode, allowed) = ToolChoice.Read(body, tools);
         var parallel = body.Flag("parallel_tool_calls", otherwise: true);
         return allowed.Count == 0 || mode is null ? null : new(allowed, mode.Value, parallel);
     }
 
-    private static Tool? ReadTool(in JsonFields body, JsonElement element, int index)
+    private static Tool? ReadTool(in JsonFields body, JsonElement element, int index, Func<JsonFields, bool>? isServed)
     {
         var path = $"tools[{index}]";
         var tool = JsonFields.Of(element, path);
         if (tool.Text("type", 64) is { } type && HostedTools.Has(type))
         {
-            HostedTools.LeaveOut(body, type);
+            if (isServed?.Invoke(tool) != true)
+                HostedTools.LeaveOut(body, type);
             return null;
         }
         return tool.Name("type", "function", "custom") == "custom"

@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 namespace Mesh.Contracts.Records;
 
 /// <summary>What a request leaves behind. It holds no text, no token ids and no hash of either.</summary>
-/// <remarks>Its four times do not overlap. A request loads first, then queues, reads and writes.</remarks>
+/// <remarks>Its times do not overlap. A request loads first, then queues, reads and writes.</remarks>
 /// <param name="Id">The id that its answer has, such as <c>chatcmpl-...</c>, or else its <c>x-request-id</c>.</param>
 /// <param name="At">When it arrived.</param>
 /// <param name="Model">The listed name of the model or ensemble, whatever alias was sent.</param>
@@ -70,8 +70,16 @@ public sealed record RequestRecord(string Id, DateTimeOffset At, string Model)
     /// <summary>From the first token to the last, without waits for a slow client.</summary>
     public double WriteSeconds { get; init; }
 
+    /// <summary>Waiting for the tools that the mesh runs. The tokens and the other times are then sums of all rounds.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public double ToolSeconds { get; init; }
+
+    /// <summary>The time that the mesh's models are the cause of.</summary>
     [JsonIgnore]
     public double Seconds => QueueSeconds + LoadSeconds + ReadSeconds + WriteSeconds;
+
+    [JsonIgnore]
+    public double TotalSeconds => Seconds + ToolSeconds;
 
     /// <summary>Null where the cache had all that the conversation's last turn left.</summary>
     public CacheMiss? CacheMiss { get; init; }

@@ -15,6 +15,9 @@ public enum RequestPhase
 
     /// <summary>It then waits to get its slot back.</summary>
     QueueAgain,
+
+    /// <summary>It waits for a tool that the mesh runs, and holds no slot.</summary>
+    Tools,
 }
 
 public static class RequestPhases

@@ -1,6 +1,7 @@
 using Mesh.Contracts.Labels;
 using Mesh.Contracts.Requests;
 using Mesh.Ensemble.TokenLoop;
+using Mesh.Serving.Hosted;
 using Mesh.Serving.Requests;
 
 namespace Mesh.Serving.Answers;
@@ -8,6 +9,7 @@ namespace Mesh.Serving.Answers;
 /// <summary>
 /// What a protocol hears of a request, in this order: <see cref="Labelled"/>, <see cref="Started"/>, for each choice of a stream <see cref="Grown"/> after every
 /// token and then <see cref="Closed"/>, <see cref="Finished"/>, <see cref="Receipt"/>. A failure is an exception instead of what was to come.
+/// Where the mesh runs tools, each round has its own <see cref="Labelled"/>, <see cref="Started"/> and tokens. <see cref="ToolStep"/>s come between them.
 /// </summary>
 public abstract record AnswerEvent
 {
@@ -17,8 +19,12 @@ public abstract record AnswerEvent
     /// <summary>The label that the answer will have.</summary>
     public sealed record Labelled(AnswerLabel Label) : AnswerEvent;
 
-    /// <summary>A field for the <c>mesh</c> object of the response. It comes before the first <see cref="Grown"/>.</summary>
-    public sealed record Noted(string Name, byte[] Json) : AnswerEvent;
+    /// <summary>A field for the <c>mesh</c> object of the response. It comes before <see cref="Closed"/> and <see cref="Finished"/>.</summary>
+    public sealed record Noted(string Name, byte[] Json) : AnswerEvent
+    {
+        /// <summary>The name of a list of sentences about the request's tools.</summary>
+        public const string ToolWarnings = "tool_warnings";
+    }
 
     /// <summary>The request has its places in the queue.</summary>
     public sealed record Started(Completion Completion) : AnswerEvent;
@@ -29,6 +35,19 @@ public abstract record AnswerEvent
     /// <summary>The choice holds what is new since its last event, which may be nothing. It forgets that once the event is written.</summary>
     /// <param name="Withdrawal">What the reader has to drop first; only where <see cref="CompletionSettings.Events"/> is set.</param>
     public sealed record Grown(CompletionChoice Choice, Withdrawal? Withdrawal = null) : AnswerEvent;
+
+    /// <summary>What the mesh does with its own tools. It comes after the first <see cref="Started"/>.</summary>
+    public abstract record ToolStep : AnswerEvent;
+
+    /// <summary>The tools of an MCP server that the model is offered.</summary>
+    /// <param name="Error">Why the server has none. Null: it has answered.</param>
+    public sealed record Listed(string Server, IReadOnlyList<ListedTool> Tools, string? Error) : ToolStep;
+
+    /// <summary>The choice has ended in calls, which come next. If no other round follows, it is also the answer's last.</summary>
+    public sealed record RoundEnded(CompletionChoice Choice) : ToolStep;
+
+    /// <summary>A call is new, or has ended.</summary>
+    public sealed record Called(HostedCall Call) : ToolStep;
 
     /// <summary>The choice has ended.</summary>
     public sealed record Closed(CompletionChoice Choice) : AnswerEvent;

@@ -17,6 +17,7 @@ public sealed class Completion
     internal Completion(AnswerRun run, ImmutableArray<ImmutableArray<int>> prompts, TimeProvider time)
     {
         (_run, Prompts, Created, CreatedAt, SystemFingerprint) = (run, prompts, time.GetUtcNow().ToUnixTimeSeconds(), time.GetTimestamp(), Fingerprint(run));
+        Created = Request.Round?.Created ?? Created;
         if (Request.Begun?.Origin is { } origin)
             (Created, SystemFingerprint) = (origin.Created, origin.Fingerprint);
         Settings = run.Plan.Settings;
@@ -88,6 +89,16 @@ public sealed class Completion
 
     /// <summary>Of <see cref="CompletionTokens"/>, those of thoughts.</summary>
     public int ThoughtTokens => Choices.Sum(c => c.ThoughtTokens);
+
+    /// <summary>What the client is told: these tokens, and those of the rounds before.</summary>
+    public TokenUsage Usage
+    {
+        get
+        {
+            var (prompt, cached, completion, thought) = Request.Round?.Earlier ?? default;
+            return new(prompt + PromptTokens, cached + CachedTokens, completion + CompletionTokens, thought + ThoughtTokens);
+        }
+    }
 
     public ReadOnlySpan<int> PromptOf(CompletionChoice choice) => Prompts[choice.Index / Settings.Candidates].AsSpan();
 

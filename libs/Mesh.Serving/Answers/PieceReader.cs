@@ -40,5 +40,10 @@ internal sealed class PieceReader(ToolSet? tools)
 
     public void Take() => _reasoning.ResetWrittenCount();
 
-    private void Begin(string name) => Calls.Add(new(Calls.Count, name, tools?.Tools.FirstOrDefault(tool => tool.Name == name)));
+    /// <summary>A client without tools cannot answer a name that the model has made up, so the mesh does.</summary>
+    private void Begin(string name)
+    {
+        var tool = tools?.Tools.FirstOrDefault(one => one.Name == name);
+        Calls.Add(new(Calls.Count, name, tool) { IsHosted = tool?.IsHosted ?? tools?.Tools.All(one => one.IsHosted) == true });
+    }
 }

@@ -2,6 +2,7 @@ using Mesh.Contracts.Images;
 using Mesh.Contracts.Requests;
 using Mesh.Contracts.Tokens;
 using Mesh.Pools.Queueing;
+using Mesh.Serving.Hosted;
 using Mesh.Templates;
 
 namespace Mesh.Serving.Requests;
@@ -51,9 +52,23 @@ public sealed record AnswerRequest(string IdPrefix, AnswerInput Input, Completio
     /// <summary>Set where this router goes on with a stream that another has begun.</summary>
     public BegunAnswer? Begun { get; init; }
 
+    /// <summary>The tools that the mesh runs for it. Null: its API has none.</summary>
+    public HostedRequest? Hosted { get; init; }
+
+    /// <summary>Set where it is one of the model's turns in a request with <see cref="Hosted"/> tools.</summary>
+    public ToolRound? Round { get; init; }
+
     /// <summary>The files of the input's images, in their order. Empty until the request is planned, and for a model without a projector.</summary>
     public IReadOnlyList<ImageFile> Images { get; init; } = [];
 }
+
+/// <summary>What a round takes over from those before it.</summary>
+/// <param name="Created">Of the first round, in Unix seconds. Null: this is the first.</param>
+public sealed record ToolRound(long? Created, TokenUsage Earlier);
+
+/// <param name="Cached">Of <paramref name="Prompt"/>.</param>
+/// <param name="Thought">Of <paramref name="Completion"/>.</param>
+public readonly record struct TokenUsage(int Prompt, int Cached, int Completion, int Thought);
 
 /// <summary>The side of a proposal's canary that must answer.</summary>
 public sealed record CanarySide(string Proposal, bool IsCandidate);

@@ -5,7 +5,7 @@ namespace Router.Api.Features.Requests.Measuring;
 /// <summary>Gives each moment of a request to one phase, however many choices or members work at once. For one thread.</summary>
 internal sealed class PhaseClock(TimeProvider time)
 {
-    private const int Phases = (int)RequestPhase.QueueAgain + 1;
+    private const int Phases = (int)RequestPhase.Tools + 1;
 
     /// <summary>A lease on a loaded model takes a moment too, which is no wait.</summary>
     private static readonly TimeSpan MinLoad = TimeSpan.FromMilliseconds(100);
@@ -30,13 +30,13 @@ internal sealed class PhaseClock(TimeProvider time)
     }
 
     /// <param name="wasCold">It has waited for the load of a replica.</param>
-    public (double Load, double Queue, double Read, double Write) ReadSeconds(bool wasCold)
+    public (double Load, double Queue, double Read, double Write, double Tools) ReadSeconds(bool wasCold)
     {
         Count(RequestPhase.Prepare, 0);
         var load = wasCold || this[RequestPhase.Load] >= MinLoad ? this[RequestPhase.Load] : default;
         var read = HasRead ? this[RequestPhase.Read] + this[RequestPhase.Prepare] + this[RequestPhase.Load] - load : default;
         var queue = this[RequestPhase.Queue] + this[RequestPhase.QueueAgain];
-        return (Seconds(load), Seconds(queue), Seconds(read), Seconds(this[RequestPhase.Write]));
+        return (Seconds(load), Seconds(queue), Seconds(read), Seconds(this[RequestPhase.Write]), Seconds(this[RequestPhase.Tools]));
     }
 
     private static double Seconds(TimeSpan span) => Math.Round(span.TotalSeconds, 6);

@@ -130,7 +130,7 @@ internal sealed class Recording(
             if (_hasEnded || _clock is null || (_name ??= ListedName()) is not { } name)
                 return;
             _hasEnded = true;
-            var (load, queue, read, write) = _clock.ReadSeconds(_replicas.WasCold);
+            var (load, queue, read, write, tools) = _clock.ReadSeconds(_replicas.WasCold);
             var counts = _completion is not null && Kind == RequestKind.User
                 ? ChoiceTally.Sum([.. _choices.Values], _started, time.GetUtcNow()) with { Ending = _ending }
                 : null;
@@ -151,6 +151,7 @@ internal sealed class Recording(
                 QueueSeconds = queue,
                 ReadSeconds = read,
                 WriteSeconds = write,
+                ToolSeconds = tools,
                 Replicas = _replicas.Describe(_choices.Values),
             }), counts));
         }
@@ -188,10 +189,10 @@ internal sealed class Recording(
         : _record with
         {
             Id = showsId && (error is null || answer is { Settings.Stream: true, FirstTokenAt: not 0 }) ? answer.Id : _record.Id,
-            PromptTokens = Math.Max(answer.PromptTokens, error?.Overflow?.Tokens ?? 0),
-            CachedTokens = answer.CachedTokens,
-            CompletionTokens = answer.CompletionTokens,
-            ReasoningTokens = answer.ThoughtTokens,
+            PromptTokens = Math.Max(answer.Usage.Prompt, error?.Overflow?.Tokens ?? 0),
+            CachedTokens = answer.Usage.Cached,
+            CompletionTokens = answer.Usage.Completion,
+            ReasoningTokens = answer.Usage.Thought,
             CacheMiss = MissOf(answer),
         };
 

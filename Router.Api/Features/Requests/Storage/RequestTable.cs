@@ -170,7 +170,7 @@ internal sealed class RequestTable(Sql sql, int maxRecords, TimeProvider time) :
         Untrimmed += bytes;
         return $"""
             ({record.Number}, {record.Id}, {record.RequestId}, {owner}, {record.Key}, {RequestFilter.ColumnOf(record.Model)},
-                {record.Background}, {record.At.UtcTicks}, {counts?.Ended.UtcTicks}, {record.Seconds}, {bytes}, {json}, {countsJson})
+                {record.Background}, {record.At.UtcTicks}, {counts?.Ended.UtcTicks}, {record.TotalSeconds}, {bytes}, {json}, {countsJson})
             """;
     }
 

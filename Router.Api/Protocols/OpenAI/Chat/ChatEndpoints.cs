@@ -3,6 +3,7 @@ using Mesh.Chat.Text;
 using Mesh.Chat.Thoughts;
 using Mesh.Chat.Tools;
 using Mesh.Contracts.Requests;
+using Mesh.Serving.Hosted;
 using Mesh.Serving.Requests;
 using Mesh.Templates;
 using Router.Api.Http.OpenApi;
@@ -19,13 +20,14 @@ internal static class ChatEndpoints
 
     private static async Task CompleteAsync(HttpContext context, SettingsReader reader, Responder responder)
     {
-        var (request, isDetached) = await IgnoredFields.ReadAsync(context, body => (Read(body, reader), DetachedChats.AreAskedFor(body)));
+        var (request, isDetached) = await IgnoredFields.ReadAsync(context, body => (Read(body, reader, new(context)), DetachedChats.AreAskedFor(body)));
         if (!isDetached || !await DetachedChats.TryAnswerAsync(context, request, responder))
-            await responder.AnswerAsync(context, request, new ChatFormat());
+            await responder.AnswerAsync(context, request, ChatFormat.For(request));
     }
 
-    private static AnswerRequest Read(in JsonFields body, SettingsReader reader)
+    private static AnswerRequest Read(in JsonFields body, SettingsReader reader, HostedReader tools)
     {
+        var hosted = ReadHosted(body, tools);
         var turns = ChatMessages.Read(body);
         var end = ChatMessages.ReadEnd(body, turns);
         var parts = RequestPart.Read(body, turns);
@@ -34,15 +36,30 @@ internal static class ChatEndpoints
             LogProbabilities = ReadLogProbabilities(body),
             // The first word is llama-server's, and the second Groq's.
             InlinesReasoning = Switches.OneOf(body, "reasoning_format", "none", "raw") is not null,
-            Form = AnswerForm.Of(ResponseFormat.Read(body), ToolSet.Read(body), TemplateVariables.Read(body)) with { ThoughtBudget = ThoughtLimit.Read(body) },
+            Form = AnswerForm.Of(ResponseFormat.Read(body), ToolSet.Read(body, tools.Serves, hosted.HasWork), TemplateVariables.Read(body)) with
+            {
+                ThoughtBudget = ThoughtLimit.Read(body),
+            },
         };
         if (end == ChatEnd.Open && settings.Form.Grammar is not null)
             throw ApiErrors.Invalid("continue_final_message",
                 "Invalid 'continue_final_message': it cannot be combined with 'response_format' or 'grammar'.");
+        var chat = new AnswerInput.Chat("messages", turns, end, SettingsReader.ReadTruncates(body));
+        return new("chatcmpl-", chat, settings) { Parts = parts, Hosted = hosted };
+    }
+
+    private static HostedRequest ReadHosted(in JsonFields body, HostedReader tools)
+    {
+        var hosted = tools.Read(body);
+        if (body.Object("mesh")?.Object("approvals") is { } approvals)
+            hosted = hosted with { Approvals = approvals.PropertyNames(ToolSet.MaxTools).Distinct().ToDictionary(id => id, id => approvals.Flag(id)) };
         // Even an empty one asks for a search.
-        if (body.Has("web_search_options"))
-            body.Ignore("web_search_options");
-        return new("chatcmpl-", new AnswerInput.Chat("messages", turns, end, SettingsReader.ReadTruncates(body)), settings) { Parts = parts };
+        if (!body.Has("web_search_options"))
+            return hosted;
+        if (tools.HasSearch && HostedReader.AllowsAll(body))
+            return hosted with { Search = HostedReader.ReadSearch(body.Object("web_search_options")!.Value) };
+        body.Ignore("web_search_options");
+        return hosted;
     }
 
     /// <summary>Whoever asks for alternatives asks for log-probabilities.</summary>

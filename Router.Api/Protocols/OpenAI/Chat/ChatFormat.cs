@@ -1,6 +1,10 @@
+using System.Buffers;
+using System.Text;
 using System.Text.Json;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Serving.Answers;
+using Mesh.Serving.Hosted;
+using Mesh.Serving.Requests;
 using Router.Api.Http.Json;
 using Router.Api.Http.Sending;
 using Router.Api.Protocols.Writing;
@@ -11,6 +15,17 @@ namespace Router.Api.Protocols.OpenAI.Chat;
 internal sealed class ChatFormat : ChunkFormat
 {
     private static readonly JsonEncodedText Whole = JsonEncodedText.Encode("chat.completion"), Chunk = JsonEncodedText.Encode("chat.completion.chunk");
+
+    /// <summary>Of all rounds, for its citations. A stream without a search keeps none.</summary>
+    private ArrayBufferWriter<byte>? _text;
+
+    public static ChatFormat For(AnswerRequest request)
+    {
+        var format = new ChatFormat();
+        if (request.Hosted is { Unknown.Count: > 0 } hosted)
+            format.OnNote(AnswerEvent.Noted.ToolWarnings, JsonSerializer.SerializeToUtf8Bytes(hosted.Warnings));
+        return format;
+    }
 
     public override void Open(EventStream events, Completion completion, CompletionChoice choice)
     {
@@ -44,8 +59,27 @@ internal sealed class ChatFormat : ChunkFormat
         events.End();
     }
 
+    public override void Step(EventStream events, Completion completion, AnswerEvent.ToolStep step)
+    {
+        if (step is not AnswerEvent.Called(var call))
+            return;
+        var json = events.Begin();
+        WriteChunkHead(json, completion, completion.Choices[0]);
+        json.WriteEndObject();
+        json.WriteNull(Names.LogProbs);
+        json.WriteNull(Names.FinishReason);
+        json.WriteEndObject();
+        json.WriteEndArray();
+        json.WritePropertyName(Names.Mesh);
+        JsonSerializer.Serialize(json, new { call = HostedCallJson.Of(call) });
+        CompletionJson.WriteChunkTail(json, completion);
+        events.End();
+    }
+
     protected override void WriteChunk(Utf8JsonWriter json, Completion completion, CompletionChoice choice)
     {
+        if (completion.Request.Hosted?.Search is not null)
+            (_text ??= new()).Write(choice.Text);
         WriteChunkHead(json, completion, choice);
         WriteThought(json, choice);
         if (choice.Text.Length > 0 || (choice.Calls.Count == 0 && choice.Thought.IsEmpty))
@@ -63,9 +97,10 @@ internal sealed class ChatFormat : ChunkFormat
     protected override void WriteClosing(Utf8JsonWriter json, Completion completion, CompletionChoice choice)
     {
         WriteChunkHead(json, completion, choice);
+        WriteAnnotations(json, _text is null ? [] : _text.WrittenSpan);
         json.WriteEndObject();
         json.WriteNull(Names.LogProbs);
-        WriteChunkTail(json, completion, choice.Finish, choice.EndedInCalls);
+        WriteChunkTail(json, completion, choice.Finish, EndsInCalls(choice));
     }
 
     protected override void WriteUsage(Utf8JsonWriter json, Completion completion)
@@ -87,23 +122,38 @@ internal sealed class ChatFormat : ChunkFormat
             json.WriteNumber(Names.Index, choice.Index);
             json.WriteStartObject(Names.Message);
             json.WriteString(Names.Role, Names.Assistant);
-            WriteThought(json, choice);
-            if (choice.Text.Length > 0 || choice.Calls.Count == 0)
-                json.WriteString(Names.Content, choice.Text);
+            var rounds = Tools.With(choice).OfType<AnswerEvent.RoundEnded>().Select(round => round.Choice).ToList();
+            byte[] text = [.. rounds.SelectMany(round => round.Text.ToArray())], thought = [.. rounds.SelectMany(round => round.Thought.ToArray())];
+            if (thought.Length > 0)
+                json.WriteString(Names.ReasoningContent, thought);
+            if (text.Length > 0 || !ToolCallJson.AreThere(choice))
+                json.WriteString(Names.Content, text);
             else
                 json.WriteNull(Names.Content);
+            WriteAnnotations(json, text);
             json.WriteNull(Names.Refusal);
             ToolCallJson.WriteWhole(json, choice);
             json.WriteEndObject();
             LogProbabilityJson.WriteChat(json, completion, choice);
-            WriteFinish(json, choice.Finish, choice.EndedInCalls);
+            WriteFinish(json, choice.Finish, EndsInCalls(choice));
             TraceJson.Write(json, completion, choice);
             json.WriteEndObject();
         }
         json.WriteEndArray();
         CompletionJson.WriteUsage(json, completion);
+        if (Tools.Calls.Any())
+            OnNote("calls", JsonSerializer.SerializeToUtf8Bytes(Tools.Calls.Select(HostedCallJson.Of)));
         WriteMesh(json, completion);
         json.WriteEndObject();
+    }
+
+    private bool EndsInCalls(CompletionChoice choice) =>
+        (choice.EndedInCalls && ToolCallJson.AreThere(choice)) || Tools.Calls.Any(call => call.Status == CallStatus.Waiting);
+
+    private void WriteAnnotations(Utf8JsonWriter json, ReadOnlySpan<byte> text)
+    {
+        if (Tools.Sources.Count > 0)
+            HostedCallJson.WriteAnnotations(json, Citations.In(Encoding.UTF8.GetString(text), Tools.Sources));
     }
 
     private static void WriteThought(Utf8JsonWriter json, CompletionChoice choice)

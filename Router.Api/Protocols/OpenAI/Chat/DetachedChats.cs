@@ -35,7 +35,7 @@ internal static partial class DetachedChats
             return false;
         var (services, id) = (context.RequestServices, $"answer_{RandomNumberGenerator.GetHexString(32, lowercase: true)}");
         var answer = await services.GetRequiredService<AnswerStarter>()
-            .TryStartAsync(context, id, AnswerStarter.RefusalTimeout, detached => responder.AnswerAsync(detached, request, new ChatFormat()));
+            .TryStartAsync(context, id, AnswerStarter.RefusalTimeout, detached => responder.AnswerAsync(detached, request, ChatFormat.For(request)));
         if (answer is not null)
             await services.GetRequiredService<AnswerSender>().SendFirstAsync(context, answer, LastEvent);
         return answer is not null;

@@ -10,12 +10,15 @@ internal static class ToolCallJson
 {
     private static readonly JsonEncodedText Custom = JsonEncodedText.Encode("custom"), Input = JsonEncodedText.Encode("input");
 
+    /// <summary>Whether it has a call for the client to run.</summary>
+    public static bool AreThere(CompletionChoice choice) => choice.Calls.Count > 0 && choice.Calls.Any(call => !call.IsHosted);
+
     public static void WriteWhole(Utf8JsonWriter json, CompletionChoice choice)
     {
-        if (choice.Calls.Count == 0)
+        if (!AreThere(choice))
             return;
         json.WriteStartArray(Names.ToolCalls);
-        foreach (var call in choice.Calls)
+        foreach (var call in choice.Calls.Where(call => !call.IsHosted))
         {
             json.WriteStartObject();
             WriteHead(json, call);
@@ -31,15 +34,17 @@ internal static class ToolCallJson
     /// <summary>What is new: the name with the first piece, then arguments alone.</summary>
     public static void WriteDelta(Utf8JsonWriter json, CompletionChoice choice)
     {
-        if (!choice.Calls.Any(c => c.HasNews))
+        if (!choice.Calls.Any(c => c.HasNews && !c.IsHosted))
             return;
         json.WriteStartArray(Names.ToolCalls);
+        var hosted = 0;
         foreach (var call in choice.Calls)
         {
-            if (!call.HasNews)
+            hosted += call.IsHosted ? 1 : 0;
+            if (!call.HasNews || call.IsHosted)
                 continue;
             json.WriteStartObject();
-            json.WriteNumber(Names.Index, call.Index);
+            json.WriteNumber(Names.Index, call.Index - hosted);
             if (call.IsNew)
                 WriteHead(json, call);
             json.WriteStartObject(TypeOf(call));

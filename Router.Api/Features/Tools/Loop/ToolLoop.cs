@@ -1,0 +1,116 @@
+using System.Text.Json;
+using Mesh.Contracts.Labels;
+using Mesh.Contracts.Requests;
+using Mesh.Governance.Http;
+using Mesh.Mcp;
+using Mesh.Pools;
+using Mesh.Pools.Metering;
+using Mesh.Serving;
+using Mesh.Serving.Answers;
+using Mesh.Serving.Requests;
+using Mesh.Templates;
+using Router.Api.Features.Tools.Calls;
+using Router.Api.Http;
+using Router.Api.Http.Errors;
+using Router.Api.Http.Security;
+using Router.Api.State;
+
+namespace Router.Api.Features.Tools.Loop;
+
+/// <summary>
+/// The one place where the mesh runs tools. It stands above budgets, races, consensus and failover, so it sees only the calls of the answer
+/// that was chosen. Canaries and audits ask below it.
+/// </summary>
+/// <param name="services">The tool servers are made when the first request needs them.</param>
+internal sealed class ToolLoop(
+    IAnswerServer next, IAnswerRecorder recorder, IKnownLabels labels, ModelDirectory models, IMeshNode node, IHttpContextAccessor http,
+    IServiceProvider services, TimeProvider time) : IAnswerServer
+{
+    private const string AlreadyRan = "tool_already_ran", KeyHeader = "Idempotency-Key", AttemptHeader = "x-stainless-retry-count";
+
+    public Task AnswerAsync(AnswerRequest request, IAnswerSink sink, CancellationToken cancellationToken)
+    {
+        if (request.Hosted is not { HasWork: true })
+            return next.AnswerAsync(request, sink, cancellationToken);
+        Check(request);
+        return recorder.RecordAsync(http.HttpContext, request, async meter =>
+        {
+            var halted = node.Halted;
+            using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, halted);
+            try
+            {
+                stop.Token.ThrowIfCancellationRequested();
+                await LoopAsync(http.HttpContext!, request, meter, new(sink), stop.Token);
+            }
+            catch (OperationCanceledException) when (halted.IsCancellationRequested)
+            {
+                throw ApiErrors.Halted();
+            }
+        });
+    }
+
+    private async Task LoopAsync(HttpContext context, AnswerRequest request, IRequestMeter? meter, RoundSink sink, CancellationToken cancellationToken)
+    {
+        var (servers, store, fingerprint) = (services.GetRequiredService<IToolServers>(), services.GetRequiredService<CallStore>(), FingerprintOf(context, request));
+        if (MayBeRepeated(context.Request) && await store.IsMarkedAsync(Caller.Of(context), fingerprint, cancellationToken))
+            throw Final("An earlier attempt of this request has run a tool, so it is not repeated.");
+        var room = await WaitAsync(ContextRoom.OfAsync(request, models, cancellationToken), RequestPhase.Load);
+        var menu = await WaitAsync(ToolMenu.OfAsync(request.Hosted!, request.Settings.Form.Tools?.Tools ?? [], servers, cancellationToken), RequestPhase.Tools);
+        foreach (var list in menu.Lists)
+            await sink.WriteAsync(list, cancellationToken);
+        var calls = new CallRunner(context, request.Hosted!, fingerprint, room, sink, meter, servers, services.GetRequiredService<IToolOffer>(), store, time);
+        try
+        {
+            await new ToolRounds(request, menu, room, calls, sink, next).RunAsync(cancellationToken);
+        }
+        catch (Exception fault) when (calls.HasRun && !cancellationToken.IsCancellationRequested
+            && fault is StateStoreException or ApiException { Status: 408 or 409 or 429 or >= 500 })
+        {
+            throw Final($"A tool has run, but then the answer failed. {fault.Message}");
+        }
+        catch (StateStoreException fault)
+        {
+            throw new ApiException(ErrorKind.Unavailable, $"No tool was run. {fault.Message}", code: "state_unavailable");
+        }
+        if (sink.IsExternal)
+            await labels.AddExternalAsync(sink.Ended!.Id, request.Parts, [sink.Text, sink.Said.Content], cancellationToken);
+        await NoteAsync("context_tokens", sink.Ended!.PromptTokens + sink.Ended.CompletionTokens);
+        if (menu.Warnings.Count > 0)
+            await NoteAsync(AnswerEvent.Noted.ToolWarnings, menu.Warnings.Take(CallRunner.MaxCalls));
+        await sink.FinishAsync(cancellationToken);
+
+        ValueTask NoteAsync<T>(string name, T value) => sink.WriteAsync(new AnswerEvent.Noted(name, JsonSerializer.SerializeToUtf8Bytes(value)), cancellationToken);
+
+        async Task<T> WaitAsync<T>(Task<T> work, RequestPhase phase)
+        {
+            using var waiting = meter.Measure(phase);
+            if (!work.IsCompleted)
+                await sink.WriteAsync(new AnswerEvent.Loading(), cancellationToken);
+            return await work;
+        }
+    }
+
+    /// <summary>Clients send a request again after 408, 409, 429 and 5xx, but not after this status.</summary>
+    private static HttpException Final(string message) => new(StatusCodes.Status424FailedDependency, message, AlreadyRan);
+
+    /// <summary>OpenAI's and Anthropic's SDKs count their attempts.</summary>
+    private static bool MayBeRepeated(HttpRequest request) => request.Headers.ContainsKey(KeyHeader) || request.Headers[AttemptHeader] is [not "0"];
+
+    private static string FingerprintOf(HttpContext context, AnswerRequest request) => ValueHash.Of(
+        $"{context.Request.Headers[KeyHeader]}\n{request.Settings.Model}\n{string.Concat(request.Parts.Select(part => part.Hash))}");
+
+    private static void Check(AnswerRequest request)
+    {
+        var field = request switch
+        {
+            { Settings.Candidates: > 1 } => "n",
+            { Settings.Receipt: true } => "mesh.receipt",
+            { Settings.Labels.Override: not null } => "mesh.override",
+            _ => null,
+        };
+        if (field is not null)
+            throw ApiErrors.Unsupported(field, $"Unsupported parameter: '{field}' cannot be combined with tools that the mesh runs.");
+        if (request.Input is not AnswerInput.Chat { End: ChatEnd.NewAnswer })
+            throw ApiErrors.Unsupported(request.Input.Field, "An assistant's message cannot be continued with tools that the mesh runs.");
+    }
+}

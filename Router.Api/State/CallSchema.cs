@@ -1,0 +1,13 @@
+namespace Router.Api.State;
+
+/// <summary>The table that keeps a tool's call from running twice, in the <see cref="SharedDatabase"/> and in a lone router's file.</summary>
+internal static class CallSchema
+{
+    /// <summary>Times are .NET's ticks in UTC. A row is a call that needs approval, or the hash of a request that has run one without.</summary>
+    public const string Tables = """
+        CREATE TABLE tool_calls (
+            owner TEXT NOT NULL, id TEXT NOT NULL, digest TEXT NOT NULL, began BIGINT, failed BOOLEAN NOT NULL, output TEXT,
+            expires BIGINT NOT NULL, PRIMARY KEY (owner, id));
+        CREATE INDEX tool_calls_by_expiry ON tool_calls (expires)
+        """;
+}

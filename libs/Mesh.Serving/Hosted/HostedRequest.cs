@@ -1,0 +1,72 @@
+using Mesh.Contracts.Requests;
+
+namespace Mesh.Serving.Hosted;
+
+/// <summary>What a request chooses among the tools that the mesh runs itself. It can name no address and no command.</summary>
+/// <param name="Search">Null: no query may leave the mesh.</param>
+public sealed record HostedRequest(IReadOnlyList<ServerChoice> Servers, SearchChoice? Search)
+{
+    public static readonly HostedRequest None = new([], null);
+
+    /// <summary>The user's yes or no to calls of an earlier answer, by their ids.</summary>
+    public IReadOnlyDictionary<string, bool> Approvals { get; init; } = new Dictionary<string, bool>();
+
+    /// <summary>The first round must be a call.</summary>
+    public bool MustCall { get; init; }
+
+    public bool Parallel { get; init; } = true;
+
+    /// <summary>The most calls that the model may make. The mesh has a limit of its own.</summary>
+    public int MaxCalls { get; init; } = int.MaxValue;
+
+    /// <summary>The names of servers that the request asks for, and that its caller does not have.</summary>
+    public IReadOnlyList<string> Unknown { get; init; } = [];
+
+    /// <summary>Without any, the request is answered as if the mesh had no tools.</summary>
+    public bool HasWork => Servers.Count > 0 || Search is not null || Approvals.Count > 0;
+
+    /// <summary>The sentences for <see cref="Unknown"/>.</summary>
+    public IEnumerable<string> Warnings => Unknown.Select(name => $"The tool server '{name}' is left out: it is not set up, or not granted to you.");
+}
+
+/// <summary>One MCP server of a request.</summary>
+/// <param name="Tools">Null: all that it has.</param>
+public sealed record ServerChoice(string Name, IReadOnlyList<string>? Tools)
+{
+    /// <summary>What the user has said of all its tools: true asks before each call, and false does not. Null: the owner's choice holds.</summary>
+    public bool? Asks { get; init; }
+
+    /// <summary>As <see cref="Asks"/>, for single tools.</summary>
+    public IReadOnlyDictionary<string, bool> AsksFor { get; init; } = new Dictionary<string, bool>();
+
+    /// <param name="isAllowed">By the owner.</param>
+    public bool NeedsApproval(string tool, bool isAllowed) => AsksFor.TryGetValue(tool, out var asks) ? asks : Asks ?? !isAllowed;
+}
+
+/// <summary>How a request searches the web.</summary>
+public sealed record SearchChoice
+{
+    /// <summary>The tool's name for the model, and in every API.</summary>
+    public const string Name = "web_search";
+
+    /// <summary>The most results of one search that the model reads.</summary>
+    public int Results { get; init; } = 5;
+
+    public int MaxUses { get; init; } = int.MaxValue;
+
+    /// <summary>Hosts with their subdomains, each with an optional start of a path. Empty: any.</summary>
+    public IReadOnlyList<string> Allowed { get; init; } = [];
+
+    public IReadOnlyList<string> Blocked { get; init; } = [];
+
+    /// <summary>The client shows the answer's text as what was found, so no text may follow a failed search.</summary>
+    public bool EndsOnFailure { get; init; }
+
+    public bool Admits(SearchSource source) => Uri.TryCreate(source.Url, UriKind.Absolute, out var url)
+        && (Allowed.Count == 0 || Allowed.Any(domain => IsIn(url, domain))) && !Blocked.Any(domain => IsIn(url, domain));
+
+    private static bool IsIn(Uri url, string domain) =>
+        Uri.TryCreate(domain.Contains("://", StringComparison.Ordinal) ? domain : $"http://{domain}", UriKind.Absolute, out var place)
+        && $".{url.IdnHost.TrimEnd('.')}".EndsWith($".{place.IdnHost}", StringComparison.OrdinalIgnoreCase)
+        && url.AbsolutePath.StartsWith(place.AbsolutePath, StringComparison.Ordinal);
+}
