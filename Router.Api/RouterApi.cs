@@ -25,6 +25,7 @@ using Router.Api.Features.Requests;
 using Router.Api.Features.Requests.Observing;
 using Router.Api.Features.Requests.Running;
 using Router.Api.Features.SignIn;
+using Router.Api.Features.Tools.Servers;
 using Router.Api.Features.Usage;
 using Router.Api.Features.Users;
 using Router.Api.Fleets;
@@ -88,6 +89,7 @@ public static class RouterApi
         services.AddChats();
         services.AddUsage();
         services.AddUsers();
+        builder.AddToolServers();
         services.AddSingleton<IAnswerServer>(provider => ActivatorUtilities.CreateInstance<CountingServer>(provider, provider.GetRequiredService<RecallingServer>()));
         services.AddHttpContextAccessor().AddSingleton<ImageFetcher>().AddSingleton<ImageConverter>().AddSingleton<IImageLoader, ImageLoader>();
         services.AddSingleton(CreateServer);

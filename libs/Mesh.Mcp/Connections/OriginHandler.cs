@@ -1,0 +1,57 @@
+using System.Net;
+using Mesh.Platform.Network;
+
+namespace Mesh.Mcp.Connections;
+
+/// <summary>Keeps requests, and so their headers, at one origin, and bounds the responses.</summary>
+internal sealed class OriginHandler(Uri origin, ReadBudget budget) : DelegatingHandler(Untraced())
+{
+    private const int MaxRedirects = 3;
+
+    public static HttpClient ClientOf(Uri origin, ReadBudget budget) => new(new OriginHandler(origin, budget)) { Timeout = Timeout.InfiniteTimeSpan };
+
+    protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+    {
+        var response = await FollowAsync(request, cancellationToken);
+        var content = new StreamContent(budget.Limit(await response.Content.ReadAsStreamAsync(cancellationToken)));
+        content.Headers.ContentType = response.Content.Headers.ContentType;
+        response.Content = content;
+        if (request.Method != HttpMethod.Post || !request.Headers.Contains("Mcp-Session-Id"))
+            return response;
+        // The standard says 404. Servers that follow the TypeScript SDK's example say 400.
+        if (response.StatusCode == HttpStatusCode.NotFound || (response.StatusCode == HttpStatusCode.BadRequest
+            && (await content.ReadAsStringAsync(cancellationToken)).Contains("session", StringComparison.OrdinalIgnoreCase)))
+        {
+            response.Dispose();
+            throw new StaleSessionException();
+        }
+        return response;
+    }
+
+    private async Task<HttpResponseMessage> FollowAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+    {
+        for (var redirects = 0; ; redirects++)
+        {
+            if (Uri.Compare(request.RequestUri, origin, UriComponents.SchemeAndServer, UriFormat.UriEscaped, StringComparison.OrdinalIgnoreCase) != 0)
+                throw new HttpRequestException("It redirects to another origin. Set up that address instead, if you trust it.");
+            var response = await base.SendAsync(request, cancellationToken);
+            // Only 307 and 308 say that a POST has not been carried out.
+            var isMoved = (int)response.StatusCode is 307 or 308 || (request.Method == HttpMethod.Get && (int)response.StatusCode is 301 or 302);
+            if (!isMoved || response.Headers.Location is not { } location || redirects == MaxRedirects)
+                return response;
+            request.RequestUri = new(request.RequestUri!, location);
+            response.Dispose();
+        }
+    }
+
+    /// <summary>An address can hold a key, which must not reach a trace.</summary>
+    private static SocketsHttpHandler Untraced()
+    {
+        var handler = HttpHandlers.Proxied();
+        handler.ActivityHeadersPropagator = null;
+        return handler;
+    }
+}
+
+/// <summary>The server has refused a request because it does not know the session. So the request did not run.</summary>
+internal sealed class StaleSessionException() : Exception("It does not know its own session.");

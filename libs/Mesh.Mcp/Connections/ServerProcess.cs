@@ -1,0 +1,87 @@
+using System.ComponentModel;
+using System.Diagnostics;
+using Mesh.Mcp.Setup;
+using ModelContextProtocol.Client;
+using ModelContextProtocol.Protocol;
+
+namespace Mesh.Mcp.Connections;
+
+/// <summary>A stdio server's process. The SDK's own would read a line of any length, from both outputs.</summary>
+internal sealed class ServerProcess : IDisposable
+{
+    private const int KeptErrors = 32_000, ShownErrors = 600;
+    private readonly Process _process;
+    private readonly ServerEntry _entry;
+    private readonly Task _ended;
+    private volatile string _errors = "";
+
+    public ServerProcess(ServerEntry entry, ReadBudget budget)
+    {
+        var folder = entry.Cwd ?? Environment.CurrentDirectory;
+        if (!Directory.Exists(folder))
+            throw new IOException($"Its folder {folder} is gone. Add it again from another folder.");
+        var start = new ProcessStartInfo("", entry.Args ?? [])
+        {
+            WorkingDirectory = folder,
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+            CreateNoWindow = true,
+        };
+        start.Environment.Clear();
+        foreach (var (name, value) in StdioClientTransportOptions.GetDefaultEnvironmentVariables())
+            start.Environment[name] = value;
+        start.Environment["PATH"] = entry.Path ?? Environment.GetEnvironmentVariable("PATH");
+        foreach (var (name, value) in entry.Env ?? [])
+            start.Environment[name] = value;
+        start.FileName = Find(entry.Command!, folder, start.Environment["PATH"] ?? "");
+        (_entry, _process) = (entry, Process.Start(start)!);
+        Transport = new StreamClientTransport(_process.StandardInput.BaseStream, budget.Limit(_process.StandardOutput.BaseStream));
+        _ended = Task.WhenAll(ReadErrorsAsync(_process.StandardError), _process.WaitForExitAsync());
+    }
+
+    public IClientTransport Transport { get; }
+
+    /// <summary>The end of its standard error, without secrets and stack frames. A process that is ending gets a moment to write it.</summary>
+    public async Task<string> LastWordsAsync(TimeProvider time, CancellationToken cancellationToken)
+    {
+        await _ended.WaitAsync(TimeSpan.FromSeconds(1), time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var errors = _errors;
+        // The first line may begin in the middle of a secret.
+        var lines = _entry.Hide(errors).Split('\n', StringSplitOptions.TrimEntries).Skip(errors.Length == KeptErrors ? 1 : 0);
+        var text = string.Join(' ', lines.Where(line => line.Length > 0 && !line.StartsWith("at ", StringComparison.Ordinal)));
+        return text.Length == 0 ? "" : $" It wrote: {string.Concat(text.EnumerateRunes().TakeLast(ShownErrors))}";
+    }
+
+    /// <summary>Kills it at once: after a gentle end, its children could no longer be found.</summary>
+    public void Dispose()
+    {
+        try
+        {
+            _process.Kill(entireProcessTree: true);
+            _process.StandardInput.BaseStream.Dispose();
+        }
+        catch (Exception fault) when (fault is AggregateException or Win32Exception or InvalidOperationException or IOException)
+        {
+            // It has ended, or a part of it belongs to another user.
+        }
+        _process.Dispose();
+    }
+
+    /// <summary>.NET would search the router's own folders and PATH.</summary>
+    private static string Find(string command, string folder, string path)
+    {
+        string[] endings = OperatingSystem.IsWindows() ? [".exe", ".cmd", ".bat", ""] : [""];
+        var places = Path.GetFileName(command) == command ? path.Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries) : [""];
+        return places.SelectMany(place => endings.Select(ending => Path.Combine(folder, place, command + ending))).FirstOrDefault(File.Exists)
+            ?? throw new IOException($"The program {command} was not found.");
+    }
+
+    private async Task ReadErrorsAsync(StreamReader reader)
+    {
+        using var owned = reader;
+        var buffer = new char[4096];
+        for (int read; (read = await reader.ReadAsync(buffer)) > 0;)
+            _errors = string.Concat(_errors.AsSpan(Math.Max(0, _errors.Length + read - KeptErrors)), buffer.AsSpan(0, read));
+    }
+}

@@ -1,0 +1,72 @@
+using System.Text.Json;
+using System.Text.RegularExpressions;
+
+namespace Mesh.Mcp.Setup;
+
+/// <summary>How to reach one MCP server: by a command or at an address.</summary>
+public sealed record ServerEntry
+{
+    public const string AllTools = "*";
+    private const int MaxValueLength = 8192, MinSecretLength = 4;
+
+    public string? Command { get; init; }
+
+    public string[]? Args { get; init; }
+
+    public Dictionary<string, string>? Env { get; init; }
+
+    /// <summary>Where the command runs.</summary>
+    public string? Cwd { get; init; }
+
+    /// <summary>The PATH of whoever added the command. A service has a shorter one.</summary>
+    public string? Path { get; init; }
+
+    public string? Url { get; init; }
+
+    public Dictionary<string, string>? Headers { get; init; }
+
+    /// <summary>The tools that need no approval.</summary>
+    public string[]? Allow { get; init; }
+
+    private IEnumerable<string> Values => (Env?.Values.AsEnumerable() ?? []).Concat(Headers?.Values.AsEnumerable() ?? []);
+
+    public static bool IsName(string name) =>
+        name.Length is > 0 and <= 32 && name.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_') && !name.Contains("__");
+
+    public static bool IsAddress(string? url) => Uri.TryCreate(url, UriKind.Absolute, out var uri) && uri is { Scheme: "http" or "https", UserInfo: "" };
+
+    public bool Allows(string tool) => Allow is not null && (Allow.Contains(tool) || Allow.Contains(AllTools));
+
+    /// <summary>Whether a server that runs as <paramref name="other"/> says may go on.</summary>
+    public bool StartsLike(ServerEntry other) =>
+        ReferenceEquals(this, other) || JsonSerializer.Serialize(this with { Allow = null }) == JsonSerializer.Serialize(other with { Allow = null });
+
+    /// <returns>What is wrong, without any value; null if nothing is.</returns>
+    public string? Fault() =>
+        string.IsNullOrWhiteSpace(Command) == (Url is null) ? "It needs either a command or an address."
+        : Url is not null && !IsAddress(Url) ? "Its address must begin with http:// or https://, and a password belongs in a header."
+        : Url is not null && Env?.Count > 0 ? "Variables are for a command. An address takes headers."
+        : Url is null && Headers?.Count > 0 ? "Headers are for an address. A command takes variables."
+        : Values.Concat(Args ?? []).Concat(Allow ?? []).Any(value => value is not { Length: <= MaxValueLength } || value.Contains('\0'))
+            ? $"Each of its values must be text of at most {MaxValueLength} characters."
+        : Env?.Keys.Any(name => !Regex.IsMatch(name, @"^[^=\s\0]+\z")) == true ? "A variable's name is empty, or has a space or '='."
+        : Env?.Keys.Any(name => name.StartsWith("Mesh__", StringComparison.OrdinalIgnoreCase)) == true ? "A server never gets the variables Mesh__*."
+        : Headers?.Any(header => !Regex.IsMatch(header.Key, @"^[A-Za-z0-9_.-]+\z") || !Regex.IsMatch(header.Value, @"^[ -~]*\z")) == true
+            ? "A header needs a name without spaces, and a value of one line in ASCII."
+        : null;
+
+    /// <summary>Takes out the values of variables and headers, and whatever looks like a secret in the address or the arguments.</summary>
+    public string Hide(string text)
+    {
+        const string Keyword = @"(?:key|token|secret|passw|auth|header)[\w-]*";
+        const string InWords = $@"^-[\w-]*{Keyword}\n(?<it>[^-\n].*)|^[\w-]*{Keyword}=(?<it>.+)|://[^/\s:]*:(?<it>[^/\s]+)@|[?&][\w-]+=(?<it>[^&\s]+)";
+        var words = string.Join('\n', [Url, .. Args ?? []]);
+        var found = Regex.Matches(words, InWords, RegexOptions.IgnoreCase | RegexOptions.Multiline | RegexOptions.NonBacktracking);
+        var path = Url is null ? [] : new Uri(Url).AbsolutePath.Split('/').Where(part => part.Length >= 16);
+        // A server may repeat only the token of "Bearer TOKEN", or one line of a key.
+        var secrets = Values.Concat(found.Select(match => match.Groups["it"].Value)).Concat(path)
+            .SelectMany(value => value.Split('\n', StringSplitOptions.TrimEntries).Append(value.Split(' ')[^1]));
+        return secrets.Where(secret => secret.Length >= MinSecretLength).OrderByDescending(secret => secret.Length)
+            .Aggregate(text, (rest, secret) => rest.Replace(secret, "***"));
+    }
+}

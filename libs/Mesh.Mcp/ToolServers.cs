@@ -1,0 +1,108 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Mesh.Contracts.Requests;
+using Mesh.Mcp.Connections;
+using Mesh.Mcp.Results;
+using Mesh.Mcp.Setup;
+
+namespace Mesh.Mcp;
+
+/// <inheritdoc cref="IToolServers"/>
+/// <param name="isCluster">Then no command runs.</param>
+public sealed class ToolServers(LiveSetup setup, bool isCluster, TimeProvider time) : IToolServers, IAsyncDisposable, IDisposable
+{
+    private const int MaxReasonLength = 1000, MaxQueryLength = 1000;
+    private static readonly string[] QueryNames = ["query", "q", "search_query", "searchQuery", "search", "search_term", "keywords"];
+    private readonly ConnectionPool _pool = new(setup, time);
+
+    public IReadOnlyList<string> Names => [.. setup.Read().Servers.Keys];
+
+    public SearchSetup? Search => setup.Read() is { Search: not null } now ? new(now.SearchTool?.Server) : null;
+
+    public async Task<IReadOnlyList<ServerTool>> ListAsync(string server, CancellationToken cancellationToken)
+    {
+        var entry = EntryOf(server);
+        var tools = await UseAsync(server, entry, connection => connection.ListAsync(cancellationToken), cancellationToken);
+        return [.. tools.Select(tool => new ServerTool(tool.Name, tool.Description ?? "", tool.InputSchema, entry.Allows(tool.Name)))];
+    }
+
+    public async Task<ToolResult> CallAsync(string server, string tool, string arguments, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return SearchSources.Parse(string.IsNullOrWhiteSpace(arguments) ? "{}" : arguments) is JsonObject parsed
+                ? await CallAsync(server, tool, parsed, isSearch: false, cancellationToken)
+                : new("The arguments must be a JSON object.", IsError: true);
+        }
+        catch (Exception fault) when (fault is ToolServerException or ArgumentException)
+        {
+            return new(fault.Message, IsError: true);
+        }
+    }
+
+    public async Task<ToolResult> SearchAsync(string query, CancellationToken cancellationToken)
+    {
+        var now = setup.Read();
+        query = ResultText.Cut(query, MaxQueryLength);
+        try
+        {
+            if (now.SearchTool is var (server, name))
+            {
+                var tool = (await ListAsync(server, cancellationToken)).FirstOrDefault(tool => tool.Name == name);
+                return tool is not null && QueryNameOf(tool.Schema) is { } argument
+                    ? await CallAsync(server, name, new() { [argument] = query }, isSearch: true, cancellationToken)
+                    : new($"The MCP server '{server}' has no tool '{name}' that takes a query.", IsError: true);
+            }
+            return now.Search is null ? new("No search is set up.", IsError: true)
+                : new("") { Sources = SearchSources.OfJson(await Searxng.SearchAsync(new(now.Search), query, time, cancellationToken)) };
+        }
+        catch (Exception fault) when (!cancellationToken.IsCancellationRequested || fault is not OperationCanceledException)
+        {
+            return new($"The search failed. {fault.Message}", IsError: true);
+        }
+    }
+
+    public ValueTask DisposeAsync() => _pool.DisposeAsync();
+
+    public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
+
+    private static string? QueryNameOf(JsonElement schema)
+    {
+        var root = JsonObject.Create(schema)!;
+        var properties = root["properties"] as JsonObject ?? [];
+        var names = (root["required"] as JsonArray ?? []).Select(name => $"{name}").Concat(properties.Select(property => property.Key));
+        return QueryNames.FirstOrDefault(properties.ContainsKey) ?? names.FirstOrDefault(name => $"{(properties[name] as JsonObject)?["type"]}" == "string");
+    }
+
+    private Task<ToolResult> CallAsync(string server, string tool, JsonObject arguments, bool isSearch, CancellationToken cancellationToken) =>
+        UseAsync<ToolResult>(server, EntryOf(server), async connection =>
+        {
+            var result = await connection.CallAsync(tool, arguments, cancellationToken);
+            if (result["isError"]?.GetValueKind() == JsonValueKind.True)
+                return new(ResultText.Bounded(connection.Entry.Hide(ResultText.Of(result))), IsError: true);
+            return isSearch && SearchSources.OfTool(result) is { Length: > 0 } sources ? new("") { Sources = sources } : new(ResultText.Bounded(ResultText.Of(result)));
+        }, cancellationToken);
+
+    private ServerEntry EntryOf(string server) => setup.Read().Servers.GetValueOrDefault(server) switch
+    {
+        null => throw new ToolServerException($"There is no MCP server '{server}'.{(setup.IsDamaged ? $" {SetupFile.Name} is damaged: see `mesh mcp list`." : "")}"),
+        { Url: null } when isCluster => throw new ToolServerException(
+            $"The MCP server '{server}' is a command. A cluster takes only HTTP servers, because a program beside a router could read its keys."),
+        var entry => entry,
+    };
+
+    /// <summary>A server's bytes can make the SDK throw anything. The cause stays behind, because it can quote a secret.</summary>
+    private async Task<T> UseAsync<T>(string server, ServerEntry entry, Func<Connection, Task<T>> use, CancellationToken cancellationToken)
+    {
+        try
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            return await _pool.UseAsync(server, entry, use);
+        }
+        catch (Exception fault)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            throw new ToolServerException($"The MCP server '{server}' failed. {ResultText.Cut(entry.Hide(fault.Message), MaxReasonLength)}");
+        }
+    }
+}
