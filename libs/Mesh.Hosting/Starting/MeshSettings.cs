@@ -14,7 +14,7 @@ public sealed class MeshSettings
 
     public const string PublicUrlKey = NotifyPrefix + "PublicUrl";
 
-    private const string GateKey = "Mesh__GateFile", NotifyPrefix = "Mesh__Notify__";
+    private const string GateKey = "Mesh__GateFile", NotifyPrefix = "Mesh__Notify__", ToolsPrefix = "Mesh__Tools__";
 
     private readonly Dictionary<string, string> _values;
     private readonly bool _namesGate;
@@ -24,7 +24,8 @@ public sealed class MeshSettings
         ApiKeyOfModel = values.Remove(ModelKey, out var key) && key.Length > 0 ? key : null;
         ClientSecret = values.Remove(ClientSecretKey, out var secret) && secret.Length > 0 ? secret : null;
         Receivers = values.Where(v => v.Key.StartsWith(NotifyPrefix, StringComparison.OrdinalIgnoreCase)).ToDictionary(StringComparer.OrdinalIgnoreCase);
-        foreach (var name in Receivers.Keys)
+        Tools = values.Where(v => v.Key.StartsWith(ToolsPrefix, StringComparison.OrdinalIgnoreCase)).ToDictionary();
+        foreach (var name in Receivers.Keys.Concat(Tools.Keys))
             values.Remove(name);
         (_values, _namesGate) = (values, values.ContainsKey(GateKey));
     }
@@ -37,6 +38,9 @@ public sealed class MeshSettings
 
     /// <summary>The variables <c>Mesh__Notify__*</c>, which hold secrets: handed only to governance, and shown nowhere.</summary>
     public Dictionary<string, string> Receivers { get; }
+
+    /// <summary>The variables <c>Mesh__Tools__*</c>, which hold secrets: handed only to the router, and shown nowhere.</summary>
+    public Dictionary<string, string> Tools { get; }
 
     /// <summary>Where the router listens on loopback.</summary>
     public int Port { get; private init; }

@@ -35,6 +35,9 @@ public sealed record ServerEntry
 
     public static bool IsAddress(string? url) => Uri.TryCreate(url, UriKind.Absolute, out var uri) && uri is { Scheme: "http" or "https", UserInfo: "" };
 
+    public static bool IsOfMesh(string variable) =>
+        Regex.IsMatch(variable, "^(Mesh(__|:)|MESH_(API_KEY|KEY|LAUNCH_KEY|PASSPHRASE|RUNNER_|NOTIFY_)|(DAPR|APP)_API_TOKEN$)", RegexOptions.IgnoreCase);
+
     public bool Allows(string tool) => Allow is not null && (Allow.Contains(tool) || Allow.Contains(AllTools));
 
     /// <summary>Whether a server that runs as <paramref name="other"/> says may go on.</summary>
@@ -50,7 +53,7 @@ public sealed record ServerEntry
         : Values.Concat(Args ?? []).Concat(Allow ?? []).Any(value => value is not { Length: <= MaxValueLength } || value.Contains('\0'))
             ? $"Each of its values must be text of at most {MaxValueLength} characters."
         : Env?.Keys.Any(name => !Regex.IsMatch(name, @"^[^=\s\0]+\z")) == true ? "A variable's name is empty, or has a space or '='."
-        : Env?.Keys.Any(name => name.StartsWith("Mesh__", StringComparison.OrdinalIgnoreCase)) == true ? "A server never gets the variables Mesh__*."
+        : Env?.Keys.Any(IsOfMesh) == true ? "A server never gets the mesh's own settings and keys."
         : Headers?.Any(header => !Regex.IsMatch(header.Key, @"^[A-Za-z0-9_.-]+\z") || !Regex.IsMatch(header.Value, @"^[ -~]*\z")) == true
             ? "A header needs a name without spaces, and a value of one line in ASCII."
         : null;

@@ -18,15 +18,16 @@ public sealed record NpmPackages(string Folder, string Node)
     private static readonly TimeSpan InstallLimit = TimeSpan.FromMinutes(15);
 
     /// <param name="wanted">The package.json.</param>
+    /// <param name="ownNode">A Node.js to use in place of the machine's.</param>
     /// <returns>The packages, or why they cannot be had here.</returns>
-    public static async Task<(NpmPackages? Packages, string? Missing)> FindAsync(string wanted)
+    public static async Task<(NpmPackages? Packages, string? Missing)> FindAsync(string wanted, string? ownNode = null)
     {
-        var node = await HasNodeAsync() ? null : $"node-{(OperatingSystem.IsWindows() ? "win" : OperatingSystem.IsMacOS() ? "darwin" : "linux")}-{RuntimeInformation.OSArchitecture.ToString().ToLowerInvariant()}";
+        var node = ownNode is not null || await HasNodeAsync() ? null : $"node-{(OperatingSystem.IsWindows() ? "win" : OperatingSystem.IsMacOS() ? "darwin" : "linux")}-{RuntimeInformation.OSArchitecture.ToString().ToLowerInvariant()}";
         var name = "clients-" + Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{wanted}{node}@{NodeVersion}")))[..12];
         var cache = Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.LocalApplicationData, Environment.SpecialFolderOption.Create), "mesh-tests", name);
         if (!Directory.Exists(cache) && await InstallAsync(cache, wanted, node) is { } reason)
             return (null, reason);
-        var program = OperatingSystem.IsWindows() ? "node.exe" : "node";
+        var program = ownNode ?? (OperatingSystem.IsWindows() ? "node.exe" : "node");
         return (new(cache, node is null ? program : Path.Combine(cache, "node_modules", node, "bin", program)), null);
     }
 

@@ -33,6 +33,7 @@ public sealed class RestoreTests(RestoreTests.Saved saved) : IClassFixture<Resto
         Assert.Equal("keys", File.ReadAllText(Start()["Mesh:ApiKeysFile"]!));
         Assert.Equal("mine", Start("--Mesh:Models=mine")["Mesh:Models"]);
         Assert.Contains("Mesh__SelfPrompt__ApiKey", ran.Output);
+        Assert.Contains("mesh mcp list NAME", ran.Output);
         Assert.Equal(Saved.Number + 1, HomeNumber.Read(Path.Combine(Data, "governance", HomeNumber.FileName)).Value);
         if (!OperatingSystem.IsWindows())
             foreach (var file in new[] { saved.Backup, Path.Combine(Data, Saved.Kept[0]) })
@@ -162,7 +163,7 @@ public sealed class RestoreTests(RestoreTests.Saved saved) : IClassFixture<Resto
         /// <summary>Of a restore under a clock that was far ahead.</summary>
         public const long Number = 1L << 60;
 
-        internal static readonly string[] Kept = ["governance/members/ada.key", "governance/lan-on", "nodes/a/halt.json", "feedback.jsonl"];
+        internal static readonly string[] Kept = ["governance/members/ada.key", "governance/lan-on", "nodes/a/halt.json", "feedback.jsonl", "mcp.json"];
         internal static readonly string[] LeftOut = ["nodes/a/tls.pem", "joined/joined.json", "models/a.gguf", "anchors/a", "mesh.log"];
         private readonly TemporaryFolder _folder = new();
 

@@ -32,7 +32,7 @@ internal static class BackupArchive
     public static readonly string[] Copied =
     [
         "nodes", "governance", "api-keys", "server-keys", "allowed-files", "selfprompt", "self-prompt", "readers", "gate.json",
-        "feedback.jsonl", "labels.jsonl", "labels.old.jsonl", "phone-key",
+        "feedback.jsonl", "labels.jsonl", "labels.old.jsonl", "phone-key", "mcp.json",
     ];
 
     /// <summary>All that a restore may create in the data folder.</summary>

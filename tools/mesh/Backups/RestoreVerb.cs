@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Mesh.Mcp.Setup;
 using Mesh.Platform.Paths;
 
 namespace Mesh.Tool.Backups;
@@ -35,6 +36,8 @@ internal static class RestoreVerb
 
             terminal.Print($"Restored the mesh of {manifest.Created.UtcDateTime:yyyy-MM-dd HH:mm} UTC in {folder}.");
             notes.ForEach(terminal.Print);
+            if (File.Exists(Path.Combine(folder, SetupFile.Name)))
+                terminal.Print("Its MCP servers came back, and start at their first use. Try each with `mesh mcp list NAME`: their programs are not in a backup.");
             if (manifest.OtherSettings.Length > 0)
                 terminal.Print($"Set these again if you need them: {string.Join(", ", manifest.OtherSettings).Replace(":", "__")}.");
             terminal.Print("Changes after the backup are lost. Repeat later revocations of machines, members and API keys.");

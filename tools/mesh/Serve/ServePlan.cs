@@ -85,6 +85,9 @@ internal sealed class ServePlan
             variables["Mesh__GrpcPort"] = $"{GrpcPort}";
         if (app == Router && _mesh.ClientSecret is { } secret)
             variables[MeshSettings.ClientSecretKey] = secret;
+        if (app == Router)
+            foreach (var (name, value) in _mesh.Tools)
+                variables[name] = value;
         if (app.Worker is not null)
             variables["Mesh__StreamPort"] = "0";
         // Everybody who may tell the others of a halt, or asks them to witness the ledger. Gateways bring doors' requests to the router.

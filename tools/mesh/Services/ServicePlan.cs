@@ -59,7 +59,7 @@ internal sealed partial record ServicePlan(string Program, string[] Arguments, s
         RegexOptions.IgnoreCase)]
     private static partial Regex Kept();
 
-    [GeneratedRegex(@"^MESH_KEY_|^Mesh(__|:)Notify(__|:)(?!PublicUrl)|(key|token|secret|password|connectionstring|headers)\z", RegexOptions.IgnoreCase)]
+    [GeneratedRegex(@"^MESH_KEY_|^Mesh(__|:)Notify(__|:)(?!PublicUrl)|^Mesh(__|:)Tools.*Headers|(key|token|secret|password|connectionstring|headers)\z", RegexOptions.IgnoreCase)]
     private static partial Regex SecretName();
 
     /// <summary>An address with a user or a signature in it, a proxy's <c>user:password@host</c>, or a token of Hugging Face.</summary>

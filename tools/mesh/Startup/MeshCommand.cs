@@ -49,7 +49,7 @@ internal static class MeshCommand
             StatusVerb.Create(terminal), PhaseVerb.Create(terminal), HaltVerb.Create(terminal), ResumeVerb.Create(terminal), OverrideVerb.Create(terminal), LedgerVerb.Create(terminal),
             InviteVerb.Create(terminal), JoinVerb.Create(terminal), PairVerb.Create(terminal), MachinesVerb.Create(terminal), RevokeVerb.Create(terminal),
             FleetVerb.Create(terminal), ChecksVerb.Create(terminal), Notifications.NotifyVerb.Create(terminal),
-            LendVerb.Create(terminal), UsageVerb.Create(terminal), Users.UsersVerb.Create(terminal),
+            LendVerb.Create(terminal), UsageVerb.Create(terminal), Users.UsersVerb.Create(terminal), Mcp.McpVerb.Create(terminal),
             SelfPromptVerb.Create(terminal), ExpertsVerb.Create(terminal), Downloads.ModelsVerb.Create(terminal),
             ApiKeysVerb.Create(terminal), UpVerb.Create(terminal), Services.ServiceVerb.Create(terminal),
             BackupVerb.Create(terminal), RestoreVerb.Create(terminal), CacheVerb.Create(terminal),

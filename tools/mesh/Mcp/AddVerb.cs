@@ -1,0 +1,48 @@
+using System.CommandLine;
+using Mesh.Mcp.Setup;
+
+namespace Mesh.Tool.Mcp;
+
+/// <summary><c>mesh mcp add</c>, with the words of <c>claude mcp add</c>.</summary>
+internal static class AddVerb
+{
+    public const string OfGrants = "Only the owner may use a new server, unless its name has earlier grants. `mesh mcp grants` shows them.";
+
+    public static Command Create(Terminal terminal)
+    {
+        var name = McpVerb.Name();
+        var target = new Argument<string[]>("command") { Description = "An address, or after `--` a command and its arguments.", Arity = ArgumentArity.OneOrMore };
+        var env = new Option<string[]>("--env", "-e") { Description = "A variable for the command. NAME alone copies its present value.", HelpName = "NAME=VALUE" };
+        var header = new Option<string[]>("--header", "-H") { Description = "A header for the address.", HelpName = "NAME: VALUE" };
+        var allow = new Option<string[]>("--allow") { Description = "A tool that needs no approval, or '*' for all.", HelpName = "tool" };
+        var transport = new Option<string?>("--transport", "-t") { Description = "Not needed: the transport is detected." }.AcceptOnlyFromAmong("stdio", "http", "sse");
+        var verb = new Verb("add", "Add an MCP server. It starts at its first use.", """
+            mesh mcp add files -- npx -y @modelcontextprotocol/server-filesystem ~/notes
+            mesh mcp add wiki https://wiki.example.org/mcp --header "Authorization: Bearer TOKEN"
+            """) { name, target, env, header, allow, transport };
+        return McpVerb.Changes(verb, terminal, (arguments, setup) =>
+        {
+            var (server, words) = (arguments.GetValue(name)!, arguments.GetValue(target)!);
+            var isAddress = words[0].Contains("://") || arguments.GetValue(transport) is "http" or "sse";
+            if (server.StartsWith('-') || words[0].StartsWith('-') || (isAddress && words.Length > 1))
+                throw ToolException.Usage("Give a name, and then one address, or `--` and a command. `mesh mcp add --help` lists the options.");
+            var entry = (isAddress ? new() { Url = words[0] } : CommandOf(words[0], words[1..], Environment.CurrentDirectory, terminal)) with
+            {
+                Env = Pairs(arguments.GetValue(env), '=', variable => terminal.Variable(variable) ?? throw ToolException.Usage("--env needs NAME=VALUE, or a variable that is set.")),
+                Headers = Pairs(arguments.GetValue(header), ':', _ => throw ToolException.Usage("--header needs 'NAME: VALUE', in quotes.")),
+                Allow = arguments.GetValue(allow) is { Length: > 0 } tools ? tools : null,
+            };
+            if (ToolSetup.FaultOf(server, entry) is { } fault)
+                throw ToolException.Usage($"The server was not added. {fault}");
+            return setup.Servers.TryAdd(server, entry) ? $"Added {server}. `mesh mcp list {server}` starts it and shows its tools.\n{OfGrants}"
+                : throw ToolException.Refused($"There is a server {server} already. Choose another name, or run `mesh mcp remove {server}`.");
+        });
+    }
+
+    public static ServerEntry CommandOf(string command, string[] arguments, string folder, Terminal terminal) =>
+        new() { Command = command, Args = arguments, Cwd = folder, Path = terminal.Variable("PATH") };
+
+    private static Dictionary<string, string>? Pairs(string[]? words, char separator, Func<string, string> withoutValue) => words is null or [] ? null
+        : words.Reverse().Select(word => word.Split(separator, 2, separator == ':' ? StringSplitOptions.TrimEntries : StringSplitOptions.None))
+            .DistinctBy(pair => pair[0]).Reverse().ToDictionary(pair => pair[0], pair => pair is [_, var value] ? value : withoutValue(pair[0]));
+}
