@@ -27,6 +27,7 @@ using Router.Api.Features.Requests.Running;
 using Router.Api.Features.SignIn;
 using Router.Api.Features.Tools;
 using Router.Api.Features.Tools.Loop;
+using Router.Api.Features.Tools.Servers;
 using Router.Api.Features.Usage;
 using Router.Api.Features.Users;
 using Router.Api.Fleets;
@@ -93,6 +94,7 @@ public static class RouterApi
         services.AddTools();
         services.AddSingleton<IAnswerServer>(provider => ActivatorUtilities.CreateInstance<ToolLoop>(
             provider, ActivatorUtilities.CreateInstance<CountingServer>(provider, provider.GetRequiredService<RecallingServer>())));
+        builder.AddToolServers();
         services.AddHttpContextAccessor().AddSingleton<ImageFetcher>().AddSingleton<ImageConverter>().AddSingleton<IImageLoader, ImageLoader>();
         services.AddSingleton(CreateServer);
         services.AddSingleton<AnswerBuffers>().AddSingleton<RouterClock>().AddSingleton<SettingsReader>().AddSingleton<Responder>();

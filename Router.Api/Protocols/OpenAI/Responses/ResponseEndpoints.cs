@@ -20,12 +20,12 @@ internal static class ResponseEndpoints
         HttpContext context, SettingsReader reader, Responder responder, ResponseHistory history, IResponseStore store, DetachedResponses detached,
         TimeProvider time, ILogger<ResponsesFormat> log)
     {
-        var request = await IgnoredFields.ReadAsync(context, body => ResponseRequest.Read(body, reader));
+        var request = await IgnoredFields.ReadAsync(context, body => ResponseRequest.Read(body, reader, new(context)));
         var owner = ResponseOwner.Of(context);
         var past = await history.LoadAsync(request.PreviousId, owner, context.RequestAborted);
         var input = await history.ResolveAsync(request.Input, owner, context.RequestAborted);
-        ConversationItem[] items = [.. past.Items, .. input];
-        var turns = Conversation.Turns(request.Instructions, items);
+        var hosted = new HostedItems([.. past.Items, .. input], readsAll: request.Hosted.HasWork);
+        var turns = Conversation.Turns(request.Instructions, hosted.Items);
         if (turns.Count == 0)
             throw ApiErrors.Invalid("input", "Invalid 'input': it is empty.", "empty_input");
         var chat = new AnswerInput.Chat("input", turns, Truncates: request.Truncate);
@@ -35,9 +35,13 @@ internal static class ResponseEndpoints
 
         Task AnswerAsync(HttpContext to, ResponseRequest asked)
         {
-            var format = new ResponsesFormat(asked, input, past.Responses, owner, store, new(to), time, log) { Detached = DetachedAnswer.Of(to) };
-            return asked.Search is { } search ? format.SendFailedSearchAsync(to, search) : responder.AnswerAsync(
-                to, new(ItemIds.Prefix, chat, asked.Settings) { Id = format.Detached?.Id, Parts = Conversation.Parts(asked.Instructions, items) }, format);
+            var format = new ResponsesFormat(asked, input, past.Responses, hosted, owner, store, new(to), time, log) { Detached = DetachedAnswer.Of(to) };
+            return asked.Search is { } search ? format.SendFailedSearchAsync(to, search) : responder.AnswerAsync(to, new(ItemIds.Prefix, chat, asked.Settings)
+            {
+                Id = format.Detached?.Id,
+                Parts = Conversation.Parts(asked.Instructions, hosted.Items),
+                Hosted = asked.Hosted with { Approvals = hosted.Approvals },
+            }, format);
         }
     }
 }
