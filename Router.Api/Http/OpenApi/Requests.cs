@@ -87,6 +87,8 @@ public sealed record MeshRequest
     [JsonPropertyName("hold"), Range(0, 256), DefaultValue(0)]
     [Description("Number of recent tokens that a stream holds back, in case an expert that wrote them fails an audit.")]
     public int? Hold { get; init; }
+    [JsonPropertyName("approvals"), Description("In chat: by its id, whether each call that waits for approval may run.")]
+    public IReadOnlyDictionary<string, bool>? Approvals { get; init; }
     [JsonPropertyName("events"), Description("Report retracted text in a chat or text stream as `mesh.rollback`.")] public bool? Events { get; init; }
     [JsonPropertyName("receipt"), Description("Return proof of how the answer was produced in `mesh.receipt`. Check it with `mesh verify`.")] public bool? Receipt { get; init; }
     [JsonPropertyName("gate_hash"), RegularExpression("^[0-9a-f]{64}$"), Description("The SHA-256 of a trained gate stored in governance, used for this request only.")]
@@ -107,7 +109,9 @@ public sealed record ChatCompletionRequest : SamplingRequest
 {
     [JsonPropertyName("messages"), Required, MinLength(1)] public IReadOnlyList<ChatMessageRequest> Messages { get; init; } = [];
     [JsonPropertyName("max_completion_tokens")] public int? MaxCompletionTokens { get; init; }
-    [JsonPropertyName("tools"), MaxLength(512)] public IReadOnlyList<JsonElement>? Tools { get; init; }
+    [JsonPropertyName("tools"), MaxLength(512), Description("Tools of type `function` or `custom`, or `mcp` as in a response.")]
+    public IReadOnlyList<JsonElement>? Tools { get; init; }
+    [JsonPropertyName("web_search_options"), Description("Allows the mesh's search, if it has one.")] public JsonElement? WebSearchOptions { get; init; }
     [JsonPropertyName("tool_choice"), Description("`none`, `auto`, `required`, or a function by name.")] public JsonElement? ToolChoice { get; init; }
     [JsonPropertyName("parallel_tool_calls"), DefaultValue(true)] public bool? ParallelToolCalls { get; init; }
     [JsonPropertyName("add_generation_prompt"), DefaultValue(true), Description("If false, no new answer is started, and a final assistant message is continued.")]
@@ -178,7 +182,7 @@ public sealed record ResponsesRequest
     [JsonPropertyName("text"), Description("`format`: `text`, `json_object`, or `json_schema` with a name and a schema.")] public JsonElement? Text { get; init; }
     [JsonPropertyName("reasoning"), Description("`effort` is passed to the chat template. `none` turns reasoning off.")] public JsonElement? Reasoning { get; init; }
     [JsonPropertyName("tools"), MaxLength(512)]
-    [Description("Tools of type `function`, `custom` or `namespace`. Hosted tools are left out; a search alone fails.")]
+    [Description("Tools of type `function`, `custom` or `namespace`; `mcp` and `web_search` if the mesh has them. Other hosted tools are left out.")]
     public IReadOnlyList<JsonElement>? Tools { get; init; }
     [JsonPropertyName("tool_choice"), Description("`none`, `auto`, `required`, a function by name, or `allowed_tools`.")] public JsonElement? ToolChoice { get; init; }
     [JsonPropertyName("parallel_tool_calls"), DefaultValue(true)] public bool? ParallelToolCalls { get; init; }
@@ -199,7 +203,7 @@ public record CountTokensRequest
     public IReadOnlyList<MessageRequestItem> Messages { get; init; } = [];
     [JsonPropertyName("system"), Description("A string, or an array of blocks of type `text`.")] public JsonElement? System { get; init; }
     [JsonPropertyName("tools"), MaxLength(512)]
-    [Description("`name`, `description`, `input_schema`, `strict`. Hosted tools are left out; a search alone fails.")]
+    [Description("`name`, `description`, `input_schema`, `strict`; `web_search` if the mesh has one. Other hosted tools are left out.")]
     public IReadOnlyList<JsonElement>? Tools { get; init; }
     [JsonPropertyName("tool_choice"), Description("`type` is `auto`, `any`, `none`, or `tool` with a `name`; `disable_parallel_tool_use`.")] public JsonElement? ToolChoice { get; init; }
     [JsonPropertyName("thinking")]

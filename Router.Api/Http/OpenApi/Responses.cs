@@ -30,13 +30,16 @@ public abstract record CompletionHead
     [JsonPropertyName("mesh")] public AnswerMesh? Mesh { get; init; }
 }
 
-/// <summary>Where <c>mesh.labels</c> asks for it, and with memories, a consensus, a race or a fallback.</summary>
+/// <summary>Where <c>mesh.labels</c> asks for it, and with memories, a consensus, a race, a fallback or the mesh's own tools.</summary>
 public sealed record AnswerMesh([property: JsonPropertyName("label")] string Label, [property: JsonPropertyName("override")] AnswerOverride? Override = null)
 {
     [JsonPropertyName("memories")] public IReadOnlyList<UsedMemory>? Memories { get; init; }
     [JsonPropertyName("consensus")] public ConsensusReport? Consensus { get; init; }
     [JsonPropertyName("race")] public RaceReport? Race { get; init; }
     [JsonPropertyName("fallback")] public FallbackReport? Fallback { get; init; }
+    [JsonPropertyName("calls")] public IReadOnlyList<JsonElement>? Calls { get; init; }
+    [JsonPropertyName("context_tokens")] public int? ContextTokens { get; init; }
+    [JsonPropertyName("tool_warnings")] public IReadOnlyList<string>? ToolWarnings { get; init; }
 }
 
 /// <summary>Who allowed the quarantined value that the answer was made of.</summary>

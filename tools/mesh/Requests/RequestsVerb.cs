@@ -56,11 +56,13 @@ internal static class RequestsVerb
             terminal.Print(list.Days.Count == 0 ? "No requests are recorded." : "No recorded request matches.");
         else
         {
-            var longest = list.Requests.Max(record => record.Seconds);
+            var longest = list.Requests.Max(record => record.TotalSeconds);
             string[] head = ["ID", "WHEN", "KEY", "MODEL", "MACHINE", "IN", "CACHED", "OUT", "TIME", "", "NOTE"];
             Columns.Print([head, .. list.Requests.Select(record => RowOf(record, longest, terminal))], terminal.Print);
             var away = list.Requests.Any(record => PhasesOf(record).Away > 0) ? "A waiting for an absent machine, " : "";
-            terminal.Print($"\n{Number(list.Requests.Count)} of {Number(list.Total)}. {away}L loading, Q queue, R reading, W writing. `mesh why ID` explains one.");
+            var tools = list.Requests.Any(record => record.ToolSeconds > 0) ? ", T tools" : "";
+            terminal.Print($"\n{Number(list.Requests.Count)} of {Number(list.Total)}. {away}L loading, Q queue, R reading, W writing{tools}. "
+                + "`mesh why ID` explains one.");
         }
         if (list.Days.Count == 0)
             return;
@@ -73,15 +75,17 @@ internal static class RequestsVerb
     private static string[] RowOf(RequestRecord record, double longest, Terminal terminal) =>
     [
         $"{record.Number}", When(record.At, terminal), record.Key ?? "-", record.Model, MachinesOf(record), Number(record.PromptTokens),
-        Number(record.CachedTokens), Number(record.CompletionTokens), Time(record.Seconds), Bar(record, longest), Note(record),
+        Number(record.CachedTokens), Number(record.CompletionTokens), Time(record.TotalSeconds), Bar(record, longest),
+        record.ToolSeconds > 0 ? $"{Time(record.ToolSeconds)} in tools, {Note(record)}".TrimEnd(',', ' ') : Note(record),
     ];
 
     /// <summary>Each letter names what the request did in the middle of that part of its time.</summary>
     private static string Bar(RequestRecord record, double longest)
     {
-        var width = record.Seconds > 0 ? (int)Math.Ceiling(BarWidth * record.Seconds / longest) : 0;
+        var width = record.TotalSeconds > 0 ? (int)Math.Ceiling(BarWidth * record.TotalSeconds / longest) : 0;
         var (away, load, queue, _, write) = PhasesOf(record);
-        return string.Concat(Enumerable.Range(0, width).Select(i => (i + 0.5) / width * record.Seconds).Select(at =>
-            at < away ? 'A' : at < away + load ? 'L' : at < away + load + queue ? 'Q' : at < record.Seconds - write ? 'R' : 'W'));
+        return string.Concat(Enumerable.Range(0, width).Select(i => (i + 0.5) / width * record.TotalSeconds).Select(at =>
+            at < away ? 'A' : at < away + load ? 'L' : at < away + load + queue ? 'Q' : at < record.Seconds - write ? 'R'
+            : at < record.Seconds ? 'W' : 'T'));
     }
 }

@@ -10,7 +10,7 @@ import { machinesOf, notesOf, number, phases, secondsIn, secondsOf, time, when }
 /** The list sets `--longest`, in seconds. */
 export function rowOf(record) {
   const parts = Object.entries(phases).map(([phase, name]) => ({ phase, name, seconds: secondsIn(record, phase) }))
-    .filter(({ phase, seconds }) => phase !== "away" || seconds > 0);
+    .filter(({ phase, seconds }) => !["away", "tool"].includes(phase) || seconds > 0);
   const label = parts.map(({ name, seconds }) => `${name} ${time(seconds)}`).join(", ");
   const bar = element("span", { className: "time-bar", role: "img", ariaLabel: label, title: label },
     ...parts.map(({ phase, seconds }) => element("span", { "data-phase": phase, "--seconds": seconds })));

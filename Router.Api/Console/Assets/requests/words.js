@@ -7,7 +7,7 @@ export const time = seconds => seconds < 1 ? `${Math.round(seconds * 1000)}\u00a
   : seconds < 7200 ? `${Math.round(seconds / 60)}\u00a0min` : `${(seconds / 3600).toFixed(1)}\u00a0h`;
 
 /** The wait for absent machines, and then the others in the order in which a request passes them. */
-export const phases = { away: "Machine away", load: "Loading", queue: "Queue", read: "Reading", write: "Writing" };
+export const phases = { away: "Machine away", load: "Loading", queue: "Queue", read: "Reading", write: "Writing", tool: "Tools" };
 
 const sum = numbers => numbers.reduce((all, one) => all + (one ?? 0), 0);
 
@@ -16,7 +16,7 @@ export const secondsOf = record => sum(Object.keys(phases).map(phase => record[`
 /** A record's times include those of its absences. */
 export function secondsIn(record, phase) {
   const absences = record.absences ?? [], field = `${phase}_seconds`;
-  return phase === "away" ? sum(absences.map(secondsOf)) : Math.max(0, record[field] - sum(absences.map(absence => absence[field])));
+  return phase === "away" ? sum(absences.map(secondsOf)) : Math.max(0, (record[field] ?? 0) - sum(absences.map(absence => absence[field])));
 }
 
 const outcomes = { length: "token limit", abandoned: "client left", refused: "refused", failed: "failed" };

@@ -17,6 +17,6 @@ public sealed class PhaseClockTests
             clock.Count(phase, -1);
             time.Advance(TimeSpan.FromSeconds(1 << (int)phase));
         }
-        Assert.Equal((2, 4 + 64, 1 + 8, 16), clock.ReadSeconds(wasCold: true));
+        Assert.Equal((2, 4 + 64, 1 + 8, 16, 128), clock.ReadSeconds(wasCold: true));
     }
 }
