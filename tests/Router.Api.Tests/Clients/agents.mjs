@@ -81,7 +81,7 @@ async function outside() {
 }
 
 async function inside(home) {
-  const { MESH_AGENT, MESH_KEY, MESH_DOTNET, MESH_DLL, PATH } = process.env;
+  const { MESH_AGENT, MESH_KEY, MESH_DOTNET, MESH_DLL, MESH_SEARCH, PATH } = process.env;
   const { name: tool = MESH_AGENT, program, first, again, files, env, service } = agents[MESH_AGENT];
   for (const [name, text] of Object.entries({ ...files, "project/word.txt": "The word is heron.\n" })) {
     mkdirSync(dirname(`${home}/${name}`), { recursive: true });
@@ -101,8 +101,10 @@ async function inside(home) {
     assert.ok(!error && stdout.includes(expected), stdout + stderr);
   };
   await run({
-    "a turn with a tool call": () => turn([...first, "Which word is in the file?"], "It says heron."),
-    "a second turn": () => turn([...again, "And once more?"], "Still heron."),
+    ...MESH_SEARCH ? { "a search": () => turn(["--", "--allowedTools", "WebSearch", "-p", "Which city is it?"], "It is Rome.") } : {
+      "a turn with a tool call": () => turn([...first, "Which word is in the file?"], "It says heron."),
+      "a second turn": () => turn([...again, "And once more?"], "Still heron."),
+    },
     "nothing goes to the other provider or the proxy": () => assert.deepEqual(strayed, []),
     "the settings are unchanged": () => Object.keys(files).forEach(name => assert.equal(readFileSync(`${home}/${name}`, "utf8"), files[name])),
   });

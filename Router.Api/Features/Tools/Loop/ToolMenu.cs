@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using System.Text.Json;
 using Mesh.Chat.Tools;
 using Mesh.Contracts.Requests;
@@ -14,9 +13,6 @@ internal sealed class ToolMenu
     private static readonly Tool SearchTool = Describe(SearchChoice.Name,
         "Searches the web. Answer from its numbered results, and cite them by their numbers, such as [1].",
         JsonElement.Parse("""{"type":"object","properties":{"query":{"type":"string","description":"What to search for"}},"required":["query"]}"""));
-
-    /// <summary>A schema is compiled once for each listing of its server.</summary>
-    private static readonly ConditionalWeakTable<ServerTool, Tool> Compiled = [];
 
     private readonly Dictionary<string, (string Server, string Tool, bool NeedsApproval)> _served = [];
 
@@ -67,7 +63,7 @@ internal sealed class ToolMenu
         var name = Tool.NameIn(server.Name, tool.Name);
         try
         {
-            return TryAdd(Compiled.GetValue(tool, _ => Describe(Tool.CheckName(name, "name"), tool.Description, tool.Schema)), others)
+            return TryAdd(Describe(Tool.CheckName(name, "name"), tool.Description, tool.Schema), others)
                 && _served.TryAdd(name, (server.Name, tool.Name, server.NeedsApproval(tool.Name, tool.IsAllowed)));
         }
         catch (ApiException fault)

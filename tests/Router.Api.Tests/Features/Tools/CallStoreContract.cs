@@ -1,0 +1,114 @@
+using Mesh.Contracts.Requests;
+using Mesh.Serving.Hosted;
+using Mesh.Testing;
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
+using Router.Api.Features.Tools.Calls;
+using Router.Api.Http.Security;
+using Router.Api.State;
+using Router.Api.Tests.State;
+
+namespace Router.Api.Tests.Features.Tools;
+
+public abstract class CallStoreContract
+{
+    private static readonly Caller Ann = new("ann:1"), Bob = new("bob:1");
+    private static readonly HostedCall Call = new("call_1", 1, "files__write", "{}");
+
+    private readonly FakeTimeProvider _time = new();
+
+    [SkippableFact]
+    public async Task Of_many_routers_one_runs_an_approved_call_and_the_others_get_its_result()
+    {
+        CallStore[] routers = [await StoreAsync(), await StoreAsync(), await StoreAsync()];
+        await routers[0].AddWaitingAsync(Ann, Call, default);
+
+        var claims = routers.Select(store => store.ClaimAsync(Ann, Call, default)).ToList();
+        Assert.Null(await await Task.WhenAny(claims));
+        await routers[1].EndAsync(Ann, Call, new("wrote 🌊"));
+        await Eventually.HoldsAsync(() =>
+        {
+            _time.Advance(TimeSpan.FromMilliseconds(50));
+            return claims.TrueForAll(claim => claim.IsCompleted);
+        });
+
+        Assert.Equal([null, "wrote 🌊", "wrote 🌊"], (await Task.WhenAll(claims)).Select(result => result?.Text).Order());
+    }
+
+    [SkippableFact]
+    public async Task A_call_whose_router_died_does_not_run_again()
+    {
+        var store = await StoreAsync();
+        await store.AddWaitingAsync(Ann, Call, default);
+        Assert.Null(await store.ClaimAsync(Ann, Call, default));
+
+        _time.Advance(TimeSpan.FromMinutes(3));
+        Assert.True((await store.ClaimAsync(Ann, Call, default))?.IsError);
+
+        _time.Advance(CallStore.ResultLife);
+        await Assert.ThrowsAsync<ApiException>(() => store.ClaimAsync(Ann, Call, default));
+    }
+
+    [SkippableFact]
+    public async Task An_approval_holds_for_its_user_and_its_arguments_and_for_a_week()
+    {
+        var store = await StoreAsync();
+        await store.AddWaitingAsync(Ann, Call, default);
+        await store.AddWaitingAsync(Ann, Call with { Id = "call_2" }, default);
+
+        await Assert.ThrowsAsync<ApiException>(() => store.ClaimAsync(Bob, Call, default));
+        await Assert.ThrowsAsync<ApiException>(() => store.ClaimAsync(Ann, Call with { Arguments = """{"all":true}""" }, default));
+        Assert.Null(await store.ClaimAsync(Bob with { Ids = [Bob.Id, Ann.Id] }, Call, default));
+        _time.Advance(CallStore.WaitingLife);
+        await Assert.ThrowsAsync<ApiException>(() => store.ClaimAsync(Ann, Call with { Id = "call_2" }, default));
+    }
+
+    [SkippableFact]
+    public async Task A_request_stays_marked_for_its_user_for_a_while()
+    {
+        var store = await StoreAsync();
+        await store.MarkAsync(Ann, "hash", default);
+        await store.MarkAsync(Ann, "hash", default);
+
+        Assert.Equal((true, false), (await store.IsMarkedAsync(Ann, "hash", default), await store.IsMarkedAsync(Bob, "hash", default)));
+        _time.Advance(CallStore.RequestLife);
+        Assert.False(await store.IsMarkedAsync(Ann, "hash", default));
+    }
+
+    [SkippableFact]
+    public async Task Results_are_exported_and_deleted_with_their_user()
+    {
+        var store = await StoreAsync();
+        await store.AddWaitingAsync(Ann, Call, default);
+        await store.MarkAsync(Bob, "hash", default);
+        await store.EndAsync(Ann, Call, new("wrote"));
+
+        Assert.Equal("wrote", (await store.ExportAsync(Ann.Ids, default).SingleAsync()).GetProperty("output").GetString());
+        Assert.Equal(1, await store.DeleteAsync(Ann.Ids, default));
+        Assert.Equal([Bob.Id], await store.ListOwnersAsync(default));
+    }
+
+    private protected abstract Task<ISqlStore> OpenAsync();
+
+    private async Task<CallStore> StoreAsync() => new(await OpenAsync(), _time);
+}
+
+public sealed class CallFileTests : CallStoreContract, IDisposable
+{
+    private readonly TemporaryFolder _folder = new();
+
+    public void Dispose() => _folder.Dispose();
+
+    private protected override Task<ISqlStore> OpenAsync() =>
+        Task.FromResult<ISqlStore>(new SqliteFile(Path.Combine(_folder.Path, CallStore.Tables.File), CallStore.Tables, NullLogger<SqliteFile>.Instance));
+}
+
+[Collection(nameof(PostgresServer)), Trait("Tier", "Full")]
+public sealed class SharedCallStoreTests(PostgresServer server) : CallStoreContract, IDisposable
+{
+    private SharedDatabase? _database;
+
+    public void Dispose() => _database?.Dispose();
+
+    private protected override async Task<ISqlStore> OpenAsync() => new SharedSql(_database ??= (await server.CreateAsync()).Connect());
+}

@@ -1,0 +1,86 @@
+using Mesh.Testing;
+using Mesh.Testing.Servers;
+using Router.Api.Tests.Features.Governance;
+using static Router.Api.Tests.Features.Tools.ToolMesh;
+
+namespace Router.Api.Tests.Features.Tools;
+
+/// <summary>The loop above each way of answering. These tests change their mesh, so they have one of their own.</summary>
+public sealed class ToolSourceTests(ToolMesh shared) : IClassFixture<ToolMesh>
+{
+    private readonly ToolMesh _mesh = shared.Reset();
+
+    [Fact]
+    public async Task A_canary_asks_again_and_runs_no_call()
+    {
+        await using var _ = new Restart(_mesh);
+        _mesh.Router.Client.DefaultRequestHeaders.Authorization = new("Bearer", _mesh.Admin);
+        await _mesh.Router.GovernAsync(Configurations.Of(1, null, new(1, Configurations.Proposal, new())));
+
+        await _mesh.PostAsync(Chat, $"'messages':[{{'role':'user','content':'CALL files__read lake;'}}],'tools':[{Files[..^1]},'allowed_tools':['read']}}]");
+        await Eventually.HoldsAsync(() => _mesh.Router.Sessions.Meter.Read()!.Pairs!.Waiting == 0, "no question waits");
+
+        Assert.True(_mesh.Prompts.Count > 2, $"{_mesh.Prompts.Count}");
+        Assert.Single(_mesh.Server.Calls);
+    }
+
+    [Fact]
+    public async Task Another_servers_model_is_told_of_a_name_that_it_made_up()
+    {
+        await using var server = await AddServerAsync("inventor", call => call.Body["messages"]!.AsArray().Count switch
+        {
+            1 => CallAsync(call, "made_up", "{}"),
+            3 => CallAsync(call, "files__read", """{"text":"lake"}"""),
+            _ => call.AnswerAsync("Herons."),
+        });
+
+        var answer = await _mesh.PostAsync(Chat, $"'model':'inventor','messages':[{{'role':'user','content':'Birds?'}}],'tools':[{Files}]");
+
+        Assert.Equal(("failed completed", "Herons."), (answer.Each("mesh.calls", "status"), answer["choices.0.message.content"]));
+        Assert.Equal("", answer["mesh.tool_warnings"]);
+    }
+
+    [Fact]
+    public async Task Where_a_server_cannot_force_the_search_the_question_is_the_query()
+    {
+        await using var server = await AddServerAsync("talker", call => call.AnswerAsync(call.Body.ToJsonString().Contains("of Italy") ? "Rome [1]." : "Made up."));
+
+        var answer = await _mesh.PostAsync(Messages,
+            "'model':'talker','stream':true,'messages':[{'role':'user','content':'Which city?'}],'tools':[{'type':'web_search_20250305','name':'web_search'}]");
+
+        Assert.Equal(("server_tool_useweb_search_tool_resulttext", "Rome [1]."), (answer["content_block.type"], answer["delta.text"]));
+        Assert.Equal("Which city?", _mesh.Search.Queries.Single());
+    }
+
+    [Fact]
+    public async Task Descriptions_that_do_not_fit_are_named_as_the_cause()
+    {
+        await using var server = await AddServerAsync("small", call =>
+            call.ErrorAsync(400, "This model's maximum context length is 256 tokens. However, your request has 300 input tokens."));
+
+        var answer = await _mesh.PostAsync(Chat, $"'model':'small','stream':true,'messages':[{{'role':'user','content':'Hi'}}],'tools':[{Files}]");
+
+        Assert.Equal((400, "context_length_exceeded", "tools"), (answer.Status, answer["error.code"], answer["error.param"]));
+        Assert.StartsWith("The descriptions of the 5 tools do not fit.", answer["error.message"]);
+    }
+
+    private static async Task CallAsync(StandInCall call, string name, string arguments)
+    {
+        await call.DeltaAsync(new { tool_calls = new[] { new { index = 0, id = "call_1", type = "function", function = new { name, arguments } } } });
+        await call.EndAsync(5, "tool_calls");
+    }
+
+    private async Task<StandInServer> AddServerAsync(string model, Func<StandInCall, Task> answer)
+    {
+        var server = (await StandInServer.StartAsync()).AsVllm();
+        (server.Models, server.Routes[Chat]) = ([model], answer);
+        await _mesh.PostAsync("/mesh/experts", $"'id':'of-{model}','model_path':'server:{server.Url}'");
+        await Eventually.AnswersAsync(async () => (await _mesh.GetAsync("/v1/models")).ToJsonString().Contains($"\"{model}\""), "the model is listed");
+        return server;
+    }
+
+    private sealed class Restart(ToolMesh mesh) : IAsyncDisposable
+    {
+        public async ValueTask DisposeAsync() => await mesh.RestartAsync();
+    }
+}
