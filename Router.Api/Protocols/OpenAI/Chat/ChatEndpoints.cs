@@ -15,6 +15,8 @@ namespace Router.Api.Protocols.OpenAI.Chat;
 /// <summary><c>POST /v1/chat/completions</c>.</summary>
 internal static class ChatEndpoints
 {
+    private const string SearchField = "web_search_options";
+
     public static void MapChat(this IEndpointRouteBuilder app) => app.MapPost("/v1/chat/completions", CompleteAsync)
         .Describe<ChatCompletionRequest, ChatCompletionResponse>("OpenAI", "Answers a conversation, in one response or as server-sent events.");
 
@@ -44,6 +46,9 @@ internal static class ChatEndpoints
         if (end == ChatEnd.Open && settings.Form.Grammar is not null)
             throw ApiErrors.Invalid("continue_final_message",
                 "Invalid 'continue_final_message': it cannot be combined with 'response_format' or 'grammar'.");
+        // Even an empty one asks for a search.
+        if (body.Has(SearchField) && hosted.Search is null)
+            body.Ignore(SearchField);
         var chat = new AnswerInput.Chat("messages", turns, end, SettingsReader.ReadTruncates(body));
         return new("chatcmpl-", chat, settings) { Parts = parts, Hosted = hosted };
     }
@@ -53,13 +58,9 @@ internal static class ChatEndpoints
         var hosted = tools.Read(body);
         if (body.Object("mesh")?.Object("approvals") is { } approvals)
             hosted = hosted with { Approvals = approvals.PropertyNames(ToolSet.MaxTools).Distinct().ToDictionary(id => id, id => approvals.Flag(id)) };
-        // Even an empty one asks for a search.
-        if (!body.Has("web_search_options"))
-            return hosted;
-        if (tools.HasSearch && HostedReader.AllowsAll(body))
-            return hosted with { Search = HostedReader.ReadSearch(body.Object("web_search_options")!.Value) };
-        body.Ignore("web_search_options");
-        return hosted;
+        return body.Has(SearchField) && tools.HasSearch && HostedReader.AllowsAll(body)
+            ? hosted with { Search = HostedReader.ReadSearch(body.Object(SearchField)!.Value) }
+            : hosted;
     }
 
     /// <summary>Whoever asks for alternatives asks for log-probabilities.</summary>

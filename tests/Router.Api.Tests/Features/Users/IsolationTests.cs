@@ -2,11 +2,13 @@ using System.Net.Http.Json;
 using System.Text;
 using System.Text.Json.Nodes;
 using Mesh.Platform.Keys;
+using Mesh.Serving.Hosted;
 using Mesh.Testing;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.Routing.Patterns;
 using Microsoft.Extensions.DependencyInjection;
+using Router.Api.Features.Tools.Calls;
 using Router.Api.Http.Security;
 using Router.Api.State;
 using Router.Api.Tests.Features.Memory;
@@ -94,6 +96,9 @@ public sealed class IsolationTests : IDisposable
             await _client.CallAsync("/mesh/feedback", new { completion_id = _ids["rated"], vote = "up", comment = SecretOf("comment") });
             await LeaveChatAsync();
             _ids["user"] = (string)(await _client.GetFromJsonAsync<JsonNode>("/mesh/me"))!["id"]!;
+            var (calls, call) = (router.Services.GetRequiredService<CallStore>(), new HostedCall(_ids["call"] = $"call_{Guid.NewGuid():n}", 1, "tool", "{}"));
+            await calls.AddWaitingAsync(new(_ids["user"]), call, default);
+            await calls.EndAsync(new(_ids["user"]), call, new($"the result of {call.Id}"));
             await Eventually.HoldsAsync(
                 async () => await _client.GetStringAsync("/mesh/requests") is var records && records.Contains(_ids["rated"], StringComparison.Ordinal)
                     && records.Contains(_ids["background"], StringComparison.Ordinal), "the requests are recorded");
