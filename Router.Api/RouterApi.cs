@@ -25,6 +25,8 @@ using Router.Api.Features.Requests;
 using Router.Api.Features.Requests.Observing;
 using Router.Api.Features.Requests.Running;
 using Router.Api.Features.SignIn;
+using Router.Api.Features.Tools;
+using Router.Api.Features.Tools.Loop;
 using Router.Api.Features.Tools.Servers;
 using Router.Api.Features.Usage;
 using Router.Api.Features.Users;
@@ -89,8 +91,10 @@ public static class RouterApi
         services.AddChats();
         services.AddUsage();
         services.AddUsers();
+        services.AddTools();
+        services.AddSingleton<IAnswerServer>(provider => ActivatorUtilities.CreateInstance<ToolLoop>(
+            provider, ActivatorUtilities.CreateInstance<CountingServer>(provider, provider.GetRequiredService<RecallingServer>())));
         builder.AddToolServers();
-        services.AddSingleton<IAnswerServer>(provider => ActivatorUtilities.CreateInstance<CountingServer>(provider, provider.GetRequiredService<RecallingServer>()));
         services.AddHttpContextAccessor().AddSingleton<ImageFetcher>().AddSingleton<ImageConverter>().AddSingleton<IImageLoader, ImageLoader>();
         services.AddSingleton(CreateServer);
         services.AddSingleton<AnswerBuffers>().AddSingleton<RouterClock>().AddSingleton<SettingsReader>().AddSingleton<Responder>();
@@ -167,6 +171,7 @@ public static class RouterApi
         app.MapLabels();
         app.MapMemories();
         app.MapChats();
+        app.MapTools();
         app.MapGovernance();
         app.MapOwnerSessions();
         app.MapOwnerKeys();
