@@ -1,8 +1,10 @@
 using System.Text.Json;
 using Mesh.Chat.Tools;
+using Mesh.Contracts.Requests;
 using Mesh.Contracts.Texts;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Serving.Answers;
+using Mesh.Serving.Hosted;
 using Router.Api.Http.Json;
 using Router.Api.Protocols.Writing;
 
@@ -22,10 +24,10 @@ internal static class MessageJson
         json.WriteString(Names.Model, completion.Settings.Model);
         json.WriteStartArray(Names.Content);
         if (isOver)
-            WriteContent(json, choice);
+            WriteContent(json, choice, format.Tools);
         json.WriteEndArray();
         WriteStop(json, isOver ? choice : null);
-        WriteUsage(json, completion);
+        WriteUsage(json, completion, format.Tools);
         format.WriteMesh(json, completion);
         json.WriteEndObject();
     }
@@ -40,21 +42,32 @@ internal static class MessageJson
             json.WriteString("stop_sequence"u8, ended.StoppedBy);
     }
 
-    public static void WriteUsage(Utf8JsonWriter json, Completion completion)
+    public static void WriteUsage(Utf8JsonWriter json, Completion completion, ToolLog tools)
     {
+        var (prompt, cached, written, _) = completion.Usage;
         json.WriteStartObject(Names.Usage);
-        json.WriteNumber("input_tokens"u8, completion.PromptTokens - completion.CachedTokens);
+        json.WriteNumber("input_tokens"u8, prompt - cached);
         json.WriteNumber("cache_creation_input_tokens"u8, 0);
-        json.WriteNumber("cache_read_input_tokens"u8, completion.CachedTokens);
-        json.WriteNumber("output_tokens"u8, completion.CompletionTokens);
+        json.WriteNumber("cache_read_input_tokens"u8, cached);
+        json.WriteNumber("output_tokens"u8, written);
+        if (tools.Calls.Count(call => call.Status == CallStatus.Completed) is > 0 and var searches)
+        {
+            json.WritePropertyName("server_tool_use"u8);
+            JsonSerializer.Serialize(json, new { web_search_requests = searches, web_fetch_requests = 0 });
+        }
         json.WriteEndObject();
     }
 
-    public static void WriteText(Utf8JsonWriter json, ReadOnlySpan<byte> text)
+    public static void WriteText(Utf8JsonWriter json, ReadOnlySpan<byte> text, IReadOnlyList<object>? citations = null)
     {
         json.WriteStartObject();
         json.WriteString(Names.Type, Names.Text);
         json.WriteString(Names.Text, text);
+        if (citations is [_, ..])
+        {
+            json.WritePropertyName("citations"u8);
+            JsonSerializer.Serialize(json, citations);
+        }
         json.WriteEndObject();
     }
 
@@ -80,20 +93,34 @@ internal static class MessageJson
         json.WriteEndObject();
     }
 
-    private static void WriteContent(Utf8JsonWriter json, CompletionChoice choice)
+    private static void WriteContent(Utf8JsonWriter json, CompletionChoice last, ToolLog tools)
+    {
+        var sources = new List<SearchSource>();
+        foreach (var step in tools.With(last))
+            if (step is AnswerEvent.RoundEnded(var choice))
+                WriteRound(json, choice, sources);
+            else if (step is AnswerEvent.Called({ IsSearch: true, Output: not null } call))
+            {
+                SearchBlocks.WriteUse(json, call, SearchBlocks.InputOf(call));
+                SearchBlocks.WriteResult(json, call, sources.Count);
+                sources.AddRange(call.Sources);
+            }
+    }
+
+    private static void WriteRound(Utf8JsonWriter json, CompletionChoice choice, List<SearchSource> sources)
     {
         if (!choice.Thought.IsEmpty)
             WriteThought(json, choice.Thought);
         if (choice.Text.Length > 0)
-            WriteText(json, choice.Text);
-        foreach (var call in choice.Calls)
+            WriteText(json, choice.Text, sources.Count == 0 ? null : [.. SearchBlocks.CitationsIn(choice.Text, sources)]);
+        foreach (var call in choice.Calls.Where(call => !call.IsHosted))
             WriteCall(json, call, CallArguments.AreWhole(call.Arguments) ? call.Arguments : "{}"u8);
     }
 
     private static string StopReason(CompletionChoice choice) => choice.Finish switch
     {
         FinishReason.Length => "max_tokens",
-        _ when choice.Calls.Count > 0 => "tool_use",
+        _ when choice.Calls.Any(call => !call.IsHosted) => "tool_use",
         _ => choice.StoppedBy.IsEmpty ? "end_turn" : "stop_sequence",
     };
 }

@@ -9,7 +9,7 @@ using Router.Api.Http.Sending;
 namespace Router.Api.Protocols.Anthropic;
 
 /// <summary>
-/// The answer to a request that is made for one of Anthropic's own tools: a call of it, and its error <c>unavailable</c>. No model is asked.
+/// The answer to a request that is made for one of Anthropic's own tools that the mesh lacks: a call of it, and its error <c>unavailable</c>. No model is asked.
 /// It would invent results, and clients such as Claude Code show its text as those of a search.
 /// </summary>
 /// <param name="tool">Its name, which the types of its blocks begin with.</param>

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using Mesh.Serving.Answers;
+using Mesh.Serving.Hosted;
 using Router.Api.Http.Json;
 using Router.Api.Http.Sending;
 
@@ -26,6 +27,8 @@ internal sealed class ItemEvents(EventStream events)
     public void Opened(OutputItem item)
     {
         WriteItem("response.output_item.added", item);
+        if (item.Step is { } step)
+            OpenHosted(item, step);
         if (item.Kind is ItemKind.FunctionCall or ItemKind.Hosted)
             return;
         var json = Begin("response.content_part.added", item, hasContent: true);
@@ -63,8 +66,22 @@ internal sealed class ItemEvents(EventStream events)
             call.WriteString(Names.FunctionName, item.Call.Name);
             End();
         }
+        else if (item.Step is { } step && HostedItems.TypeOf(step) is not HostedItems.Request and var type)
+        {
+            // A search has no event for its failure.
+            var hasFailed = step is AnswerEvent.Listed { Error: not null } or AnswerEvent.Called({ Status: CallStatus.Failed, IsSearch: false });
+            Tell($"response.{type}.{(hasFailed ? "failed" : "completed")}", item);
+        }
         else if (item.Kind != ItemKind.Hosted)
         {
+            foreach (var (i, citation) in item.Citations.Index())
+            {
+                var json = Begin("response.output_text.annotation.added", item, hasContent: true);
+                json.WriteNumber("annotation_index"u8, i);
+                json.WritePropertyName("annotation"u8);
+                OutputItem.WriteCitation(json, citation);
+                End();
+            }
             var text = Begin(item.Kind == ItemKind.Message ? "response.output_text.done" : "response.reasoning_text.done", item, hasContent: true);
             text.WriteString(Names.Text, item.Text.WrittenSpan);
             if (item.Kind == ItemKind.Message)
@@ -76,6 +93,27 @@ internal sealed class ItemEvents(EventStream events)
             End();
         }
         WriteItem("response.output_item.done", item);
+    }
+
+    private void OpenHosted(OutputItem item, AnswerEvent.ToolStep step)
+    {
+        var type = HostedItems.TypeOf(step);
+        if (type != HostedItems.Request)
+            Tell($"response.{type}.in_progress", item);
+        if (type == HostedItems.Search)
+            Tell($"response.{type}.searching", item);
+        if (type != HostedItems.Call || step is not AnswerEvent.Called(var call))
+            return;
+        Begin("response.mcp_call_arguments.delta", item).WriteString(Names.Delta, call.Arguments);
+        End();
+        Begin("response.mcp_call_arguments.done", item).WriteString(Names.Arguments, call.Arguments);
+        End();
+    }
+
+    private void Tell(string type, OutputItem item)
+    {
+        Begin(type, item);
+        End();
     }
 
     private void WriteItem(string type, OutputItem item)

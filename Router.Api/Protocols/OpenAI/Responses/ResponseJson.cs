@@ -30,7 +30,7 @@ internal static class ResponseJson
         WriteIncompleteDetails(json, isIncomplete);
         json.WriteString("instructions"u8, request.Instructions);
         WriteNumber(json, "max_output_tokens", request.Settings.MaxTokens);
-        json.WriteNull("max_tool_calls"u8);
+        WriteNumber(json, "max_tool_calls", request.Hosted.MaxCalls is < int.MaxValue and var most ? most : null);
         json.WriteString(Names.Model, settings.Model);
         json.WriteStartArray("output"u8);
         if (isOver)
@@ -91,16 +91,17 @@ internal static class ResponseJson
             json.WriteNull(Names.Usage);
             return;
         }
+        var (prompt, cached, written, thought) = completion?.Usage ?? default;
         json.WriteStartObject(Names.Usage);
-        json.WriteNumber("input_tokens"u8, completion?.PromptTokens ?? 0);
+        json.WriteNumber("input_tokens"u8, prompt);
         json.WriteStartObject("input_tokens_details"u8);
-        json.WriteNumber("cached_tokens"u8, completion?.CachedTokens ?? 0);
+        json.WriteNumber("cached_tokens"u8, cached);
         json.WriteEndObject();
-        json.WriteNumber("output_tokens"u8, completion?.CompletionTokens ?? 0);
+        json.WriteNumber("output_tokens"u8, written);
         json.WriteStartObject("output_tokens_details"u8);
-        json.WriteNumber(Names.ReasoningTokens, completion?.ThoughtTokens ?? 0);
+        json.WriteNumber(Names.ReasoningTokens, thought);
         json.WriteEndObject();
-        json.WriteNumber(Names.TotalTokens, completion?.PromptTokens + completion?.CompletionTokens ?? 0);
+        json.WriteNumber(Names.TotalTokens, prompt + written);
         json.WriteEndObject();
     }
 

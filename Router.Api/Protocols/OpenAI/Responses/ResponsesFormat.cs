@@ -20,8 +20,8 @@ namespace Router.Api.Protocols.OpenAI.Responses;
 /// <param name="input">The items that were sent for it.</param>
 /// <param name="before">The responses it goes on from.</param>
 internal sealed partial class ResponsesFormat(
-    ResponseRequest request, IReadOnlyList<ConversationItem> input, IReadOnlyList<string> before, ResponseOwner owner, IResponseStore store, ImageAllowance allowance,
-    TimeProvider time, ILogger<ResponsesFormat> log) : AnswerFormat
+    ResponseRequest request, IReadOnlyList<ConversationItem> input, IReadOnlyList<string> before, HostedItems hosted, ResponseOwner owner,
+    IResponseStore store, ImageAllowance allowance, TimeProvider time, ILogger<ResponsesFormat> log) : AnswerFormat
 {
     private (string Id, long Created) _head;
     private ItemIds _ids = null!;
@@ -62,7 +62,13 @@ internal sealed partial class ResponsesFormat(
             WriteProgress(json, progress);
         });
 
-    public override void Add(EventStream events, Completion completion, CompletionChoice choice) => _output.Add(choice);
+    public override void Add(EventStream events, Completion completion, CompletionChoice choice)
+    {
+        _events!.Completion = completion;
+        _output.Add(choice);
+    }
+
+    public override void Step(EventStream events, Completion completion, AnswerEvent.ToolStep step) => _output.Add(step);
 
     public override void Close(EventStream events, Completion completion, CompletionChoice choice) => _output.Close(choice.Finish);
 
@@ -71,7 +77,11 @@ internal sealed partial class ResponsesFormat(
         if (!completion.Settings.Stream)
         {
             Start(completion.Id, completion.Created, null);
-            _output.Add(completion.Choices[0]);
+            foreach (var step in Tools.With(completion.Choices[0]))
+                if (step is AnswerEvent.RoundEnded(var choice))
+                    _output.Add(choice);
+                else
+                    _output.Add(step);
             _output.Close(completion.Choices[0].Finish);
         }
         await StoreAsync(completion, cancellationToken);
@@ -155,7 +165,7 @@ internal sealed partial class ResponsesFormat(
     {
         (_head, _ids) = ((id, created), new(id));
         _input = [.. input.Select(item => ToElement(json => item.Write(json, _ids.Next(item.IdPrefix))))];
-        _output = new(_ids, events);
+        _output = new(_ids, hosted, events);
     }
 
     private void Write(Utf8JsonWriter json, Completion? completion, bool isOver) =>
