@@ -34,7 +34,7 @@ public sealed class ToolServers(LiveSetup setup, bool isCluster, TimeProvider ti
                 ? await CallAsync(server, tool, parsed, isSearch: false, cancellationToken)
                 : new("The arguments must be a JSON object.", IsError: true);
         }
-        catch (Exception fault) when (fault is ToolServerException or ArgumentException)
+        catch (ToolServerException fault)
         {
             return new(fault.Message, IsError: true);
         }

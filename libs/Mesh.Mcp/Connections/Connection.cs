@@ -1,6 +1,8 @@
+using System.Net;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Mesh.Contracts.Timing;
+using Mesh.Mcp.Results;
 using Mesh.Mcp.Setup;
 using ModelContextProtocol;
 using ModelContextProtocol.Client;
@@ -79,15 +81,17 @@ internal sealed class Connection : IAsyncDisposable
         using var deadline = new Deadline(Timeout, _time, _closed.Token);
         try
         {
-            // It offers no sampling, elicitation or roots.
-            var options = new McpClientOptions
+            try
             {
-                ClientInfo = new() { Name = "mesh", Version = typeof(Connection).Assembly.GetName().Version!.ToString(3) },
-                InitializationTimeout = 2 * Timeout,
-                TimeProvider = _time,
-                Handlers = new() { NotificationHandlers = [new(NotificationMethods.ToolListChangedNotification, OnListChanged)] },
-            };
-            return await McpClient.CreateAsync(Open(), options, cancellationToken: deadline.Token).WaitAsync(deadline.Token);
+                return await ConnectAsync(new HandshakeTransport(Open()), deadline.Token);
+            }
+            catch (Exception fault) when (fault is McpProtocolException or HttpRequestException { StatusCode: HttpStatusCode.BadRequest or HttpStatusCode.NotFound })
+            {
+                // From revision 2026-07-28 on, a server need not know the handshake.
+                _process?.Dispose();
+                _process = null;
+                return await ConnectAsync(Open(), deadline.Token);
+            }
         }
         catch (Exception fault)
         {
@@ -95,11 +99,20 @@ internal sealed class Connection : IAsyncDisposable
         }
     }
 
+    /// <summary>It offers no sampling, elicitation or roots.</summary>
+    private Task<McpClient> ConnectAsync(IClientTransport transport, CancellationToken cancellationToken) => McpClient.CreateAsync(transport, new()
+    {
+        ClientInfo = new() { Name = "mesh", Version = typeof(Connection).Assembly.GetName().Version!.ToString(3) },
+        InitializationTimeout = 2 * Timeout,
+        TimeProvider = _time,
+        Handlers = new() { NotificationHandlers = [new(NotificationMethods.ToolListChangedNotification, OnListChanged)] },
+    }, cancellationToken: cancellationToken).WaitAsync(cancellationToken);
+
     private IClientTransport Open()
     {
         if (Entry.Url is null)
             return (_process = new(Entry, _budget)).Transport;
-        _http = OriginHandler.ClientOf(new(Entry.Url), _budget);
+        _http ??= OriginHandler.ClientOf(new(Entry.Url), _budget);
         return new HttpClientTransport(new() { Endpoint = new(Entry.Url), AdditionalHeaders = Entry.Headers }, _http);
     }
 
@@ -160,7 +173,7 @@ internal sealed class Connection : IAsyncDisposable
             var tool = listed.Deserialize<Tool>(McpJsonUtilities.DefaultOptions);
             if (tool is not { Name.Length: > 0 and <= MaxNameLength } || tool.InputSchema.GetRawText().Length > MaxSchemaLength)
                 return null;
-            tool = new() { Name = tool.Name, Description = Results.ResultText.Cut(tool.Description ?? "", 4000), InputSchema = tool.InputSchema };
+            tool = new() { Name = tool.Name, Description = ResultText.Cut(tool.Description ?? "", 4000), InputSchema = tool.InputSchema };
             client.AddKnownTools([tool]);
             return tool;
         }

@@ -35,7 +35,7 @@ internal static partial class SearchSources
         {
             return JsonNode.Parse(text, documentOptions: new() { AllowDuplicateProperties = false });
         }
-        catch (JsonException)
+        catch (Exception fault) when (fault is JsonException or ArgumentException or InvalidOperationException)
         {
             return null;
         }
@@ -53,13 +53,13 @@ internal static partial class SearchSources
     private static string First(JsonObject item, string[] names) =>
         names.Select(name => item[name] is JsonValue value ? $"{value}" : "").FirstOrDefault(text => text.Length > 0) ?? "";
 
-    /// <summary>Lines such as "Title: …" and "URL: …", in any order. A second title or address begins the next source.</summary>
+    /// <summary>Lines such as "Title: …" and "URL: …", in any order. A second title or address begins the next source. "1. …" above an address is a title.</summary>
     private static IEnumerable<SearchSource> InLabelledLines(string text)
     {
         JsonArray items = [];
         foreach (var line in LabelledLine().Matches(text).Take(100 * MaxSources))
         {
-            var label = line.Groups[1].Value.ToLowerInvariant();
+            var label = line.Groups[1].Success ? line.Groups[1].Value.ToLowerInvariant() : "title";
             if (items.Count == 0 || (label is "title" or "url" && items[^1]![label] is not null))
                 items.Add(new JsonObject());
             items[^1]![label] ??= line.Groups[2].Value;
@@ -88,7 +88,8 @@ internal static partial class SearchSources
     private static string Line(string text, int length) =>
         ResultText.Cut(string.Join(' ', ResultText.Cut(text, 4 * length).Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries)), length);
 
-    [GeneratedRegex(@"^[ \t*\d.-]*(title|url|snippet|description|content|summary|text)\**:\**[ \t]*(.+)", RegexOptions.IgnoreCase | RegexOptions.Multiline)]
+    [GeneratedRegex(@"^(?:[ \t*\d.-]*(title|url|snippet|description|content|summary|text)\**:\**|\d+\.(?=.*\n[ \t]*url:))[ \t]*(.+)",
+        RegexOptions.IgnoreCase | RegexOptions.Multiline)]
     private static partial Regex LabelledLine();
 
     [GeneratedRegex(@"(?:\[([^\[\]\n]{1,200})\]\()?(https?://(?:[^\s<>""()\[\]]|\([^\s()]{0,200}\))+)", RegexOptions.IgnoreCase)]

@@ -40,6 +40,15 @@ public sealed class MeshSettingsTests
         Assert.DoesNotContain("hidden", passed.Values);
     }
 
+    [Fact]
+    public void The_headers_of_MCP_servers_are_kept_for_the_router()
+    {
+        Dictionary<string, string?> given = new() { ["Mesh:Tools:Servers:wiki:Headers:X-Key"] = "hidden" };
+        Assert.DoesNotContain("hidden", Passed(given).Values);
+        var settings = MeshSettings.Read(new ConfigurationBuilder().AddInMemoryCollection(given).Build(), Path.GetTempPath());
+        Assert.Equal("hidden", settings.Tools["Mesh__Tools__Servers__wiki__Headers__X-Key"]);
+    }
+
     [Theory, InlineData("home.example:9443", "home.example:9444"), InlineData("home.example", "home.example"), InlineData("[2001:db8::1]", "[2001:db8::1]")]
     public void The_second_gateway_is_dialled_at_the_next_port(string host, string second)
     {

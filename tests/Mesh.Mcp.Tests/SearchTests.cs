@@ -1,0 +1,78 @@
+using System.Text.Json.Nodes;
+using Mesh.Contracts.Requests;
+using Mesh.Mcp.Results;
+using Mesh.Testing.Tools;
+
+namespace Mesh.Mcp.Tests;
+
+public sealed class SearchTests
+{
+    private static readonly SearchSource[] Two = [new("https://example.org/a_(b)", "A", "One."), new("https://example.com/", "B", "Two.")];
+
+    [Theory, InlineData(""), InlineData("/"), InlineData("/search?q=<query>&language=de")]
+    public async Task Searxng_gives_bounded_web_sources_once_each(string page)
+    {
+        await using var searxng = await StandInSearxng.StartAsync();
+        searxng.Results =
+        [
+            ("javascript:alert(1)", "", ""), ("/relative", "", ""), ("https://example.org", "", "a\n b"), ("https://EXAMPLE.org/", "Again", ""),
+            .. Enumerable.Range(0, 50).Select(i => ($"https://example.com/{i}", new string('t', 9000), new string('s', 9000))),
+        ];
+        await using var rig = new Rig(search: searxng.Url + page);
+        Assert.Equal(new(null), rig.Servers.Search);
+        var found = await rig.Servers.SearchAsync("C# & Köln?", default);
+        Assert.Equal(["C# & Köln?"], searxng.Queries);
+        Assert.Equal(("", 20, new("https://example.org/", "example.org", "a b")), (found.Text, found.Sources.Count, found.Sources[0]));
+        Assert.Equal((200, 600), (found.Sources[1].Title.Length, found.Sources[1].Snippet.Length));
+    }
+
+    [Fact]
+    public async Task A_Searxng_without_json_gets_advice()
+    {
+        await using var searxng = await StandInSearxng.StartAsync();
+        searxng.AllowsJson = false;
+        await using var rig = new Rig(search: searxng.Url);
+        var found = await rig.Servers.SearchAsync("a", default);
+        Assert.True(found.IsError);
+        Assert.Contains("Allow the json format", found.Text);
+    }
+
+    [Theory]
+    [InlineData("""{"type":"object","properties":{"lang":{"type":"string"},"query":{"type":"string"}},"required":["lang"]}""", "query")]
+    [InlineData("""{"type":"object","properties":{"lang":{"type":"string"},"n":{"type":"number"},"topic":{"type":"string"}},"required":["n","topic"]}""", "topic")]
+    public async Task A_tool_gets_the_query_and_its_text_stays_if_it_has_no_source(string schema, string argument)
+    {
+        await using var server = (await StandInMcp.StartAsync()).Add("find", _ => "Nothing found.", schema: schema);
+        await using var rig = new Rig(server.Url, "it/find");
+        Assert.Equal(new("it"), rig.Servers.Search);
+        Assert.Equal("Nothing found.", (await rig.Servers.SearchAsync("Rome", default)).Text);
+        Assert.Equal($$"""{"{{argument}}":"Rome"}""", Assert.Single(server.Calls).Arguments.ToJsonString());
+    }
+
+    [Theory, InlineData(null), InlineData("it/other"), InlineData("other/find")]
+    public async Task A_search_that_is_not_there_is_an_error(string? search)
+    {
+        await using var server = await StandInMcp.StartAsync();
+        await using var rig = new Rig(server.Url, search);
+        Assert.True((await rig.Servers.SearchAsync("Rome", default)).IsError);
+    }
+
+    [Theory]
+    [InlineData("""{"web":[{"url":"https://example.org/a_(b)","title":"A","content":"One."},{"link":"https://example.com","name":"B","snippet":"Two."}]}""")]
+    [InlineData("Title: A\nDescription: One.\nURL: https://example.org/a_(b)\n\nTitle: B\r\nDescription: Two.\r\nURL: https://example.com\r\n")]
+    [InlineData("1. **Title:** A\n   URL: https://example.org/a_(b)\n   Summary: One.\n2. **Title:** B\n   URL: https://example.com\n   Summary: Two.")]
+    [InlineData("Found 2:\n\n1. A\n   URL: https://example.org/a_(b)\n   Summary: One.\n\n2. B\n   URL: https://example.com\n   Summary: Two.")]
+    [InlineData("[A](https://example.org/a_(b)): One.\n[B](https://example.com) - Two.")]
+    public void Sources_are_read_from_text(string text) => Assert.Equal(Two, SearchSources.OfTool(TextOf(text)));
+
+    [Theory]
+    [InlineData("""{"structuredContent":{"results":[{"url":"https://example.com","title":"B","description":"Two."}]}}""")]
+    [InlineData("""{"content":[{"type":"resource_link","uri":"file:///a"},{"type":"resource_link","uri":"https://example.com","name":"B","description":"Two."}]}""")]
+    public void Sources_are_read_from_structure(string result) => Assert.Equal(Two[1..], SearchSources.OfTool(JsonNode.Parse(result)!.AsObject()));
+
+    [Fact]
+    public void Plain_addresses_are_the_last_resort() => Assert.Equal(
+        Two.Select(source => source.Url), SearchSources.OfTool(TextOf("See https://example.org/a_(b), or (https://example.com).")).Select(source => source.Url));
+
+    private static JsonObject TextOf(string text) => new() { ["content"] = new JsonArray(new JsonObject { ["type"] = "text", ["text"] = text }) };
+}
