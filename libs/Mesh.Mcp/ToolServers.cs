@@ -80,7 +80,8 @@ public sealed class ToolServers(LiveSetup setup, bool isCluster, TimeProvider ti
             var result = await connection.CallAsync(tool, arguments, cancellationToken);
             if (result["isError"]?.GetValueKind() == JsonValueKind.True)
                 return new(ResultText.Bounded(connection.Entry.Hide(ResultText.Of(result))), IsError: true);
-            return isSearch && SearchSources.OfTool(result) is { Length: > 0 } sources ? new("") { Sources = sources } : new(ResultText.Bounded(ResultText.Of(result)));
+            return isSearch && SearchSources.OfTool(result) is { Length: > 0 } sources
+                ? new("") { Sources = sources } : new(ResultText.Bounded(ResultText.Of(result)));
         }, cancellationToken);
 
     private ServerEntry EntryOf(string server) => setup.Read().Servers.GetValueOrDefault(server) switch

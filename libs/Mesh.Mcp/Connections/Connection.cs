@@ -36,7 +36,8 @@ internal sealed class Connection : IAsyncDisposable
 
     public ServerEntry Entry { get; }
 
-    public bool IsBroken => _hasFailed || _budget.IsSpent || (_client.IsCompleted && (!_client.IsCompletedSuccessfully || _client.Result.Completion.IsCompleted));
+    public bool IsBroken =>
+        _hasFailed || _budget.IsSpent || (_client.IsCompleted && (!_client.IsCompletedSuccessfully || _client.Result.Completion.IsCompleted));
 
     public async Task<IReadOnlyList<Tool>> ListAsync(CancellationToken cancellationToken)
     {
@@ -155,7 +156,8 @@ internal sealed class Connection : IAsyncDisposable
         _closed.IsCancellationRequested ? "It was stopped."
         : _budget.IsSpent ? ReadBudget.TooMuch
         : deadline.HasPassed ? $"It did not answer within {Timeout.TotalSeconds} seconds."
-        : fault is HttpRequestException { StatusCode: { } status } ? $"It answered with HTTP {(int)status}.{((int)status is 401 or 403 ? " Check its headers." : "")}"
+        : fault is HttpRequestException { StatusCode: { } status }
+            ? $"It answered with HTTP {(int)status}.{((int)status is 401 or 403 ? " Check its headers." : "")}"
         : fault is IOException or OperationCanceledException && _process is not null ? "Its program has ended."
         : fault.Message;
 

@@ -78,7 +78,8 @@ internal static partial class SearchSources
         }
     }
 
-    private static SearchSource[] Tidy(IEnumerable<SearchSource> sources) => [.. sources.Select(Tidy).OfType<SearchSource>().DistinctBy(source => source.Url).Take(MaxSources)];
+    private static SearchSource[] Tidy(IEnumerable<SearchSource> sources) =>
+        [.. sources.Select(Tidy).OfType<SearchSource>().DistinctBy(source => source.Url).Take(MaxSources)];
 
     private static SearchSource? Tidy(SearchSource source) =>
         Uri.TryCreate(source.Url, UriKind.Absolute, out var url) && url is { Scheme: "http" or "https", UserInfo: "", AbsoluteUri.Length: <= MaxUrlLength }

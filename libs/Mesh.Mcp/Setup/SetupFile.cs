@@ -32,7 +32,8 @@ public sealed class SetupFile(string data)
         try
         {
             var setup = JsonSerializer.Deserialize<ToolSetup>(TextFile.Read(Path), Json) ?? throw new JsonException();
-            return setup.Faults().FirstOrDefault() is { } fault ? throw new InvalidDataException($"{Path} is damaged. {fault} Correct or delete the file.") : setup;
+            return setup.Faults().FirstOrDefault() is { } fault
+                ? throw new InvalidDataException($"{Path} is damaged. {fault} Correct or delete the file.") : setup;
         }
         catch (JsonException fault)
         {

@@ -37,7 +37,7 @@ internal static class RestoreVerb
             terminal.Print($"Restored the mesh of {manifest.Created.UtcDateTime:yyyy-MM-dd HH:mm} UTC in {folder}.");
             notes.ForEach(terminal.Print);
             if (File.Exists(Path.Combine(folder, SetupFile.Name)))
-                terminal.Print("Its MCP servers came back, and start at their first use. Try each with `mesh mcp list NAME`: their programs are not in a backup.");
+                terminal.Print("Its MCP servers came back, but not their programs. Try each with `mesh mcp list NAME`.");
             if (manifest.OtherSettings.Length > 0)
                 terminal.Print($"Set these again if you need them: {string.Join(", ", manifest.OtherSettings).Replace(":", "__")}.");
             terminal.Print("Changes after the backup are lost. Repeat later revocations of machines, members and API keys.");

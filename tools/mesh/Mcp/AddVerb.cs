@@ -15,7 +15,8 @@ internal static class AddVerb
         var env = new Option<string[]>("--env", "-e") { Description = "A variable for the command. NAME alone copies its present value.", HelpName = "NAME=VALUE" };
         var header = new Option<string[]>("--header", "-H") { Description = "A header for the address.", HelpName = "NAME: VALUE" };
         var allow = new Option<string[]>("--allow") { Description = "A tool that needs no approval, or '*' for all.", HelpName = "tool" };
-        var transport = new Option<string?>("--transport", "-t") { Description = "Not needed: the transport is detected." }.AcceptOnlyFromAmong("stdio", "http", "sse");
+        var transport = new Option<string?>("--transport", "-t") { Description = "Not needed: the transport is detected." };
+        transport.AcceptOnlyFromAmong("stdio", "http", "sse");
         var verb = new Verb("add", "Add an MCP server. It starts at its first use.", """
             mesh mcp add files -- npx -y @modelcontextprotocol/server-filesystem ~/notes
             mesh mcp add wiki https://wiki.example.org/mcp --header "Authorization: Bearer TOKEN"
@@ -28,7 +29,8 @@ internal static class AddVerb
                 throw ToolException.Usage("Give a name, and then one address, or `--` and a command. `mesh mcp add --help` lists the options.");
             var entry = (isAddress ? new() { Url = words[0] } : CommandOf(words[0], words[1..], Environment.CurrentDirectory, terminal)) with
             {
-                Env = Pairs(arguments.GetValue(env), '=', variable => terminal.Variable(variable) ?? throw ToolException.Usage("--env needs NAME=VALUE, or a variable that is set.")),
+                Env = Pairs(arguments.GetValue(env), '=',
+                    variable => terminal.Variable(variable) ?? throw ToolException.Usage("--env needs NAME=VALUE, or a variable that is set.")),
                 Headers = Pairs(arguments.GetValue(header), ':', _ => throw ToolException.Usage("--header needs 'NAME: VALUE', in quotes.")),
                 Allow = arguments.GetValue(allow) is { Length: > 0 } tools ? tools : null,
             };

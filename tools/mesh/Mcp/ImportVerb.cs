@@ -21,7 +21,8 @@ internal sealed class ImportVerb(string path, Terminal terminal)
     {
         var file = new Argument<string>("file") { Description = "A JSON file of Claude Code, Claude Desktop, Cursor, LM Studio or VS Code." };
         var verb = new Verb("import", "Add the servers of another program's file.", "mesh mcp import .mcp.json") { file };
-        return McpVerb.Changes(verb, terminal, (arguments, setup) => new ImportVerb(GivenPath.Here.Resolve(arguments.GetValue(file)!), terminal).AddTo(setup));
+        return McpVerb.Changes(verb, terminal,
+            (arguments, setup) => new ImportVerb(GivenPath.Here.Resolve(arguments.GetValue(file)!), terminal).AddTo(setup));
     }
 
     private string AddTo(ToolSetup setup)
@@ -61,7 +62,8 @@ internal sealed class ImportVerb(string path, Terminal terminal)
                 .ToLookup(project => GivenPath.Here.Resolve(project.Key) == Environment.CurrentDirectory);
             foreach (var (folder, _) in projects[false])
                 terminal.Say($"Left out the servers of the project {folder}. Run this command there to add them.");
-            JsonNode?[] lists = [.. projects[true].Select(project => project.Value!["mcpServers"]), root["mcpServers"], root["servers"], (root["mcp"] as JsonObject)?["servers"]];
+            JsonNode?[] lists =
+                [.. projects[true].Select(project => project.Value!["mcpServers"]), root["mcpServers"], root["servers"], (root["mcp"] as JsonObject)?["servers"]];
             var servers = lists.OfType<JsonObject>().SelectMany(list => list).DistinctBy(server => server.Key);
             return new JsonObject(servers.Select(server => KeyValuePair.Create(server.Key, server.Value?.DeepClone()))) is { Count: > 0 } found ? found
                 : throw ToolException.Usage($"{path} has no servers under \"mcpServers\" or \"servers\".");
@@ -106,7 +108,8 @@ internal sealed class ImportVerb(string path, Terminal terminal)
 
     private string ValueOf(string variable, Group fallback) => variable switch
     {
-        "workspaceFolder" => Path.GetDirectoryName(path)! is var folder && Path.GetFileName(folder) is ".vscode" or ".cursor" ? Path.GetDirectoryName(folder)! : folder,
+        "workspaceFolder" => Path.GetDirectoryName(path)! is var folder && Path.GetFileName(folder) is ".vscode" or ".cursor"
+            ? Path.GetDirectoryName(folder)! : folder,
         "userHome" => Environment.GetFolderPath(Environment.SpecialFolder.UserProfile),
         "pathSeparator" or "/" => $"{Path.DirectorySeparatorChar}",
         _ when ServerEntry.IsOfMesh(variable) => throw new FormatException($"It asks for {variable}, which belongs to the mesh."),

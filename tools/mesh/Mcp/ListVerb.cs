@@ -60,10 +60,12 @@ internal static class ListVerb
 
     private static void PrintTools(string name, IReadOnlyList<ServerTool> tools, bool isJson, Terminal terminal)
     {
+        var shown = tools.Select(tool => new { name = tool.Name, description = tool.Description, allowed = tool.IsAllowed });
+        var rows = tools.Select(tool => new[] { tool.Name, tool.IsAllowed ? "allowed" : "asks", Brief(tool.Description) });
         if (isJson)
-            terminal.Print(JsonSerializer.Serialize(new { name, tools = tools.Select(tool => new { name = tool.Name, description = tool.Description, allowed = tool.IsAllowed }) }));
+            terminal.Print(JsonSerializer.Serialize(new { name, tools = shown }));
         else
-            Columns.Print([["TOOL", "APPROVAL", "DESCRIPTION"], .. tools.Select(tool => new[] { tool.Name, tool.IsAllowed ? "allowed" : "asks", Brief(tool.Description) })], terminal.Print);
+            Columns.Print([["TOOL", "APPROVAL", "DESCRIPTION"], .. rows], terminal.Print);
 
         static string Brief(string text) => string.Concat(text.Trim().Split([". ", "\n"], StringSplitOptions.TrimEntries)[0].EnumerateRunes().Take(100));
     }

@@ -87,7 +87,8 @@ internal static class McpVerb
     {
         var source = new Argument<string?>("source") { Description = "The address of SearXNG, or SERVER/TOOL.", Arity = ArgumentArity.ZeroOrOne };
         var off = new Option<bool>("--off") { Description = "Turn search off." };
-        var verb = new Verb("search", "Choose where web searches go.", "mesh mcp search http://localhost:8888\nmesh mcp search brave/brave_web_search") { source, off };
+        var verb = new Verb("search", "Choose where web searches go.",
+            "mesh mcp search http://localhost:8888\nmesh mcp search brave/brave_web_search") { source, off };
         return Changes(verb, terminal, (arguments, setup) =>
         {
             setup.Search = arguments.GetValue(source);
