@@ -27,8 +27,10 @@ internal static class NamedSettings
             + "such as `hf:OWNER/REPO:Q8_0`. AppHost and `mesh serve` only."),
         new("Mesh__Instance", "", "This node's name. AppHost sets it."),
         new("Mesh__Database", "", "PostgreSQL that several routers share: `Host=HOST;Username=USER;Password=PASSWORD;Database=NAME`. Never logged."),
-        new("Mesh__Tools", "", "[MCP servers and search](mcp.md#in-a-cluster): `Tools__Servers__NAME__Url`, `Tools__Servers__NAME__Headers__HEADER`, "
-            + "`Tools__Servers__NAME__Allow__0` and `Tools__Search`. Headers are never logged."),
+        new("Mesh__Tools", "", "The section of [MCP servers and search](mcp.md#in-a-cluster). Only the router gets it."),
+        new("Mesh__Tools__Servers", "", "For each HTTP server: `NAME__Url`, `NAME__Headers__HEADER` (never logged), "
+            + "and `NAME__Allow__0` for a tool that needs no approval."),
+        new("Mesh__Tools__Search", "", "The address of SearXNG, or `SERVER/TOOL`."),
         new("Mesh__StreamAddress", "`127.0.0.1`", "Address on which a worker listens for routers."),
         new("Mesh__StreamPort", "`0`", "Its port. 0: a free one."),
         new("Mesh__StreamHost", "", "Host name that routers connect to. Default: that address, or the machine's name for `0.0.0.0`."),
