@@ -30,6 +30,7 @@ import { startThinking } from "./settings/thinking.js";
 import { startAccount } from "./signin/account.js";
 import { startSignIn } from "./signin/view.js";
 import { showNoToken } from "./tokens/panel.js";
+import { startTools } from "./tools/picker.js";
 
 drawIcons();
 startSignIn();
@@ -49,6 +50,7 @@ startAttachments();
 startMeter();
 startPicker();
 startThinking();
+startTools();
 startSession();
 startAlone();
 startBanner();

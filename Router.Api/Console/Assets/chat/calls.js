@@ -1,18 +1,21 @@
 // The functions that an answer calls: name and arguments, and under each the place for what it returned.
 
 import { $, element, isComposing } from "../page/dom.js";
+import { stepsOf } from "../tools/steps.js";
 import { layOut } from "./arguments.js";
 import { goOn } from "./session.js";
 
-/** The calls of a message, and what draws them again when they have grown and when they are whole. */
+/** The calls of a message, and what draws them again when they have grown and when they are whole. `steps` has those that the router runs. */
 export function callsOf(message) {
   const shown = [];
   const list = element("div");
   const send = element("div", { className: "row result", hidden: true }, element("button", { type: "submit", className: "primary", textContent: "Continue" }),
     element("span", { className: "hint", textContent: "The model reads the results and continues its answer." }));
   const form = element("form", { className: "calls", hidden: true }, list, send);
+  const steps = stepsOf(message, () => form.requestSubmit());
 
   const draw = () => {
+    steps.draw();
     const calls = message.calls ?? [];
     form.hidden = calls.length === 0;
     calls.forEach((call, i) => {
@@ -32,10 +35,11 @@ export function callsOf(message) {
   };
   form.addEventListener("submit", event => {
     event.preventDefault();
-    goOn(message, [...form.querySelectorAll("textarea")].map(area => area.value));
+    if (steps.next()) return steps.ask();
+    goOn(message, [...form.querySelectorAll("textarea")].map(area => area.value), steps.decisions);
     $("question").focus();
   });
-  return { form, draw, finish };
+  return { form, steps: steps.list, draw, finish };
 }
 
 const folded = (title, content) => element("details", {}, element("summary", { textContent: title }), content);

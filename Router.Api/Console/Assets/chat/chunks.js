@@ -1,6 +1,7 @@
 // From the chunks of a stream to the text of an answer and its pieces: a run of text with the tokens that made it.
 
 import { contextLength, expertOf } from "../experts/experts.js";
+import { takeCall } from "../tools/rounds.js";
 
 const states = new WeakMap();   // message -> { pieces, experts, held, raw, since, finish }; none once it was read back from storage
 
@@ -15,6 +16,7 @@ export const finishOf = message => states.get(message).finish ?? "stop";
 /** Empties an answer, or takes it back to the one that it continues. */
 export function begin(message, model, earlier) {
   Object.assign(message, { model, content: earlier?.content ?? "", thought: earlier?.thought, id: undefined, calls: undefined });
+  if (message.rounds) Object.assign(message, { rounds: message.kept ? message.rounds.slice(0, message.kept) : undefined, sharesRound: undefined });
   const pieces = piecesOf(earlier).filter(({ isEnd }) => !isEnd);
   if (pieces.length === 0 && message.content) pieces.push({ from: 0, to: message.content.length, tokens: [] });
   states.set(message, { pieces, experts: new Set(states.get(earlier)?.experts), held: [], raw: "" });
@@ -29,6 +31,9 @@ export function take(message, chunk, request) {
   const tokens = chunk.mesh?.tokens ?? [];
   message.id ??= chunk.id;
   const state = states.get(message);
+  if (chunk.mesh?.call && takeCall(message, chunk.mesh.call)) Object.assign(state, { pieces: [], held: [], raw: "" });
+  if (chunk.mesh?.tool_warnings?.length > 0) message.warnings = chunk.mesh.tool_warnings;
+  if (chunk.mesh?.context_tokens) message.context = chunk.mesh.context_tokens;
   if (chunk.usage) measure(message, chunk.usage, state);
   if (chunk.mesh?.label) Object.assign(message, { label: chunk.mesh.label, override: chunk.mesh.override });
   if (chunk.mesh?.parts) message.parts = chunk.mesh.parts.map(({ question, expert }) => ({ question, expert }));
@@ -60,12 +65,15 @@ export function take(message, chunk, request) {
   return tokens;
 }
 
-/** The speed leaves out loading and reading. An answer that came at once has none. */
+/** The tokens of the conversation up to the end of an answer. With tools, its usage is the sum of several rounds. */
+export const contextOf = message => message?.context ?? message?.usage?.total_tokens;
+
+/** The speed leaves out loading and reading. An answer that came at once has none, nor has one that waited for tools. */
 function measure(message, usage, { since }) {
   const seconds = (performance.now() - since) / 1000;
   message.usage = usage;
-  message.hasRoom = usage.total_tokens + 1 < (contextLength(message.model) ?? Infinity);
-  if (seconds > 0.1) message.speed = (usage.completion_tokens - 1) / seconds;
+  message.hasRoom = contextOf(message) + 1 < (contextLength(message.model) ?? Infinity);
+  if (seconds > 0.1 && !message.rounds) message.speed = (usage.completion_tokens - 1) / seconds;
 }
 
 /** A call comes with its name and id, then its arguments grow. */
@@ -92,6 +100,7 @@ function finish(message, reason, state, request) {
   const stop = request.stop?.find(stop => state.raw.includes(stop));
   const isStopString = reason === "stop" && stop !== undefined && !state.pieces.at(-1)?.isEnd;
   state.finish = isStopString ? "stop string" : reason;
+  if (reason === "tool_calls" && !message.calls) state.finish = "waiting";   // an older page would drop "tool_calls" without `calls`
   if (isStopString) message.stop = stop;
   if (reason === "length") message.limit = request.max_completion_tokens;
 }

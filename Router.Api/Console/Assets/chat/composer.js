@@ -2,12 +2,13 @@
 
 import { allExperts, expertOf } from "../experts/experts.js";
 import { $, announce, isComposing } from "../page/dom.js";
+import { openPicker } from "../tools/picker.js";
 import { attachedDocuments, attaching, hasAttachments, takeAttachments } from "./attachments.js";
 import { startDrafts } from "./drafts.js";
 import { clear, fail } from "./failure.js";
 import { recount } from "./meter.js";
 import { answerAgain, ask, continueAnswer, conversation, isRunning, on, opening, startNew, stop } from "./session.js";
-import { canContinue } from "./turns.js";
+import { canContinue, isAsking } from "./turns.js";
 
 const branches = ["arithmetic", "unix", "lexicon", "geography", "chemistry"];   // of preset:smollm2
 
@@ -35,7 +36,9 @@ export function startComposer() {
     busy(false);
     const again = request.continue_final_message ? continueAnswer : answerAgain;
     const act = how => () => { how(message); $("question").focus(); };
-    if (failure) fail(failure.message, act(again), again !== continueAnswer && canContinue(message) && act(continueAnswer));
+    const goesOn = again !== continueAnswer && (message.content || message.thought) && canContinue(message);
+    const hasManyTools = failure?.code === "context_length_exceeded" && failure.param === "tools" && !$("pick-tools").hidden;
+    if (failure) fail(failure.message, !isAsking(message) && act(again), goesOn && act(continueAnswer), hasManyTools && openPicker);
   });
   on("fault", fail);
   startDrafts();

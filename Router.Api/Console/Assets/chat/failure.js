@@ -14,11 +14,12 @@ export function startFailure() {
   });
 }
 
-/** @param again starts over @param goOn continues the text so far */
-export function fail(text, again, goOn) {
+/** @param again starts over @param goOn continues the text so far @param pick opens the tools, and the message stays */
+export function fail(text, again, goOn, pick) {
   const button = (textContent, act) => act ? [element("button", { type: "button", textContent, onclick: () => { clear(); act(); } })] : [];
   $("failure").replaceChildren(
-    element("p", { textContent: text }), ...button("Continue", goOn), ...button("Try again", again),
+    element("p", { textContent: text }), ...pick ? [element("button", { type: "button", textContent: "Pick tools", onclick: pick })] : [],
+    ...button("Continue", goOn), ...button("Try again", again),
     iconButton("close", "Close the message", () => { clear(); $("question").focus(); }));
 }
 

@@ -2,17 +2,21 @@
 
 import { dataUrlOf } from "../images/files.js";
 import { checkTotal } from "../images/read.js";
+import { tellRounds, wireOf } from "../tools/rounds.js";
 import { promptOf } from "./documents.js";
 
 /** An answer that was cut off inside of a call has none that could be told. */
 const callsOf = message => message.finish === "tool_calls" ? message.calls ?? [] : [];
 
-const hasSaid = message => message.content !== "" || message.images?.length > 0 || message.documents?.length > 0 || callsOf(message).length > 0;
+const hasText = message => message.content !== "" || message.images?.length > 0 || message.documents?.length > 0 || callsOf(message).length > 0;
+
+const hasSaid = message => hasText(message) || message.rounds?.length > 0;
 
 /** The system prompt and every question that got an answer, calls and their results included, and the question asked now. */
 export function historyOf(messages, system) {
   const turns = messages.filter((message, i) => hasSaid(message) && (message.role === "assistant" || i + 1 >= messages.length || hasSaid(messages[i + 1])));
-  return [...(system ? [{ role: "system", content: system }] : []), ...turns.flatMap(tell)];
+  const told = turns.flatMap(message => [...tellRounds(message), ...hasText(message) ? tell(message) : []]);
+  return [...(system ? [{ role: "system", content: system }] : []), ...told];
 }
 
 export const imagesOf = messages => messages.flatMap(message => message.images ?? []);
@@ -34,7 +38,7 @@ function tell(message) {
   if (calls.length === 0) return [{ role, content, images }];
   const results = calls.filter(call => call.result !== undefined);
   return [
-    { role, content, tool_calls: calls.map(call => ({ id: call.id, type: "function", function: { name: call.name, arguments: call.arguments } })) },
+    { role, content, tool_calls: calls.map(wireOf) },
     ...results.map(call => ({ role: "tool", tool_call_id: call.id, content: call.result })),
   ];
 }

@@ -1,6 +1,8 @@
 // The log: the turns of the conversation in view, kept at its end while an answer grows.
 
 import { $, announce } from "../page/dom.js";
+import { undecidedIn } from "../tools/rounds.js";
+import { titleOf } from "../tools/steps.js";
 import { relabel } from "./labels.js";
 import { answerTurn, questionTurn } from "./turns.js";
 import { conversation, isRunning, on } from "./session.js";
@@ -85,7 +87,9 @@ export function startLog() {
   on("ended", ({ message, failure }) => {
     if (failure?.code === "quarantined_value") check();
     if (turns.get(message)?.runs) Object.assign(turns.get(message), { runs: false }).finish();
-    if (message.finish === "tool_calls") announce(`${message.model} calls ${message.calls.map(call => call.name).join(", ")} and waits for the result.`);
+    const asking = undecidedIn(message);
+    if (asking.length > 0) announce(`${message.model} asks for your approval to call ${asking.map(titleOf).join(", ")}.`);
+    else if (message.finish === "tool_calls") announce(`${message.model} calls ${message.calls.map(call => call.name).join(", ")} and waits for the result.`);
     else if (message.content) announce(`${message.model} says: ${message.content.slice(0, maxAnnounced)}`);
   });
   $("log").addEventListener("scroll", scrolled);

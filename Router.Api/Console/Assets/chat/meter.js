@@ -5,6 +5,7 @@ import { $, set } from "../page/dom.js";
 import { requestOf } from "../settings/settings.js";
 import { allModels, contextLength, expertOf, isOnServer, modelOf } from "../experts/experts.js";
 import { attachedDocuments } from "./attachments.js";
+import { contextOf } from "./chunks.js";
 import { promptOf } from "./documents.js";
 import { historyOf, imagesOf } from "./history.js";
 import { conversation, isRunning, on } from "./session.js";
@@ -22,7 +23,7 @@ export function startMeter() {
   for (const event of ["opened", "changed", "ended"]) on(event, () => { isStale = true; later(); });
   on("started", () => { used = Math.max(used + sumOf(files), estimate()); files = []; isStale = false; counts++; draw(); });
   on("grew", ({ message, tokens }) => {
-    used = message.usage?.total_tokens ?? used + tokens.length;
+    used = contextOf(message) ?? used + tokens.length;
     frame ||= requestAnimationFrame(() => { frame = 0; draw(); });
   });
   document.addEventListener("experts", () => { if (hasFailed) later(); draw(); });
@@ -56,19 +57,23 @@ export async function recount() {
 function estimate() {
   const { messages } = conversation(), last = messages.findLastIndex(message => message.usage);
   const bytes = new Blob(messages.slice(last + 1).map(({ content }) => content)).size;
-  return (messages[last]?.usage.total_tokens ?? 0) + Math.ceil(bytes / bytesPerToken);
+  return (contextOf(messages[last]) ?? 0) + Math.ceil(bytes / bytesPerToken);
 }
 
 const tokenize = async body => (await (await post("/v1/tokenize", body, AbortSignal.timeout(timeout))).json()).count;
 
-/** Images are not uploaded at every pause in typing. The last answer's usage has their tokens, so only what follows it is counted. */
+/**
+ * Images are not uploaded at every pause in typing, and only the router has the descriptions of its tools.
+ * The last answer's usage has their tokens, so only what follows it is counted.
+ */
 async function countHistory({ model, system, tools }) {
   const draft = $("question").value.trim();
   const all = [...conversation().messages, ...(draft ? [{ role: "user", content: draft }] : [])];
-  const last = imagesOf(all).length > 0 ? all.findLastIndex(message => message.usage) : -1;
+  const measured = all.findLastIndex(message => message.usage);
+  const last = imagesOf(all).length > 0 || all[measured]?.context ? measured : -1;
   const messages = historyOf(all.slice(last + 1), last < 0 ? system : "").map(({ images, ...message }) => message);
   const request = { model, messages, tools: last < 0 ? tools : undefined, add_generation_prompt: draft !== "" };
-  return (all[last]?.usage.total_tokens ?? 0) + (messages.length ? await tokenize(request) : 0);
+  return (contextOf(all[last]) ?? 0) + (messages.length ? await tokenize(request) : 0);
 }
 
 async function countFile(file, model, canCount) {

@@ -17,7 +17,9 @@ export function startPicker() {
     racing = request.mesh?.race ? "If machines race, the reasoning appears when the first has ended it." : "";
     tell();
   });
-  on("grew", ({ message }) => { if (waiting && (message.content || message.thought || message.calls)) arrived(); });
+  on("grew", ({ message: { content, thought, calls, rounds, kept = 0 } }) => {
+    if (waiting && (content || thought || calls || rounds?.length > kept)) arrived();
+  });
   on("read", ({ total, processed, time_ms }) => {
     reading = time_ms >= delay && processed < total ? `Reading the prompt… ${percent(processed / total)}` : "";
     tell();

@@ -4,19 +4,24 @@ import { isOnServer, modelOf } from "../experts/experts.js";
 import { post, stream } from "../page/client.js";
 import { areInstrumentsOpen } from "../page/panels.js";
 import { requestOf } from "../settings/settings.js";
+import { addTools } from "../tools/choice.js";
+import { tellRounds, waitingIn } from "../tools/rounds.js";
 import { follow, unreachable, watchSilence } from "./follow.js";
 import { historyOf, withFiles } from "./history.js";
 
 const slice = 8;   // ms of work before the page may draw and take input
 
-/** An answer that has text or reasoning is continued. */
-export function requestFor(before, { content, thought }) {
-  const { system, ...request } = requestOf();
-  request.messages = historyOf(before, system);
+/** An answer that has text or reasoning is continued. The router runs no tools for that. */
+export function requestFor(before, message) {
+  const { system, ...request } = requestOf(), { content, thought } = message;
+  const waiting = content || thought ? [] : waitingIn(message);
+  request.messages = [...historyOf(before, system), ...tellRounds(message, waiting)];
   request.mesh.detach = true;
   if (content || thought) {
     request.messages.push({ role: "assistant", content, reasoning_content: thought });
     request.continue_final_message = true;
+  } else {
+    addTools(request, message.picked, waiting);
   }
   const isConsensus = modelOf(request.model)?.consensus;
   if (isConsensus || request.continue_final_message) request.mesh.consensus = undefined;
@@ -30,10 +35,14 @@ const withoutLogprobs = request => ({ ...request, logprobs: undefined, top_logpr
 /** @param reader as for `follow`, with `onId`, which gets the id under which the router keeps the answer */
 export async function* chunksOf(request, reader) {
   const body = { ...request, messages: await withFiles(request.messages) };
+  let hasCalled = false;   // then asking again would run the call again
   try {
-    yield* sliced(send(body, reader));
+    for await (const chunk of sliced(send(body, reader))) {
+      hasCalled ||= Boolean(chunk.mesh?.call);
+      yield chunk;
+    }
   } catch (error) {
-    if (reader.signal.aborted || error.code !== "unsupported_value" || !error.param?.endsWith("logprobs")) throw error;
+    if (hasCalled || reader.signal.aborted || error.code !== "unsupported_value" || !error.param?.endsWith("logprobs")) throw error;
     reader.restart();
     yield* sliced(send(withoutLogprobs(body), reader));
   }

@@ -103,6 +103,7 @@ class Run {
         if (this.yieldToWhole()) return;   // what is still on its way belongs to nobody
         if (chunk.prompt_progress) this.#tell("read", chunk.prompt_progress);
         else this.#grow(take(this.message, chunk, this.request));
+        if (chunk.mesh?.call) this.save();
       }
       await this.#finish(finishOf(this.message));
     } catch (error) {

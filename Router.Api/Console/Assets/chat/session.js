@@ -4,6 +4,8 @@ import { Conversation, isWhole } from "../conversations/conversation.js";
 import { list, load, migrate, onChange, rescue, save, usedImages } from "../conversations/store.js";
 import { keep, sweep } from "../images/files.js";
 import { read, write } from "../page/store.js";
+import { choiceOf } from "../tools/choice.js";
+import { keptOf } from "../tools/rounds.js";
 import { startReleasing } from "./release.js";
 import { requestFor } from "./request.js";
 import { allRuns, followRun, runOf, startRun } from "./runs.js";
@@ -123,22 +125,29 @@ export function ask({ content, images, documents }, earlier) {
   return answer();
 }
 
-/** The earlier answer stays as a version, unless it is empty. */
-export const answerAgain = message => answer(message, message.content || message.thought || message.calls ? {} : { continues: message.key });
+/** The earlier answer stays as a version, unless it is empty. Its calls do not run again: the new answer goes on from their results. */
+export const answerAgain = message =>
+  answer(message, { ...keptOf(message), ...message.content || message.thought || message.calls ? {} : { continues: message.key } });
 
-export const continueAnswer = message => answer(message, { ...textOf(message), continues: message.key });
+export const continueAnswer = message => answer(message, { ...keptOf(message), ...textOf(message), continues: message.key });
 
 export function editAnswer(message, content) {
   stop();
-  current.add({ ...textOf(message), content, model: message.model, by: message.by, finish: "edited" }, message);
+  current.add({ ...keptOf(message), ...textOf(message), content, model: message.model, by: message.by, finish: "edited" }, message);
   changed();
 }
 
 const textOf = ({ role, content, thought, label, reason, override }) => ({ role, content, thought, label, reason, override });
 
-/** Goes on with what the functions returned that an answer calls, in their order. */
-export function goOn(message, results) {
-  current.add({ ...message, calls: message.calls.map((call, i) => ({ ...call, result: results[i] })), continues: message.key }, message);
+/** Goes on with what the typed functions returned that an answer calls, in their order, and with the decisions on its waiting calls. */
+export function goOn(message, results, decisions) {
+  if (current.messages.at(-1).key !== message.key) return;
+  if (message.sharesRound || decisions.size > 0) {
+    const typed = results.map((output, i) => ({ ...message.calls[i], status: "completed", output }));
+    return answer(message, { ...keptOf(message, decisions, typed), continues: message.key });
+  }
+  const calls = message.calls.map((call, i) => ({ ...call, result: results[i] }));
+  current.add({ ...message, calls, picked: undefined, continues: message.key }, message);
   return answer();
 }
 
@@ -161,7 +170,7 @@ export function stop(id = current.id) {
 
 function answer(earlier, start = {}) {
   stop();
-  const message = current.add({ role: "assistant", content: "", ...start }, earlier);
+  const message = current.add({ role: "assistant", content: "", ...start, picked: choiceOf(current) }, earlier);
   const request = requestFor(current.messages.slice(0, -1), message);
   return startRun({ conversation: current, message, request, earlier: request.continue_final_message ? earlier : undefined, tell: tellOfRun });
 }

@@ -8,6 +8,8 @@ import { count, speed } from "../page/format.js";
 import { areInstrumentsOpen } from "../page/panels.js";
 import { explore } from "../tokens/explore.js";
 import { markOf } from "../tokens/mark.js";
+import { undecidedIn } from "../tools/rounds.js";
+import { addressesOf, sourceList } from "../tools/steps.js";
 import { callsOf } from "./calls.js";
 import { isMixed, piecesOf } from "./chunks.js";
 import { consensusOf } from "./consensus.js";
@@ -42,7 +44,7 @@ export function answerTurn(message, question) {
   const label = element("p", { className: "label" });
   const parts = element("ol", { className: "parts", ariaLabel: "Who answered each part", hidden: true });
   const notes = element("div", { className: "answer-notes" });
-  const turn = element("article", { className: "turn" }, title, label, thoughts, answer, parts, calls.form, notes, tools);
+  const turn = element("article", { className: "turn" }, title, label, calls.steps, thoughts, answer, parts, calls.form, notes, tools);
   explore(answer, () => piecesOf(message));
 
   const draw = () => {
@@ -54,7 +56,7 @@ export function answerTurn(message, question) {
     answer.classList.toggle("tinted", isMixed(message) && $("tints").checked);
     answer.tabIndex = pieces.length > 0 ? 0 : -1;
     answer.ariaLabel = `Answer of ${title.textContent}.${pieces.length > 0 ? " Arrow keys move between tokens." : ""}`;
-    show(text, message.content, pieces, markOf(pieces));
+    show(text, message.content, pieces, markOf(pieces), addressesOf(message));
     end.replaceChildren(...(areInstrumentsOpen() && pieces.at(-1)?.isEnd ? [markOf(pieces)(pieces.length - 1, "end")] : []));
     calls.draw();
     label.textContent = labelOf(message);
@@ -67,13 +69,14 @@ export function answerTurn(message, question) {
     parts.hidden = !Array.isArray(message.parts);
     parts.replaceChildren(...(parts.hidden ? [] : message.parts).map(part =>
       element("li", {}, element("b", { textContent: part.expert ?? "nobody" }), ` answered “${part.question}”`)));
-    answer.hidden = message.finish === "tool_calls" && message.content === "";
-    notes.replaceChildren(...fallbackOf(message), ...consensusOf(message), ...raceOf(message), ...memoriesOf(message));
+    answer.hidden = (message.finish === "tool_calls" || Boolean(message.rounds)) && message.content === "";
+    notes.replaceChildren(...sourceList(message), ...warningsOf(message),
+      ...fallbackOf(message), ...consensusOf(message), ...raceOf(message), ...memoriesOf(message));
     tools.replaceChildren(versions,
       ...(canContinue(message) ? [continueButton(message)] : []),
       ...(message.content ? [copyButton("Copy the answer", () => message.content)] : []),
       ...(message.content && !message.calls ? [iconButton("pencil", "Edit the answer", () => edit(turn, answer, tools, message))] : []),
-      iconButton("again", "Answer again", () => answerAgain(message), { className: "quiet again" }),
+      ...(isAsking(message) ? [] : [iconButton("again", "Answer again", () => answerAgain(message), { className: "quiet again" })]),
       ...(message.content && message.id ? [...thumbs(message, question), correctButton(message, question, notes)] : []),
       element("span", { className: "finish", "data-finish": message.finish ?? "stopped", textContent: endingOf(message) }),
       element("span", { className: "figures", textContent: figuresOf(message) }));
@@ -90,8 +93,10 @@ function grow(node, text) {
 
 const isAtLimit = ({ usage, limit }) => usage?.completion_tokens >= limit;
 
+export const isAsking = message => undecidedIn(message).length > 0;
+
 export function canContinue(message) {
-  if (message.calls || !(message.content || message.thought)) return false;
+  if (message.calls || isAsking(message) || !(message.content || message.thought || message.rounds)) return false;
   if (message.finish === "length") return message.hasRoom ?? (!message.usage || isAtLimit(message));
   return message.finish !== "stop" || message.content === "";
 }
@@ -108,8 +113,9 @@ function endingOf(message) {
       return isAtLimit(message) ? `Cut off: max tokens (${message.limit})` : message.hasRoom ? "Cut off" : "Cut off: the context window is full";
     case "edited": return "Edited";
     case "tool_calls": return count(message.calls.length, "call");
+    case "waiting": return "Waiting for you";
     case "stopped": return "Stopped";
-    case "error": return message.content ? "Interrupted" : "No answer";
+    case "error": return message.content || message.rounds ? "Interrupted" : "No answer";
     default: return message.finish ?? "Unfinished";
   }
 }
@@ -119,6 +125,8 @@ function figuresOf(message) {
   const cameAtOnce = message.consensus || message.race?.samples.length > 0;
   return [count(message.usage.completion_tokens, "token"), !cameAtOnce && speed(message.speed)].filter(Boolean).join(" · ");
 }
+
+const warningsOf = ({ warnings = [] }) => warnings.map(textContent => element("p", { className: "warning", textContent }));
 
 const fallbackOf = ({ fallback }) =>
   fallback ? [element("p", { className: "hint fallback", textContent: `${fallback.leader} was not available, so ${fallback.model} answered.` })] : [];

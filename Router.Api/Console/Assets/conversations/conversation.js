@@ -10,7 +10,8 @@ export const isWhole = message => message.role === "user" || message.finish !== 
 /** Whether a message is a later state of the one with its key. */
 export const isAhead = (message, known) => !known || (!isWhole(known) && (isWhole(message) || sizeOf(message) > sizeOf(known)));
 
-const sizeOf = ({ content, thought = "", response }) => content.length + thought.length + (response ? 1 : 0);
+const sizeOf = ({ content, thought, response, rounds = [] }) => content.length + (thought?.length ?? 0) + (response ? 1 : 0)
+  + rounds.reduce((sum, round) => sum + sizeOf(round) + round.calls.length + round.calls.filter(call => typeof call.output === "string").length, 0);
 
 export class Conversation {
   #byKey = new Map();

@@ -13,6 +13,13 @@ const listOf = check => value => Array.isArray(value) && value.every(check);
 const shape = checks => value => value?.constructor === Object && Object.entries(checks).every(([field, check]) => check(value[field]));
 
 const member = shape({ model: text, result: maybe(text), error: maybe(text), weight: maybe(number) });
+const call = shape({
+  id: text, name: text, server: maybe(text), tool: maybe(text), arguments: text, status: text, output: maybe(text), isAllowed: maybe(flag),
+  sources: maybe(listOf(shape({ url: text, title: maybe(text), number: maybe(number) }))),
+});
+// An approval names its call by the id.
+const calls = value => listOf(call)(value) && value.length > 0 && new Set(value.map(({ id }) => id)).size === value.length;
+export const isChoice = shape({ servers: listOf(shape({ name: text, tools: listOf(text) })), search: flag });
 const fields = Object.entries({
   role: value => value === "user" || value === "assistant",
   key: name, parent: name, continues: name, order: number,
@@ -21,6 +28,8 @@ const fields = Object.entries({
   images: listOf(isImage),
   documents: listOf(shape({ name: text, text, pages: maybe(number) })),
   calls: listOf(shape({ id: text, name: text, arguments: text, result: maybe(text) })),
+  rounds: listOf(shape({ content: text, thought: maybe(text), calls })), kept: number, sharesRound: flag,
+  picked: isChoice, warnings: listOf(text), context: number,
   usage: shape({ prompt_tokens: number, completion_tokens: number, total_tokens: maybe(number) }),
   override: shape({ member: text, reason: text }),
   fallback: shape({ leader: text, model: text }),
@@ -42,6 +51,15 @@ export function readRecord(record) {
     message.order ??= i;
   });
   return new Conversation({ ...record, title: record.title.slice(0, maxTitle) || titleOf(messages[0]), messages });
+}
+
+/** A file gets no say in what runs: it neither picks tools nor allows a call. */
+export function withoutConsent(conversation) {
+  for (const message of conversation?.all ?? []) {
+    delete message.picked;
+    for (const call of message.rounds?.flatMap(({ calls }) => calls) ?? []) delete call.isAllowed;
+  }
+  return conversation;
 }
 
 /** Null if it is none. */

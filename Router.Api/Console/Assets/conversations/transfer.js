@@ -4,7 +4,7 @@ import { decode } from "../documents/text.js";
 import { dataUrlOf, restore } from "../images/files.js";
 import { element } from "../page/dom.js";
 import { bytes, count } from "../page/format.js";
-import { readRecord, recordOf } from "./record.js";
+import { readRecord, recordOf, withoutConsent } from "./record.js";
 import { load, loadLocal, put, tellChange } from "./store.js";
 
 const format = "mesh-chats", version = 1;
@@ -51,7 +51,7 @@ export async function importChats(file) {
   let added = 0, known = 0, damaged = 0, lostImages = 0;
   try {
     for (const record of records) {
-      const conversation = readRecord(record);
+      const conversation = withoutConsent(readRecord(record));
       if (conversation?.all.length !== (record?.messages?.length ?? 0)) damaged++;
       if (!conversation) continue;
       if (await put(conversation, false, true)) added++; else known++;

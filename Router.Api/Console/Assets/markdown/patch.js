@@ -24,7 +24,7 @@ export class Box {
 
 /**
  * New text is always drawn. Old text that only gets other colours or token spans may have to wait: then box.isStale is true.
- * @param frame { cursor, mark, version, made }; what another version drew is drawn again, and made counts the new nodes
+ * @param frame { cursor, mark, version, addresses, made }; what another version drew is drawn again, and made counts the new nodes
  */
 export function patch(box, outline, frame) {
   let count = 0;
@@ -64,8 +64,11 @@ function whole(old, { source, key, make }, frame) {
   return { node, piece, key, version: frame.version };
 }
 
+const isSame = (a, b) => a === b || (URL.canParse(a) && URL.canParse(b) && new URL(a).href === new URL(b).href);
+
 function element(old, { tag, attributes = {}, key, look, children }, parent, frame) {
-  const { cursor, version } = frame;
+  const { cursor, version, addresses } = frame;
+  if (attributes.href && addresses && !addresses.some(address => isSame(address, attributes.href))) attributes = {};
   const box = old?.tag === tag && old.attributes.class === attributes.class ? old : new Box(document.createElement(tag), parent);
   for (const name in { ...box.attributes, ...attributes }) {
     if (attributes[name] === undefined) box.node.removeAttribute(name);
