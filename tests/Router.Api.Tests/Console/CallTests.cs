@@ -109,6 +109,16 @@ public sealed class CallTests(Browser browser) : ConsoleTest(browser)
         Assert.False((await AskAsync(page, "Hi")).TryGetProperty("tools", out _));
     }
 
+    [SkippableFact]
+    public async Task Without_servers_and_search_the_composer_has_no_control_for_them_and_the_settings_name_the_command()
+    {
+        var page = await OpenAsync();
+        await AskAsync(page, "Hi");
+        await Expect(page.Locator("#picks")).ToBeHiddenAsync();
+        await Button(page, "Settings").ClickAsync();
+        await Expect(page.GetByText("mesh mcp add")).ToBeVisibleAsync();
+    }
+
     /// <summary>The tools are kept as the other settings are.</summary>
     private async Task<IPage> OpenWithToolsAsync()
     {

@@ -18,7 +18,8 @@ public abstract class ConsoleTest(Browser browser) : IClassFixture<Browser>, IAs
     internal ScriptedLoop Loop { get; } = new();
     internal RouterHost Router => _router;
 
-    public async Task InitializeAsync() => _router = await RouterHost.StartAsync(Experts, Loop, Map, $"--Mesh:Data={Data}", "--Mesh:Router:ShutdownGrace=00:00:00");
+    public async Task InitializeAsync() => _router = await RouterHost.StartAsync(
+        Experts, Loop, Map, [$"--Mesh:Data={Data}", "--Mesh:Router:ShutdownGrace=00:00:00", .. await PrepareAsync()]);
 
     public virtual async Task DisposeAsync()
     {
@@ -32,6 +33,9 @@ public abstract class ConsoleTest(Browser browser) : IClassFixture<Browser>, IAs
 
     /// <summary>Null: those that every other test has.</summary>
     internal virtual ScriptedWorkers? Experts => null;
+
+    /// <summary>Starts what the router needs, and returns the settings for it.</summary>
+    protected virtual Task<string[]> PrepareAsync() => Task.FromResult<string[]>([]);
 
     /// <summary>What else the router's address answers.</summary>
     protected virtual void Map(WebApplication app)
