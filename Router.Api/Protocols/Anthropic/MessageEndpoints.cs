@@ -22,14 +22,18 @@ internal static class MessageEndpoints
 
     private static async Task CreateAsync(HttpContext context, SettingsReader reader, Responder responder)
     {
-        var (request, error) = await IgnoredFields.ReadAsync(context, body => (MessageRequest.Read(body, reader), ServerToolError.Read(body)));
+        var (request, error) = await IgnoredFields.ReadAsync(context, body =>
+        {
+            var read = MessageRequest.Read(body, reader, new(context));
+            return (read, read.Hosted!.HasWork ? null : ServerToolError.Read(body));
+        });
         await (error?.SendAsync(context, request.Settings.Model, request.Settings.Stream)
             ?? responder.AnswerAsync(context, request, new MessagesFormat(context)));
     }
 
     private static async Task CountAsync(HttpContext context, SettingsReader reader, ModelDirectory models, ModelServer server)
     {
-        var request = await IgnoredFields.ReadAsync(context, body => MessageRequest.Read(body, reader));
+        var request = await IgnoredFields.ReadAsync(context, body => MessageRequest.Read(body, reader, new(context)));
         ModelAccess.Of(context)?.Check(request.Settings);
         var needs = new ModelNeeds(ModelUse.Inspect, request.Settings.Ensemble?.Experts)
         {

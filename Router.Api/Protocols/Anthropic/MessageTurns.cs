@@ -66,17 +66,20 @@ internal static class MessageTurns
         if (content.ValueKind != JsonValueKind.Array)
             throw ApiErrors.WrongType(path, "a string or an array of content blocks", JsonFields.Kind(content));
         var turns = new List<GrowingTurn>();
-        var last = "";
+        var (last, use) = ("", default(JsonFields?));
         foreach (var (index, element) in message.Array("content", MaxBlocks)!.Value.EnumerateArray().Index())
         {
             var block = JsonFields.Of(element, $"{path}[{index}]");
             var type = block.RequiredText("type", 64);
-            if (ReadBlock(block, type, role, isQuestion && role == User) is not { } read)
+            use = type == "server_tool_use" ? block : use;
+            var found = (type, role) == ("web_search_tool_result", Assistant) ? SearchBlocks.Read(use, block) : null;
+            if ((found ?? (ReadBlock(block, type, role, isQuestion && role == User) is { } one ? [one] : null)) is not { } all)
                 continue;
-            if (turns.LastOrDefault() is { } before && before.Role == read.Role && read.Role != Tool)
-                before.Add(read, (type, last) == ("text", "text") ? "" : "\n");
-            else
-                turns.Add(new(read));
+            foreach (var read in all)
+                if (turns.LastOrDefault() is { } before && before.Role == read.Role && read.Role != Tool)
+                    before.Add(read, (type, last) == ("text", "text") ? "" : "\n");
+                else
+                    turns.Add(new(read));
             if (type != "thinking")
                 last = type;
         }

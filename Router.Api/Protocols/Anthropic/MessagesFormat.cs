@@ -1,3 +1,5 @@
+using System.Buffers;
+using System.Text;
 using System.Text.Json;
 using Mesh.Chat.Tools;
 using Mesh.Contracts.Requests;
@@ -14,7 +16,10 @@ internal sealed class MessagesFormat(HttpContext context) : AnswerFormat
     private int _blocks;
     private Block _open;
 
-    private enum Block { None, Thought, Text, Call }
+    /// <summary>Of the open block, once a search has found something that it could cite.</summary>
+    private ArrayBufferWriter<byte>? _text;
+
+    private enum Block { None, Thought, Text, Call, Search }
 
     public override void Begin(EventStream events, Completion completion)
     {
@@ -43,14 +48,36 @@ internal sealed class MessagesFormat(HttpContext context) : AnswerFormat
             if (_open != Block.Text)
                 OpenBlock(events, Block.Text);
             AddToBlock(events, "text_delta"u8, "text"u8, choice.Text);
+            _text?.Write(choice.Text);
         }
         foreach (var call in choice.Calls)
         {
+            if (call.IsHosted)
+                continue;
             if (call.IsNew)
                 OpenBlock(events, Block.Call, call);
             if (call.Arguments.Length > 0)
                 AddToBlock(events, "input_json_delta"u8, "partial_json"u8, call.Arguments);
         }
+    }
+
+    public override void Step(EventStream events, Completion completion, AnswerEvent.ToolStep step)
+    {
+        if (step is not AnswerEvent.Called({ IsSearch: true } call))
+            return;
+        // A running search keeps its block open until its result is there.
+        if (_open != Block.Search)
+        {
+            SearchBlocks.WriteUse(StartBlock(events, Block.Search), call, "{}");
+            End(events);
+            AddToBlock(events, "input_json_delta"u8, "partial_json"u8, Encoding.UTF8.GetBytes(SearchBlocks.InputOf(call)));
+        }
+        if (call.Output is null)
+            return;
+        SearchBlocks.WriteResult(StartBlock(events, Block.Search), call, Tools.Sources.Count - call.Sources.Count);
+        End(events);
+        CloseBlock(events);
+        _text = Tools.Sources.Count > 0 ? new() : null;
     }
 
     public override void Close(EventStream events, Completion completion, CompletionChoice choice) => CloseBlock(events);
@@ -61,9 +88,9 @@ internal sealed class MessagesFormat(HttpContext context) : AnswerFormat
         json.WriteStartObject(Names.Delta);
         MessageJson.WriteStop(json, completion.Choices[0]);
         json.WriteEndObject();
-        MessageJson.WriteUsage(json, completion);
-        // The leader may have gone after the stream began.
-        if (completion.Fallback is not null)
+        MessageJson.WriteUsage(json, completion, Tools);
+        // The leader may have gone after the stream began, and a search has changed the label.
+        if (completion.Fallback is not null || completion.Request.Round is not null)
             WriteMesh(json, completion);
         End(events);
         Begin(events, "message_stop"u8);
@@ -78,13 +105,19 @@ internal sealed class MessagesFormat(HttpContext context) : AnswerFormat
 
     public override void WriteWhole(Utf8JsonWriter json, Completion completion) => MessageJson.Write(json, completion, this, isOver: true);
 
-    private void OpenBlock(EventStream events, Block kind, ToolCall? call = null)
+    private Utf8JsonWriter StartBlock(EventStream events, Block kind)
     {
         CloseBlock(events);
         _open = kind;
         var json = Begin(events, "content_block_start"u8);
         json.WriteNumber(Names.Index, _blocks);
         json.WritePropertyName("content_block"u8);
+        return json;
+    }
+
+    private void OpenBlock(EventStream events, Block kind, ToolCall? call = null)
+    {
+        var json = StartBlock(events, kind);
         if (call is not null)
             MessageJson.WriteCall(json, call, "{}"u8);
         else if (kind == Block.Thought)
@@ -109,6 +142,15 @@ internal sealed class MessagesFormat(HttpContext context) : AnswerFormat
     {
         if (_open == Block.None)
             return;
+        foreach (var citation in _text is null ? [] : SearchBlocks.CitationsIn(_text.WrittenSpan, Tools.Sources))
+        {
+            var json = Begin(events, "content_block_delta"u8);
+            json.WriteNumber(Names.Index, _blocks);
+            json.WritePropertyName(Names.Delta);
+            JsonSerializer.Serialize(json, new { type = "citations_delta", citation });
+            End(events);
+        }
+        _text?.ResetWrittenCount();
         _open = Block.None;
         Begin(events, "content_block_stop"u8).WriteNumber(Names.Index, _blocks++);
         End(events);

@@ -49,6 +49,9 @@ public sealed record SearchChoice
     /// <summary>The tool's name for the model, and in every API.</summary>
     public const string Name = "web_search";
 
+    /// <summary>In characters.</summary>
+    public const int MaxQuery = 400;
+
     /// <summary>The most results of one search that the model reads.</summary>
     public int Results { get; init; } = 5;
 

@@ -17,7 +17,7 @@ internal enum ItemKind
     Reasoning,
     /// <summary>The id of an item that is stored already.</summary>
     Reference,
-    /// <summary>What a hosted tool did in an answer of another server. The model does not read it.</summary>
+    /// <summary>What a hosted tool did, or an approval. The model reads only what <see cref="HostedItems"/> makes of it.</summary>
     Hosted,
 }
 
@@ -66,7 +66,7 @@ internal sealed record ConversationItem(ItemKind Kind, string? Id, string? Role,
             "reasoning" => ItemKind.Reasoning,
             "item_reference" => ItemKind.Reference,
             "web_search_call" or "file_search_call" or "code_interpreter_call" or "image_generation_call" or "mcp_list_tools" or "mcp_call" => ItemKind.Hosted,
-            "tool_search_call" or "tool_search_output" => ItemKind.Hosted,
+            "tool_search_call" or "tool_search_output" or HostedItems.Request or HostedItems.Response => ItemKind.Hosted,
             _ when !isQuestion && (type.EndsWith("_call", StringComparison.Ordinal) || type.EndsWith("_output", StringComparison.Ordinal)) =>
                 ItemKind.Hosted,
             var other => throw ApiErrors.Unsupported(item.Path("type"),

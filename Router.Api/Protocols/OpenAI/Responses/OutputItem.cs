@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text.Json;
 using Mesh.Chat.Tools;
 using Mesh.Serving.Answers;
+using Mesh.Serving.Hosted;
 using Router.Api.Http.Json;
 using Router.Api.Protocols.Writing;
 
@@ -16,7 +17,7 @@ internal enum ItemStatus
 }
 
 /// <summary>An item of an answer in the making.</summary>
-/// <param name="Kind">A message, a thought, a call of a function, or a hosted search.</param>
+/// <param name="Kind">A message, a thought, a call of a function, or what a hosted tool did.</param>
 /// <param name="Index">Its place in the answer.</param>
 /// <param name="Call">Of a call: its id and its tool.</param>
 internal sealed record OutputItem(ItemKind Kind, int Index, string Id, ToolCall? Call = null)
@@ -29,14 +30,25 @@ internal sealed record OutputItem(ItemKind Kind, int Index, string Id, ToolCall?
 
     public ItemStatus Status { get; set; }
 
-    /// <summary>Of a hosted search, which always fails: its tool.</summary>
+    /// <summary>Of a hosted search that the mesh does not have: its tool.</summary>
     public string? Search { get; init; }
+
+    /// <summary>Of a tool that the mesh runs: what was told of it last.</summary>
+    public AnswerEvent.ToolStep? Step { get; set; }
+
+    /// <summary>Writes <see cref="Step"/>.</summary>
+    public HostedItems? Hosted { get; init; }
+
+    /// <summary>Of a message, once it has ended.</summary>
+    public List<Citation> Citations { get; } = [];
 
     public void Write(Utf8JsonWriter json, Completion? completion)
     {
         json.WriteStartObject();
         json.WriteString(Names.Id, Id);
-        if (Search is not null)
+        if (Step is not null)
+            Hosted!.Write(json, Step);
+        else if (Search is not null)
         {
             json.WriteString(Names.Type, $"{Search}_call");
             json.WriteString(ResponseNames.Status, Status == ItemStatus.InProgress ? "in_progress"u8 : "failed"u8);
@@ -88,12 +100,16 @@ internal sealed record OutputItem(ItemKind Kind, int Index, string Id, ToolCall?
         if (Kind == ItemKind.Message)
         {
             json.WriteStartArray(ResponseNames.Annotations);
+            Citations.ForEach(citation => WriteCitation(json, citation));
             json.WriteEndArray();
             WriteLogProbabilities(json, completion, Tokens);
         }
         json.WriteString(Names.Text, Text.WrittenSpan);
         json.WriteEndObject();
     }
+
+    public static void WriteCitation(Utf8JsonWriter json, Citation one) => JsonSerializer.Serialize(
+        json, new { type = "url_citation", url = one.Source.Url, title = one.Source.Title, start_index = one.Start, end_index = one.End });
 
     public static void WriteLogProbabilities(Utf8JsonWriter json, Completion? completion, IEnumerable<ListedToken> tokens)
     {

@@ -5,6 +5,7 @@ using Mesh.Chat.Turns;
 using Mesh.Contracts.Requests;
 using Mesh.Grammar.Machine;
 using Mesh.Grammar.Rules;
+using Mesh.Serving.Hosted;
 using Mesh.Serving.Requests;
 using Router.Api.Protocols.Reading;
 
@@ -37,7 +38,9 @@ internal sealed record ResponseRequest
     /// <inheritdoc cref="ResponseTools.ReadSearch"/>
     public string? Search { get; init; }
 
-    public static ResponseRequest Read(in JsonFields body, SettingsReader reader)
+    public HostedRequest Hosted { get; init; } = HostedRequest.None;
+
+    public static ResponseRequest Read(in JsonFields body, SettingsReader reader, HostedReader tools)
     {
         foreach (var missing in (ReadOnlySpan<string>)["conversation", "prompt"])
             if (body.HasSome(missing))
@@ -51,15 +54,19 @@ internal sealed record ResponseRequest
         RequestFields.CheckSamplers(body);
         var top = SettingsReader.ReadListed(body, "top_logprobs");
         var text = body.Object("text");
+        var hosted = tools.Read(body);
+        if (hosted.HasWork && body.Integer("max_tool_calls", 0, int.MaxValue) is { } most)
+            hosted = hosted with { MaxCalls = (int)most };
+        var format = (text is { } asked ? ReadGrammar(asked) : null) ?? ResponseFormat.Read(body);
         return new()
         {
             Settings = reader.WithEnding(body, settings with
             {
                 MaxTokens = reader.ReadMaxTokens(body, "max_output_tokens"),
-                LogProbabilities = IncludesLogProbabilities(body) || top > 0 ? top ?? 0 : null,
+                LogProbabilities = IncludesLogProbabilities(body, hosted.Search is not null) || top > 0 ? top ?? 0 : null,
                 ShowsProgress = SettingsReader.ReadProgress(body),
                 Stops = SettingsReader.ReadStops(body, "stop"),
-                Form = AnswerForm.Of((text is { } asked ? ReadGrammar(asked) : null) ?? ResponseFormat.Read(body), ResponseTools.Read(body), TemplateVariables.Read(body)) with
+                Form = AnswerForm.Of(format, ResponseTools.Read(body, tools, hosted.HasWork), TemplateVariables.Read(body)) with
                 {
                     ThoughtBudget = ThoughtLimit.Read(body),
                 },
@@ -78,7 +85,8 @@ internal sealed record ResponseRequest
             Format = text is { } given && given.TryGet("format", out _) ? Kept(given, "format") : null,
             Tools = Kept(body, "tools"),
             ToolChoice = Kept(body, "tool_choice"),
-            Search = ResponseTools.ReadSearch(body),
+            Search = hosted.HasWork ? null : ResponseTools.ReadSearch(body),
+            Hosted = hosted,
         };
     }
 
@@ -96,12 +104,12 @@ internal sealed record ResponseRequest
         };
     }
 
-    /// <summary>All else that can be included belongs to tools and items that no answer here has.</summary>
-    private static bool IncludesLogProbabilities(in JsonFields body)
+    /// <summary>A search always has its sources. All else that can be included belongs to tools and items that no answer here has.</summary>
+    private static bool IncludesLogProbabilities(in JsonFields body, bool searches)
     {
         const string Known = "message.output_text.logprobs";
         var names = body.Array("include", 32)?.EnumerateArray().Select((name, i) => JsonFields.TextOf(name, $"include[{i}]")).ToArray() ?? [];
-        foreach (var other in names.Where(name => name != Known))
+        foreach (var other in names.Where(name => name != Known && !(searches && name == "web_search_call.action.sources")))
             body.Ignore($"include.{other}");
         return names.Contains(Known);
     }
