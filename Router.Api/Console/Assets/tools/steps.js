@@ -12,7 +12,7 @@ const states = { running: "Running…", completed: "Done", failed: "Failed", den
 
 /** @param onDecided is called once every waiting call has its decision in `decisions`, by id */
 export function stepsOf(message, onDecided) {
-  const list = element("div", { className: "steps" }), shown = [], decisions = new Map();
+  const list = element("div", { className: "rounds" }), shown = [], decisions = new Map();
   const next = () => undecidedIn(message).find(({ id }) => !decisions.has(id));
   const ask = () => shown.at(-1).calls.find(({ call }) => call === next()).node.focus();
   const decide = (call, isAllowed) => {

@@ -23,7 +23,6 @@ public sealed class ApprovalPageTests(Browser browser) : ToolPageTest(browser)
 
         await Button(page, "Allow once").DblClickAsync();
         await AnsweredAsync(page, "It is a file.");
-        await Expect(Question(page)).ToBeFocusedAsync();
         await Expect(Answers(page)).ToHaveTextAsync(["Let me see.", "It is a file."]);
         await Expect(page.Locator(".label")).ToContainTextAsync("Untrusted");
         await Expect(page.Locator(".turn:last-child .versions")).ToBeEmptyAsync();
@@ -44,9 +43,10 @@ public sealed class ApprovalPageTests(Browser browser) : ToolPageTest(browser)
         await Expect(page.GetByLabel("Call of files: write").Last).ToBeFocusedAsync();
         Assert.DoesNotContain("write a", Ran);
         var request = await PressAsync(Button(page, "Don't allow").Last);
-        Assert.Equal([true, false], request.GetProperty("mesh").GetProperty("approvals").EnumerateObject().Select(one => one.Value.GetBoolean()).Take(2));
+        Assert.Equal([true, false], request.GetProperty("mesh").GetProperty("approvals").EnumerateObject().Select(one => one.Value.GetBoolean()));
         await AnsweredAsync(page, "One of them.");
         await StatesAsync(page, "Done", "Not allowed", "Failed");
+        await Expect(Question(page)).ToBeFocusedAsync();
         Assert.Equal(["broken c", "write a"], Ran.Order());
     }
 
@@ -122,7 +122,7 @@ public sealed class ApprovalPageTests(Browser browser) : ToolPageTest(browser)
     [SkippableFact]
     public async Task A_typed_function_and_a_waiting_call_of_one_turn_are_answered_together()
     {
-        Script("Both." + CallOf("get_time", "{}") + Call("write", "a"), "At noon.");
+        Script("Both." + Call("write", "a") + CallOf("get_time", "{}"), "At noon.");
         var page = await OpenWithAsync("write");
         await SetAsync(page, "Tools", """[{"type": "function", "function": {"name": "get_time"}}]""");
         await AskAsync(page, "Hi");

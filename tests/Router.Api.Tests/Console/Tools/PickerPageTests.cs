@@ -60,16 +60,23 @@ public sealed class PickerPageTests(Browser browser) : ToolPageTest(browser)
     public async Task Descriptions_that_do_not_fit_lead_to_the_picker()
     {
         Forget("400");
-        for (var i = 0; i < 20; i++)
-            Files.Add($"long{i}", _ => "", string.Concat(Enumerable.Repeat("Many words. ", 80)));
-        var page = await OpenWithAsync("All of files");
+        Files.Add("long", _ => "", string.Concat(Enumerable.Repeat("Many words. ", 80)));
+        await using var router = await RouterHost.StartToysAsync(settings: [$"--Mesh:Data={Data}/toys", $"--Mesh:Tools:Servers:files:Url={Files.Url}"]);
+        var page = await OpenAsync(address: router.Address);
+        await SetAsync(page, "Max tokens", "3");
+        await OpenServerAsync(page);
+        await Box(page, "All of files").CheckAsync();
+        await Button(page, "Done").ClickAsync();
         await AskAsync(page, "Hi");
+        await Expect(page.Locator("#failure")).ToContainTextAsync("do not fit");
         await Button(page, "Pick tools").ClickAsync();
         await page.Locator("#tool-servers summary").ClickAsync();
         await Box(page, "All of files").UncheckAsync();
         await Button(page, "Done").ClickAsync();
-        await Button(page, "Try again").ClickAsync();
-        await AnsweredAsync(page, Loop.Answer);
+        await PressAsync(Button(page, "Try again"));
+        await EndAsync(page);
+        await Expect(page.Locator("#failure")).ToBeEmptyAsync();
+        await page.Context.CloseAsync();
     }
 
     [SkippableFact]
