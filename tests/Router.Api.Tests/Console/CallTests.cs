@@ -119,6 +119,24 @@ public sealed class CallTests(Browser browser) : ConsoleTest(browser)
         await Expect(page.GetByText("mesh mcp add")).ToBeVisibleAsync();
     }
 
+    [SkippableFact]
+    public async Task A_chat_with_calls_from_before_format_38_opens_and_is_sent_unchanged()
+    {
+        var page = await OpenAsync();
+        var file = """
+            {"format":"mesh-chats","version":1,"chats":[{"id":"old","title":"Old","at":1,"leaf":"b","images":{},"messages":[
+              {"key":"q","order":1,"role":"user","content":"Weather?"},
+              {"key":"a","parent":"q","order":2,"role":"assistant","content":"","finish":"tool_calls",
+               "calls":[{"id":"c","name":"get_weather","arguments":"{}","result":"sun"}]},
+              {"key":"b","parent":"a","order":3,"role":"assistant","content":"Sunny.","finish":"stop"}]}]}
+            """u8.ToArray();
+        await page.Locator("#chat-file").SetInputFilesAsync(new FilePayload { Name = "chats.json", MimeType = "application/json", Buffer = file });
+        await Button(page, "Old").ClickAsync();
+        await Expect(page.Locator(".calls summary")).ToHaveTextAsync(["Calls get_weather", "Result of get_weather"]);
+        var messages = (await AskAsync(page, "Thanks")).GetProperty("messages").EnumerateArray();
+        Assert.Equal(["Weather?", "", "sun", "Sunny.", "Thanks"], messages.Select(message => message.GetProperty("content").GetString()));
+    }
+
     /// <summary>The tools are kept as the other settings are.</summary>
     private async Task<IPage> OpenWithToolsAsync()
     {

@@ -6,7 +6,7 @@ import { show } from "../markdown/view.js";
 import { element } from "../page/dom.js";
 import { setAlways } from "./choice.js";
 import { isSearch, sourcesOf, undecidedIn } from "./rounds.js";
-import { visible } from "./visible.js";
+import { inOrder, visible } from "./visible.js";
 
 const states = { running: "Running…", completed: "Done", failed: "Failed", denied: "Not allowed", interrupted: "Interrupted" };
 
@@ -79,7 +79,8 @@ function callOf(call, state, open = false) {
   return element("details", { className: "call", "data-state": state, open },
     element("summary", {}, element("b", { textContent: title }), " ", element("span", { className: "state" }, states[state] ?? "Waiting")),
     element("p", {}, "Arguments"), argumentsOf(call),
-    ...typeof call.output === "string" ? [element("p", {}, "Result"), element("pre", { className: "output", tabIndex: 0 }, call.output)] : []);
+    ...typeof call.output !== "string" ? []
+      : [element("p", {}, "Result"), element("pre", { className: "output", tabIndex: 0, textContent: inOrder(call.output) })]);
 }
 
 function questionOf(call, decide) {

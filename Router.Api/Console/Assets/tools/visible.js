@@ -2,5 +2,9 @@
 
 const unseen = /(?![ \n])[\p{C}\p{Z}\p{Default_Ignorable_Code_Point}\u2800]/gu;
 
-export const visible = text =>
-  text.replace(unseen, found => found.split("").map(unit => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`).join(""));
+const escape = found => found.split("").map(unit => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`).join("");
+
+export const visible = text => text.replace(unseen, escape);
+
+/** For a result, which keeps its tabs and emoji. */
+export const inOrder = text => text.replace(/\p{Bidi_Control}/gu, escape);

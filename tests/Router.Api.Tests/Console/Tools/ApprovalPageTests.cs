@@ -28,7 +28,7 @@ public sealed class ApprovalPageTests(Browser browser) : ToolPageTest(browser)
         await Expect(page.Locator(".turn:last-child .versions")).ToBeEmptyAsync();
         await Expect(page.Locator(".output")).ToBeHiddenAsync();
         await page.Locator(".call summary").ClickAsync();
-        await Expect(page.Locator(".output")).ToContainTextAsync("**Text** of <b>a");
+        await Expect(page.Locator(".output")).ToContainTextAsync(@"**Text** of <b>a\u202etxt");
         await Expect(page.Locator(".output *")).ToHaveCountAsync(0);
         Assert.Single(Ran);
     }
