@@ -12,7 +12,7 @@ public sealed class RoundPageTests(Browser browser) : ToolPageTest(browser)
     public async Task Each_prompt_begins_with_the_one_before_and_the_meter_shows_the_last_round()
     {
         Slow.SetResult("Late.");
-        Script("First." + Call("slow", "a"), "Second." + Call("write", "b") + Call("slow", "c"), "Third.", "Bye.");
+        Script("First." + Call("slow", "a"), "Second." + Call("slow", "c") + Call("write", "b"), "Third.", "Bye.");
         var page = await OpenWithAsync("slow", "write");
         await AskAsync(page, "Hi");
         await Button(page, "Allow once").ClickAsync();
@@ -20,7 +20,7 @@ public sealed class RoundPageTests(Browser browser) : ToolPageTest(browser)
         await page.ReloadAsync();
         var request = await AskAsync(page, "Thanks");
         Assert.Equal(
-            ["user: Hi", "assistant: First.", "tool: Late.", "assistant: Second.", "tool: Written.", "tool: Late.", "assistant: Third.", "user: Thanks"],
+            ["user: Hi", "assistant: First.", "tool: Late.", "assistant: Second.", "tool: Late.", "tool: Written.", "assistant: Third.", "user: Thanks"],
             MessagesOf(request));
         var prompts = Loop.Requests.Select(one => one.Prompt.ToArray()).ToList();
         Assert.Equal(4, prompts.Count);
@@ -30,7 +30,7 @@ public sealed class RoundPageTests(Browser browser) : ToolPageTest(browser)
         await AskAsync(page, "More");
         await page.ReloadAsync();
         var context = Loop.Requests[^1].Prompt.Length + ScriptedWorkers.Tokenizer.Encode("Bye.").Length;
-        await Expect(page.Locator("#meter")).ToHaveAttributeAsync("aria-valuenow", $"{context}");
+        await Expect(page.Locator("#meter-text")).ToHaveTextAsync($"{context} of 512 tokens");
     }
 
     [SkippableFact]
