@@ -109,6 +109,34 @@ public sealed class CallTests(Browser browser) : ConsoleTest(browser)
         Assert.False((await AskAsync(page, "Hi")).TryGetProperty("tools", out _));
     }
 
+    [SkippableFact]
+    public async Task Without_servers_and_search_the_composer_has_no_control_for_them_and_the_settings_name_the_command()
+    {
+        var page = await OpenAsync();
+        await AskAsync(page, "Hi");
+        await Expect(page.Locator("#picks")).ToBeHiddenAsync();
+        await Button(page, "Settings").ClickAsync();
+        await Expect(page.GetByText("mesh mcp add")).ToBeVisibleAsync();
+    }
+
+    [SkippableFact]
+    public async Task A_chat_with_calls_from_before_format_38_opens_and_is_sent_unchanged()
+    {
+        var page = await OpenAsync();
+        var file = """
+            {"format":"mesh-chats","version":1,"chats":[{"id":"old","title":"Old","at":1,"leaf":"b","images":{},"messages":[
+              {"key":"q","order":1,"role":"user","content":"Weather?"},
+              {"key":"a","parent":"q","order":2,"role":"assistant","content":"","finish":"tool_calls",
+               "calls":[{"id":"c","name":"get_weather","arguments":"{}","result":"sun"}]},
+              {"key":"b","parent":"a","order":3,"role":"assistant","content":"Sunny.","finish":"stop"}]}]}
+            """u8.ToArray();
+        await page.Locator("#chat-file").SetInputFilesAsync(new FilePayload { Name = "chats.json", MimeType = "application/json", Buffer = file });
+        await Button(page, "Old").ClickAsync();
+        await Expect(page.Locator(".calls summary")).ToHaveTextAsync(["Calls get_weather", "Result of get_weather"]);
+        var messages = (await AskAsync(page, "Thanks")).GetProperty("messages").EnumerateArray();
+        Assert.Equal(["Weather?", "", "sun", "Sunny.", "Thanks"], messages.Select(message => message.GetProperty("content").GetString()));
+    }
+
     /// <summary>The tools are kept as the other settings are.</summary>
     private async Task<IPage> OpenWithToolsAsync()
     {
