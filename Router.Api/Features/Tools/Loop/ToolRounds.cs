@@ -82,7 +82,8 @@ internal sealed class ToolRounds(AnswerRequest request, ToolMenu menu, ContextRo
         foreach (var (i, (turn, call)) in open.Index())
         {
             var ended = await calls.AnswerAsync(menu.Resolve(new(call.Id, 0, call.Name, call.Arguments)), open.Count - i, cancellationToken);
-            var behind = _turns.FindIndex(_turns.FindIndex(one => ReferenceEquals(one, turn)) + 1, one => one.Role != "tool");
+            var later = turn.Calls.SkipWhile(one => one.Id != call.Id).Select(one => one.Id).ToList();
+            var behind = _turns.FindIndex(_turns.FindIndex(one => ReferenceEquals(one, turn)) + 1, one => one.Role != "tool" || later.Contains(one.CallId!));
             Insert(behind < 0 ? _turns.Count : behind, ended);
         }
     }
