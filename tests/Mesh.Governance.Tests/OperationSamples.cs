@@ -56,6 +56,8 @@ public static class OperationSamples
         ["promote_value"] = new PromoteValue(new string('c', 64), "weather", 150, "It is the town's own page."),
         ["share_memories"] = new ShareMemories([new string('a', 64)]),
         ["unshare_memories"] = new UnshareMemories([new string('a', 64)]),
+        ["grant_tools"] = new GrantTools("files", ["*"]),
+        ["revoke_tools"] = new RevokeTools("files", ["*"]),
         ["add_checks"] = new AddChecks(new string('a', 64), "support.csv", 12),
         ["remove_checks"] = new RemoveChecks(new string('a', 64)),
         ["lift_domain"] = new LiftDomain(Domain.Routing),

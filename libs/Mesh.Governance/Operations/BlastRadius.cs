@@ -22,6 +22,9 @@ public sealed record BlastRadius(IReadOnlyList<string> Experts, double SessionsS
             return new([], fleet is RevokeFleet or RemoveFleetKey ? 1 : 0, change.After.Nodes.Count,
                 $"{FleetChanges.ReachOf(fleet)}; {change.After.Nodes.Count} nodes.{FleetChanges.WarningOf(change)}"
                 + LegacyForm.WarningOf(change.Before, change.After));
+        if (change.Operation is GrantOperation grant)
+            return new([], 0, change.After.Nodes.Count, $"{GrantChanges.EffectOf(grant, change.After)}; {change.After.Nodes.Count} nodes."
+                + LegacyForm.WarningOf(change.Before, change.After));
         string[] experts = change.Operation switch
         {
             QuarantineExpert o => [o.Expert.Value],

@@ -82,6 +82,8 @@ public sealed record Change(Operation Operation, MeshConfiguration Before, MeshC
                 return LabelChanges.Apply(promotion, before);
             case ShareMemories or UnshareMemories:
                 return MemoryChanges.Apply(operation, before);
+            case GrantOperation grant:
+                return GrantChanges.Apply(grant, before);
             case SetAlone alone:
                 return before.WithAlone(alone.Allowed);
             case SetPolicy policy:

@@ -62,6 +62,8 @@ public enum Domain
 [JsonDerivedType(typeof(PromoteValue), "promote_value")]
 [JsonDerivedType(typeof(ShareMemories), "share_memories")]
 [JsonDerivedType(typeof(UnshareMemories), "unshare_memories")]
+[JsonDerivedType(typeof(GrantTools), "grant_tools")]
+[JsonDerivedType(typeof(RevokeTools), "revoke_tools")]
 [JsonDerivedType(typeof(AddChecks), "add_checks")]
 [JsonDerivedType(typeof(RemoveChecks), "remove_checks")]
 [JsonDerivedType(typeof(LiftDomain), "lift_domain")]
@@ -230,6 +232,15 @@ public sealed record ShareMemories(IReadOnlyList<string> Hashes) : Operation;
 
 /// <summary>Leaves these memories to their owners again. Format 10.</summary>
 public sealed record UnshareMemories(IReadOnlyList<string> Hashes) : Operation;
+
+/// <summary>An operation on who may use an MCP server. Format 37.</summary>
+/// <param name="Server">Its name. Its address and credentials stay with the routers.</param>
+/// <param name="Users">Their ids, or <see cref="ToolGrants.Everybody"/>.</param>
+public abstract record GrantOperation(string Server, IReadOnlyList<string> Users) : Operation;
+
+public sealed record GrantTools(string Server, IReadOnlyList<string> Users) : GrantOperation(Server, Users);
+
+public sealed record RevokeTools(string Server, IReadOnlyList<string> Users) : GrantOperation(Server, Users);
 
 /// <summary>Adds a set of checks, on which later changes are tried. Format 27.</summary>
 /// <param name="Hash">SHA-256 of its <see cref="Checks.CheckFile"/>, an artifact, in hex.</param>

@@ -114,7 +114,7 @@ internal static class ConfigurationEntries
     /// A halt takes back what changed the answers. It leaves members and policy, or one member could bring a revoked key back by halting, and quarantines, which make the mesh safer.
     /// </summary>
     public static bool IsUndoable(AppliedChange change) =>
-        change.UndoneBy is null && (TierTable.Of(change.Operation).HasCanary || change.Operation is ShareMemories or SetVoters or TuneModels);
+        change.UndoneBy is null && (TierTable.Of(change.Operation).HasCanary || change.Operation is ShareMemories or GrantTools or SetVoters or TuneModels);
 
     /// <summary>
     /// The changes that are still in effect are a stack: each was made on top of the one before. Taken back newest first, a field that several of them changed ends as the oldest one found it,
@@ -133,6 +133,8 @@ internal static class ConfigurationEntries
             now = now.WithoutModels().WithVoters(found.Voters).WithModels(found.Tunings, found.EnsembleVoters);
         // What was unshared since then stays so.
         now = now.WithSharedMemories((now.SharedMemories ?? []).Except(Last(state).SelectMany(at => MemoryChanges.Added(state.History[at].Before, state.History[at].After))));
+        if (Last(state).SelectMany(at => GrantChanges.Added(state.History[at].Before, state.History[at].After)).ToArray() is [_, ..] granted)
+            now = ToolGrants.With(now, ToolGrants.In(now).Except(granted));
         now = now with { Version = now.Version + 1, Canary = null, Pools = pools, Routing = routing with { Experts = routing.Experts with { Quarantined = quarantined } } };
         return Last(state) is [.., var start] ? TrialEntries.KeepEnded(state, start, now) : now;
     }

@@ -46,6 +46,9 @@ public static class TierTable
         FleetFormat = new(Tier.DeployMinor, Domain.None, false, Role.Admin),
         // Any member may have a correction to share. A canary would hardly meet the few questions that it is about.
         Memories = Security with { Proposers = [] },
+        // No deployers, because the agent is one.
+        Grant = Security with { Proposers = [Role.Admin] },
+        GrantRevocation = new(Tier.DeployMinor, Domain.None, false, Role.Admin, Role.Oncall),
         // It has no domain, or a rejected one could never be asked for again.
         Lift = new(Tier.DeployMajor, Domain.None, false, Role.Admin);
 
@@ -100,6 +103,8 @@ public static class TierTable
         SetPolicy or SetAlone => Policy,
         RevokeApiKey or RestoreApiKey or SetRateLimit or PromoteValue => Security,
         ShareMemories or UnshareMemories => Memories,
+        GrantTools => Grant,
+        RevokeTools => GrantRevocation,
         LiftDomain => Lift,
         _ => null,
     };

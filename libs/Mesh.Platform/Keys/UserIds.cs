@@ -15,6 +15,9 @@ public static class UserIds
 
     public static string Of(string name, string credential) => $"{name}:{ValueHash.Of(credential)[..Digits]}";
 
+    /// <summary>The name that the user's first credential had.</summary>
+    public static string NameOf(string id) => id == Local ? LocalName : id[..Math.Max(0, id.LastIndexOf(':'))];
+
     public static bool IsId(string text) => text == Local || (text.Length is > Digits + 1 and <= MaxLength && text[^(Digits + 1)] == ':'
         && text[^Digits..].All(char.IsAsciiHexDigitLower) && !text.Any(char.IsControl));
 }

@@ -74,6 +74,8 @@ public sealed class TierTableTests
     [InlineData("set_rate_limit", Tier.DeployMinor, "ben cam dan fay")]
     [InlineData("share_memories", Tier.DeployMinor, "gil")]
     [InlineData("unshare_memories", Tier.DeployMinor, "gil")]
+    [InlineData("grant_tools", Tier.DeployMinor, "ada")]
+    [InlineData("revoke_tools", Tier.DeployMinor, "ada cam fay")]
     [InlineData("promote_value", Tier.DeployMinor, "ben cam dan fay")]
     [InlineData("lift_domain", Tier.DeployMajor, "ada")]
     public void The_table(string kind, Tier tier, string proposers)

@@ -9,6 +9,7 @@ import { canonical } from "./canonical.js";
 import { faultOf, showChecks } from "./checks.js";
 import { command } from "./commands.js";
 import { showDeployment } from "./deployment.js";
+import { learnGrantees } from "./grants.js";
 import { showMemories } from "./memories.js";
 import { inWords } from "./operations.js";
 import { original } from "./original.js";
@@ -34,7 +35,9 @@ export function update(card, proposal) {
   const { operation, proposer, reason, deadline, label, trial, accepts_loss: acceptsLoss } = said ?? proposal;
   const isTainted = label === "external" || label === "quarantined";
   const title = card.querySelector("h4");
-  if (title.textContent !== inWords(operation)) title.textContent = inWords(operation);
+  const entitle = () => { if (title.textContent !== inWords(operation)) title.textContent = inWords(operation); };
+  entitle();
+  learnGrantees(operation, entitle);
   fill(part(card, "badges"), [tier, domain, status, label, trial, acceptsLoss, faultOf(checks)], () => [
     trial && badge("trial"), faultOf(checks) && badge(faultOf(checks), "failed"), acceptsLoss && badge("accepts a loss", "failed"),
     isTainted && badge("contains untrusted text", "failed"), badge(names[tier] ?? tier), domain && domain !== "none" && badge(domain), badge(status, status),

@@ -37,7 +37,7 @@ const update = (item, entry) => fill(item.firstChild, entry, () => [
 ]);
 
 // Governance lists the changes of these settings, because their stored form depends on the configuration's format.
-const isVoted = ({ path }) => /^(labels|voted|voters|ensembles|models|shared_memories|alone)\b/.test(path);
+const isVoted = ({ path }) => /^(labels|voted|voters|ensembles|models|shared_memories|alone|extensions|grants)\b/.test(path);
 const changesOf = ({ before, after, diff = [] }) =>
   [...differences(before, after).filter(change => change.path !== "version" && !isVoted(change)), ...diff.filter(isVoted)];
 

@@ -1,6 +1,7 @@
 // Operations in words.
 
 import { count } from "../page/format.js";
+import { grantees } from "./grants.js";
 import { poolInWords } from "./pools.js";
 import { settings } from "./settings.js";
 import { state } from "./state.js";
@@ -62,6 +63,8 @@ const sayings = {
   promote_value: ({ hash, purpose }) => `Promote the text ${String(hash).slice(0, 12)} for ${purpose}`,
   share_memories: ({ hashes }) => `Share ${memories(hashes)} with everybody`,
   unshare_memories: ({ hashes }) => `Stop sharing ${memories(hashes)}`,
+  grant_tools: ({ server, users }) => `Let ${grantees(users)} use the MCP server ${server}`,
+  revoke_tools: ({ server, users }) => `Take the MCP server ${server} from ${grantees(users)}`,
   add_checks: ({ name, questions }) => `Add ${count(Number(questions), "check")} as the set ${name}`,
   remove_checks: ({ hash }) => `Remove the set of checks ${checkSet(hash)}`,
   lift_domain: ({ domain }) => `Lift the read-only domain ${domain}`,

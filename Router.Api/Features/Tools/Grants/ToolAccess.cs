@@ -1,11 +1,36 @@
+using Mesh.Governance.Configurations;
+using Mesh.Governance.Http;
+using Mesh.Platform.Keys;
 using Router.Api.Http.Security;
 
 namespace Router.Api.Features.Tools.Grants;
 
-/// <summary>Decides who may use an MCP server.</summary>
-internal sealed class ToolAccess
+/// <summary>
+/// Decides who may use an MCP server: the owner, and those to whom the newest configuration grants it. Without governance there are no grants.
+/// It reads only items and headers, which the context of a detached answer has too.
+/// </summary>
+internal sealed class ToolAccess(IMeshNode node, ApiKeys keys)
 {
-    private readonly Func<HttpContext, bool> _isOwner = context => Authentication.IsAdmin(context) && DoorRequests.MachineOf(context) is null;
+    public bool MayUse(HttpContext context, string server)
+    {
+        // Another mesh asks for its own users, whatever key it shows.
+        if (context.Request.Headers.ContainsKey(MeshVia.Header))
+            return false;
+        if (IsOwner(context))
+            return true;
+        var caller = Caller.Of(context);
+        return Authentication.KeyOf(context) is not null && ToolGrants.In(node.Configuration).Any(grant => grant.Server == server
+            && (grant.User == ToolGrants.Everybody ? !caller.IsUntrustedMachine : caller.Ids.Contains(grant.User)));
+    }
 
-    public bool MayUse(HttpContext context, string server) => server.Length > 0 && _isOwner(context);
+    /// <summary>The credential decides, so a join to the owner's user gives their grants, but not their role.</summary>
+    private bool IsOwner(HttpContext context)
+    {
+        if (DoorRequests.MachineOf(context) is not null)
+            return false;
+        if (OwnerSessions.IsOwner(context))
+            return true;
+        // A company's provider names its own admins. A key from before there were roles counts as an admin's, but everybody got such a key.
+        return Authentication.KeyOf(context) is { } key ? key.Role == ApiKeyRole.Admin && !context.Items.ContainsKey(typeof(ICompanySignIn)) : !keys.Required;
+    }
 }

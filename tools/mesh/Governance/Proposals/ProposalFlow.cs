@@ -61,6 +61,9 @@ internal sealed class ProposalFlow
     /// <summary>Null: the proposer must give one.</summary>
     public string? DefaultReason { get; init; }
 
+    /// <summary>Whether the owner of a development mesh also casts the votes, and waits for the outcome.</summary>
+    public bool IsApprovedByOwner { get; init; }
+
     public bool IsDryRun(ParseResult arguments) => arguments.GetValue(_dryRun);
 
     /// <summary>A command that proposes what <paramref name="make"/> makes of its arguments.</summary>
@@ -105,6 +108,8 @@ internal sealed class ProposalFlow
         _terminal.Say($"{(isDryRun ? "Would propose" : "Proposing")} {ProposalView.Text(operation)}");
         if (await RouterPools.DescribeAsync(client, (operation as PoolOperation)?.Pool, cancellationToken) is { } pool)
             _terminal.Say($"Pool: {pool}");
+        if (await Grantees.DescribeAsync(client, operation, cancellationToken) is { } grant)
+            _terminal.Say($"{grant}");
         Show(change, operation, isResult: isDryRun && !Mesh.IsJson(arguments));
         if (isDryRun && Mesh.IsJson(arguments))
             _terminal.Print(raw.GetRawText());
@@ -123,9 +128,12 @@ internal sealed class ProposalFlow
             throw ToolException.Unverified($"The mesh recorded proposal {proposed.Hash} instead of the signed one, {act.Hash}.");
         // The owner would wait for their own vote.
         var needsOwner = owner is not null && proposed.Tier is not ("read_only" or "sandbox_test");
-        if (needsOwner)
+        if (needsOwner && IsApprovedByOwner)
+            (answer, _) = await VoteVerb.DecideAsync(
+                _terminal, client, owner!, new(configuration.Mesh, act.Hash, VoteChoice.Approve, deadline, "", null), cancellationToken);
+        else if (needsOwner)
             _terminal.Say($"Approve it with `mesh approve {Plain.Short(act.Hash)}`.");
-        if (arguments.GetValue(_wait) ?? (isInteractive && !needsOwner))
+        if (arguments.GetValue(_wait) ?? (needsOwner ? IsApprovedByOwner && !IsOpen(client, answer) : isInteractive))
             return await new ProposalWatch(_terminal, client, Mesh.IsJson(arguments)).FollowAsync(act.Hash, _waiting.Timeout(arguments), cancellationToken);
         _terminal.Print(Mesh.IsJson(arguments) ? answer.GetRawText() : act.Hash);
         if (operation is AddChecks added)
@@ -134,6 +142,9 @@ internal sealed class ProposalFlow
             _terminal.Say($"Proposed: {Next(proposed.Tier, operation)}. Follow it with `mesh show {Plain.Short(act.Hash)} --wait`.");
         return ExitCode.Ok;
     }
+
+    /// <summary>The owner's keys may be too few, once there are more members.</summary>
+    private static bool IsOpen(GovernanceClient client, JsonElement proposal) => VoteVerb.StatusOf(client.Read(proposal, AnswerJson.Default.ProposalAnswer)) == "open";
 
     private void Show(DryRunAnswer change, Operation operation, bool isResult)
     {
@@ -151,7 +162,7 @@ internal sealed class ProposalFlow
         "sandbox_test" when operation is AddChecks => "it takes effect at once",
         "sandbox_test" => "it runs at once, without live traffic",
         "deploy_minor" when operation is SetVoters or TuneModels => "approvers vote, then it takes effect unless answers get worse",
-        "deploy_minor" when operation is ShareMemories or UnshareMemories or FleetOperation => "approvers vote, then it takes effect",
+        "deploy_minor" when operation is ShareMemories or UnshareMemories or FleetOperation or GrantOperation => "approvers vote, then it takes effect",
         "deploy_minor" => "approvers vote, then it is deployed, and rolled back automatically if results get worse",
         _ => "all other approvers must approve and the review period must pass; one rejection ends it",
     };

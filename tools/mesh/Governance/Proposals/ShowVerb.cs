@@ -27,6 +27,8 @@ internal static class ShowVerb
             else
             {
                 terminal.Out.Write(ProposalView.Standing(proposal, terminal.Now, await RouterPools.DescribeAsync(client, proposal.Pool, cancellationToken)));
+                if (await Grantees.DescribeAsync(client, proposal, cancellationToken) is { } grant)
+                    terminal.Print(Plain.Of(grant));
                 await MemoryView.ShowOffersAsync(terminal.Out, client, proposal.Memories(), cancellationToken);
             }
             return ExitCode.Ok;

@@ -71,7 +71,7 @@ internal static class VoteVerb
 
     /// <summary>Casts the vote as one member after the other, until the proposal is decided.</summary>
     /// <returns>The proposal as it stands, and whether any vote counts.</returns>
-    private static async Task<(JsonElement Proposal, bool Counted)> DecideAsync(
+    public static async Task<(JsonElement Proposal, bool Counted)> DecideAsync(
         Terminal terminal, GovernanceClient client, Owner owner, Vote vote, CancellationToken cancellationToken)
     {
         var answer = await client.GetAsync($"governance/proposals/{vote.Proposal}", cancellationToken);
@@ -98,7 +98,7 @@ internal static class VoteVerb
     }
 
     /// <summary>A proposal stays open for a moment after the deciding vote, and during its review.</summary>
-    private static string StatusOf(ProposalAnswer proposal) =>
+    public static string StatusOf(ProposalAnswer proposal) =>
         proposal.Status == "open" ? proposal.Counted().Standing.ToString().ToLowerInvariant() : proposal.Status;
 
     /// <summary>Hands the vote in. One that comes after the approval is no fault of who approves: it is as they want it.</summary>
@@ -128,6 +128,8 @@ internal static class VoteVerb
         if (await RouterPools.DescribeAsync(client, (proposal.Act.Operation as PoolOperation)?.Pool, cancellationToken) is { } pool)
             terminal.Say($"Pool: {pool}");
         var operation = proposal.Act.Operation;
+        if (await Grantees.DescribeAsync(client, operation, cancellationToken) is { } grant)
+            terminal.Say($"{grant}");
         await MemoryView.ShowOffersAsync(terminal.Error, client, MemoryChanges.HashesOf(operation) ?? [], cancellationToken);
         var tier = JsonSerializer.Serialize(TierTable.Of(proposal.Act), GovernanceJson.Default.Tier).Trim('"');
         try

@@ -1,0 +1,104 @@
+using System.CommandLine;
+using System.Text.Json.Nodes;
+using Mesh.Governance.Configurations;
+using Mesh.Governance.Operations;
+using Mesh.Platform.Keys;
+using Mesh.Tool.Client;
+using Mesh.Tool.Governance.Proposals;
+using Mesh.Tool.Pulling;
+
+namespace Mesh.Tool.Mcp;
+
+/// <summary><c>mesh mcp grant</c>, <c>revoke</c> and <c>grants</c>.</summary>
+internal static class GrantVerb
+{
+    public static Command Grant(Terminal terminal) => Proposes(
+        new("grant", "Let users use a server. In a mesh with its own members, this proposes it.", "mesh mcp grant files ann laptop"), terminal,
+        "Grant it to every user, also to later ones.", "They need these tools.", async (context, server, named) =>
+        {
+            var users = named.All(UserIds.IsId) ? [] : await Grantees.ReadAsync(context.Client, context.Cancellation);
+            return new GrantTools(server, named is [] ? [ToolGrants.Everybody] : [.. named.Select(name => IdOf(users, name)).Distinct()]);
+        });
+
+    public static Command Revoke(Terminal terminal) => Proposes(
+        new("revoke", "Take a server from users. In a mesh with its own members, this proposes it.", "mesh mcp revoke files ann"), terminal,
+        "Revoke all grants of this server.", "They should not have these tools.", async (context, server, named) =>
+        {
+            string[] granted = [.. ToolGrants.In(context.Configuration).Where(grant => grant.Server == server).Select(grant => grant.User)];
+            if (granted is [])
+                throw new ToolException(ExitCode.Refused, "That server is granted to nobody. `mesh mcp grants` shows the grants.");
+            var users = named is [] ? [] : await Grantees.TryReadAsync(context.Client, context.Cancellation);
+            return new RevokeTools(server, named is [] ? granted : [.. named.SelectMany(name => GrantedTo(users, name, granted)).Distinct()]);
+        });
+
+    public static Command List(Terminal terminal)
+    {
+        var verb = new Verb("grants", "List who may use which server, besides the owner.", "mesh mcp grants");
+        var mesh = new MeshOptions(verb, terminal);
+        verb.Does(terminal, async (arguments, cancellationToken) =>
+        {
+            using var client = mesh.Open(arguments);
+            ToolGrant[] grants = [.. ToolGrants.In(await client.ConfigurationAsync(cancellationToken))];
+            if (mesh.IsJson(arguments))
+                terminal.Print(new JsonArray([.. grants.Select(grant => new JsonObject { ["server"] = grant.Server, ["user"] = grant.User })]).ToJsonString());
+            else if (grants is [])
+                terminal.Say($"There are no grants, so only the owner may use the servers.");
+            else
+                Print(terminal, grants, await Grantees.TryReadAsync(client, cancellationToken));
+            return ExitCode.Ok;
+        });
+        return verb;
+    }
+
+    private static void Print(Terminal terminal, ToolGrant[] grants, Grantee[] users)
+    {
+        Columns.Print([["SERVER", "USER", "ID"], .. grants.Select(grant => new[] { grant.Server, Plain.Of(NameOf(grant.User)), Plain.Of(grant.User) })], terminal.Print);
+
+        string NameOf(string id) => id == ToolGrants.Everybody ? "every user" : Array.Find(users, user => user.Ids.Contains(id))?.Name ?? UserIds.NameOf(id);
+    }
+
+    /// <param name="make">Gets no users for <c>--everybody</c>.</param>
+    private static Verb Proposes(Verb verb, Terminal terminal, string ofEverybody, string reason, Func<ProposalContext, string, string[], Task<Operation>> make)
+    {
+        var server = new Argument<string>("server") { Description = "The server's name." };
+        var users = new Argument<string[]>("user") { Description = "Ids, or the names of users, keys, machines or sign-ins." };
+        var everybody = new Option<bool>("--everybody") { Description = ofEverybody };
+        verb.Arguments.Add(server);
+        verb.Arguments.Add(users);
+        verb.Options.Add(everybody);
+        var flow = new ProposalFlow(verb, terminal) { DefaultReason = reason, IsApprovedByOwner = true };
+        verb.Does(terminal, async (arguments, cancellationToken) =>
+        {
+            var named = arguments.GetValue(users) ?? [];
+            if (arguments.GetValue(everybody) == named.Length > 0)
+                throw ToolException.Usage("Give either users or --everybody.");
+            // Before a member's key is asked for, which a mesh without governance does not have.
+            using (var client = flow.Mesh.Open(arguments))
+                if (await client.FindBytesAsync("governance/configuration?machines=false", cancellationToken) is null)
+                    throw new ToolException(ExitCode.Refused, "This mesh has no governance, so it has no grants. Only the owner and admins' keys may use its servers.");
+            return await flow.ProposeAsync(arguments, context => make(context, arguments.GetValue(server)!, named), cancellationToken);
+        });
+        return verb;
+    }
+
+    /// <summary>A user who has only left data cannot ask, so their name may mean a newer user.</summary>
+    private static string IdOf(Grantee[] users, string given) => UserIds.IsId(given) ? given
+        : Array.FindAll(users, user => user.Credentials.Length > 0 && IsCalled(user, given)) switch
+        {
+            [var only] => only.Id,
+            [] => throw new ToolException(ExitCode.Refused, $"There is no user '{given}'. `mesh users list` shows them all."),
+            var several => throw new ToolException(ExitCode.Refused,
+                $"Several users have the name '{given}'. Give an id: {Plain.Some([.. several.Select(user => user.Id)])}."),
+        };
+
+    /// <summary>All that the name can mean: every id of a joined user, and users who are gone.</summary>
+    private static string[] GrantedTo(Grantee[] users, string given, string[] granted)
+    {
+        var ids = users.Where(user => IsCalled(user, given)).SelectMany(user => user.Ids).Append(given).ToHashSet();
+        return Array.FindAll(granted, id => ids.Contains(id) || (UserIds.IsId(id) && UserIds.NameOf(id) == given)) is [_, ..] found ? found
+            : throw new ToolException(ExitCode.Refused, $"'{given}' has no grant of their own for that server. `mesh mcp grants` shows the grants.");
+    }
+
+    private static bool IsCalled(Grantee user, string given) =>
+        UserIds.IsId(given) ? user.Ids.Contains(given) : user.Name == given || user.Credentials.Contains(given);
+}
