@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using Mesh.Contracts.Requests;
 
@@ -17,15 +18,46 @@ internal sealed record ChatRequest(string Model, double? Temperature = null, int
 
     public string? ReasoningEffort { get; init; }
 
+    public McpTool[]? Tools { get; init; }
+
+    public JsonObject? WebSearchOptions { get; init; }
+
+    public RequestMesh? Mesh { get; init; }
+
     public ChatRequest With(Thinking thinking) => this with { EnableThinking = thinking.IsOn, ReasoningEffort = thinking.Effort };
 }
+
+/// <param name="AllowedTools">Null: all.</param>
+internal sealed record McpTool(string ServerLabel, string[]? AllowedTools, JsonNode? RequireApproval, string Type = "mcp");
+
+internal sealed record RequestMesh(Dictionary<string, bool> Approvals);
 
 internal sealed record ChatChunk(
     ChunkChoice[]? Choices = null, JsonElement? Error = null, ChunkMesh? Mesh = null, ChunkProgress? PromptProgress = null);
 
 internal sealed record ChunkProgress(int Total = 0, int Processed = 0, long TimeMs = 0);
 
-internal sealed record ChunkMesh(UsedMemory[]? Memories = null, FallbackReport? Fallback = null);
+internal sealed record ChunkMesh(
+    UsedMemory[]? Memories = null, FallbackReport? Fallback = null, ToolCall? Call = null, string[]? ToolWarnings = null, int? ContextTokens = null);
+
+/// <param name="Name">As the model wrote it.</param>
+/// <param name="Server">Null for a search.</param>
+/// <param name="Output">Null until it has ended.</param>
+internal sealed record ToolCall(
+    string Id, int Round, string Name, string Tool, string Arguments, string Status, string? Server = null, string? Output = null, ToolSource[]? Sources = null)
+{
+    public bool IsWaiting => Status == "waiting";
+
+    public string Title => Server is null ? Tool : $"{Server}/{Tool}";
+}
+
+internal sealed record ToolSource(string Url, string? Title = null);
+
+internal sealed record ToolOffer(Named[] Servers, bool Search = false);
+
+internal sealed record ServerTools(Named[] Tools);
+
+internal sealed record Named(string Name);
 
 internal sealed record UsedMemory(string Id, string? Question = null);
 
@@ -51,4 +83,6 @@ internal sealed record ListedModels(ListedModel[] Data);
 [JsonSerializable(typeof(CountRequest))]
 [JsonSerializable(typeof(CountAnswer))]
 [JsonSerializable(typeof(ListedModels))]
+[JsonSerializable(typeof(ToolOffer))]
+[JsonSerializable(typeof(ServerTools))]
 internal sealed partial class ChatWire : JsonSerializerContext;

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using Mesh.Contracts.Images;
 
@@ -9,6 +10,14 @@ internal sealed record Message(string Role, string Content)
 {
     /// <summary>Their files. The model reads them before the text.</summary>
     public IReadOnlyList<byte[]> Images { get; init; } = [];
+
+    /// <summary>Only a round with calls keeps it.</summary>
+    public string Reasoning { get; init; } = "";
+
+    public IReadOnlyList<ToolCall> Calls { get; init; } = [];
+
+    /// <summary>Of the call whose result this is.</summary>
+    public string? CallId { get; init; }
 }
 
 /// <summary>Writes OpenAI's form, in which the content is a text or a list of parts.</summary>
@@ -24,7 +33,22 @@ internal sealed class MessageWriter : JsonConverter<Message>
             writer.WriteString("content", value.Content);
         else
             WriteParts(writer, value);
+        if (value.Reasoning.Length > 0)
+            writer.WriteString("reasoning_content", value.Reasoning);
+        if (value.Calls.Count > 0)
+            WriteCalls(writer, value.Calls);
+        if (value.CallId is not null)
+            writer.WriteString("tool_call_id", value.CallId);
         writer.WriteEndObject();
+    }
+
+    private static void WriteCalls(Utf8JsonWriter writer, IReadOnlyList<ToolCall> calls)
+    {
+        writer.WriteStartArray("tool_calls");
+        foreach (var call in calls)
+            new JsonObject { ["id"] = call.Id, ["type"] = "function", ["function"] = new JsonObject { ["name"] = call.Name, ["arguments"] = call.Arguments } }
+                .WriteTo(writer);
+        writer.WriteEndArray();
     }
 
     private static void WriteParts(Utf8JsonWriter writer, Message message)

@@ -8,13 +8,9 @@ namespace Mesh.Tool.Conversations;
 /// <param name="hasStyles">Whether the output understands escape sequences.</param>
 internal sealed class AnswerWriter(TextWriter output, bool showsReasoning, bool hasStyles)
 {
-    private readonly StringBuilder _answer = new();
     private bool _isReasoning;
 
-    /// <summary>As the model wrote it, without the reasoning.</summary>
-    public string Answer => _answer.ToString();
-
-    /// <summary>Whether anything was written.</summary>
+    /// <summary>Whether anything was written since the last end.</summary>
     public bool HasBegun { get; private set; }
 
     public void Write(ChunkDelta delta)
@@ -28,12 +24,15 @@ internal sealed class AnswerWriter(TextWriter output, bool showsReasoning, bool 
         if (delta.Content is { Length: > 0 } text)
         {
             output.Write(_isReasoning ? $"\n\n{Harmless(text)}" : Harmless(text));
-            _answer.Append(text);
             (HasBegun, _isReasoning) = (true, false);
         }
     }
 
-    public void End() => output.WriteLine();
+    public void End()
+    {
+        output.WriteLine();
+        (HasBegun, _isReasoning) = (false, false);
+    }
 
     /// <summary>Joiners and direction marks stay, since emoji and many scripts need them.</summary>
     private static string Harmless(string text)

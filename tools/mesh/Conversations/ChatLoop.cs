@@ -7,13 +7,16 @@ using Spectre.Console;
 namespace Mesh.Tool.Conversations;
 
 /// <summary>A conversation at the keyboard. Ctrl+C ends only what is going on: an answer, or the typing of a question.</summary>
-internal sealed class ChatLoop(Terminal terminal, ChatSession session, Conversation conversation, Attachments attachments)
+internal sealed class ChatLoop(Terminal terminal, ChatSession session, Conversation conversation, Attachments attachments, ToolChoice tools)
 {
     private const string Quotes = "\"\"\"";
 
     private const string Help = $"""""
         /image   Attach images to the next message: /image FILE..., or name them in the message
         /think   Set reasoning: /think on|off|low|medium|high
+        /tools   List the MCP servers, or choose: /tools NAME,NAME/TOOL... or /tools off
+        /search  Let the model search the web: /search on|off
+        /result  Show the last result of a tool
         /correct Remember the right answer to the last question: /correct TEXT
         /clear   Forget the conversation
         /bye     Exit, as Ctrl+D does
@@ -23,7 +26,8 @@ internal sealed class ChatLoop(Terminal terminal, ChatSession session, Conversat
         """"";
 
     /// <summary>With those of Ollama, which people try here.</summary>
-    private static readonly string[] Commands = ["/image", "/think", "/correct", "/clear", "/bye", "/help", "/set", "/show", "/load", "/save"];
+    private static readonly string[] Commands =
+        ["/image", "/think", "/tools", "/search", "/result", "/correct", "/clear", "/bye", "/help", "/set", "/show", "/load", "/save"];
 
     private readonly LineEditor _editor = new(terminal.Streams, ScreenOf(terminal), TextFile.MostBytes);
     private volatile CancellationTokenSource? _step;
@@ -104,6 +108,18 @@ internal sealed class ChatLoop(Terminal terminal, ChatSession session, Conversat
                 case var command when command.Split((char[]?)null, 2) is ["/correct", .. var correction]:
                     await session.CorrectAsync(string.Concat(correction).Trim(), cancellationToken);
                     break;
+                case var command when command.Split((char[]?)null, 2) is ["/tools", .. var names]:
+                    await ChooseToolsAsync(names, cancellationToken);
+                    break;
+                case ("/search" or "/search on" or "/search off") and var command:
+                    await tools.SearchAsync(command != "/search off", cancellationToken);
+                    Screen.WriteLine($"Search is {(tools.Searches ? "on" : "off")}.");
+                    break;
+                case var command when command.StartsWith("/search ", StringComparison.Ordinal):
+                    throw ToolException.Usage("Type /search on or /search off. Then ask your question.");
+                case "/result":
+                    Screen.WriteLine(session.Calls.LastResult ?? "No tool has been called.");
+                    break;
                 case ['/', ..] command when ThinkingIn(command) is { } level:
                     var thinking = Thinking.Parse(level) ?? throw ToolException.Usage("Type /think with on, off, low, medium or high.");
                     session.Think(thinking);
@@ -137,6 +153,17 @@ internal sealed class ChatLoop(Terminal terminal, ChatSession session, Conversat
     private static bool IsMeantAsCommand(string afterSlash) =>
         afterSlash.Split(' ', 2) is [not "think" and var name, .. var more] && !afterSlash.Contains('\n')
         && name.All(char.IsAsciiLetter) && (more is [] || Spelling.Nearest(Commands, $"/{name}") is not null);
+
+    private async Task ChooseToolsAsync(string[] names, CancellationToken cancellationToken)
+    {
+        if (names is [])
+            Screen.WriteLine($"Servers that you may use: {Listed(await tools.ServersAsync(cancellationToken))}.");
+        else
+            await tools.ChooseAsync(names is ["off"] ? [] : names, cancellationToken);
+        Screen.WriteLine($"Tools in use: {Listed(tools.Names)}.");
+
+        static string Listed(string[] names) => names is [] ? "none" : Plain.Of(string.Join(", ", names));
+    }
 
     private void Attach(IReadOnlyList<string> paths)
     {

@@ -26,13 +26,16 @@ internal sealed class ChatOptions
     {
         Description = "Reasoning: --think alone, or --think=true, false, low, medium or high. Default: the model's.",
     };
+    private readonly Option<string[]> _tools = new("--tools") { Description = "MCP servers or single tools, such as files,git/status.", HelpName = "names" };
+    private readonly Option<bool> _search = new("--search") { Description = "Let the model search the web.", Arity = ArgumentArity.Zero };
+    private readonly Option<bool> _allow = new("--allow") { Description = "Approve every call of these tools in advance.", Arity = ArgumentArity.Zero };
 
     /// <param name="verb">It has the argument for the model already.</param>
     public ChatOptions(Verb verb, Terminal terminal)
     {
         (_terminal, verb.HandlesInterrupt) = (terminal, true);
         verb.Arguments.Add(_words);
-        foreach (var option in new Option[] { _images, _system, _think, _temperature, _maxTokens, _seed, _keepAlive })
+        foreach (var option in new Option[] { _images, _system, _think, _tools, _search, _allow, _temperature, _maxTokens, _seed, _keepAlive })
             verb.Options.Add(option);
     }
 
@@ -42,6 +45,8 @@ internal sealed class ChatOptions
         RefuseUnknownOptions(arguments);
         var settings = new ChatRequest(model, arguments.GetValue(_temperature), arguments.GetValue(_maxTokens), arguments.GetValue(_seed), arguments.GetValue(_keepAlive));
         Check(settings);
+        if (arguments.GetValue(_allow) && arguments.GetValue(_tools) is not [_, ..])
+            throw ToolException.Usage("--allow needs --tools.");
         return arguments.GetValue(_think) is not { } level ? settings
             : settings.With(Thinking.Parse(level) ?? throw ToolException.Usage($"--think must be {Thinking.Values}."));
     }
@@ -59,11 +64,16 @@ internal sealed class ChatOptions
     {
         var (conversation, pipe, given) = (new Conversation(arguments.GetValue(_system)), _terminal.Streams.Pipe, arguments.GetValue(_words) ?? []);
         var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var tools = new ToolChoice(router);
         ChatSession session;
         using (_terminal.Streams.OnInterrupt(stop.Cancel))
         {
             var model = await ChatModel.FindAsync(router, settings.Model, stop.Token);
-            session = new(_terminal, model, settings, conversation, showsReasoning: pipe is null && _terminal.Streams.IsOutputTerminal)
+            await tools.ChooseAsync(arguments.GetValue(_tools) ?? [], stop.Token);
+            if (arguments.GetValue(_allow))
+                tools.AllowChosen();
+            await tools.SearchAsync(arguments.GetValue(_search), stop.Token);
+            session = new(_terminal, model, settings, conversation, tools, showsReasoning: pipe is null && _terminal.Streams.IsOutputTerminal)
             {
                 OfferEmbedderAsync = (name, step) => EmbedderOffer.MakeAsync(name, router, _terminal, _terminal.IsInteractive, step),
             };
@@ -76,7 +86,7 @@ internal sealed class ChatOptions
                 return ExitCode.Ok;
             }
         }
-        return await new ChatLoop(_terminal, session, conversation, images).RunAsync(settings.Model, cancellationToken);
+        return await new ChatLoop(_terminal, session, conversation, images, tools).RunAsync(settings.Model, cancellationToken);
     }
 
     /// <summary>The parser takes a misspelt option for a word of the prompt. <see cref="PromptWords"/> puts real words after <c>--</c>.</summary>

@@ -6,7 +6,7 @@ namespace Mesh.Tool.Conversations;
 
 /// <summary>Asks a model and writes its answers to standard output, and notes about them to standard error.</summary>
 /// <param name="settings">Of every request.</param>
-internal sealed class ChatSession(Terminal terminal, ChatModel model, ChatRequest settings, Conversation conversation, bool showsReasoning)
+internal sealed class ChatSession(Terminal terminal, ChatModel model, ChatRequest settings, Conversation conversation, ToolChoice tools, bool showsReasoning)
 {
     /// <summary>Old turns make room for an answer of this many tokens, or of a quarter of the context if that is less.</summary>
     private const int AnswerRoom = 2048;
@@ -16,6 +16,9 @@ internal sealed class ChatSession(Terminal terminal, ChatModel model, ChatReques
     private UsedMemory[] _used = [];
     private FallbackReport? _fallback;
     private bool _hasCheckedGpu;
+    private int? _contextTokens;
+
+    public CallView Calls { get; } = new(terminal, tools);
 
     /// <summary>Gets the embedding model that the router suggests after a correction, or null.</summary>
     public required Func<string?, CancellationToken, Task> OfferEmbedderAsync { get; init; }
@@ -51,6 +54,7 @@ internal sealed class ChatSession(Terminal terminal, ChatModel model, ChatReques
     public async Task AskAsync(Message question, CancellationToken cancellationToken)
     {
         var writer = new AnswerWriter(terminal.Out.Profile.Out.Writer, showsReasoning, terminal.Out.Profile.Capabilities.Ansi);
+        var rounds = new Rounds();
         string? finish = null;
         (_used, _fallback) = ([], null);
         conversation.LastQuestion = question;
@@ -58,14 +62,15 @@ internal sealed class ChatSession(Terminal terminal, ChatModel model, ChatReques
         {
             MakeRoomForImages(question);
             await MakeRoomAsync(question, cancellationToken);
-            finish = await StreamAsync(question, writer, cancellationToken);
+            finish = await AnswerAsync(question, rounds, writer, cancellationToken);
         }
         finally
         {
             if (finish is not null || writer.HasBegun)
                 writer.End();
-            if (writer.Answer is { Length: > 0 } answer)
+            if (rounds.Closed is [_, ..] answer)
                 conversation.Add(question, answer);
+            Calls.End();
         }
         if (_fallback is { } fallback)
             Note($"{fallback.Leader} was not available, so {fallback.Model} answered.");
@@ -82,7 +87,8 @@ internal sealed class ChatSession(Terminal terminal, ChatModel model, ChatReques
             throw ToolException.Usage("After a wrong answer, type the right one: /correct TEXT.");
         if (question.Images.Count > 0)
             throw ToolException.Usage("A question with images cannot be remembered.");
-        var earlier = conversation.With(question).TakeWhile(message => !ReferenceEquals(message, question)).Where(message => message.Role != "system");
+        var earlier = conversation.With(question).TakeWhile(message => !ReferenceEquals(message, question))
+            .Where(message => message is { Role: "user" or "assistant", Calls: [] });
         var standalone = new StandaloneQuestion(question.Content, earlier.Select(message => (message.Role == "user", message.Content)))
             .ToStore(correction, _used.FirstOrDefault()?.Question);
         var memory = await model.Memories.AddAsync(new(standalone, correction), cancellationToken);
@@ -91,7 +97,11 @@ internal sealed class ChatSession(Terminal terminal, ChatModel model, ChatReques
         await OfferEmbedderAsync(memory.SuggestedEmbedder, cancellationToken);
     }
 
-    private void TakeNotes(ChunkMesh notes) => (_used, _fallback) = (notes.Memories ?? _used, notes.Fallback ?? _fallback);
+    private void TakeNotes(ChunkMesh notes)
+    {
+        (_used, _fallback, _contextTokens) = (notes.Memories ?? _used, notes.Fallback ?? _fallback, notes.ContextTokens ?? _contextTokens);
+        Calls.Warn(notes.ToolWarnings ?? []);
+    }
 
     private void MakeRoomForImages(Message question)
     {
@@ -107,6 +117,9 @@ internal sealed class ChatSession(Terminal terminal, ChatModel model, ChatReques
         if (conversation.IsEmpty || await model.ContextLengthAsync(cancellationToken) is not { } context)
             return;
         var (limit, dropped) = (context - Math.Min(context / 4, settings.MaxTokens ?? AnswerRoom), 0);
+        // The count leaves out the tools' descriptions, which the last answer's context had.
+        if (!tools.IsEmpty && _contextTokens is { } used)
+            limit -= Math.Clamp(used - await model.CountAsync(conversation.Messages, cancellationToken), 0, limit / 2);
         // A question that is too long by itself will be refused, and must not cost the conversation.
         if (await model.CountAsync(conversation.With(question), cancellationToken) <= limit || await model.CountAsync(conversation.Alone(question), cancellationToken) >= context)
             return;
@@ -120,8 +133,24 @@ internal sealed class ChatSession(Terminal terminal, ChatModel model, ChatReques
         Note($"The conversation is too long for the context window of {context} tokens. Dropped the oldest {(dropped == 1 ? "turn" : $"{dropped} turns")}.");
     }
 
+    /// <summary>Each request after the first follows a decision of the user.</summary>
     /// <returns>Why the answer ended; null if nobody reads it any more.</returns>
-    private async Task<string?> StreamAsync(Message question, AnswerWriter writer, CancellationToken cancellationToken)
+    private async Task<string?> AnswerAsync(Message question, Rounds rounds, AnswerWriter writer, CancellationToken cancellationToken)
+    {
+        for (RequestMesh? decided = null; ;)
+        {
+            Calls.BeginRequest();
+            var request = tools.ApplyTo(settings) with { Messages = [.. conversation.With(question), .. rounds.SoFar], Mesh = decided };
+            var finish = await StreamAsync(request, rounds, writer, cancellationToken);
+            if (finish is null || rounds.Waiting is not [_, ..] waiting)
+                return finish;
+            decided = new(await Calls.AskAsync(waiting, cancellationToken));
+            foreach (var call in waiting.Where(call => decided.Approvals[call.Id]))
+                rounds.Approve(call);
+        }
+    }
+
+    private async Task<string?> StreamAsync(ChatRequest request, Rounds rounds, AnswerWriter writer, CancellationToken cancellationToken)
     {
         using var waiting = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         // Asked first, because a small model is loaded before a second look.
@@ -131,13 +160,18 @@ internal sealed class ChatSession(Terminal terminal, ChatModel model, ChatReques
             var finish = "stop";
             var error = terminal.Error.Profile.Out;
             using var progress = new ProgressLine(error.Writer);
-            var request = settings with { Messages = conversation.With(question), ReturnProgress = error.IsTerminal ? true : null };
-            await foreach (var chunk in model.AnswerAsync(request, cancellationToken))
+            await foreach (var chunk in model.AnswerAsync(request with { ReturnProgress = error.IsTerminal ? true : null }, cancellationToken))
             {
                 if (chunk.Mesh is { } notes)
                     TakeNotes(notes);
                 if (chunk.PromptProgress is { } read)
                     progress.Show(read);
+                if (chunk.Mesh?.Call is { } call)
+                {
+                    if (writer.HasBegun)
+                        writer.End();
+                    Calls.Show(call, rounds.Add(call));
+                }
                 if (chunk.Choices is not [{ } choice, ..])
                     continue;
                 if (choice.Delta is { Content.Length: > 0 } or { ReasoningContent.Length: > 0 })
@@ -146,6 +180,7 @@ internal sealed class ChatSession(Terminal terminal, ChatModel model, ChatReques
                     await loading;
                     await TellUnusedGpuAsync(cancellationToken);
                     writer.Write(choice.Delta);
+                    rounds.Add(choice.Delta);
                 }
                 if (terminal.Streams.IsOutputClosed)
                     return null;

@@ -2,10 +2,10 @@ using Mesh.Tool.Chat;
 
 namespace Mesh.Tool.Conversations;
 
-/// <summary>The turns that the model is reminded of. A turn is a question with its answer.</summary>
+/// <summary>The turns that the model is reminded of. A turn is a question with its answer, which has several messages if tools were called.</summary>
 internal sealed class Conversation(string? system)
 {
-    private readonly List<(Message Question, string Answer)> _turns = [];
+    private readonly List<(Message Question, Message[] Answer)> _turns = [];
 
     public bool IsEmpty => _turns.Count == 0;
 
@@ -14,7 +14,7 @@ internal sealed class Conversation(string? system)
     /// <summary>Also one that got no answer.</summary>
     public Message? LastQuestion { get; set; }
 
-    public void Add(Message question, string answer) => _turns.Add((question, answer));
+    public void Add(Message question, Message[] answer) => _turns.Add((question, answer));
 
     public void DropOldest() => _turns.RemoveAt(0);
 
@@ -28,16 +28,17 @@ internal sealed class Conversation(string? system)
     public void Correct(string answer)
     {
         if (_turns is [.., var (question, _)] && ReferenceEquals(question, LastQuestion))
-            _turns[^1] = (question, answer);
+            _turns[^1] = (question, [new("assistant", answer)]);
     }
 
-    /// <summary>The system prompt, the turns and the question.</summary>
-    public Message[] With(Message question) =>
+    /// <summary>The system prompt and the turns.</summary>
+    public Message[] Messages =>
     [
         .. string.IsNullOrEmpty(system) ? [] : new Message[] { new("system", system) },
-        .. _turns.SelectMany(turn => new Message[] { turn.Question, new("assistant", turn.Answer) }),
-        question,
+        .. _turns.SelectMany(turn => turn.Answer.Prepend(turn.Question)),
     ];
+
+    public Message[] With(Message question) => [.. Messages, question];
 
     /// <summary>The same as if there were no turns.</summary>
     public Message[] Alone(Message question) => new Conversation(system).With(question);
