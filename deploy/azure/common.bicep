@@ -30,3 +30,24 @@ func oidcSettings(oidc object, hasSecret bool) array => concat(
   map(filter(items(oidc), one => !empty(one.value)), one => { name: 'Mesh__Oidc__${one.key}', value: one.value }),
   hasSecret ? [{ name: 'Mesh__Oidc__ClientSecret', secretRef: 'oidc-client-secret' }] : []
 )
+
+@export()
+@description('MCP servers by name. The tools in `allow` run without a user\'s approval, and "*" means all.')
+type ToolServers = { *: { url: string, allow: string[]? } }
+
+@export()
+@description('Takes texts by server and then by header. Gives each with its variable, and a name for the app\'s secret.')
+func headersOf(headers object) array => flatten(map(items(headers), (server, i) => map(items(server.value), (header, j) => {
+  variable: 'Mesh__Tools__Servers__${server.key}__Headers__${header.key}'
+  secret: 'tool-header-${i}-${j}'
+  text: header.value
+})))
+
+@export()
+@description('The router\'s variables for MCP servers and search.')
+func toolSettings(servers ToolServers, headers object, search string) array => [
+  ...map(items(servers), one => { name: 'Mesh__Tools__Servers__${one.key}__Url', value: one.value.url })
+  ...flatten(map(items(servers), one => map(one.value.?allow ?? [], (tool, i) => { name: 'Mesh__Tools__Servers__${one.key}__Allow__${i}', value: tool })))
+  ...map(headersOf(headers), one => { name: one.variable, secretRef: one.secret })
+  ...(empty(search) ? [] : [{ name: 'Mesh__Tools__Search', value: search }])
+]

@@ -1,5 +1,5 @@
 // The mesh on Azure Container Apps. Router and worker have the platform's Dapr; it has no workflows, so governance and agent bring a Dapr of their own.
-import { data, hardware, modelFiles, oidcSettings, probes } from 'common.bicep'
+import { ToolServers, data, hardware, headersOf, modelFiles, oidcSettings, probes, toolSettings } from 'common.bicep'
 
 param location string = resourceGroup().location
 
@@ -58,6 +58,15 @@ param oidc object = {}
 @description('The secret of the console\'s client, if it has one.')
 param oidcClientSecret string = ''
 
+param toolServers ToolServers = {}
+
+@secure()
+@description('The servers\' headers, such as {"tickets": {"X-Api-Key": "KEY"}}.')
+param toolHeaders object = {}
+
+@description('A SearXNG address, or SERVER/TOOL. Empty: no search.')
+param toolSearch string = ''
+
 resource environment 'Microsoft.App/managedEnvironments@2024-03-01' existing = { name: environmentName }
 
 module stores 'stores.bicep' = {
@@ -107,6 +116,7 @@ resource router 'Microsoft.App/containerApps@2024-03-01' = {
         { name: 'api-keys', value: apiKeys }
         { name: 'app-token', value: appToken }
         ...(empty(oidcClientSecret) ? [] : [{ name: 'oidc-client-secret', value: oidcClientSecret }])
+        ...map(headersOf(toolHeaders), header => { name: header.secret, value: header.text })
       ]
     }
     template: {
@@ -117,7 +127,7 @@ resource router 'Microsoft.App/containerApps@2024-03-01' = {
         image: '${registry}mesh-router:${tag}'
         resources: { cpu: json('1.0'), memory: '2Gi' }
         probes: probes
-        env: concat(settings, oidcSettings(oidc, !empty(oidcClientSecret)), [
+        env: concat(settings, oidcSettings(oidc, !empty(oidcClientSecret)), toolSettings(toolServers, toolHeaders, toolSearch), [
           { name: 'Mesh__Instance', value: 'router' }
           // The worker sends the list of models, their tokenizers and the gate.
           { name: 'Mesh__Models', value: 'workers:' }

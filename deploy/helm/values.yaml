@@ -39,6 +39,16 @@ oidc:
   users: []
   admins: []
 
+# MCP servers and search, as in docs/mcp.md. Only HTTP servers: a program beside a router could read its keys.
+tools:
+  # A SearXNG address, or SERVER/TOOL. Empty: no search.
+  search: ""
+  servers: {}
+#    tickets:
+#      url: https://tickets.example/mcp
+#      allow: [find_ticket]         # these run without a user's approval; "*" means all
+#      headersSecret: tickets-mcp   # each key of this Secret is a header, such as X-Api-Key
+
 routers:
   replicas: 2
   resources: { requests: { cpu: 100m, memory: 256Mi } }

@@ -1,5 +1,6 @@
 // The third layer of `azd up`: three witnesses, the fleets `routers` and `gpu`, and the agent. It gets no secret, only their places in the vault.
 // Each app waits for the one before, so that an update replaces one witness at a time.
+import { ToolServers } from '../common.bicep'
 import { access, genesisFile, identity, image, inVault, oneAtATime } from 'site.bicep'
 
 param location string = resourceGroup().location
@@ -22,6 +23,11 @@ param notify string = ''
 param oidc object = {}
 @description('The name under which the vault has the client\'s secret. Empty: it has none.')
 param oidcVaultName string = ''
+param toolServers ToolServers = {}
+@description('The names under which the vault has the servers\' headers, such as {"tickets": {"X-Api-Key": "tickets-key"}}.')
+param toolVaultNames object = {}
+@description('A SearXNG address, or SERVER/TOOL. Empty: no search.')
+param toolSearch string = ''
 
 var routerUrl = 'https://router.${domain}'
 var site = {
@@ -92,7 +98,7 @@ module worker2 'gateway.bicep' = {
 }
 
 module routers 'routers.bicep' = {
-  params: { site: site, oidc: oidc, oidcVaultName: oidcVaultName }
+  params: { site: site, oidc: oidc, oidcVaultName: oidcVaultName, toolServers: toolServers, toolVaultNames: toolVaultNames, toolSearch: toolSearch }
   dependsOn: [worker2]
 }
 

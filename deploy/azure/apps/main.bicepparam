@@ -19,3 +19,6 @@ param oidc = {
   Admins: readEnvironmentVariable('MESH_OIDC_ADMINS', '')
 }
 param oidcVaultName = readEnvironmentVariable('MESH_OIDC_SECRET_NAME', '')
+param toolServers = json(readEnvironmentVariable('MESH_TOOL_SERVERS', '{}'))
+param toolVaultNames = json(readEnvironmentVariable('MESH_TOOL_SECRET_NAMES', '{}'))
+param toolSearch = readEnvironmentVariable('MESH_TOOL_SEARCH', '')

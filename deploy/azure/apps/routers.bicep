@@ -1,10 +1,13 @@
 // The fleet `routers`. A replica keeps nothing, and takes its host's name.
-import { oidcSettings, probes } from '../common.bicep'
+import { ToolServers, headersOf, oidcSettings, probes, toolSettings } from '../common.bicep'
 import { Site, access, fromVault, genesisFile, identity, image, inVault } from 'site.bicep'
 
 param site Site
 param oidc object
 param oidcVaultName string
+param toolServers ToolServers
+param toolVaultNames object
+param toolSearch string
 
 resource app 'Microsoft.App/containerApps@2025-07-01' = {
   name: 'router'
@@ -20,6 +23,7 @@ resource app 'Microsoft.App/containerApps@2025-07-01' = {
       secrets: [
         ...fromVault(site, ['genesis', 'fleet-routers', 'api-keys', 'app-token', 'database'])
         ...(empty(oidcVaultName) ? [] : [{ name: 'oidc-client-secret', ...inVault(site, oidcVaultName) }])
+        ...map(headersOf(toolVaultNames), header => { name: header.secret, ...inVault(site, header.text) })
       ]
     }
     template: {
@@ -52,6 +56,7 @@ resource app 'Microsoft.App/containerApps@2025-07-01' = {
           { name: 'Mesh__Apps__selfprompt', value: 'http://selfprompt' }
           { name: 'Mesh__AppsToken', secretRef: 'app-token' }
           ...oidcSettings(oidc, !empty(oidcVaultName))
+          ...toolSettings(toolServers, toolVaultNames, toolSearch)
         ]
         volumeMounts: [{ volumeName: 'data', mountPath: '/data' }, { volumeName: 'keys', mountPath: '/keys' }]
       }]

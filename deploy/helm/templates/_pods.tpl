@@ -51,6 +51,13 @@ http://{{ if .Values.fleets }}routers{{ else }}router{{ end }}:8080
 - { name: HF_TOKEN, valueFrom: { secretKeyRef: { name: {{ quote .Values.hubSecret }}, key: token } } }
 {{- end }}
 
+{{/* More entries of a list `envFrom`. A variable's name may have the hyphens of a header, as long as no shell starts the program. */}}
+{{- define "mesh.toolHeaders" -}}
+{{- range $name, $server := .Values.tools.servers }}
+{{- with $server.headersSecret }}, { prefix: Mesh__Tools__Servers__{{ $name }}__Headers__, secretRef: { name: {{ quote . }} } }{{ end }}
+{{- end }}
+{{- end }}
+
 {{- define "mesh.modelsVolume" -}}
 - { name: models, persistentVolumeClaim: { claimName: {{ .Values.sharedModels.existingClaim | default "models" }} } }
 {{- end }}

@@ -44,6 +44,16 @@
 {{- if hasKey $v.settings "Mesh__Oidc__ClientSecret" }}
 {{- fail "`settings` is no place for a secret. Put it into a Secret with the key `clientSecret`, and name that in oidc.existingSecret." }}
 {{- end }}
+{{- range $name, $_ := $v.settings }}
+{{- if regexMatch "(?i)^Mesh__Tools__Servers__.+__Headers__" $name }}
+{{- fail "`settings` is no place for a secret. Put a server's headers into a Secret, and name that in tools.servers.NAME.headersSecret." }}
+{{- end }}
+{{- end }}
+{{- with $v.tools.search }}
+{{- if not (or (contains "://" .) (hasKey $v.tools.servers (first (splitList "/" .)))) }}
+{{- fail "tools.search names a server that is not in tools.servers." }}
+{{- end }}
+{{- end }}
 {{- if and $v.keda.enabled (not $v.fleets) }}
 {{- fail "KEDA scales fleets, and this mesh has none." }}
 {{- end }}

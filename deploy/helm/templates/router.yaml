@@ -52,7 +52,7 @@ spec:
       containers:
         - name: router
           image: {{ include "mesh.image" (list . "mesh-router") }}
-          envFrom: [{ configMapRef: { name: mesh } }]
+          envFrom: [{ configMapRef: { name: mesh } }{{ include "mesh.toolHeaders" . }}]
           env:
             {{- include "dapr.env" $dapr | nindent 12 }}
             {{- if $isFleet }}
@@ -85,6 +85,15 @@ spec:
             - { name: Mesh__Oidc__ClientSecret, valueFrom: { secretKeyRef: { name: {{ quote . }}, key: clientSecret } } }
             {{- end }}
             {{- end }}
+            {{- end }}
+            {{- range $name, $server := .Values.tools.servers }}
+            - { name: Mesh__Tools__Servers__{{ $name }}__Url, value: {{ toJson $server.url }} }
+            {{- range $index, $tool := $server.allow }}
+            - { name: Mesh__Tools__Servers__{{ $name }}__Allow__{{ $index }}, value: {{ toJson $tool }} }
+            {{- end }}
+            {{- end }}
+            {{- with .Values.tools.search }}
+            - { name: Mesh__Tools__Search, value: {{ toJson . }} }
             {{- end }}
             - { name: Mesh__Apps__governance, value: "http://governance:8080" }
             - { name: Mesh__Apps__selfprompt, value: "http://selfprompt:8080" }
