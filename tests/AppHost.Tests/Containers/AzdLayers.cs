@@ -25,8 +25,9 @@ internal static class AzdLayers
     }
 
     public static Task<ILookup<string, JsonNode>> AppsAsync(
-        string vault, string identity, string gpu, string notify = "", JsonObject? oidc = null, string oidcVaultName = "") => Bicep.ResourcesAsync(
-        new()
+        string vault, string identity, string gpu, string notify = "", JsonObject? oidc = null, string oidcVaultName = "",
+        Dictionary<string, object>? more = null) => Bicep.ResourcesAsync(
+        new(more ?? [])
         {
             ["vaultName"] = vault,
             ["identityName"] = identity,

@@ -30,6 +30,7 @@ public sealed partial class AzdTemplateTests
     {
         HashSet<string> known = ["AZURE_SUBSCRIPTION_ID", "AZURE_RESOURCE_GROUP", "MESH_GPU", "MESH_EXPERTS", "MESH_GATE", "MESH_NOTIFY"];
         known.UnionWith("AUTHORITY AUDIENCE CLIENT_ID CLAIM USERS ADMINS SECRET_NAME".Split(' ').Select(name => $"MESH_OIDC_{name}"));
+        known.UnionWith(["MESH_TOOL_SERVERS", "MESH_TOOL_SECRET_NAMES", "MESH_TOOL_SEARCH"]);
         foreach (var (index, layer) in Layers.Index())
         {
             Assert.Equal(Layers.Take(index).TakeLast(1).Select(before => before.Text("name")), layer.All("dependsOn").Select(name => $"{name}"));
@@ -88,6 +89,11 @@ public sealed partial class AzdTemplateTests
         var secret = app.All("properties.configuration.secrets").Single(one => one.Text("name") == variables[1].Text("secretRef"));
         Assert.Equal(("router", "https://vault.vault.azure.net/secrets/entra"), (app.Text("name"), secret.Text("keyVaultUrl")));
     }
+
+    [SkippableFact]
+    public async Task Only_the_routers_get_the_tools_and_their_headers_come_from_the_vault() => Assert.Equal(
+        "https://vault.vault.azure.net/secrets/web-key",
+        BicepTests.HeaderIn(await AzdLayers.AppsAsync("vault", "mesh", "none", more: BicepTests.Tools("toolVaultNames"))).Text("keyVaultUrl"));
 
     [SkippableFact]
     public async Task Only_the_fleet_gpu_has_a_GPU_and_only_it_scales_to_zero()

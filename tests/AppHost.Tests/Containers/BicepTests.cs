@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.Json.Nodes;
 
 namespace AppHost.Tests.Containers;
 
@@ -34,5 +35,36 @@ public sealed class BicepTests
         var worker = Assert.Single(app.All("properties.template.containers"));
         Assert.Equal((profile, "mesh-worker-gpu:latest"), (app.Text("properties.workloadProfileName"), worker.Text("image")));
         Assert.Equal((cores, memory), ((double)worker.At("resources.cpu")!, worker.Text("resources.memory")));
+    }
+
+    [SkippableFact]
+    public async Task Only_the_router_gets_the_tools_and_their_headers_are_secrets()
+    {
+        Assert.Equal("web-key", HeaderIn(await Bicep.ResourcesAsync(Tools("toolHeaders"))).Text("value"));
+        Assert.Matches(@"@secure\(\)\s+@description.*\s+param toolHeaders ", File.ReadAllText(Path.Combine(Bicep.Folder, "main.bicep")));
+    }
+
+    internal static Dictionary<string, object> Tools(string headers) => new()
+    {
+        ["toolServers"] = JsonNode.Parse("""{ "my-web": { "url": "https://web.example", "allow": ["find"] }, "wiki": { "url": "http://wiki" } }""")!,
+        [headers] = JsonNode.Parse("""{ "my-web": { "X-Api-Key": "web-key" } }""")!,
+        ["toolSearch"] = "my-web/find",
+    };
+
+    /// <summary>Checks the variables that <see cref="Tools"/> makes.</summary>
+    /// <returns>The header's secret.</returns>
+    internal static JsonNode HeaderIn(ILookup<string, JsonNode> resources)
+    {
+        const string Prefix = "Mesh__Tools__";
+        var app = Assert.Single(resources["containerApps"], one => one.ToJsonString().Contains(Prefix));
+        var variables = app.All("properties.template.containers")[0].All("env").Where(one => one.Text("name").StartsWith(Prefix)).ToArray();
+        Assert.Equal("router", app.Text("name"));
+        Assert.Equal(
+            [
+                "Servers__my-web__Url=https://web.example", "Servers__wiki__Url=http://wiki", "Servers__my-web__Allow__0=find",
+                "Servers__my-web__Headers__X-Api-Key=", "Search=my-web/find",
+            ],
+            variables.Select(one => $"{one.Text("name")[Prefix.Length..]}={one["value"]}"));
+        return app.All("properties.configuration.secrets").Single(one => one.Text("name") == variables[3].Text("secretRef"));
     }
 }

@@ -114,7 +114,36 @@ public sealed class ChartTests
         Assert.Equal("entra", variables["Mesh__Oidc__ClientSecret"].Text("valueFrom.secretKeyRef.name"));
     }
 
+    [SkippableFact]
+    public async Task Only_the_routers_get_the_tools_and_their_headers_come_from_a_Secret()
+    {
+        var objects = await Chart.RenderAsync("""
+            tools:
+              search: my-web/find
+              servers: { my-web: { url: 'https://web.example/mcp?a=b', allow: ['*', 'on'], headersSecret: web }, wiki: { url: 'http://wiki:8080' } }
+            """);
+        var router = Assert.Single(objects, item => $"{item.Value}".Contains("Mesh__Tools"));
+        var container = router.Value.All("spec.template.spec.containers")[0];
+        Assert.Equal("Deployment/router", router.Key);
+        Assert.Equal(
+            [
+                "Servers__my-web__Url=https://web.example/mcp?a=b", "Servers__my-web__Allow__0=*", "Servers__my-web__Allow__1=on",
+                "Servers__wiki__Url=http://wiki:8080", "Search=my-web/find",
+            ],
+            container.All("env").Where(one => one.Text("name").StartsWith("Mesh__Tools__"))
+                .Select(one => $"{one.Text("name")["Mesh__Tools__".Length..]}={one.Text("value")}"));
+        var headers = Assert.Single(container.All("envFrom"), from => from["prefix"] is not null);
+        Assert.Equal(("Mesh__Tools__Servers__my-web__Headers__", "web"), (headers.Text("prefix"), headers.Text("secretRef.name")));
+    }
+
     [SkippableTheory]
+    [InlineData("tools: { servers: { a: { url: 'http://a', command: sh } } }", "'command' not allowed")]
+    [InlineData("tools: { servers: { a: { url: 'ftp://a' } } }", "/tools/servers/a/url")]
+    [InlineData("tools: { servers: { a: {} } }", "'url'")]
+    [InlineData("tools: { servers: { a__b: { url: 'http://a' } } }", "a__b")]
+    [InlineData("tools: { search: searxng }", "/tools/search")]
+    [InlineData("tools: { search: web/find }", "not in tools.servers")]
+    [InlineData("settings: { Mesh__Tools__Servers__a__Headers__Authorization: x }", "headersSecret")]
     [InlineData("oidc: { authority: 'https://id.example', audience: mesh }", "oidc.users or oidc.admins")]
     [InlineData("oidc: { authority: 'http://id.example' }", "/oidc/authority")]
     [InlineData("settings: { Mesh__Oidc__ClientSecret: x }", "oidc.existingSecret")]

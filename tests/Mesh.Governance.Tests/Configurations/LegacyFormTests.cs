@@ -2,6 +2,7 @@ using System.IO.Compression;
 using System.Text;
 using System.Text.Json;
 using Mesh.Governance.Configurations;
+using Mesh.Governance.Operations;
 using Mesh.Governance.State;
 using Mesh.Ledger.Entries;
 
@@ -33,6 +34,18 @@ public sealed class LegacyFormTests
             Assert.Equal(today.Settings, body.Configuration.Settings.WithModels(body.Configuration.Tunings, body.Configuration.EnsembleVoters));
         }
         Assert.InRange(typed, 1, state.Configuration!.Version / 2);
+    }
+
+    [Fact]
+    public void A_released_ledger_has_no_grants_and_the_first_one_changes_only_the_extensions()
+    {
+        var before = Entries().Aggregate(GovernanceState.Empty, (state, entry) => state.Reduce(entry)).Configuration!;
+        var after = Change.Of(new GrantTools("files", [ToolGrants.Everybody]), before).After;
+        Assert.Empty(ToolGrants.In(before));
+        Assert.Contains("""
+            "extensions":{"tool-grants":{"files":["*"]}}
+            """, Json(after));
+        Assert.Equal(Json(before), Json(after with { Version = before.Version, Extensions = null }));
     }
 
     [Fact]

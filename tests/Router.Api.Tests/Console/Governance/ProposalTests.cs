@@ -41,6 +41,17 @@ public sealed class ProposalTests(Browser browser) : GovernanceTest(browser)
         Forget("Failed to load resource");
     }
 
+    [SkippableFact]
+    public async Task Voters_read_the_server_and_the_users_of_a_grant()
+    {
+        var page = await VisitAsync("bob", Role.Approver);
+        string[] users = [$"ann:{new('a', 32)}", $"sign-in 01:{new('b', 32)}", "*"];
+        await page.RouteAsync("**/mesh/users", route => route.FulfillAsync(new() { Json = new { data = new[] { new { id = users[1], name = "<b>kim" } } } }));
+        Governance.Propose("alice", new { kind = "grant_tools", server = "files", users }, "They need it.");
+        await Expect(page.Locator("#waiting .card").GetByRole(AriaRole.Heading))
+            .ToHaveTextAsync("Let ann (aaaaaaaa), <b>kim (bbbbbbbb), every user use the MCP server files");
+    }
+
     /// <summary>A vote signs a hash: whatever governance shows beside it, a person reads the text of that hash.</summary>
     [SkippableFact]
     public async Task What_is_voted_on_is_drawn_from_what_was_signed()
