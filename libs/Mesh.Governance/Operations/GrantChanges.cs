@@ -8,7 +8,7 @@ public static class GrantChanges
 {
     public const int MaxGrants = 256;
 
-    private const int MaxServerName = 64, ShownDigits = 8;
+    private const int MaxServerName = 32, ShownDigits = 8;
 
     /// <summary>An operation that arrives as JSON may hold null.</summary>
     public static bool IsUser(string? user) => user == ToolGrants.Everybody || (user is not null && UserIds.IsId(user));

@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Mesh.Governance.Configurations;
 using Mesh.Governance.Operations;
 using Mesh.Platform.Keys;
+using Mesh.Tool.Chat;
 using Mesh.Tool.Client;
 using Mesh.Tool.Governance.Proposals;
 using Mesh.Tool.Pulling;
@@ -17,6 +18,10 @@ internal static class GrantVerb
         "Grant it to every user, also to later ones.", "They need these tools.", async (context, server, named) =>
         {
             var users = named.All(UserIds.IsId) ? [] : await Grantees.ReadAsync(context.Client, context.Cancellation);
+            // No refusal, because a member's API key may not see it.
+            if (await context.Client.FindBytesAsync("mesh/tools", context.Cancellation) is { } offer
+                && context.Client.Read(context.Client.Json(offer), ChatWire.Default.ToolOffer).Servers.All(one => one.Name != server))
+                terminal.Say($"[yellow]The router shows you no server '{server}'. Check the name: a grant also holds for a server that is added later.[/]");
             return new GrantTools(server, named is [] ? [ToolGrants.Everybody] : [.. named.Select(name => IdOf(users, name)).Distinct()]);
         });
 

@@ -17,6 +17,7 @@ internal static class McpVerb
         Allow(terminal, new("allow", "Let tools run without a user's approval.", "mesh mcp allow files read_text_file list_directory"), isAllowed: true),
         Allow(terminal, new("ask", "Undo `allow`, so that these tools need approval again.", "mesh mcp ask files read_text_file"), isAllowed: false),
         Search(terminal),
+        GrantVerb.Grant(terminal), GrantVerb.Revoke(terminal), GrantVerb.List(terminal),
     };
 
     public static Argument<string> Name() => new("name") { Description = "The server's name." };
