@@ -91,10 +91,10 @@ public static class RouterApi
         services.AddChats();
         services.AddUsage();
         services.AddUsers();
-        builder.AddToolServers();
         services.AddTools();
         services.AddSingleton<IAnswerServer>(provider => ActivatorUtilities.CreateInstance<ToolLoop>(
             provider, ActivatorUtilities.CreateInstance<CountingServer>(provider, provider.GetRequiredService<RecallingServer>())));
+        builder.AddToolServers();
         services.AddHttpContextAccessor().AddSingleton<ImageFetcher>().AddSingleton<ImageConverter>().AddSingleton<IImageLoader, ImageLoader>();
         services.AddSingleton(CreateServer);
         services.AddSingleton<AnswerBuffers>().AddSingleton<RouterClock>().AddSingleton<SettingsReader>().AddSingleton<Responder>();

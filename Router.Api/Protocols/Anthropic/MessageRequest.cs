@@ -13,11 +13,11 @@ namespace Router.Api.Protocols.Anthropic;
 /// <summary>Reads a request of <c>POST /v1/messages</c> or of its count of tokens.</summary>
 internal static class MessageRequest
 {
-    public static AnswerRequest Read(in JsonFields body, SettingsReader reader)
+    public static AnswerRequest Read(in JsonFields body, SettingsReader reader, HostedReader tools)
     {
         foreach (var missing in (ReadOnlySpan<string>)["container", "mcp_servers"])
             if (body.HasSome(missing))
-                throw ApiErrors.Unsupported(missing, $"Unsupported parameter: '{missing}'. The mesh runs no tools of its own; send 'tools' for the client to run.");
+                throw ApiErrors.Unsupported(missing, $"Unsupported parameter: '{missing}'. Send 'tools' for the client to run. The mesh's own MCP servers are for /v1/responses.");
         var settings = reader.ReadCommon(body);
         if (settings.Trace)
             throw ApiErrors.Unsupported("mesh.trace", "Unsupported value: 'mesh.trace' is for /v1/chat/completions and /v1/completions.");
@@ -27,15 +27,16 @@ internal static class MessageRequest
         var grammar = ReadGrammar(body);
         if (grammar is not null && end == ChatEnd.Open)
             throw ApiErrors.Unsupported("output_config.format", "Unsupported value: 'output_config.format' cannot be used to continue a final assistant message.");
+        var hosted = MessageTools.ReadHosted(body, tools);
         settings = settings with
         {
             MaxTokens = reader.ReadMaxTokens(body, "max_tokens"),
             Stops = SettingsReader.ReadStops(body, "stop_sequences"),
             NamesStop = true,
-            Form = AnswerForm.Of(grammar, MessageTools.Read(body), ReadThinking(body)) with { ThoughtBudget = ThoughtLimit.Read(body) },
+            Form = AnswerForm.Of(grammar, MessageTools.Read(body, tools, hosted.HasWork), ReadThinking(body)) with { ThoughtBudget = ThoughtLimit.Read(body) },
         };
         var chat = new AnswerInput.Chat("messages", turns, end, SettingsReader.ReadTruncates(body));
-        return new("msg_", chat, reader.WithEnding(body, settings)) { Parts = parts };
+        return new("msg_", chat, reader.WithEnding(body, settings)) { Parts = parts, Hosted = hosted };
     }
 
     private static JsonObject ReadThinking(in JsonFields body)

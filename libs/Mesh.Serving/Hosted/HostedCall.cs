@@ -32,6 +32,9 @@ public sealed record HostedCall(string Id, int Round, string Name, string Argume
 
     public CallStatus Status { get; init; }
 
+    /// <summary>It has failed because its request may make no more calls.</summary>
+    public bool IsOverLimit { get; init; }
+
     /// <summary>Exactly what the model reads. Null until the call has ended.</summary>
     public string? Output { get; init; }
 

@@ -19,7 +19,6 @@ internal sealed class CallRunner(
     IToolServers servers, IToolOffer offer, CallStore store, TimeProvider time)
 {
     public const int MaxCalls = 32;
-    private const int MaxQuery = 400;
 
     /// <summary>No call begins after the request has spent so long in tools. Each call has a deadline of its own.</summary>
     public static readonly TimeSpan MaxTime = TimeSpan.FromMinutes(5);
@@ -40,9 +39,9 @@ internal sealed class CallRunner(
     /// <inheritdoc cref="ContextRoom.Fits"/>
     public async Task<HostedCall> RunAsync(HostedCall call, int sharers, CancellationToken cancellationToken)
     {
-        var fault = FaultOf(call) ?? (IsSpent ? "The limit of calls is reached. Answer with what you have." : null);
+        call = call with { IsOverLimit = IsSpent || (call.IsSearch && _searches >= request.Search!.MaxUses) };
         _calls++;
-        if (fault is not null)
+        if ((call.IsOverLimit ? "The limit of calls is reached. Answer with what you have." : FaultOf(call)) is { } fault)
             return await TellAsync(call.Fail(fault), cancellationToken);
         if (call.Status == CallStatus.Waiting)
         {
@@ -67,8 +66,8 @@ internal sealed class CallRunner(
     private string? FaultOf(HostedCall call) => call switch
     {
         { IsSearch: true } when !offer.HasSearch(context) => "The search is not available.",
-        { IsSearch: true } when _searches >= request.Search!.MaxUses => "The limit of searches is reached. Answer with what you have.",
-        { IsSearch: true } => call.Query.Length is > 0 and <= MaxQuery ? null : $"The query must have 1 to {MaxQuery} characters.",
+        { IsSearch: true } => call.Query.Length is > 0 and <= SearchChoice.MaxQuery ? null
+            : $"The query must have 1 to {SearchChoice.MaxQuery} characters.",
         // A grant may have been revoked since the request began.
         _ when call.Server is null || !offer.HasServer(context, call.Server) => $"The tool {call.Name} is not available.",
         _ => CallArguments.AreWhole(Encoding.UTF8.GetBytes(call.Arguments)) ? null : "The arguments are not a JSON object.",

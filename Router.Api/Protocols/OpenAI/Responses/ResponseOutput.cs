@@ -2,16 +2,19 @@ using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using Mesh.Chat.Tools;
+using Mesh.Contracts.Requests;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Serving.Answers;
+using Mesh.Serving.Hosted;
 
 namespace Router.Api.Protocols.OpenAI.Responses;
 
 /// <summary>The items of an answer, made of what a <see cref="CompletionChoice"/> has that is new.</summary>
 /// <param name="events">Tells of everything that happens to them; null when nobody listens.</param>
-internal sealed class ResponseOutput(ItemIds ids, ItemEvents? events)
+internal sealed class ResponseOutput(ItemIds ids, HostedItems hosted, ItemEvents? events)
 {
     private readonly List<OutputItem> _items = [];
+    private readonly List<SearchSource> _sources = [];
     private OutputItem? _open;
 
     public IReadOnlyList<OutputItem> Items => _items;
@@ -23,8 +26,24 @@ internal sealed class ResponseOutput(ItemIds ids, ItemEvents? events)
         if (choice.Text.Length > 0 || (choice.Tokens.Count > 0 && IsOpen(ItemKind.Message)))
             Add(choice, IsOpen(ItemKind.Message) ? _open : Open(new(ItemKind.Message, _items.Count, ids.Next("msg_"))));
         foreach (var call in choice.Calls)
-            if (call.HasNews)
+            if (call.HasNews && !call.IsHosted)
                 Add(call);
+    }
+
+    /// <summary>A refused call has no item, and a server is listed once in a conversation.</summary>
+    public void Add(AnswerEvent.ToolStep step)
+    {
+        if (step is AnswerEvent.RoundEnded or AnswerEvent.Called({ Status: CallStatus.Denied })
+            || (step is AnswerEvent.Listed { Error: null } list && hosted.Listed.Contains(list.Server)))
+            return;
+        var call = (step as AnswerEvent.Called)?.Call;
+        // Only a running call stays open, and the next step is its end.
+        if (_open?.Step is null)
+            Open(new(ItemKind.Hosted, _items.Count, HostedItems.IdOf(step, ids)) { Step = step, Hosted = hosted });
+        _open!.Step = step;
+        _sources.AddRange(call?.Sources ?? []);
+        if (call?.Status != CallStatus.Running)
+            Close(ItemStatus.Completed);
     }
 
     /// <summary>The whole answer to a request that is made for a hosted search. Its item has no place for a reason, so a message follows.</summary>
@@ -42,8 +61,8 @@ internal sealed class ResponseOutput(ItemIds ids, ItemEvents? events)
     /// <summary>The answer has ended; one that said nothing is an empty message.</summary>
     public void Close(FinishReason reason)
     {
-        if (_items.Count == 0)
-            Open(new(ItemKind.Message, 0, ids.Next("msg_")));
+        if (_open is null && (reason == FinishReason.Length || !_items.Exists(item => item.Step is AnswerEvent.Called || item.Call is not null)))
+            Open(new(ItemKind.Message, _items.Count, ids.Next("msg_")));
         Close(reason == FinishReason.Length ? ItemStatus.Incomplete : ItemStatus.Completed);
     }
 
@@ -88,6 +107,8 @@ internal sealed class ResponseOutput(ItemIds ids, ItemEvents? events)
         if (_open is null)
             return;
         _open.Status = status;
+        if (_open.Kind == ItemKind.Message && _sources.Count > 0)
+            _open.Citations.AddRange(Citations.In(Encoding.UTF8.GetString(_open.Text.WrittenSpan), _sources));
         events?.Closed(_open);
         _open = null;
     }

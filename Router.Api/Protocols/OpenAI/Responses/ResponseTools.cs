@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Mesh.Chat.Tools;
 using Mesh.Contracts.Requests;
+using Router.Api.Protocols.Reading;
 
 namespace Router.Api.Protocols.OpenAI.Responses;
 
@@ -14,21 +15,22 @@ internal static class ResponseTools
     /// <summary>The hosted search that the request is made for: it may use no other tool, or forces this one. Null for any other request.</summary>
     public static string? ReadSearch(in JsonFields body)
     {
-        var usable = Listed(body);
+        var usable = HostedReader.Listed(body);
         if (body.TryGet("tool_choice", out var choice) && choice.ValueKind == JsonValueKind.Object && body.Object("tool_choice") is { } chosen)
-            usable = chosen.Text("type", 64) == "allowed_tools" ? Listed(chosen) : [chosen];
+            usable = chosen.Text("type", 64) == "allowed_tools" ? HostedReader.Listed(chosen) : [chosen];
         else if (choice.ValueKind == JsonValueKind.String && choice.ValueEquals("none"))
             return null;
         var names = Array.ConvertAll(usable, tool => Array.Find(Searches, name => HostedTools.Is(tool.Text("type", 64) ?? "", name)));
         return names.Contains(null) ? null : names.FirstOrDefault();
     }
 
-    /// <summary>Null when there are none, none may be called, or the request is made for a search.</summary>
-    public static ToolSet? Read(in JsonFields body)
+    /// <summary>The client's tools. Null when there are none, none may be called, or the request is made for a search.</summary>
+    /// <param name="hasHosted">The mesh runs one of the tools that the request may call, so a forced call needs none of the client's.</param>
+    public static ToolSet? Read(in JsonFields body, HostedReader hosted, bool hasHosted)
     {
-        var tools = ReadTools(body);
+        var tools = ReadTools(body, hosted);
         var parallel = body.Flag("parallel_tool_calls", otherwise: true);
-        if (ReadSearch(body) is not null)
+        if (ReadSearch(body) is not null || (hasHosted && tools.Length == 0))
             return null;
         if (!body.TryGet("tool_choice", out var choice))
             return tools.Length == 0 ? null : new(tools, ToolMode.Auto, parallel);
@@ -41,26 +43,26 @@ internal static class ResponseTools
         }
         var chosen = body.Object("tool_choice")!.Value;
         if (chosen.RequiredText("type", 64) != "allowed_tools")
-            return new(Find(chosen, tools), ToolMode.Named, parallel);
+            return hasHosted ? null : new(Find(chosen, tools), ToolMode.Named, parallel);
         var forced = chosen.OneOf("mode", ("auto", ToolMode.Auto), ("required", ToolMode.Required)) ?? throw ApiErrors.Missing(chosen.Path("mode"));
         var path = chosen.Path("tools");
         var listed = (chosen.Array("tools", ToolSet.MaxTools, minimum: 1) ?? throw ApiErrors.Missing(path))
             .EnumerateArray().Select((tool, i) => JsonFields.Of(tool, $"{path}[{i}]"));
         Tool[] allowed = [.. listed.Where(tool => !HostedTools.Has(tool.RequiredText("type", 64))).SelectMany(tool => Find(tool, tools)).Distinct()];
-        if (allowed.Length == 0 && forced == ToolMode.Required)
-            throw ApiErrors.Unsupported(path, $"Unsupported value: '{path}' has no tool that the client runs, and the mesh has none of its own.");
+        if (allowed.Length == 0 && forced == ToolMode.Required && !hasHosted)
+            throw ApiErrors.Unsupported(path, $"Unsupported value: '{path}' has no tool that the client runs, and none that the mesh runs.");
         return allowed.Length == 0 ? null : new(allowed, forced, parallel);
     }
 
-    private static Tool[] ReadTools(JsonFields body)
+    private static Tool[] ReadTools(JsonFields body, HostedReader hosted)
     {
         var tools = new List<Tool>();
-        foreach (var tool in Listed(body))
+        foreach (var tool in HostedReader.Listed(body))
             if (tool.RequiredText("type", 64) != "namespace")
                 Add(tool, null, null);
             else
                 // What a namespace says of itself is told once, with its first tool.
-                foreach (var (index, member) in Listed(tool).Index())
+                foreach (var (index, member) in HostedReader.Listed(tool).Index())
                     Add(member, Tool.ReadName(tool), index == 0 ? tool.Text("description") : null);
         return [.. tools];
 
@@ -69,7 +71,8 @@ internal static class ResponseTools
             var type = tool.RequiredText("type", 64);
             if (HostedTools.Has(type))
             {
-                HostedTools.LeaveOut(body, type);
+                if (space is not null || !hosted.Serves(tool))
+                    HostedTools.LeaveOut(body, type);
                 return;
             }
             if (tools.Count == ToolSet.MaxTools)
@@ -85,12 +88,6 @@ internal static class ResponseTools
                 throw ApiErrors.Invalid(tool.Path("name"), $"Invalid '{tool.Path("name")}': two tools would have the same name, '{read.Name}'.");
             tools.Add(read);
         }
-    }
-
-    private static JsonFields[] Listed(in JsonFields owner)
-    {
-        var path = owner.Path("tools");
-        return [.. owner.Array("tools", ToolSet.MaxTools)?.EnumerateArray().Select((tool, i) => JsonFields.Of(tool, $"{path}[{i}]")) ?? []];
     }
 
     /// <summary>One tool, or all of a namespace. Without a <c>namespace</c> a name means the tool outside of all, else the first.</summary>
