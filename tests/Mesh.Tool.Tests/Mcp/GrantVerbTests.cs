@@ -56,15 +56,6 @@ public sealed class GrantVerbTests : ServedTests
     }
 
     [Fact]
-    public async Task A_mesh_without_governance_says_so()
-    {
-        Server.Instead = _ => Results.NotFound();
-        var ran = await Cli.RunAsync("mcp", "grant", "files", "ann");
-        Assert.Equal(ExitCode.Refused, ran.Code);
-        Assert.Contains("has no governance", ran.Error);
-    }
-
-    [Fact]
     public async Task The_owner_of_a_development_mesh_also_casts_the_votes()
     {
         await using var server = await GovernanceServer.StartAsync(await GovernedMesh.BeginDevelopmentAsync("dev", isGoverned: false));

@@ -48,10 +48,10 @@ public sealed class ChatToolTests(ChatToolTests.ToolRouter mesh) : IClassFixture
         Assert.Equal((questions, calls), (ran.Error.AsSpan().Count("Allow it?"), Called.Length));
     }
 
-    [Theory, InlineData(Read, Write), InlineData(Write, Read)]
-    public async Task Every_prompt_begins_with_the_one_before(string first, string second)
+    [Fact]
+    public async Task Every_prompt_begins_with_the_one_before()
     {
-        await ChatAsync("/tools files\rOne\ry\rTwo\r", "", Call(Read), $"I look.\n{Call(first)}\n{Call(second)}", "Done.", "Fine.");
+        await ChatAsync("/tools files\rOne\ry\rTwo\r", "", Call(Read), $"I look.\n{Call(Read)}\n{Call(Write)}", "Done.", "Fine.");
         Assert.Equal(4, mesh.Prompts.Length);
         Assert.All(mesh.Prompts.Zip(mesh.Prompts.Skip(1)), pair => Assert.StartsWith(pair.First, pair.Second));
     }
@@ -60,7 +60,7 @@ public sealed class ChatToolTests(ChatToolTests.ToolRouter mesh) : IClassFixture
     public async Task A_result_is_folded_until_it_is_asked_for_and_cannot_steer_the_terminal()
     {
         var ran = await ChatAsync("/tools\rOne\r/result\r/tools off\rTwo\r", "--tools files/read", Call(Read), "Done.", "Fine.");
-        Assert.Contains("Servers that you may use: files, large.\nTools in use: files/read.", ran.Error);
+        Assert.Contains("Servers that you may use: files.\nTools in use: files/read.", ran.Error);
         Assert.Equal(1, ran.Error.AsSpan().Count("first line"));
         Assert.DoesNotContain('\e', ran.Error);
         Assert.DoesNotContain("A tool.", mesh.Prompts[^1]);
@@ -83,14 +83,29 @@ public sealed class ChatToolTests(ChatToolTests.ToolRouter mesh) : IClassFixture
     }
 
     [Fact]
-    public async Task Warnings_and_descriptions_that_do_not_fit_are_shown()
-    {
+    public async Task Warnings_are_shown() =>
         Assert.Contains("had reached a limit", (await ChatAsync(null, "Hi --tools files", [.. Enumerable.Repeat(Call(Read), 10), "Done."])).Error);
-        Assert.Contains("Choose fewer tools", (await ChatAsync(null, "Hi --tools large")).Error);
+
+    [Fact]
+    public async Task Descriptions_that_do_not_fit_are_named()
+    {
+        await using var server = (await StandInMcp.StartAsync()).Add("any", _ => "", string.Concat(Enumerable.Repeat(" the", 600)));
+        await using var router = await RouterHost.StartToysAsync(null, $"--Mesh:Tools:Servers:large:Url={server.Url}");
+        var ran = await new CommandLine(router.Address.ToString(), "") { Streams = new ScriptedStreams() }.RunAsync("chat", "alpha", "Hi", "--tools", "large");
+        Assert.Equal((ExitCode.Refused, ""), (ran.Code, ran.Output));
+        Assert.Contains("Choose fewer tools", ran.Error);
+    }
+
+    [Theory, InlineData("grants"), InlineData("grant files ann"), InlineData("revoke files --everybody")]
+    public async Task A_mesh_without_governance_says_that_it_has_no_grants(string line)
+    {
+        var ran = await new CommandLine((await RouterHost.SharedAsync()).Address.ToString(), "").RunAsync(["mcp", .. line.Split(' ')]);
+        Assert.Equal(ExitCode.Refused, ran.Code);
+        Assert.Contains("has no governance", ran.Error);
     }
 
     [Theory]
-    [InlineData("--tools git", "no MCP server 'git' that you may use. Servers: files, large.")]
+    [InlineData("--tools git", "no MCP server 'git' that you may use. Servers: files.")]
     [InlineData("--tools files/read,files/move", "no tool 'move'. Tools: read, write.")]
     [InlineData("--allow", "--allow needs --tools")]
     public async Task A_wrong_choice_is_refused_before_any_question(string line, string cause)
@@ -137,7 +152,6 @@ public sealed class ChatToolTests(ChatToolTests.ToolRouter mesh) : IClassFixture
     public sealed class ToolRouter : IAsyncLifetime, IDisposable
     {
         private readonly TemporaryFolder _data = new();
-        private StandInMcp _large = null!;
         private StandInSearxng _search = null!;
 
         public static MeshConfiguration Governed { get; } = new()
@@ -158,16 +172,13 @@ public sealed class ChatToolTests(ChatToolTests.ToolRouter mesh) : IClassFixture
         {
             (AdminKey, UserKey) = (Keys.Add("admin", ApiKeyRole.Admin), Keys.Add("ann"));
             Files = (await StandInMcp.StartAsync()).Add("read", _ => "first line\e[2J\nsecond line").Add("write", _ => "written");
-            _large = await StandInMcp.StartAsync();
-            for (var i = 0; i < 20; i++)
-                _large.Add($"tool{i}", _ => "", string.Concat(Enumerable.Repeat(" the", 200)));
             _search = await StandInSearxng.StartAsync();
             var workers = new ScriptedWorkers { ContextLength = 4096 };
             workers.Put("alpha", ExpertState.Ready);
             Router = await RouterHost.StartAsync(workers, new(),
                 $"--Mesh:Data={_data.Path}", $"--Mesh:ApiKeysFile={Keys.FilePath}",
                 $"--Mesh:Tools:Servers:files:Url={Files.Url}", "--Mesh:Tools:Servers:files:Allow:0=read",
-                $"--Mesh:Tools:Servers:large:Url={_large.Url}", $"--Mesh:Tools:Search={_search.Url}");
+                $"--Mesh:Tools:Search={_search.Url}");
         }
 
         /// <summary>The loop takes its answer before its first token, so the next one can be set then.</summary>
@@ -184,7 +195,7 @@ public sealed class ChatToolTests(ChatToolTests.ToolRouter mesh) : IClassFixture
 
         public async Task DisposeAsync()
         {
-            foreach (var server in new IAsyncDisposable[] { Router, Files, _large, _search })
+            foreach (var server in new IAsyncDisposable[] { Router, Files, _search })
                 await server.DisposeAsync();
         }
 

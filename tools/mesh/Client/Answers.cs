@@ -142,7 +142,7 @@ internal sealed record ProjectorAnswer(string? Type = null);
 /// <param name="TokenizerFingerprint">Of the pool of <c>mesh</c>.</param>
 internal sealed record RouterStatusAnswer(string? TokenizerFingerprint = null, RouterGovernanceAnswer? Governance = null);
 
-internal sealed record RouterGovernanceAnswer(string? Lease = null, bool Halted = false);
+internal sealed record RouterGovernanceAnswer(string? Lease = null, bool Halted = false, bool Enabled = true);
 
 /// <summary>A line of Ollama's <c>/api/pull</c>.</summary>
 internal sealed record PullAnswer(string? Status = null, long Completed = 0, long Total = 0, string? Error = null);

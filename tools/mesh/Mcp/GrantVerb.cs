@@ -43,6 +43,7 @@ internal static class GrantVerb
         verb.Does(terminal, async (arguments, cancellationToken) =>
         {
             using var client = mesh.Open(arguments);
+            await RequireGovernanceAsync(client, cancellationToken);
             ToolGrant[] grants = [.. ToolGrants.In(await client.ConfigurationAsync(cancellationToken))];
             if (mesh.IsJson(arguments))
                 terminal.Print(new JsonArray([.. grants.Select(grant => new JsonObject { ["server"] = grant.Server, ["user"] = grant.User })]).ToJsonString());
@@ -79,11 +80,17 @@ internal static class GrantVerb
                 throw ToolException.Usage("Give either users or --everybody.");
             // Before a member's key is asked for, which a mesh without governance does not have.
             using (var client = flow.Mesh.Open(arguments))
-                if (await client.FindBytesAsync("governance/configuration?machines=false", cancellationToken) is null)
-                    throw new ToolException(ExitCode.Refused, "This mesh has no governance, so it has no grants. Only the owner and admins' keys may use its servers.");
+                await RequireGovernanceAsync(client, cancellationToken);
             return await flow.ProposeAsync(arguments, context => make(context, arguments.GetValue(server)!, named), cancellationToken);
         });
         return verb;
+    }
+
+    private static async Task RequireGovernanceAsync(GovernanceClient client, CancellationToken cancellationToken)
+    {
+        if (await client.FindBytesAsync("mesh/status", cancellationToken) is { } status
+            && client.Read(client.Json(status), AnswerJson.Default.RouterStatusAnswer).Governance is { Enabled: false })
+            throw new ToolException(ExitCode.Refused, "This mesh has no governance, so it has no grants. Only its owner and admins' keys may use its servers.");
     }
 
     /// <summary>A user who has only left data cannot ask, so their name may mean a newer user.</summary>
