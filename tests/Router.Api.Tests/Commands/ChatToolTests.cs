@@ -144,7 +144,8 @@ public sealed class ChatToolTests(ChatToolTests.ToolRouter mesh) : IClassFixture
     private Task<Ran> ChatAsync(string? keys, string line, params string[] answers)
     {
         mesh.Reset(answers);
-        var cli = new CommandLine(mesh.Router.Address.ToString(), "") { Streams = new ScriptedStreams(keys ?? ""), Variables = { ["MESH_API_KEY"] = mesh.AdminKey } };
+        var cli = new CommandLine(mesh.Router.Address.ToString(), "") { Streams = new ScriptedStreams(keys ?? "") };
+        cli.Variables["MESH_API_KEY"] = mesh.AdminKey;
         return cli.RunAsync(keys is null ? null : [], ["chat", "alpha", .. line.Split(' ', StringSplitOptions.RemoveEmptyEntries)]);
     }
 

@@ -65,7 +65,8 @@ internal sealed class CallView(Terminal terminal, ToolChoice tools)
             approvals[call.Id] = reply != 'n';
         }
         return terminal.IsInteractive ? approvals
-            : throw new ToolException(ExitCode.Refused, "That needs your approval, and there is no terminal to ask at. It was not run. To approve in advance, add --allow.");
+            : throw new ToolException(ExitCode.Refused,
+                "That needs your approval, and there is no terminal to ask at. It was not run. To approve in advance, add --allow.");
     }
 
     private async Task<char> ReadReplyAsync(CancellationToken cancellationToken)

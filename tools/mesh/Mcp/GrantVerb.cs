@@ -58,7 +58,8 @@ internal static class GrantVerb
 
     private static void Print(Terminal terminal, ToolGrant[] grants, Grantee[] users)
     {
-        Columns.Print([["SERVER", "USER", "ID"], .. grants.Select(grant => new[] { grant.Server, Plain.Of(NameOf(grant.User)), Plain.Of(grant.User) })], terminal.Print);
+        var rows = grants.Select(grant => new[] { grant.Server, NameOf(grant.User), grant.User }.Select(Plain.Of).ToArray());
+        Columns.Print([["SERVER", "USER", "ID"], .. rows], terminal.Print);
 
         string NameOf(string id) => id == ToolGrants.Everybody ? "every user" : Array.Find(users, user => user.Ids.Contains(id))?.Name ?? UserIds.NameOf(id);
     }

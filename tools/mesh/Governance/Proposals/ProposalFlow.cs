@@ -144,7 +144,8 @@ internal sealed class ProposalFlow
     }
 
     /// <summary>The owner's keys may be too few, once there are more members.</summary>
-    private static bool IsOpen(GovernanceClient client, JsonElement proposal) => VoteVerb.StatusOf(client.Read(proposal, AnswerJson.Default.ProposalAnswer)) == "open";
+    private static bool IsOpen(GovernanceClient client, JsonElement proposal) =>
+        VoteVerb.StatusOf(client.Read(proposal, AnswerJson.Default.ProposalAnswer)) == "open";
 
     private void Show(DryRunAnswer change, Operation operation, bool isResult)
     {
