@@ -17,7 +17,8 @@ internal static class MessageRequest
     {
         foreach (var missing in (ReadOnlySpan<string>)["container", "mcp_servers"])
             if (body.HasSome(missing))
-                throw ApiErrors.Unsupported(missing, $"Unsupported parameter: '{missing}'. Send 'tools' for the client to run. The mesh's own MCP servers are for /v1/responses.");
+                throw ApiErrors.Unsupported(missing,
+                    $"Unsupported parameter: '{missing}'. Send 'tools' for the client to run. The mesh's own MCP servers are for /v1/responses.");
         var settings = reader.ReadCommon(body);
         if (settings.Trace)
             throw ApiErrors.Unsupported("mesh.trace", "Unsupported value: 'mesh.trace' is for /v1/chat/completions and /v1/completions.");

@@ -37,7 +37,8 @@ internal class Reply(HttpContext context, AnswerFormat format, AnswerBuffers buf
     public void CountUsage()
     {
         if (Completion is not null)
-            DoorUsage.Count(context, Completion.Usage.Prompt + Completion.Discarded.PromptTokens, Completion.Usage.Completion + Completion.Discarded.CompletionTokens);
+            DoorUsage.Count(context, Completion.Usage.Prompt + Completion.Discarded.PromptTokens,
+                Completion.Usage.Completion + Completion.Discarded.CompletionTokens);
     }
 
     public virtual ValueTask WriteAsync(AnswerEvent next, CancellationToken cancellationToken)

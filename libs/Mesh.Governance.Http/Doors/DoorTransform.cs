@@ -14,7 +14,10 @@ public class DoorTransform(PathString path, string? host, string? proof) : HttpT
 
     /// <summary>All others are dropped, such as credentials, Dapr's headers and those of proxies.</summary>
     private static readonly string[] PassedHeaders =
-        ["accept", "user-agent", "if-none-match", "traceparent", "tracestate", "anthropic-", "openai-beta", "x-mesh-", "idempotency-key", "x-stainless-retry-count"];
+    [
+        "accept", "user-agent", "if-none-match", "traceparent", "tracestate", "anthropic-", "openai-beta", "x-mesh-",
+        "idempotency-key", "x-stainless-retry-count",
+    ];
 
     public static bool Passes(string header) => !header.Equals(DoorProof.Header, StringComparison.OrdinalIgnoreCase)
         && Array.Exists(PassedHeaders, start => header.StartsWith(start, StringComparison.OrdinalIgnoreCase));

@@ -51,7 +51,8 @@ internal sealed class ToolLoop(
 
     private async Task LoopAsync(HttpContext context, AnswerRequest request, IRequestMeter? meter, RoundSink sink, CancellationToken cancellationToken)
     {
-        var (servers, store, fingerprint) = (services.GetRequiredService<IToolServers>(), services.GetRequiredService<CallStore>(), FingerprintOf(context, request));
+        var (servers, store) = (services.GetRequiredService<IToolServers>(), services.GetRequiredService<CallStore>());
+        var fingerprint = FingerprintOf(context, request);
         if (MayBeRepeated(context.Request) && await store.IsMarkedAsync(Caller.Of(context), fingerprint, cancellationToken))
             throw Final("An earlier attempt of this request has run a tool, so it is not repeated.");
         var room = await WaitAsync(ContextRoom.OfAsync(request, models, cancellationToken), RequestPhase.Load);
@@ -70,7 +71,7 @@ internal sealed class ToolLoop(
         }
         catch (StateStoreException fault)
         {
-            throw new ApiException(ErrorKind.Unavailable, $"No tool was run. {fault.Message}", code: "state_unavailable");
+            throw new ApiException(ErrorKind.Unavailable, $"The mesh cannot record calls now, so it runs none. {fault.Message}", code: "state_unavailable");
         }
         if (sink.IsExternal)
             await labels.AddExternalAsync(sink.Ended!.Id, request.Parts, [sink.Text, sink.Said.Content], cancellationToken);

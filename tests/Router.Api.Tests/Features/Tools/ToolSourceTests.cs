@@ -1,5 +1,7 @@
+using Mesh.Contracts.Requests;
 using Mesh.Testing;
 using Mesh.Testing.Servers;
+using Router.Api.Tests.Doors;
 using Router.Api.Tests.Features.Governance;
 using static Router.Api.Tests.Features.Tools.ToolMesh;
 
@@ -22,6 +24,47 @@ public sealed class ToolSourceTests(ToolMesh shared) : IClassFixture<ToolMesh>
 
         Assert.True(_mesh.Prompts.Count > 2, $"{_mesh.Prompts.Count}");
         Assert.Single(_mesh.Server.Calls);
+    }
+
+    [Fact]
+    public async Task A_machine_takes_over_no_answer_that_has_run_a_call()
+    {
+        await using var _ = new Restart(_mesh);
+        await using var door = new CabledDoor();
+        await using var local = await RouterHost.StartAsync(new ScriptedLoop(), door.AddTo);
+        await door.StartAsync(_mesh.Router.Client, _mesh.Router.Node);
+        const string Body = """{"model":"alpha","messages":[{"role":"user","content":"CALL web_search rome;"}],"web_search_options":{},"stream":""";
+
+        _mesh.Say = prompt => prompt.Contains("of Italy") ? throw ApiErrors.Stopping() : null;
+        foreach (var streams in (string[])["true}", "false}"])
+            Assert.Contains("tool_already_ran", await door.AskAsync(Chat, Body + streams));
+
+        Assert.Equal((0, 2), (door.LocalRequests, _mesh.Search.Queries.Count));
+    }
+
+    [Fact]
+    public async Task A_race_runs_only_its_winners_call()
+    {
+        var (begun, both) = (0, new TaskCompletionSource());
+        await using StandInServer first = await AddServerAsync("racer", AnswerAsync), second = await AddServerAsync("racer", AnswerAsync);
+        await Eventually.AnswersAsync(async () => (await AskAsync("'Hi'}]")).Text.Contains("\"won\""), "both replicas race");
+
+        var answer = await AskAsync($"'Birds?'}}],'tools':[{Files}]");
+
+        Assert.Equal(("Herons.", 2), (answer["choices.0.message.content"], begun));
+        Assert.Single(_mesh.Server.Calls);
+
+        Task<Answer> AskAsync(string rest) => _mesh.PostAsync(Chat, $"'model':'racer','mesh':{{'race':2}},'messages':[{{'role':'user','content':{rest}");
+
+        async Task AnswerAsync(StandInCall call)
+        {
+            await call.DeltaAsync(new { reasoning_content = "Hm." });
+            var calls = call.Body["tools"] is not null && call.Body["messages"]!.AsArray().Count == 1;
+            if (calls && Interlocked.Increment(ref begun) == 2)
+                both.SetResult();
+            await (calls ? both.Task.WaitAsync(call.Context.RequestAborted) : Task.CompletedTask);
+            await (calls ? CallAsync(call, "files__read", """{"text":"lake"}""") : call.AnswerAsync("Herons."));
+        }
     }
 
     [Fact]
@@ -74,7 +117,7 @@ public sealed class ToolSourceTests(ToolMesh shared) : IClassFixture<ToolMesh>
     {
         var server = (await StandInServer.StartAsync()).AsVllm();
         (server.Models, server.Routes[Chat]) = ([model], answer);
-        await _mesh.PostAsync("/mesh/experts", $"'id':'of-{model}','model_path':'server:{server.Url}'");
+        await _mesh.PostAsync("/mesh/experts", $"'id':'at-{server.Url.Port}','model_path':'server:{server.Url}'");
         await Eventually.AnswersAsync(async () => (await _mesh.GetAsync("/v1/models")).ToJsonString().Contains($"\"{model}\""), "the model is listed");
         return server;
     }
