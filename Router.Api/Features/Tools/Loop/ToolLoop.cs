@@ -11,7 +11,6 @@ using Mesh.Serving.Requests;
 using Mesh.Templates;
 using Router.Api.Features.Tools.Calls;
 using Router.Api.Http;
-using Router.Api.Http.Errors;
 using Router.Api.Http.Security;
 using Router.Api.State;
 
@@ -64,8 +63,7 @@ internal sealed class ToolLoop(
         {
             await new ToolRounds(request, menu, room, calls, sink, next).RunAsync(cancellationToken);
         }
-        catch (Exception fault) when (calls.HasRun && !cancellationToken.IsCancellationRequested
-            && fault is StateStoreException or ApiException { Status: 408 or 409 or 429 or >= 500 })
+        catch (Exception fault) when (fault is StateStoreException or ApiException && calls.HasRun && !cancellationToken.IsCancellationRequested)
         {
             throw Final($"A tool has run, but then the answer failed. {fault.Message}");
         }
@@ -91,7 +89,7 @@ internal sealed class ToolLoop(
         }
     }
 
-    /// <summary>Clients send a request again after 408, 409, 429 and 5xx, but not after this status.</summary>
+    /// <summary>Clients send a request again after 408, 409, 429 and 5xx, and after a 400 that they can mend, but not after this.</summary>
     private static HttpException Final(string message) => new(StatusCodes.Status424FailedDependency, message, AlreadyRan);
 
     /// <summary>OpenAI's and Anthropic's SDKs count their attempts.</summary>

@@ -166,10 +166,10 @@ public sealed class ToolLoopTests(ToolMesh shared)
             Assert.Equal(status, (await _mesh.PostAsync(Chat, fields, null, ("Idempotency-Key", key))).Status);
     }
 
-    [Fact]
-    public async Task A_failure_after_a_call_has_a_status_that_no_client_retries()
+    [Theory, InlineData(ErrorKind.Unavailable), InlineData(ErrorKind.Invalid)]
+    public async Task A_failure_after_a_call_has_a_status_that_no_client_retries(ErrorKind kind)
     {
-        _mesh.Say = _ => _mesh.Prompts.Count == 1 ? null : throw ApiErrors.NoExperts("The expert is gone.");
+        _mesh.Say = _ => _mesh.Prompts.Count == 1 ? null : throw new ApiException(kind, "The expert is gone.");
 
         var answer = await AskAsync("CALL files__read lake;");
 
