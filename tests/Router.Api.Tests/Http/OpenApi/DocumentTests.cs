@@ -37,7 +37,7 @@ public sealed class DocumentTests
         var fields = document.GetProperty("components").GetProperty("schemas").GetProperty(schema).GetProperty("properties").EnumerateObject().Select(p => p.Name).ToArray();
         Assert.NotEmpty(fields);
         // Earlier releases took any value in these, so none may be refused.
-        foreach (var field in fields.Except(["cache_prompt", "prompt_cache_retention", "n_indent", "t_max_predict_ms", "service_tier"]))
+        foreach (var field in fields.Except(["cache_prompt", "prompt_cache_retention", "n_indent", "t_max_predict_ms", "service_tier", "web_search_options"]))
         {
             var body = JsonSerializer.Deserialize<Dictionary<string, JsonElement>>(good)!;
             body[field] = JsonDocument.Parse("[{}]").RootElement;   // right for none of them
