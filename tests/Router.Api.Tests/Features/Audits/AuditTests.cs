@@ -3,6 +3,7 @@ using Mesh.Contracts.Steps;
 using Mesh.Fieldprint.Audits;
 using Mesh.Testing;
 using Mesh.Testing.Models;
+using Mesh.Testing.Tools;
 
 namespace Router.Api.Tests.Features.Audits;
 
@@ -21,6 +22,29 @@ public sealed class AuditTests
         Assert.Equal(0.02, audits.GetProperty("share").GetDouble());
         Assert.Equal(audits.ToString(), (await mesh.ExpertAsync()).GetProperty("audits").ToString());
         await mesh.ReachesAsync("ready");
+    }
+
+    [Fact]
+    public async Task An_audit_of_an_answer_with_a_call_runs_no_call()
+    {
+        await using var server = await StandInMcp.StartAsync();
+        server.Add("now", _ => "noon", schema: """{"type":"object","properties":{},"additionalProperties":false}""");
+        await using var mesh = await AuditedMesh.StartAsync(null, null, $"--Mesh:Tools:Servers:clock:Url={server.Url}");
+
+        using var answer = await mesh.ChatAsync(new
+        {
+            model = "mesh",
+            messages = new[] { new { role = "user", content = "Time?" } },
+            tools = new[] { new { type = "mcp", server_label = "clock", require_approval = "never" } },
+            tool_choice = "required",
+            parallel_tool_calls = false,
+            max_tokens = 80,
+            temperature = 0,
+        });
+
+        Assert.True(answer.IsSuccessStatusCode, await answer.Content.ReadAsStringAsync());
+        Assert.Equal("honest", (await mesh.AuditsAsync(sessions: 2)).GetProperty("verdict").GetString());
+        Assert.Single(server.Calls);
     }
 
     public static TheoryData<string> Lies => ["another model", "a 4-bit copy", "a skipped layer", "the answer before", "another temperature", "a pushed token", "certain scores"];

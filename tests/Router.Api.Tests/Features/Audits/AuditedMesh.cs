@@ -97,6 +97,8 @@ internal sealed class AuditedMesh : IAsyncDisposable
 
     public Task<HttpResponseMessage> PostAsync(string path) => _client.PostAsync(path, null);
 
+    public Task<HttpResponseMessage> ChatAsync(object body) => _client.PostAsJsonAsync("/v1/chat/completions", body);
+
     /// <summary>What audits say of an expert, once so many sessions were audited.</summary>
     public async Task<JsonElement> AuditsAsync(int sessions, string of = "code")
     {

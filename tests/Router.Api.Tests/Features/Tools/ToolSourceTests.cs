@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Mesh.Contracts.Requests;
 using Mesh.Testing;
 using Mesh.Testing.Servers;
@@ -64,6 +65,33 @@ public sealed class ToolSourceTests(ToolMesh shared) : IClassFixture<ToolMesh>
                 both.SetResult();
             await (calls ? both.Task.WaitAsync(call.Context.RequestAborted) : Task.CompletedTask);
             await (calls ? CallAsync(call, "files__read", """{"text":"lake"}""") : call.AnswerAsync("Herons."));
+        }
+    }
+
+    [Fact]
+    public async Task The_replica_that_takes_over_a_round_gets_the_result_and_no_call_runs_again()
+    {
+        var (withResult, ports) = (0, new ConcurrentDictionary<int, bool>());
+        await using StandInServer first = await AddServerAsync("twin", AnswerAsync), second = await AddServerAsync("twin", AnswerAsync);
+        await Eventually.AnswersAsync(async () => (await AskAsync("'mesh':{'race':2}")).Text.Contains("\"won\""), "both replicas answer");
+
+        var answer = await AskAsync($"'tools':[{Files}]");
+
+        Assert.Equal(("Herons.", 2), (answer["choices.0.message.content"], ports.Count));
+        Assert.Single(_mesh.Server.Calls);
+
+        Task<Answer> AskAsync(string rest) => _mesh.PostAsync(Chat, $"'model':'twin','messages':[{{'role':'user','content':'Birds?'}}],{rest}");
+
+        async Task AnswerAsync(StandInCall call)
+        {
+            if (call.Body.ToJsonString().Contains("lake has herons"))
+            {
+                ports[call.Context.Connection.LocalPort] = true;
+                await (Interlocked.Increment(ref withResult) == 1 ? call.ErrorAsync(503, "Stopping.") : call.AnswerAsync("Herons."));
+                return;
+            }
+            await call.DeltaAsync(new { reasoning_content = "Hm." });
+            await (call.Body["tools"] is null ? call.AnswerAsync("Hi.") : CallAsync(call, "files__read", """{"text":"lake"}"""));
         }
     }
 
