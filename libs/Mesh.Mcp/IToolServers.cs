@@ -33,4 +33,4 @@ public sealed record SearchSetup(string? Server);
 public sealed record ServerTool(string Name, string Description, JsonElement Schema, bool IsAllowed);
 
 /// <summary>The message says what went wrong. It has no secret, so users may read it.</summary>
-public sealed class ToolServerException(string message, Exception? inner = null) : Exception(message, inner);
+public sealed class ToolServerException(string message) : Exception(message);

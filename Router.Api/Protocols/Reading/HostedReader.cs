@@ -6,7 +6,7 @@ using Router.Api.Http;
 
 namespace Router.Api.Protocols.Reading;
 
-/// <summary>Reads the <c>mcp</c> and <c>web_search</c> tools of a request, as far as its caller has them. Others are left out as before.</summary>
+/// <summary>Reads the <c>mcp</c> and <c>web_search</c> tools of a request, as far as its caller has them. Others are left out.</summary>
 internal sealed class HostedReader(HttpContext context)
 {
     private const string Mcp = "mcp";

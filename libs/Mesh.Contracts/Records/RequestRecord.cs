@@ -74,7 +74,7 @@ public sealed record RequestRecord(string Id, DateTimeOffset At, string Model)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public double ToolSeconds { get; init; }
 
-    /// <summary>The time that the mesh's models are the cause of.</summary>
+    /// <summary>The request's time without its tools.</summary>
     [JsonIgnore]
     public double Seconds => QueueSeconds + LoadSeconds + ReadSeconds + WriteSeconds;
 

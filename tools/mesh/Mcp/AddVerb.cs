@@ -12,7 +12,7 @@ internal static class AddVerb
     {
         var name = McpVerb.Name();
         var target = new Argument<string[]>("command") { Description = "An address, or after `--` a command and its arguments.", Arity = ArgumentArity.OneOrMore };
-        var env = new Option<string[]>("--env", "-e") { Description = "A variable for the command. NAME alone copies its present value.", HelpName = "NAME=VALUE" };
+        var env = new Option<string[]>("--env", "-e") { Description = "A variable for the command. NAME alone copies its current value.", HelpName = "NAME=VALUE" };
         var header = new Option<string[]>("--header", "-H") { Description = "A header for the address.", HelpName = "NAME: VALUE" };
         var allow = new Option<string[]>("--allow") { Description = "A tool that needs no approval, or '*' for all.", HelpName = "tool" };
         var transport = new Option<string?>("--transport", "-t") { Description = "Not needed: the transport is detected." };

@@ -39,9 +39,9 @@ internal sealed class ImportVerb(string path, Terminal terminal)
                     throw new FormatException(fault);
                 lines.Add($"Added {name}{(name == given ? "" : $" (was '{Plain.Of(given)}')")}: {Plain.Of(ListVerb.TargetOf(entry))}");
                 if (Array.Find(Approvals, server.ContainsKey) is { } field)
-                    terminal.Say($"{name}: {field} is not taken over. `mesh mcp allow` lets tools run without approval.");
+                    terminal.Say($"{name}: {field} is not imported. `mesh mcp allow` lets tools run without approval.");
                 if (server.ContainsKey("disabledTools") || server.ContainsKey("excludeTools") || server.ContainsKey("includeTools"))
-                    terminal.Say($"{name}: its choice of tools is not taken over.");
+                    terminal.Say($"{name}: its choice of tools is not imported.");
             }
             catch (FormatException fault)
             {

@@ -60,7 +60,7 @@ internal static class McpVerb
             var searched = setup.SearchTool?.Server == server;
             setup.Search = searched ? null : setup.Search;
             return $"Removed {server}.{(searched ? " Search is off." : "")}\n"
-                + $"Its grants stay, and would apply to a new server of this name. `mesh mcp revoke {server} --everybody` ends them.";
+                + $"Any grants stay, and would apply to a new server of this name. `mesh mcp revoke {server} --everybody` ends them.";
         });
     }
 
