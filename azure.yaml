@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=https://raw.githubusercontent.com/Azure/azure-dev/main/schemas/v1.0/azure.yaml.json
-# The mesh on Azure, by `azd up` (docs/azure.md). It has three layers, because an app cannot be created before its image is in the registry.
+# The mesh on Azure, by `azd up` (docs/guides/azure.md). It has three layers, because an app cannot be created before its image is in the registry.
 name: mesh
 requiredVersions:
   azd: ">= 1.25.3"

@@ -1,4 +1,4 @@
-# The mesh on one machine: what AppHost starts, in containers. docs/compose.md says how to make the secrets in deploy/.env.
+# The mesh on one machine: what AppHost starts, in containers. docs/guides/compose.md says how to make the secrets in deploy/.env.
 name: mesh
 
 x-service: &service

@@ -29,7 +29,7 @@ def unpacked(package):
 def run(command, folder=None, may_fail=False):
     """Its standard output."""
     if not shutil.which(command[0]):
-        raise Problem(f'{command[0]} is missing. docs/adapters.md lists what training needs.')
+        raise Problem(f'{command[0]} is missing. docs/guides/adapters.md lists what training needs.')
     try:
         result = subprocess.run(command, cwd=folder, capture_output=True, text=True, errors='replace', timeout=600)
     except subprocess.TimeoutExpired as fault:

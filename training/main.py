@@ -1,4 +1,4 @@
-"""Trains LoRA adapters for SmolLM2. Without --texts it retrains the bundled ones. See docs/adapters.md."""
+"""Trains LoRA adapters for SmolLM2. Without --texts it retrains the bundled ones. See docs/guides/adapters.md."""
 import argparse
 import functools
 import itertools

@@ -1,4 +1,4 @@
-# docs/kubernetes.md shows how to use these. Objects have fixed names, so a namespace holds one mesh.
+# docs/guides/kubernetes.md shows how to use these. Objects have fixed names, so a namespace holds one mesh.
 
 # `mesh init --for helm` writes these two, and the names of the fleets.
 genesis: ""
@@ -23,10 +23,10 @@ sharedModels:
   storageClass: ""
   existingClaim: ""
 
-# Variables of docs/settings.md, for all services.
+# Variables of docs/reference/settings.md, for all services.
 settings: {}
 
-# A company's sign-in, as in docs/sign-in.md. Empty authority: only API keys.
+# A company's sign-in, as in docs/guides/sign-in.md. Empty authority: only API keys.
 oidc:
   authority: ""
   audience: ""
@@ -39,7 +39,7 @@ oidc:
   users: []
   admins: []
 
-# MCP servers and search, as in docs/mcp.md. Only HTTP servers: a program beside a router could read its keys.
+# MCP servers and search, as in docs/guides/mcp.md. Only HTTP servers: a program beside a router could read its keys.
 tools:
   # A SearXNG address, or SERVER/TOOL. Empty: no search.
   search: ""

@@ -2,7 +2,7 @@ using Architecture.Tests.Folders;
 
 namespace Architecture.Tests;
 
-/// <summary>The table of references in docs/architecture.md.</summary>
+/// <summary>The table of references in docs/reference/architecture.md.</summary>
 public sealed class RoomTests
 {
     /// <summary>What a library may reference. It also reaches what those reach.</summary>
@@ -114,7 +114,7 @@ public sealed class RoomTests
     [Fact]
     public void The_diagram_of_the_layers_has_every_library_and_only_references_that_exist()
     {
-        var page = File.ReadAllText(Path.Combine(Repository.Root, "docs", "architecture.md"));
+        var page = File.ReadAllText(Path.Combine(Repository.Root, "docs", "reference", "architecture.md"));
         var arrows = (
             from line in page.Split("flowchart TD")[1].Split("```")[0].Split('\n')
             where line.Contains("-->")

@@ -9,7 +9,7 @@ using Mesh.Testing;
 
 namespace Mesh.EndToEnd.Tests;
 
-/// <summary>What docs/governance.md walks through, whichever sidecar carries it: over the router's API, with the keys of the development members.</summary>
+/// <summary>What docs/guides/governance.md walks through, whichever sidecar carries it: over the router's API, with the keys of the development members.</summary>
 public abstract class GovernanceWalk<TFixture>(TFixture mesh) where TFixture : MeshFixture
 {
     /// <summary>A canary ends after its probes, which take minutes on a busy machine.</summary>

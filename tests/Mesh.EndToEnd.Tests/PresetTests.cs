@@ -34,7 +34,7 @@ public sealed class PresetTests : IDisposable
         var experts = await router.ExpertsAsync();
         Assert.Equal(["base", "arithmetic", "unix", "lexicon", "geography", "chemistry"], experts.Select(e => e.Id));
         Assert.Equal(1, hub.Store.CopiesSent);
-        var promised = Regex.Matches(await File.ReadAllTextAsync(Path.Combine(Checkout.Root, "docs", "quickstart.md")), @"^\| (.+\?) \| (.+) \| `\w+` \|$", RegexOptions.Multiline);
+        var promised = Regex.Matches(await File.ReadAllTextAsync(Path.Combine(Checkout.Root, "docs", "guides", "quickstart.md")), @"^\| (.+\?) \| (.+) \| `\w+` \|$", RegexOptions.Multiline);
         Assert.NotEmpty(promised);
         foreach (var row in promised.Select(match => match.Groups))
             Assert.Equal(row[2].Value, await router.AskAsync(row[1].Value));

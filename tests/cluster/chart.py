@@ -1,4 +1,4 @@
-"""docs/kubernetes.md: `mesh init --for helm`, and the real Helm with the chart's own Dapr. No key or genesis is copied by hand."""
+"""docs/guides/kubernetes.md: `mesh init --for helm`, and the real Helm with the chart's own Dapr. No key or genesis is copied by hand."""
 import json
 import os
 import secrets

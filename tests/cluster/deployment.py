@@ -1,4 +1,4 @@
-"""What docs/manifests.md and docs/fleets.md have people do. Keys are files in the folder `work`, so that a later run finds them."""
+"""What docs/guides/manifests.md and docs/guides/fleets.md have people do. Keys are files in the folder `work`, so that a later run finds them."""
 import http.client
 import json
 import os

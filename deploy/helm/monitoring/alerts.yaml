@@ -1,4 +1,4 @@
-# Prometheus's rules for a mesh whose services are scraped as the job `mesh` (docs/monitoring.md). Every router reports the whole mesh's demand.
+# Prometheus's rules for a mesh whose services are scraped as the job `mesh` (docs/guides/monitoring.md). Every router reports the whole mesh's demand.
 groups:
   - name: mesh
     rules:

@@ -1,4 +1,4 @@
-# Where machines join. They can once the config map `gateway` names its public host (docs/manifests.md).
+# Where machines join. They can once the config map `gateway` names its public host (docs/guides/manifests.md).
 apiVersion: v1
 kind: Service
 metadata: { name: gateway }

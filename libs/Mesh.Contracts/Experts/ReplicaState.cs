@@ -1,6 +1,6 @@
 namespace Mesh.Contracts.Experts;
 
-/// <summary>Where a replica is in its life. docs/architecture.md has the diagram. The wire has the coarser <see cref="ExpertState"/>.</summary>
+/// <summary>Where a replica is in its life. docs/reference/architecture.md has the diagram. The wire has the coarser <see cref="ExpertState"/>.</summary>
 public enum ReplicaState
 {
     /// <summary>Its host has not read the model's header yet.</summary>

@@ -1,6 +1,6 @@
 namespace Mesh.Pools.Replicas;
 
-/// <summary>The settings of the table. docs/settings.md explains each under the same name.</summary>
+/// <summary>The settings of the table. docs/reference/settings.md explains each under the same name.</summary>
 public sealed record ReplicaOptions(TimeSpan WatchInterval, TimeSpan CallTimeout, TimeSpan MaxRetryDelay, TimeSpan MoveGrace, TimeSpan TokenizerGrace)
 {
     /// <summary>False: another router decides what is loaded before anybody asks.</summary>

@@ -4,7 +4,7 @@ using Mesh.Testing.Sidecars;
 
 namespace AppHost.Tests.Containers;
 
-/// <summary>deploy/compose.yaml, as docs/compose.md says.</summary>
+/// <summary>deploy/compose.yaml, as docs/guides/compose.md says.</summary>
 [Collection(nameof(Podman)), Trait("Tier", "Full")]
 public sealed class ComposeTests(Podman podman)
 {

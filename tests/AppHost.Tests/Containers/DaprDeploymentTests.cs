@@ -7,7 +7,7 @@ namespace AppHost.Tests.Containers;
 /// <summary>What Dapr and its operator ask of the files in deploy/.</summary>
 public sealed class DaprDeploymentTests
 {
-    private static readonly string Manual = File.ReadAllText(Path.Combine(Checkout.Root, "docs", "kubernetes.md"));
+    private static readonly string Manual = File.ReadAllText(Path.Combine(Checkout.Root, "docs", "guides", "kubernetes.md"));
 
     private static readonly JsonNode[] Dapr = [.. JsonPaths.Node(Deployment.Yaml(Path.Combine(Checkout.Root, "deploy", "compose.yaml")).Single())["services"]!.AsObject()
         .Select(service => service.Value!).Where(service => service.Text("image").StartsWith("daprio/", StringComparison.Ordinal))];

@@ -7,7 +7,7 @@ using Xunit.Abstractions;
 
 namespace AppHost.Tests.Containers;
 
-/// <summary>What docs/deployment.md has people do on a platform. They are outside of it, with the image of the command line.</summary>
+/// <summary>What docs/guides/deployment.md has people do on a platform. They are outside of it, with the image of the command line.</summary>
 public abstract partial class PlatformContract(Podman podman, ITestOutputHelper output)
 {
     /// <summary>The pod of the people, and of the machine that joins.</summary>

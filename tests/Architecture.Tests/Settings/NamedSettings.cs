@@ -9,8 +9,8 @@ internal static class NamedSettings
         new("Mesh__Data", "", "Data folder. Default: `.mesh` in the clone, or `~/.mesh` when installed."),
         new("Mesh__ApiKeysFile", "", "Require an API key from this file."),
         new("Mesh__GateFile", "", "Trained gate. Default: that of the bundled models or the preset. Empty: none."),
-        new("Mesh__Gpu", "`auto`", "`off`, or one [backend](models.md#gpus): `cuda`, `cuda12`, `cuda13`, `vulkan` or `metal`."),
-        new("Mesh__Lan", "", "`true` lets machines on this network [pair](machines.md#pair-a-machine), like `--lan`. "
+        new("Mesh__Gpu", "`auto`", "`off`, or one [backend](../guides/models.md#gpus): `cuda`, `cuda12`, `cuda13`, `vulkan` or `metal`."),
+        new("Mesh__Lan", "", "`true` lets machines on this network [pair](../guides/machines.md#pair-a-machine), like `--lan`. "
             + "Default: as last time if machines are paired, else as the console's switch was left, at first off."),
         new("Mesh__Verbose", "`false`", "Print all logs, like `--verbose`. AppHost and `mesh serve` only."),
         new("Mesh__Deterministic", "`false`", "The same request always gets the same tokens. Slower. AppHost and `mesh serve` only."),
@@ -27,7 +27,7 @@ internal static class NamedSettings
             + "such as `hf:OWNER/REPO:Q8_0`. AppHost and `mesh serve` only."),
         new("Mesh__Instance", "", "This node's name. AppHost sets it."),
         new("Mesh__Database", "", "PostgreSQL that several routers share: `Host=HOST;Username=USER;Password=PASSWORD;Database=NAME`. Never logged."),
-        new("Mesh__Tools", "", "The section of [MCP servers and search](mcp.md#in-a-cluster). Only the router gets it."),
+        new("Mesh__Tools", "", "The section of [MCP servers and search](../guides/mcp.md#in-a-cluster). Only the router gets it."),
         new("Mesh__Tools__Servers", "", "For each HTTP server: `NAME__Url`, `NAME__Headers__HEADER` (never logged), "
             + "and `NAME__Allow__0` for a tool that needs no approval."),
         new("Mesh__Tools__Search", "", "The address of SearXNG, or `SERVER/TOOL`."),
@@ -44,7 +44,7 @@ internal static class NamedSettings
         ("MESH_URL MESH_API_KEY MESH_KEYS", "For `mesh`: router address, API key, folder of members' keys. AppHost's dashboard uses that API key too."),
         ("MESH_PASSPHRASE", "For `mesh backup` and `mesh restore`."),
         ("MESH_LAN_INTERFACE", "The only network interface on which a mesh is announced or looked for."),
-        ("MESH_KEY_*", "[Keys of other servers](server-reference.md#keys)."),
+        ("MESH_KEY_*", "[Keys of other servers](servers.md#keys)."),
         ("HF_TOKEN HUGGING_FACE_HUB_TOKEN HF_TOKEN_PATH", "Hugging Face token, or its file."),
         ("HF_HUB_CACHE HUGGINGFACE_HUB_CACHE HF_HOME XDG_CACHE_HOME", "Download cache. Default: `~/.cache/huggingface/hub`."),
         ("HF_ENDPOINT HF_HUB_OFFLINE", "Another hub; `1` forbids downloads."),
@@ -66,8 +66,8 @@ internal static class NamedSettings
         ("OTEL_*", "As in OpenTelemetry."),
         ("ASPNETCORE_URLS AllowedHosts ASPIRE_*", "As in ASP.NET Core and Aspire. Under AppHost, the URLs are the dashboard's."),
         ("NO_COLOR TERM", "`NO_COLOR=1`: no colours. `TERM=dumb`: no redrawn progress lines."),
-        ("MESH_PORT MESH_MODELS MESH_EXPERTS MESH_GATE MESH_GATEWAY MESH_GATEWAY_PORT", "For [Docker Compose](compose.md), and some for [Azure](azure.md)."),
-        ("MESH_NOTIFY_*", "For Docker Compose: the settings of [notifications](governance-reference.md#notifications)."),
+        ("MESH_PORT MESH_MODELS MESH_EXPERTS MESH_GATE MESH_GATEWAY MESH_GATEWAY_PORT", "For [Docker Compose](../guides/compose.md), and some for [Azure](../guides/azure.md)."),
+        ("MESH_NOTIFY_*", "For Docker Compose: the settings of [notifications](governance.md#notifications)."),
     ];
 
     public static IReadOnlyList<Setting> OfBuild { get; } =

@@ -3,12 +3,12 @@ using Mesh.Ensemble;
 
 namespace Architecture.Tests.Settings;
 
-/// <summary>docs/settings.md, made of the settings' own descriptions. The hosts read the names of settings from it.</summary>
+/// <summary>docs/reference/settings.md, made of the settings' own descriptions. The hosts read the names of settings from it.</summary>
 internal static class SettingsPage
 {
     public const string Ensemble = "Mesh__Ensemble__";
 
-    public static string Path { get; } = System.IO.Path.Combine(Repository.Root, "docs", "settings.md");
+    public static string Path { get; } = System.IO.Path.Combine(Repository.Root, "docs", "reference", "settings.md");
 
     public static IReadOnlyList<(string Title, string Prefix, string File)> Classes { get; } =
     [

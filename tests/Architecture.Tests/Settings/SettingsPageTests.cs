@@ -12,7 +12,7 @@ public sealed class SettingsPageTests
         if (Environment.GetEnvironmentVariable("MESH_WRITE_DOCS") is { Length: > 0 })
             File.WriteAllText(SettingsPage.Path, page);
         Assert.True(File.Exists(SettingsPage.Path) && File.ReadAllText(SettingsPage.Path).ReplaceLineEndings("\n") == page,
-            "docs/settings.md is out of date. To write it: MESH_WRITE_DOCS=1 dotnet test tests/Architecture.Tests --filter SettingsPage");
+            "docs/reference/settings.md is out of date. To write it: MESH_WRITE_DOCS=1 dotnet test tests/Architecture.Tests --filter SettingsPage");
     }
 
     [Fact]

@@ -15,7 +15,7 @@ public sealed class ExampleTests
 
     [SkippableTheory]
     [InlineData("README.md")]
-    [InlineData("docs/quickstart.md")]
+    [InlineData("docs/guides/quickstart.md")]
     public async Task Every_command_works(string page)
     {
         Skip.IfNot(File.Exists(Base), "../shared/models is absent: no base model for the preset.");
@@ -30,7 +30,7 @@ public sealed class ExampleTests
     [SkippableFact]
     public async Task The_transcripts_of_the_other_pages_work_after_the_quickstart()
     {
-        var pages = Page.All.Where(page => page.Name != "README.md").OrderBy(page => page.Name switch { "docs/quickstart.md" => 0, "docs/governance.md" => 2, _ => 1 });
+        var pages = Page.All.Where(page => page.Name != "README.md").OrderBy(page => page.Name switch { "docs/guides/quickstart.md" => 0, "docs/guides/governance.md" => 2, _ => 1 });
         await using var hub = await StandInHub.StartAsync();
 
         await TypeAsync(pages.SelectMany(page => page.Examples).Where(example => example.Output is not null), hub);

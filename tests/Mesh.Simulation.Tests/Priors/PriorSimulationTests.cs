@@ -2,7 +2,7 @@ using Mesh.Simulation.Priors;
 
 namespace Mesh.Simulation.Tests.Priors;
 
-/// <summary>What docs/experiments.md says of fatigue and exploration, on shorter runs and seeds of their own.</summary>
+/// <summary>What docs/reference/experiments.md says of fatigue and exploration, on shorter runs and seeds of their own.</summary>
 [Trait("Tier", "Full")]
 public sealed class PriorSimulationTests
 {

@@ -16,7 +16,7 @@ using Mesh.Tool.Startup;
 
 namespace Mesh.Tool.Tests.Help;
 
-/// <summary>docs/cli.md, made from the command tree.</summary>
+/// <summary>docs/reference/cli.md, made from the command tree.</summary>
 internal static partial class CliPage
 {
     private const string Yes = "--yes";
@@ -42,7 +42,7 @@ internal static partial class CliPage
         Group("texts", command => _ = new Corpus(command)),
     ];
 
-    public static string Path { get; } = System.IO.Path.Combine(Checkout.Root, "docs", "cli.md");
+    public static string Path { get; } = System.IO.Path.Combine(Checkout.Root, "docs", "reference", "cli.md");
 
     /// <summary>Every command that help shows, with its full name.</summary>
     public static IEnumerable<(string Name, Command Command)> Commands(string name, Command parent) => parent.Subcommands.Where(command => !command.Hidden)
@@ -53,7 +53,7 @@ internal static partial class CliPage
         var page = new StringBuilder("""
             # Command line
 
-            In a clone, see [the quickstart](quickstart.md#the-command-line).
+            In a clone, see [the quickstart](../guides/quickstart.md#the-command-line).
             `mesh COMMAND --help` shows examples, `mesh --version` the version. Default input files come from the working folder, else from the clone or package.
 
             `@FILE` stands for the arguments in that file. Spaces and lines separate them, double quotes join them, and a line with `#` first is a comment.

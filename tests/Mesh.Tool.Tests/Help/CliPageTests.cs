@@ -13,7 +13,7 @@ public sealed class CliPageTests
         if (Environment.GetEnvironmentVariable("MESH_WRITE_DOCS") is { Length: > 0 })
             File.WriteAllText(CliPage.Path, page);
         Assert.True(File.Exists(CliPage.Path) && File.ReadAllText(CliPage.Path).ReplaceLineEndings("\n") == page,
-            "docs/cli.md is out of date. To write it: MESH_WRITE_DOCS=1 dotnet test tests/Mesh.Tool.Tests --filter CliPage");
+            "docs/reference/cli.md is out of date. To write it: MESH_WRITE_DOCS=1 dotnet test tests/Mesh.Tool.Tests --filter CliPage");
     }
 
     [Fact]

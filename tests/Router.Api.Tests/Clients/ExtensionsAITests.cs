@@ -10,7 +10,7 @@ using OpenAI;
 namespace Router.Api.Tests.Clients;
 
 /// <summary>
-/// Microsoft.Extensions.AI over chat and over responses, as docs/clients.md uses it, unchanged. It streams over chat alone: 10.11 calls a method for streamed responses that
+/// Microsoft.Extensions.AI over chat and over responses, as docs/guides/clients.md uses it, unchanged. It streams over chat alone: 10.11 calls a method for streamed responses that
 /// OpenAI 2.15 does not have any more.
 /// </summary>
 [Trait("Tier", "Full")]

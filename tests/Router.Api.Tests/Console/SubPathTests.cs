@@ -16,7 +16,7 @@ public sealed class SubPathTests(Browser browser) : GovernanceTest(browser)
     [InlineData("/mesh", "location /mesh { proxy_pass http://127.0.0.1:8080; proxy_set_header X-Forwarded-Prefix /mesh; }")]
     public async Task The_console_chats_and_votes_under_a_sub_path_behind_nginx(string prefix, string? location)
     {
-        location ??= File.ReadAllText(Path.Combine(Checkout.Root, "docs", "deployment.md")).Split("```nginx")[1].Split("```")[0];
+        location ??= File.ReadAllText(Path.Combine(Checkout.Root, "docs", "guides", "deployment.md")).Split("```nginx")[1].Split("```")[0];
         await using var nginx = Nginx.Start(location.Replace("127.0.0.1:8080", Router.Address.Authority));
         await nginx.ListeningAsync();
         if (!location.Contains("X-Forwarded-Prefix", StringComparison.Ordinal))

@@ -8,7 +8,7 @@ import { thinkingOf } from "./thinking.js";
 import { readTools } from "./tools.js";
 
 const most = { stops: 4, stopCharacters: 256 };   // OpenAI's four, and the router's length
-const racers = 4;   // the number that docs/results.md measures
+const racers = 4;   // the number that docs/reference/results.md measures
 const escapes = { "\\n": "\n", "\\t": "\t", "\\\\": "\\" };
 
 // Version 1 stored its defaults too, which the user never chose.

@@ -4,7 +4,7 @@ using Mesh.Testing;
 
 namespace Mesh.Learning.Tests.Pooling.Poisoning;
 
-/// <summary>Ten members, two poisoning, on the recorded answers of real experts. docs/results.md has the figures for more seeds.</summary>
+/// <summary>Ten members, two poisoning, on the recorded answers of real experts. docs/reference/results.md has the figures for more seeds.</summary>
 [Trait("Tier", "Full")]
 public sealed class PoisonedRoundsTests
 {
