@@ -3,6 +3,7 @@
 
 A skip counts as failed unless .ci/known-skips has its reason."""
 import sys
+from collections import Counter
 from dataclasses import dataclass
 from pathlib import Path
 from xml.etree import ElementTree
@@ -18,6 +19,11 @@ class Tests:
     skipped: list[ElementTree.Element]
     failed: list[ElementTree.Element]
 
+    @property
+    def is_skipped(self) -> bool:
+        """Whether none ran, or one was left out for a reason that this machine could mend."""
+        return bool(self.skipped) and not (self.passed and all(map(is_known_skip, self.skipped)))
+
     def print_failures(self) -> None:
         for result in self.failed[:MAX_FAILURES]:
             what = "Skipped for a reason that is not in .ci/known-skips" if result.get("outcome") == "NotExecuted" else "Failed"
@@ -25,15 +31,18 @@ class Tests:
             print(f"== {what}: {result.get('testName')}\n{shortened(said(result))}\n{trace}", flush=True)
 
 
-def read(folder: Path, allows_skips: bool = False) -> Tests:
+def is_known_skip(result: ElementTree.Element) -> bool:
     lines = (HERE / "known-skips").read_text().splitlines()
-    known = tuple(line for line in lines if line and not line.startswith("#"))
+    return said(result).startswith(tuple(line for line in lines if line and not line.startswith("#")))
+
+
+def read(folder: Path, allows_skips: bool = False) -> Tests:
     tests = Tests([], [], [])
     for file in sorted(folder.glob("*.trx")):
         for result in ElementTree.parse(file).iter(f"{TRX}UnitTestResult"):
             if result.get("outcome") == "Passed":
                 tests.passed.append(result)
-            elif result.get("outcome") == "NotExecuted" and (allows_skips or said(result).startswith(known)):
+            elif result.get("outcome") == "NotExecuted" and (allows_skips or is_known_skip(result)):
                 tests.skipped.append(result)
             else:
                 tests.failed.append(result)
@@ -62,6 +71,8 @@ def main(folder: Path, failed_steps: list[str]) -> int:
     for result in sorted(tests.passed, key=seconds, reverse=True)[:SLOWEST]:
         print(f"{seconds(result):5.0f} s  {result.get('testName', '')[:170]}")
     print(f"== Skipped for a known reason: {len(tests.skipped)}")
+    for reason, count in Counter(map(said, tests.skipped)).most_common():
+        print(f"{count:5}  {reason[:170]}")
     tests.print_failures()
     for step in failed_steps:
         print(f"== This step failed: {step}")

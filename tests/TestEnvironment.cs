@@ -28,6 +28,9 @@ internal static class TestEnvironment
         else
             foreach (var name in (string[])["CUDA_VISIBLE_DEVICES", "GGML_VK_VISIBLE_DEVICES"])
                 Environment.SetEnvironmentVariable(name, Environment.GetEnvironmentVariable(name) ?? "");
+        // AppHost finds Dapr on the PATH.
+        var programs = Path.Combine(Path.GetDirectoryName(OwnFile())!, "..", "artifacts", "test-data", "bin");
+        Environment.SetEnvironmentVariable("PATH", Path.GetFullPath(programs) + Path.PathSeparator + Environment.GetEnvironmentVariable("PATH"));
         // No test announces a mesh on the real network, or pairs with one there.
         Environment.SetEnvironmentVariable("MESH_LAN_INTERFACE", "lo");
         // A proxy stays, for the tests that fetch packages.
@@ -35,4 +38,6 @@ internal static class TestEnvironment
         Environment.SetEnvironmentVariable("no_proxy", $"localhost,127.0.0.1,{direct}".TrimEnd(','));
         Environment.SetEnvironmentVariable(Done, "own");
     }
+
+    private static string OwnFile([CallerFilePath] string path = "") => path;
 }

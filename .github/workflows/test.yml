@@ -16,6 +16,7 @@ concurrency:
   cancel-in-progress: true
 
 jobs:
+  # tests/fetch needs Debian, so these skip the tests of other people's files, and say how many.
   test:
     strategy:
       fail-fast: false
@@ -37,16 +38,19 @@ jobs:
           name: test-results-${{ matrix.os }}
           path: artifacts/test-results
 
-  full:
-    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+  debian:
     runs-on: ubuntu-latest
     timeout-minutes: 360
+    env:
+      IS_FULL: ${{ github.event_name == 'schedule' || github.event_name == 'workflow_dispatch' }}
     # .ci/install names Debian's packages. Tests make network namespaces and containers, and leave orphans for an init to reap.
     container:
       image: debian:12
       options: --privileged --init
     steps:
-      - run: apt-get update -q && apt-get install -y -q --no-install-recommends bzip2 ca-certificates curl git libicu72 procps python3 xz-utils
+      - run: >-
+          apt-get update -q && apt-get install -y -q --no-install-recommends
+          bzip2 ca-certificates curl git libicu72 procps python3 python3-jinja2 python3-numpy xz-utils
       - uses: actions/checkout@v5
         with:
           # The releases are built from the history.
@@ -63,13 +67,18 @@ jobs:
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
-      # A runner has no ../shared. The table counts the tests that need it as skipped.
-      - run: tests/full --allow-skips
-      - if: always()
+      - run: tests/fetch
+      - if: env.IS_FULL != 'true'
+        run: .ci/run
+      - if: env.IS_FULL == 'true'
+        run: tests/full
+      - if: always() && env.IS_FULL == 'true'
         run: |
           { echo '```'; tests/full --table || true; echo '```'; } >> "$GITHUB_STEP_SUMMARY"
       - if: failure()
         uses: actions/upload-artifact@v4
         with:
-          name: full-results
-          path: artifacts/full
+          name: debian-results
+          path: |
+            artifacts/full
+            artifacts/test-results

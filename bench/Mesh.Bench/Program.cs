@@ -74,7 +74,7 @@ internal static class Program
     ];
 
     private const string SidecarHelp = """
-        Both sidecars run in turns, with the local components. Figures are medians over the rounds. daprd is skipped unless it is in ~/.dapr/bin.
+        Both sidecars run in turns, with the local components. Figures are medians over the rounds. daprd is skipped unless it is installed or fetched.
         Only the embedded sidecar writes a message to disk before it acknowledges it.
         rounds: 1 or more, default 5. part: workflows, actors, invocation or publish; default all.
         Target: the embedded sidecar is at least as fast in each.

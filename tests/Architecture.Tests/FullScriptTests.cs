@@ -17,9 +17,12 @@ public sealed class FullScriptTests : IDisposable
         echo "$part $5" >> calls
         outcome=$(cat "$part.outcome" 2>/dev/null || echo Passed)
         [ "$outcome" != Stopped ] || { kill $PPID; exec sleep 600; }
-        [ "$outcome" = Crashed ] || echo "<TestRun xmlns='http://microsoft.com/schemas/VisualStudio/TeamTest/2010'>
-          <UnitTestResult testName='A_test_of_$part' outcome='$outcome'/></TestRun>" > "$folder/results.trx"
-        [ "$outcome" = Passed ] || [ "$outcome" = NotExecuted ]
+        [ "$outcome" != Crashed ] || exit 1
+        for each in $outcome; do
+          echo "<TestRun xmlns='http://microsoft.com/schemas/VisualStudio/TeamTest/2010'><UnitTestResult testName='A_test_of_$part'
+            outcome='$each'><Message>$(cat reason 2>/dev/null)</Message></UnitTestResult></TestRun>" > "$folder/$each.trx"
+        done
+        [ "$outcome" != Failed ]
         """;
 
     private readonly TemporaryFolder _root = new();
@@ -58,6 +61,24 @@ public sealed class FullScriptTests : IDisposable
         _root.Write("shop.outcome", "Passed");
         Assert.Equal(0, (await RunAsync("--resume")).Code);
         Assert.StartsWith("shop ", Assert.Single(TakeCalls()));
+    }
+
+    [SkippableTheory]
+    [InlineData("NotExecuted", "tests/fetch has not got Dapr.", "skipped +0 +0 +1")]
+    [InlineData("Passed NotExecuted", "tests/fetch has not got Dapr.", "skipped +1 +0 +1")]
+    [InlineData("NotExecuted", "No public source has it.", "skipped +0 +0 +1")]
+    [InlineData("Passed NotExecuted", "No public source has it.", "passed +1 +0 +1")]
+    public async Task A_part_that_skipped_its_tests_says_so_and_runs_again(string outcomes, string reason, string row)
+    {
+        _root.Write("shop.outcome", outcomes);
+        _root.Write("reason", reason);
+        var (code, said) = await RunAsync("--allow-skips");
+        Assert.Equal(0, code);
+        Assert.Matches($"\nshop +{row} ", said);
+
+        TakeCalls();
+        await RunAsync("--resume", "--allow-skips");
+        Assert.Equal(row.StartsWith("skipped", StringComparison.Ordinal) ? 1 : 0, TakeCalls().Length);
     }
 
     [SkippableFact]

@@ -32,8 +32,18 @@ public sealed partial class ManualTests
         None(Page.All.SelectMany(page => PrivateTerm().Matches(page.Prose).Select(term => $"{page.Name}: {term.Value}")));
 
     [Fact]
-    public void No_example_needs_files_beside_the_clone() =>
-        None(Page.All.SelectMany(page => page.Examples.Where(example => example.Command.Contains("../shared")).Select(example => $"{page.Name}: {example.Command}")));
+    public void No_page_needs_files_beside_the_clone() =>
+        None(Page.All.Where(page => page.Text.Contains("../shared")).Select(page => page.Name));
+
+    [Fact]
+    public void A_page_of_the_manual_is_a_guide_or_a_reference() =>
+        None(Page.All.Select(page => page.Name).Where(name => name.Split('/') is ["docs", not ("guides" or "reference"), ..]));
+
+    [Fact]
+    public void A_guide_has_at_most_900_words() => None(Page.All
+        .Where(page => page.Name.StartsWith("docs/guides/", StringComparison.Ordinal))
+        .Select(page => (page.Name, Words: page.Text.Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries).Length))
+        .Where(page => page.Words > 900).Select(page => $"{page.Name}: {page.Words}"));
 
     [Fact]
     public void Every_setting_that_a_page_names_exists()

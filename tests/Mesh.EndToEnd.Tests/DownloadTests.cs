@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Http.Json;
 using System.Text.Json;
+using Mesh.Testing;
 using Mesh.Testing.Hub;
 
 namespace Mesh.EndToEnd.Tests;

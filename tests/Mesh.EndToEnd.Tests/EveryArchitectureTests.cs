@@ -23,10 +23,11 @@ public sealed class EveryArchitectureTests(ITestOutputHelper output)
     public async Task Every_architecture_answers_as_llama_server()
     {
         LlamaServer.SkipIfMissing();
-        // This skips where the scripts or numpy are missing.
+        TestData.Need("bin/test-llama-archs");
+        // This skips where numpy is missing.
         TodayModels.Path("qwen3");
         await using var every = new ChildProcess(
-            Path.Combine(TodayModels.Scripts, "every"), [], Checkout.Root, [new("MESH", $"dotnet {Path.GetRelativePath(Checkout.Root, MeshTool.Program)}")],
+            TestData.Tool("every"), [], Checkout.Root, [new("MESH", $"dotnet {Path.GetRelativePath(Checkout.Root, MeshTool.Program)}")],
             comesBack: false);
         await Eventually.HoldsAsync(() => every.ExitCode is not null, "all architectures are judged", Timeout);
 

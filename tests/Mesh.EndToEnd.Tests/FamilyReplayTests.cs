@@ -55,7 +55,7 @@ public sealed class FamilyReplayTests(ITestOutputHelper output)
         await using var peer = new LlamaServer(model);
         await peer.ReadyAsync();
         string[] arguments = [$"http://127.0.0.1:{meshPort}", family.Replace('.', '-'), $"http://127.0.0.1:{peer.Client.BaseAddress!.Port}", $"{seed}"];
-        await using var replay = new ChildProcess(Path.Combine(TodayModels.Scripts, "replay.py"), arguments, Checkout.Root, [], comesBack: false);
+        await using var replay = new ChildProcess(TestData.Tool("replay"), arguments, Checkout.Root, [], comesBack: false);
         await Eventually.HoldsAsync(() => replay.ExitCode is not null, $"the replay of {family} ends", ReplayTimeout);
         return (replay.ExitCode!.Value, string.Join('\n', replay.Lines));
     }

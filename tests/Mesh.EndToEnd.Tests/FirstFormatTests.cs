@@ -3,6 +3,7 @@ using System.IO.Compression;
 using Mesh.Contracts.Experts;
 using Mesh.Governance.Operations;
 using Mesh.Testing;
+using Mesh.Testing.Sidecars;
 
 namespace Mesh.EndToEnd.Tests;
 
@@ -20,7 +21,7 @@ public sealed class FirstFormatTests
 
     private static async Task GoesOnAsync(string writtenOn, string openedOn)
     {
-        Skip.If(openedOn == "daprd" && RealDapr.Missing is not null, RealDapr.Missing);
+        Skip.If(openedOn == "daprd" && DaprPrograms.Missing is not null, DaprPrograms.Missing);
         using var data = new TemporaryFolder();
         await using (var file = File.OpenRead(Path.Combine(AppContext.BaseDirectory, "FirstFormat", $"{writtenOn}.tar.gz")))
         await using (var tar = new GZipStream(file, CompressionMode.Decompress))

@@ -76,9 +76,8 @@ public abstract class JoinContract<TMesh>(TMesh mesh) : IClassFixture<TMesh>, ID
     public async Task A_machine_brings_another_family_and_an_encoder_with_their_tokenizers()
     {
         Skip.If(mesh.Missing is not null, mesh.Missing);
-        var families = Path.GetFullPath(Path.Combine(Checkout.Root, "..", "shared", "families", "models"));
-        Skip.IfNot(Directory.Exists(families), "The shared folder with model families is not beside this repository.");
-        await using var machine = new JoinedProcess(_folder, await mesh.InviteAsync("max"), models: $"{families}/qwen3.gguf;{families}/bert.gguf");
+        var models = $"{TestData.Family("qwen3")};{TestData.Family("bert")}";
+        await using var machine = new JoinedProcess(_folder, await mesh.InviteAsync("max"), models: models);
         await SucceedsAsync("/v1/chat/completions", new { model = "max.qwen3", messages = new[] { new { role = "user", content = "Hello" } }, max_tokens = 2 });
         await SucceedsAsync("/v1/embeddings", new { model = "max.bert", input = "Hello" });
         Assert.Contains("42", await mesh.Router.AskAsync("What is 17 + 25?"));

@@ -69,7 +69,7 @@ public sealed class JoinableOnTheEmbeddedSidecar() : JoinableMesh("embedded", Tw
 
 public sealed class JoinableOnDaprd() : JoinableMesh("daprd", TwoPorts())
 {
-    public override string? Missing => RealDapr.Missing;
+    public override string? Missing => DaprPrograms.Missing;
 }
 
 public sealed class JoinableUnderServe() : JoinableMesh("embedded", TwoPorts())

@@ -6,7 +6,7 @@ namespace Mesh.EndToEnd.Tests;
 /// <summary>A real instruct model as two experts of one catalogue, beside a model of another family and a file that is none.</summary>
 public sealed class SmolMesh() : MeshFixture("--Mesh:Sidecar=embedded", $"--Mesh:Models={Catalogue.Value}", "--Mesh:Ensemble:K=2")
 {
-    private static readonly string Model = Path.GetFullPath(Path.Combine(Checkout.Shared, "models", "smollm2-135m-instruct.Q4_1.gguf"));
+    private static readonly string Model = TestData.PathOf(TestData.SmolLm);
 
     public static readonly Lazy<string> Catalogue = new(() =>
     {
@@ -26,7 +26,7 @@ public sealed class SmolMesh() : MeshFixture("--Mesh:Sidecar=embedded", $"--Mesh
         return path;
     });
 
-    public override string? Missing => File.Exists(Model) ? null : "../shared/models is absent: no other model to test with.";
+    public override string? Missing => TestData.Missing(TestData.SmolLm);
 
     protected override int ReadyExperts => 2;
 
@@ -71,7 +71,7 @@ public sealed class OtherModelsTests(SmolMesh mesh) : IClassFixture<SmolMesh>
         await IsAsync("unloaded");
         Assert.Contains("42", await mesh.Router.AskAsync("What is 17 + 25?", model: "today"));
 
-        File.Copy(Path.Combine(Checkout.Shared, "models", "smollm2-135m-instruct.Q4_1.gguf"), file + ".part");
+        File.Copy(TestData.Need(TestData.SmolLm), file + ".part");
         File.Move(file + ".part", file, overwrite: true);
         Assert.Contains("Paris", await mesh.Router.AskAsync("What is the capital of France?", model: "today", system: "You are a helpful assistant."));
 

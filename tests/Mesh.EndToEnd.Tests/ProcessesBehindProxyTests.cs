@@ -2,6 +2,7 @@ using Mesh.EndToEnd.Tests.Halting;
 using Mesh.Testing;
 using Mesh.Testing.Hub;
 using Mesh.Testing.Npm;
+using Mesh.Testing.Sidecars;
 
 namespace Mesh.EndToEnd.Tests;
 
@@ -18,7 +19,7 @@ public sealed class ProcessesBehindProxyTests : IDisposable
     [SkippableTheory, InlineData(true), InlineData(false)]
     public async Task Only_the_hub_is_reached_through_the_proxy_on_a_Dapr_that_works_and_after_one_that_does_not(bool works)
     {
-        Skip.If(RealDapr.Missing is not null, RealDapr.Missing);
+        Skip.If(DaprPrograms.Missing is not null, DaprPrograms.Missing);
         await using var hub = await StandInHub.StartAsync();
         hub.Add("ada/sums-GGUF", "sums.Q4_K_M.gguf", await File.ReadAllBytesAsync(Path.Combine(Checkout.Root, "models", "arithmetic.gguf")));
         using var proxy = new HubProxy(new(hub.Url));

@@ -6,6 +6,7 @@ using Mesh.Governance;
 using Mesh.Governance.Acts;
 using Mesh.Ledger.Signing;
 using Mesh.Testing;
+using Mesh.Testing.Sidecars;
 
 namespace Mesh.EndToEnd.Tests;
 
@@ -16,7 +17,7 @@ public sealed class StrangersOnTheEmbeddedSidecar() : StrangerMesh("embedded");
 
 public sealed class StrangersOnDaprd() : StrangerMesh("daprd")
 {
-    public override string? Missing => RealDapr.Missing;
+    public override string? Missing => DaprPrograms.Missing;
 }
 
 public abstract class StrangerContract<TMesh>(TMesh mesh) : IClassFixture<TMesh> where TMesh : StrangerMesh

@@ -1,6 +1,7 @@
 using System.Net.Http.Json;
 using System.Text.Json;
 using Mesh.Testing;
+using Mesh.Testing.Sidecars;
 
 namespace Mesh.EndToEnd.Tests;
 
@@ -17,7 +18,7 @@ public sealed class SwarmTests
     [SkippableTheory, InlineData("embedded", "dapr"), InlineData("daprd", "worker-1-dapr-cli")]
     public async Task Thumbs_change_who_leads_and_kills_lose_no_memory_and_give_each_division_one_child(string sidecar, string sidecarResource)
     {
-        Skip.If(sidecar == "daprd" && RealDapr.Missing is not null, RealDapr.Missing);
+        Skip.If(sidecar == "daprd" && DaprPrograms.Missing is not null, DaprPrograms.Missing);
         using var models = new TemporaryFolder();
         foreach (var name in (string[])["alpha", "beta"])
             File.Copy(Path.Combine(Checkout.Root, "models", "arithmetic.gguf"), Path.Combine(models.Path, $"{name}.gguf"));

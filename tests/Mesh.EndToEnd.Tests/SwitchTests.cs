@@ -6,6 +6,7 @@ using Mesh.Governance.Acts;
 using Mesh.Governance.Operations;
 using Mesh.Governance.State;
 using Mesh.Testing;
+using Mesh.Testing.Sidecars;
 
 namespace Mesh.EndToEnd.Tests;
 
@@ -22,7 +23,7 @@ public sealed class SwitchTests : IDisposable
     [SkippableFact]
     public async Task A_mesh_goes_on_from_the_embedded_sidecar_to_daprd_and_back()
     {
-        Skip.If(RealDapr.Missing is not null, RealDapr.Missing);
+        Skip.If(DaprPrograms.Missing is not null, DaprPrograms.Missing);
         await ThereAndBackAsync(run => RunAsync("daprd", run));
     }
 

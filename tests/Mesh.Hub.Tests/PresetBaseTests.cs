@@ -39,8 +39,7 @@ public sealed class PresetBaseTests : HubTest
     [SkippableFact, Trait("Tier", "Full")]
     public async Task Where_the_main_branch_has_moved_on_the_base_comes_from_its_commit()
     {
-        var right = Path.Combine(Checkout.Root, "..", "shared", "models", "smollm2-135m-instruct.Q4_1.gguf");
-        Skip.IfNot(File.Exists(right), "The shared folder with SmolLM2-135M is not beside this repository.");
+        var right = TestData.Need(TestData.SmolLm);
         var needed = PresetBase.Of(Base)!;
         Hub.Add(Base.Repository, Base.File!, Size);
         await PullAsync($"hf:{Base.Repository}:Q4_1");

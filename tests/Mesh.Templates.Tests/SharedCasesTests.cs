@@ -1,12 +1,14 @@
 using System.Text.Json.Nodes;
 using Mesh.Templates.Refusals;
+using Mesh.Testing;
+using Mesh.Testing.Models;
 
 namespace Mesh.Templates.Tests;
 
-/// <summary>Conversations with real templates beside the checkout; skipped where they are absent.</summary>
+/// <summary>Conversations with real templates; skipped where they are absent.</summary>
 public sealed class SharedCasesTests
 {
-    internal static readonly string? Folder = Find();
+    private const string Name = "families/cases.jsonl";
 
     public static TheoryData<int, string> Cases
     {
@@ -24,9 +26,9 @@ public sealed class SharedCasesTests
     [SkippableTheory, MemberData(nameof(Cases))]
     public void A_conversation_makes_the_prompt_that_the_model_was_trained_on(int index, string name)
     {
-        Skip.If(index < 0, "There are no shared cases.");
+        TestData.Need(Name);
         var item = JsonNode.Parse(Lines()[index])!;
-        var source = File.ReadAllText(Path.Combine(Folder!, "templates", $"{item["template"]}.jinja"));
+        var source = SharedTemplates.Read($"{item["template"]}");
         var template = ChatTemplate.Parse(source, (string?)item["bos_token"] ?? "", (string?)item["eos_token"] ?? "");
         var now = item["now"] is { } moment ? DateTimeOffset.Parse((string)moment!, null, System.Globalization.DateTimeStyles.AssumeUniversal) : DateTimeOffset.UnixEpoch;
         if (item["error"] is { } error)
@@ -35,13 +37,5 @@ public sealed class SharedCasesTests
             Assert.True((string)item["expected"]! == template.Render(item["request"]!.AsObject(), now), name + "\n" + template.Render(item["request"]!.AsObject(), now));
     }
 
-    private static string[] Lines() => Folder is null ? [] : File.ReadAllLines(Path.Combine(Folder, "cases.jsonl"));
-
-    private static string? Find()
-    {
-        for (var folder = new DirectoryInfo(AppContext.BaseDirectory); folder is not null; folder = folder.Parent)
-            if (File.Exists(Path.Combine(folder.FullName, "Mesh.sln")))
-                return Path.Combine(folder.FullName, "..", "shared", "families") is var shared && Directory.Exists(shared) ? shared : null;
-        return null;
-    }
+    private static string[] Lines() => TestData.Missing(Name) is null ? File.ReadAllLines(TestData.PathOf(Name)) : [];
 }

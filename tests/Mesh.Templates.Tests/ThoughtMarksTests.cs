@@ -1,3 +1,5 @@
+using Mesh.Testing.Models;
+
 namespace Mesh.Templates.Tests;
 
 public sealed class ThoughtMarksTests
@@ -16,13 +18,12 @@ public sealed class ThoughtMarksTests
     [SkippableFact]
     public void Real_templates_have_those_of_their_model()
     {
-        Skip.If(SharedCasesTests.Folder is null, "There are no shared templates.");
         string[] thinking =
         [
             "deepseek-r1-distill", "deepseek-v3.1", "gemma4", "glm4.6", "gpt-oss", "granite3.3", "kimi-k2-thinking",
             "lfm2.5", "nemotron-nano2", "qwen3", "qwen3.5", "qwq", "smollm3",
         ];
-        var files = Directory.GetFiles(SharedCasesTests.Folder!, "*.jinja", SearchOption.AllDirectories);
+        var files = SharedTemplates.Files();
         Assert.NotEmpty(files);
         foreach (var file in files)
         {

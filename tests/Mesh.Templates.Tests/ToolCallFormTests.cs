@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Mesh.Testing.Models;
 
 namespace Mesh.Templates.Tests;
 
@@ -30,8 +31,7 @@ public sealed class ToolCallFormTests
     [SkippableFact]
     public void Real_templates_teach_the_form_of_their_model()
     {
-        Skip.If(SharedCasesTests.Folder is null, "There are no shared templates.");
-        foreach (var file in Directory.GetFiles(SharedCasesTests.Folder!, "*.jinja", SearchOption.AllDirectories))
+        foreach (var file in SharedTemplates.Files())
         {
             var name = Path.GetFileNameWithoutExtension(file);
             var found = ChatTemplate.Parse(File.ReadAllText(file), "<s>", "</s>").Calls;
@@ -42,7 +42,7 @@ public sealed class ToolCallFormTests
     [SkippableFact]
     public void The_most_common_form_is_the_one_that_is_told_where_a_template_has_none()
     {
-        Assert.Equal(ToolCallForm.Hermes, Of("templates/qwen2.5"));
+        Assert.Equal(ToolCallForm.Hermes, Of("qwen2.5"));
         Assert.Equal("<tool_call>", ToolCallForm.Hermes.Opening);
     }
 
@@ -52,13 +52,13 @@ public sealed class ToolCallFormTests
         {
             Parameters = new("<parameter=", ">\n", "\n</parameter>\n"),
         },
-        Of("templates/qwen3-coder")! with { Other = null });
+        Of("qwen3-coder")! with { Other = null });
 
     [SkippableFact]
     public void Arguments_may_have_a_notation_of_their_own()
     {
-        Assert.Equal(new("<|tool_call>call:", "", "<tool_call|><|tool_call>call:", "<tool_call|>") { Literals = new("<|\"|>", IsSorted: true) }, Of("templates/gemma4"));
-        Assert.Equal(ToolCallForm.Python, Of("templates-without-cases/lfm2.5"));
+        Assert.Equal(new("<|tool_call>call:", "", "<tool_call|><|tool_call>call:", "<tool_call|>") { Literals = new("<|\"|>", IsSorted: true) }, Of("gemma4"));
+        Assert.Equal(ToolCallForm.Python, Of("lfm2.5"));
     }
 
     [Fact]
@@ -90,27 +90,27 @@ public sealed class ToolCallFormTests
     {
         var request = Answered();
         request["add_generation_prompt"] = true;
-        Assert.EndsWith("Wait.<turn|>\n<|turn>model\n", Parse("templates/gemma4").Render(request, default));
+        Assert.EndsWith("Wait.<turn|>\n<|turn>model\n", Parse("gemma4").Render(request, default));
     }
 
     [SkippableFact]
     public void Some_models_have_a_second_form()
     {
-        Assert.Equal("<function=", Of("templates/qwen3-coder")!.Other!.Opening);
-        Assert.Equal("{\"type\": \"function\", \"name\": \"", Of("templates-without-cases/llama3.2")!.Other!.Before);
-        Assert.Equal(" to=functions.", Of("templates/gpt-oss")!.Other!.Opening);
-        Assert.Null(Of("templates/glm4.6")!.Other);
+        Assert.Equal("<function=", Of("qwen3-coder")!.Other!.Opening);
+        Assert.Equal("{\"type\": \"function\", \"name\": \"", Of("llama3.2")!.Other!.Before);
+        Assert.Equal(" to=functions.", Of("gpt-oss")!.Other!.Opening);
+        Assert.Null(Of("glm4.6")!.Other);
     }
 
     [SkippableFact]
     public void A_template_of_one_call_has_nothing_between_two() => Assert.Equal(
         new(Json, "\", \"parameters\": ", null, "}"),
-        Of("templates-without-cases/llama3.1")! with { Other = null });
+        Of("llama3.1")! with { Other = null });
 
     [SkippableFact]
     public void Marks_may_stand_around_names() => Assert.Equal(
         new("<｜tool▁calls▁begin｜><｜tool▁call▁begin｜>", "<｜tool▁sep｜>", "<｜tool▁call▁end｜><｜tool▁call▁begin｜>", "<｜tool▁call▁end｜><｜tool▁calls▁end｜>"),
-        Of("templates-without-cases/deepseek-v3.1", "{{ tools | tojson }}"));
+        Of("deepseek-v3.1", "{{ tools | tojson }}"));
 
     [Theory]
     [InlineData("[TOOL_CALLS]{{ c.function.name }}[ARGS]{{ c.function.arguments }}", "[TOOL_CALLS]", "[ARGS]", "[TOOL_CALLS]")]
@@ -124,8 +124,7 @@ public sealed class ToolCallFormTests
     [SkippableFact]
     public void Ids_are_shortened_for_templates_that_want_it()
     {
-        Skip.If(SharedCasesTests.Folder is null, "There are no shared templates.");
-        var template = ChatTemplate.Parse(File.ReadAllText(Path.Combine(SharedCasesTests.Folder!, "templates", "mistral-nemo.jinja")), "<s>", "</s>");
+        var template = ChatTemplate.Parse(SharedTemplates.Read("mistral-nemo"), "<s>", "</s>");
         var prompt = template.Render(JsonNode.Parse("""
             {"messages":[{"role":"user","content":"Hi"},
               {"role":"assistant","content":null,"tool_calls":[{"id":"call_0123456789","type":"function","function":{"name":"look","arguments":"{}"}}]},
@@ -143,8 +142,7 @@ public sealed class ToolCallFormTests
     [InlineData("""{"name":"look","parameters":{}}""")]
     public void A_tool_may_say_little_of_itself(string function)
     {
-        Skip.If(SharedCasesTests.Folder is null, "There are no shared templates.");
-        foreach (var file in Directory.GetFiles(SharedCasesTests.Folder!, "*.jinja", SearchOption.AllDirectories))
+        foreach (var file in SharedTemplates.Files())
         {
             var template = ChatTemplate.Parse(File.ReadAllText(file), "<s>", "</s>");
             var request = JsonNode.Parse($$"""{"messages":[{"role":"user","content":"Hi"}],"tools":[{"type":"function","function":{{function}}}]}""")!.AsObject();
@@ -161,9 +159,5 @@ public sealed class ToolCallFormTests
 
     private static ToolCallForm? Of(string name, string before = "") => Parse(name, before).Calls;
 
-    private static ChatTemplate Parse(string name, string before = "")
-    {
-        Skip.If(SharedCasesTests.Folder is null, "There are no shared templates.");
-        return ChatTemplate.Parse(before + File.ReadAllText(Path.Combine(SharedCasesTests.Folder!, $"{name}.jinja")), "<s>", "</s>");
-    }
+    private static ChatTemplate Parse(string name, string before = "") => ChatTemplate.Parse(before + SharedTemplates.Read(name), "<s>", "</s>");
 }

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Dapr.Conformance.Tests.Workflows.Hosting;
 using Mesh.Bench.Running;
+using Mesh.Testing.Sidecars;
 
 namespace Mesh.Bench.Durability;
 
@@ -13,7 +14,7 @@ internal static class DurabilityBench
     private static readonly string[] Sidecars = ["embedded", "daprd"], Targets = ["app", "sidecar", "both"];
 
     public const string Help = """
-        Runs 8 workflows of 9 steps through libs/Mesh.Workflows, and kills a process two to four times per seed. daprd is skipped unless it is in ~/.dapr/bin.
+        Runs 8 workflows of 9 steps through libs/Mesh.Workflows, and kills a process two to four times per seed. daprd is skipped unless it is installed or fetched.
         stuck: not ended 90 s after it was scheduled. woken: resumed by the watchdog. run again after seen: a step started after its workflow had seen its result.
         finished twice: the app died between the end of a step and the storing of its result.
         seeds: 1 to 1000, default 10. first: the first seed, default 1. part: embedded, daprd; app, sidecar, both (either or both, by the seed); default all.
@@ -25,8 +26,8 @@ internal static class DurabilityBench
         var words = args.Where(a => Sidecars.Contains(a) || Targets.Contains(a)).ToArray();
         var numbers = args.Except(words).ToArray();
         var (seeds, first) = (numbers.Number(0, "seeds", 1, 1000, 10), numbers.Number(1, "first", 1, 1_000_000, 1));
-        var sidecars = Pick(Sidecars, words).Where(s => s != "daprd" || Daprd.Missing is null).ToArray();
-        if (Daprd.Missing is { } missing && Pick(Sidecars, words).Contains("daprd"))
+        var sidecars = Pick(Sidecars, words).Where(s => s != "daprd" || DaprPrograms.Missing is null).ToArray();
+        if (DaprPrograms.Missing is { } missing && Pick(Sidecars, words).Contains("daprd"))
             Console.Error.WriteLine(missing);
         Console.WriteLine("| sidecar | killed | seeds | stuck | woken | results lost | run again after seen | finished twice | s a seed |\n| --- | --- | --- | --- | --- | --- | --- | --- | --- |");
         foreach (var sidecar in sidecars)

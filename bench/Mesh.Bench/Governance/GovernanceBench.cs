@@ -6,6 +6,7 @@ using Mesh.Bench.Governance.Halts;
 using Mesh.Bench.Governance.Sizes;
 using Mesh.Bench.Hosting;
 using Mesh.Bench.Running;
+using Mesh.Testing.Sidecars;
 
 namespace Mesh.Bench.Governance;
 
@@ -23,7 +24,7 @@ internal static class GovernanceBench
         append: the time until the witnesses have committed an entry, with 1, 16 and 64 at a time, against plain writes of 1 KiB to the same store.
         ledger: proofs, appends, opening and verification in memory, at 10^3 to 10^6 entries.
         policy: one decision of the rules. approvals: 1,000 open proposals, and a halt meanwhile.
-        percent: 1 to 100, default 100; scales those counts. part: default all. daprd is skipped unless it is in ~/.dapr/bin.
+        percent: 1 to 100, default 100; scales those counts. part: default all. daprd is skipped unless it is installed or fetched.
         Targets: a halt ends every stream within 1 s (p99); a decision of the rules takes at most 0.1 ms.
         """;
 
@@ -54,10 +55,10 @@ internal static class GovernanceBench
     private static async Task LiveAsync(string[] parts, Func<int, int> of)
     {
         var appends = new List<string>();
-        if (parts.Contains(Append) && Daprd.Missing is null)
+        if (parts.Contains(Append) && DaprPrograms.Missing is null)
             await WithMeshAsync("daprd", (mesh, people) => AppendAsync(mesh, people, of, appends));
         else if (parts.Contains(Append))
-            Console.Error.WriteLine(Daprd.Missing);
+            Console.Error.WriteLine(DaprPrograms.Missing);
         await WithMeshAsync("embedded", async (mesh, people) =>
         {
             if (parts.Contains(Append))

@@ -39,7 +39,7 @@ internal sealed class MemoryBench(HttpClient router, Results results)
         await mesh.FirstAnswerAsync();
         await Eventually.AnswersAsync(async () => await mesh.ReadyExpertsAsync() == PresetExperts, "the preset's experts are ready");
         var bench = new MemoryBench(mesh.Client, results);
-        string[] files = [.. new[] { Path.Combine(Models.Shared, "cases", "corrections.jsonl"), Own("memory", "practice"), Own("memory", "kept-back") }.Where(File.Exists)];
+        string[] files = [Own("memory", "corrections"), Own("memory", "practice"), Own("memory", "kept-back")];
         foreach (var file in parts.Contains("answers") ? files : [])
             await bench.AnswersAsync(await bench.RememberAsync(file));
         if (parts.Contains("preset"))

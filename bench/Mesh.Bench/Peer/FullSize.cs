@@ -2,13 +2,13 @@ using Mesh.Bench.Running;
 
 namespace Mesh.Bench.Peer;
 
-/// <summary>Models of a real size with random weights, made by ../shared/families/full-size or <see cref="RandomModel"/>, and kept in artifacts/.</summary>
+/// <summary>Models of a real size with random weights, made by tests/tools/full-size or <see cref="RandomModel"/>, and kept in artifacts/.</summary>
 internal static class FullSize
 {
     public static string Folder { get; } = Path.Combine(Models.Root, "artifacts", "models");
 
     /// <param name="shape">Such as llama-1b.</param>
-    /// <exception cref="BenchException">The script is missing or fails.</exception>
+    /// <exception cref="BenchException">The script fails.</exception>
     public static async Task<string> MakeAsync(string shape)
     {
         var model = Path.Combine(Folder, shape + ".gguf");
@@ -26,10 +26,7 @@ internal static class FullSize
 
     private static async Task RunScriptAsync(string shape, string model)
     {
-        var script = Path.Combine(Models.Shared, "families", "full-size");
-        if (!File.Exists(script))
-            throw new BenchException($"Making {shape} needs '{script}', which is not in the repository. Name a GGUF file instead.");
-        using var process = Server.Start([script, shape, model], []);
+        using var process = Server.Start([Path.Combine(Models.Root, "tests", "tools", "full-size"), shape, model], []);
         var errors = await process.StandardError.ReadToEndAsync();
         await process.WaitForExitAsync();
         if (process.ExitCode != 0)

@@ -11,7 +11,7 @@ internal static class OverheadBench
         tokens: a model that costs next to nothing but has Qwen's vocabulary, so that only the server's own time shows, as on a fast GPU.
         start: the first answer after a start and later ones, of MESH_BENCH_MODEL.
         users: answers of 56 tokens at once, of a Llama 1B with random weights.
-        rounds: 1 to 9, default 3. part: tokens, start or users; default all. tokens and users need the shared folder beside the checkout.
+        rounds: 1 to 9, default 3. part: tokens, start or users; default all. tokens and users need the files of tests/fetch.
         """;
 
     private const string Sampled = """{"temperature":0.7,"top_k":20,"top_p":0.8,"min_p":0}""";
@@ -35,7 +35,7 @@ internal static class OverheadBench
         {
             (string Model, Measure Run) work = part switch
             {
-                "tokens" => (Arguments.File(Path.Combine(Models.Shared, "families", "models", "qwen3.gguf")), TokensAsync),
+                "tokens" => (Arguments.File(Path.Combine(Models.Fetched, "families", "models", "qwen3.gguf")), TokensAsync),
                 "start" => (Models.Larger, StartAsync),
                 _ => (await FullSize.MakeAsync("llama-1b"), UsersAsync),
             };

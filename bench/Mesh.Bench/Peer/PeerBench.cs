@@ -14,7 +14,7 @@ internal static class PeerBench
         It needs llama-server on the PATH, or the command that starts it in MESH_PEER.
         rounds: 1 to 50, default 5. model: GGUF files; default MESH_BENCH_MODEL, else SmolLM2 and llama-1b.
         llama-1b, llama-8b, qwen-0.6b, qwen-4b, qwen35-2b (hybrid) and gemma3-1b (sliding window) name random weights of that shape.
-        They need ../shared/families, which is not in the repository.
+        They need the files of tests/fetch.
         --quick: only the start, the first and the warm speed, and the first token after a rest. It takes the mesh as last built.
         --gpu: all layers on the GPU on both sides. It needs a llama-server that is built for the GPU.
         """;

@@ -6,7 +6,7 @@ namespace Mesh.Bench.Peer;
 
 /// <summary>
 /// A hybrid and a sliding-window model with the layers of the real ones and random Q4_0 weights. They cost what the real ones cost, and write nonsense.
-/// Tokenizers and templates come from ../shared/families. The hybrid has Qwen3's vocabulary of 151,936 tokens instead of its own 248,320.
+/// Tokenizers and templates come from tests/fetch. The hybrid has Qwen3's vocabulary of 151,936 tokens instead of its own 248,320.
 /// </summary>
 internal sealed class RandomModel
 {
@@ -24,7 +24,7 @@ internal sealed class RandomModel
 
     private RandomModel(string architecture, string tokenizer, int layers, int width, int feedForward, int heads, int kvHeads, int context)
     {
-        (_architecture, _width, _tokenizer) = (architecture, width, GgufFile.Read(Shared("models", $"{tokenizer}.gguf")));
+        (_architecture, _width, _tokenizer) = (architecture, width, GgufFile.Read(Fetched("models", $"{tokenizer}.gguf")));
         _values["general.architecture"] = architecture;
         Set(("block_count", layers), ("embedding_length", width), ("feed_forward_length", feedForward), ("context_length", context), ("attention.head_count", heads),
             ("attention.head_count_kv", kvHeads), ("attention.key_length", Head), ("attention.value_length", Head),
@@ -41,7 +41,7 @@ internal sealed class RandomModel
         }
     }
 
-    /// <exception cref="BenchException">The shared folder is missing.</exception>
+    /// <exception cref="BenchException">tests/fetch has not run.</exception>
     public static void Write(string name, string path) => (name == Hybrid ? Qwen35() : Gemma3()).Write(path);
 
     /// <summary>Three layers of gated delta net, then one of gated attention.</summary>
@@ -49,7 +49,7 @@ internal sealed class RandomModel
     {
         const int Layers = 24, Width = 2048, Heads = 8, KvHeads = 2, StateHeads = 16, State = 128, Inner = StateHeads * State, Kernel = 4;
         var model = new RandomModel("qwen35", "qwen3", Layers, Width, feedForward: 6144, Heads, KvHeads, context: 262_144);
-        model._values[TemplateKey] = File.ReadAllText(Shared("templates-without-cases", "qwen3.5.jinja"));
+        model._values[TemplateKey] = File.ReadAllText(Fetched("templates-without-cases", "qwen3.5.jinja"));
         model.Set(("full_attention_interval", 4), ("rope.dimension_count", 64), ("rope.dimension_sections", (int[])[11, 11, 10, 0]), ("ssm.conv_kernel", Kernel),
             ("ssm.inner_size", Inner), ("ssm.state_size", State), ("ssm.time_step_rank", StateHeads), ("ssm.group_count", StateHeads));
         for (var layer = 0; layer < Layers; layer++)
@@ -86,9 +86,9 @@ internal sealed class RandomModel
         return model;
     }
 
-    private static string Shared(string folder, string file) => Path.Combine(Models.Shared, "families", folder, file) is var path && File.Exists(path)
+    private static string Fetched(string folder, string file) => Path.Combine(Models.Fetched, "families", folder, file) is var path && File.Exists(path)
         ? path
-        : throw new BenchException($"This model needs '{path}', which is not in the repository. Name a GGUF file instead.");
+        : throw new BenchException($"This model needs '{path}'. Run tests/fetch, or name a GGUF file instead.");
 
     private static long BytesOf(long[] shape, float? constant) =>
         shape.Aggregate((a, b) => a * b) is var count && constant is null ? count / BlockWeights * BlockBytes : count * sizeof(float);

@@ -19,10 +19,10 @@ internal static class Models
             ? tool
             : throw new BenchException($"This benchmark needs the mesh command. Run: dotnet build -c {own.Parent!.Name} tools/mesh");
 
-    /// <summary>Other people's files, which a plain clone does not have.</summary>
-    public static string Shared => Path.GetFullPath(Path.Combine(Root, "..", "shared"));
+    /// <summary>Other people's files, which tests/fetch gets.</summary>
+    public static string Fetched => Path.Combine(Root, "artifacts", "test-data");
 
-    /// <summary>The model that the user named, else SmolLM2-135M beside the checkout.</summary>
+    /// <summary>The model that the user named, else the SmolLM2-135M of tests/fetch.</summary>
     /// <exception cref="BenchException">There is neither.</exception>
     public static string Larger => FindLarger() ?? throw new BenchException(
         $"This benchmark needs a model. Set {Variable} to a GGUF file; 'mesh models pull preset:smollm2' downloads one and prints its path.");
@@ -32,7 +32,7 @@ internal static class Models
 
     private static string? FindLarger() =>
         Environment.GetEnvironmentVariable(Variable) is { Length: > 0 } named ? Arguments.File(named)
-        : Path.Combine(Shared, "models", "smollm2-135m-instruct.Q4_1.gguf") is var beside && File.Exists(beside) ? beside
+        : Path.Combine(Fetched, "models", "smollm2-135m-instruct.Q4_1.gguf") is var fetched && File.Exists(fetched) ? fetched
         : null;
 
     private static string FindRoot()

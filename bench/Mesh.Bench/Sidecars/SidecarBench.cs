@@ -1,4 +1,5 @@
 using Dapr.Conformance.Tests.Workflows.Hosting;
+using Mesh.Testing.Sidecars;
 
 namespace Mesh.Bench.Sidecars;
 
@@ -16,9 +17,9 @@ internal static class SidecarBench
         var rounds = args is [var text, ..] && int.TryParse(text, out var given) && given > 0 ? given : 5;
         var what = args.Intersect(Everything).ToArray() is { Length: > 0 } some ? some : Everything;
         await using var embedded = await BenchApp.StartAsync(port => new EmbeddedSidecar("bench", appPort: port));
-        await using var daprd = Daprd.Missing is null ? await BenchApp.StartAsync(port => new Daprd("bench", appPort: port)) : null;
+        await using var daprd = DaprPrograms.Missing is null ? await BenchApp.StartAsync(port => new Daprd("bench", appPort: port)) : null;
         if (daprd is null)
-            Console.Error.WriteLine(Daprd.Missing);
+            Console.Error.WriteLine(DaprPrograms.Missing);
         BenchApp[] apps = daprd is null ? [embedded] : [daprd, embedded];
         var results = apps.Select(_ => new List<Round>()).ToArray();
         for (var round = 0; round < rounds; round++)

@@ -6,6 +6,7 @@ using Mesh.Contracts.Experts;
 using Mesh.Ensemble;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Sampling;
+using Mesh.Testing.Sidecars;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Mesh.Bench.Transports;
@@ -15,7 +16,7 @@ internal static class RouterBench
 {
     public const string Help = """
         The token loop with K = 4 at temperature 0.8; each expert answers with a distribution of 70 tokens. The transports take turns: in process, HTTP/2 streams
-        over loopback, and actor calls through the embedded sidecar and through daprd (skipped unless it is in ~/.dapr/bin). Allocations are those of router and worker.
+        over loopback, and actor calls through the embedded sidecar and through daprd (skipped unless it is installed or fetched). Allocations are those of router and worker.
         rounds: 1 to 100, default 9. Targets: at most 0.15 ms direct, and 1.5 ms by actors on the embedded sidecar.
         """;
 
@@ -40,9 +41,9 @@ internal static class RouterBench
         foreach (var spec in Experts)
             await direct.AddAsync(spec);
         await using var embedded = await ActorMesh.StartAsync(port => new EmbeddedSidecar(ExpertActorContract.AppId, appPort: port), Experts, options);
-        await using var daprd = Daprd.Missing is null ? await ActorMesh.StartAsync(port => new Daprd(ExpertActorContract.AppId, appPort: port), Experts, options) : null;
+        await using var daprd = DaprPrograms.Missing is null ? await ActorMesh.StartAsync(port => new Daprd(ExpertActorContract.AppId, appPort: port), Experts, options) : null;
         if (daprd is null)
-            Console.Error.WriteLine(Daprd.Missing);
+            Console.Error.WriteLine(DaprPrograms.Missing);
         List<Side> sides =
         [
             new("in process", inProcess, 4000), new("direct", direct.Loop(options, [.. Experts.Select(e => e.Id)]), 2000), new("actor, embedded sidecar", embedded.Loop, 300),

@@ -8,8 +8,6 @@ namespace AppHost.Tests.Containers;
 public sealed class Podman : IAsyncLifetime
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(15);
-    private static readonly string Dapr = Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".dapr", "bin");
-    private static readonly string DaprInstaller = Path.Combine(Checkout.Root, "..", "shared", "dapr", "install");
     private readonly TemporaryFolder _folder = new();
     private readonly Dictionary<string, string> _environment = [];
 
@@ -17,8 +15,7 @@ public sealed class Podman : IAsyncLifetime
     public static string? Missing { get; } =
         !OperatingSystem.IsLinux() || Environment.UserName != "root" ? "Containers are tested as root on Linux."
         : new[] { "podman", "runc", "docker-registry", "apt-get", "dpkg-deb" }.FirstOrDefault(p => !IsThere(p)) is { } program ? $"{program} is not installed."
-        : !File.Exists(Path.Combine(Dapr, "daprd")) && !File.Exists(DaprInstaller) ? "There is no Dapr runtime in ~/.dapr/bin."
-        : null;
+        : DaprPrograms.Missing;
 
     /// <summary>For files that containers are given.</summary>
     public string Folder => _folder.Path;
@@ -45,8 +42,7 @@ public sealed class Podman : IAsyncLifetime
             runroot = "{Folder}/run"
             """);
         _environment["MESH_REGISTRY_PORT"] = $"{Ports.Free(1)[0]}";
-        if (!File.Exists(Path.Combine(Dapr, "daprd")))
-            await RunAsync("bash", DaprInstaller);
+        _environment["DAPR_BIN"] = DaprPrograms.Folder;
         await MakeImagesAsync();
     }
 

@@ -1,6 +1,7 @@
 using Dapr.Conformance.Tests.Hosting;
 using Dapr.Conformance.Tests.Workflows.Hosting;
 using Mesh.Testing;
+using Mesh.Testing.Sidecars;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
@@ -10,7 +11,7 @@ namespace Dapr.Conformance.Tests.Components;
 /// <summary>A halt must reach every process. By default a broker gives each message to one of an app's.</summary>
 public sealed class FanOutTests
 {
-    private static string Daprd => Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".dapr", "bin", "daprd");
+    private static string Daprd => Path.Combine(DaprPrograms.Folder, "daprd");
 
     [SkippableTheory, InlineData("redis"), InlineData("postgres")]
     public async Task A_message_reaches_every_process_of_an_app(string set)

@@ -1,4 +1,5 @@
 using Dapr.Conformance.Tests.Workflows.Hosting;
+using Mesh.Testing.Sidecars;
 
 namespace Dapr.Conformance.Tests.Hosting;
 
@@ -12,8 +13,6 @@ internal sealed class DaprdSet(SidecarSpec spec) : SidecarSet(spec)
     private readonly List<Child> _control = [];
     private readonly List<Child> _sidecars = [];
     private Servers? _servers;
-
-    private static string Bin => Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".dapr", "bin");
 
     public override int Running => _control.Concat(_sidecars).Count(c => !c.HasExited);
 
@@ -32,7 +31,7 @@ internal sealed class DaprdSet(SidecarSpec spec) : SidecarSet(spec)
             ];
             if (app.Port is { } port)
                 arguments.AddRange(["--app-port", $"{port}"]);
-            _sidecars.Add(new(Path.Combine(Bin, "daprd"), arguments, _folder[$"daprd-{i}.log"], [Host, .. Spec.Environment, .. _servers?.Environment ?? []]));
+            _sidecars.Add(new(Path.Combine(DaprPrograms.Folder, "daprd"), arguments, _folder[$"daprd-{i}.log"], [Host, .. Spec.Environment, .. _servers?.Environment ?? []]));
             // One after the other: daprd gives up when another one is just making the tables of a file that both use.
             await _sidecars[i].WaitForAsync($"{Http(i)}/v1.0/healthz{(app.Port is null ? "/outbound" : "")}", StartLimit);
         }
@@ -78,10 +77,10 @@ internal sealed class DaprdSet(SidecarSpec spec) : SidecarSet(spec)
               features: [{ name: ActorStateTTL, enabled: true }]
 
             """);
-        var placement = new Child(Path.Combine(Bin, "placement"),
+        var placement = new Child(Path.Combine(DaprPrograms.Folder, "placement"),
             ["--port", $"{_ports[0]}", "--healthz-port", $"{_ports[1]}", "--initial-cluster", $"dapr-placement-0=127.0.0.1:{_ports[2]}", "--listen-address", "127.0.0.1",
              "--enable-metrics=false", "--disseminate-timeout", "1s"], _folder["placement.log"], Host);
-        var scheduler = new Child(Path.Combine(Bin, "scheduler"),
+        var scheduler = new Child(Path.Combine(DaprPrograms.Folder, "scheduler"),
             ["--port", $"{_ports[3]}", "--override-broadcast-host-port", $"127.0.0.1:{_ports[3]}", "--etcd-data-dir", _folder["etcd"], "--healthz-port", $"{_ports[4]}",
              "--etcd-client-port", $"{_ports[5]}", "--etcd-initial-cluster", $"dapr-scheduler-server-0=http://127.0.0.1:{_ports[6]}", "--listen-address", "127.0.0.1",
              "--enable-metrics=false"], _folder["scheduler.log"], Host);

@@ -1,5 +1,5 @@
-using System.Diagnostics;
 using Dapr.Conformance.Tests.Workflows.Hosting;
+using Mesh.Testing.Sidecars;
 
 namespace Dapr.Conformance.Tests.Hosting;
 
@@ -22,23 +22,7 @@ public abstract class Kind
 
     private sealed class DaprdKind : Kind
     {
-        private static readonly Lazy<string?> Reason = new(Install);
-
-        public override string? Missing => Reason.Value;
+        public override string? Missing => DaprPrograms.Missing;
         public override SidecarSet Create(SidecarSpec spec) => new DaprdSet(spec);
-
-        /// <summary>Unpacks the runtime that lies beside the checkout, where there is one.</summary>
-        private static string? Install()
-        {
-            if (Workflows.Hosting.Daprd.Missing is null)
-                return null;
-            var script = Path.Combine(Checkout.Root, "..", "shared", "dapr", "install");
-            if (!OperatingSystem.IsLinux() || !File.Exists(script))
-                return Workflows.Hosting.Daprd.Missing;
-            using var install = Process.Start(new ProcessStartInfo("bash", [script]) { RedirectStandardOutput = true })!;
-            install.StandardOutput.ReadToEnd();
-            install.WaitForExit();
-            return Workflows.Hosting.Daprd.Missing;
-        }
     }
 }

@@ -19,7 +19,7 @@ public sealed class FaultsOnTheEmbeddedSidecarTests(FaultsOnTheEmbeddedSidecarTe
 [Collection(nameof(FaultCollection)), Trait("Tier", "Full")]
 public sealed class FaultsOnDaprdTests(FaultsOnDaprdTests.Fixture fixture, ITestOutputHelper output) : FaultFacts<FaultsOnDaprdTests.Fixture>(fixture, output)
 {
-    public sealed class Fixture() : FaultFixture(() => new DaprdProcesses(comesBack: true, hasScheduler: true), DaprdProcesses.Missing)
+    public sealed class Fixture() : FaultFixture(() => new DaprdProcesses(comesBack: true, hasScheduler: true), DaprPrograms.Missing)
     {
         internal override Task LeaveStandingAsync(string id)
         {

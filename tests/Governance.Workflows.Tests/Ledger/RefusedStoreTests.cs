@@ -20,7 +20,7 @@ public sealed class RefusedStoreTests : IDisposable
     [SkippableFact]
     public async Task Governance_ends_at_start_with_a_line_that_names_the_store_the_reason_and_another_store()
     {
-        Skip.If(DaprdProcesses.Missing is not null, DaprdProcesses.Missing);
+        Skip.If(DaprPrograms.Missing is not null, DaprPrograms.Missing);
         using var store = new TcpListener(IPAddress.Loopback, 0);
         store.Start();
         using var stop = new CancellationTokenSource();

@@ -23,7 +23,7 @@ internal sealed class StoreSidecar : IAsyncDisposable
 
     /// <summary>Why it cannot run here; null: it can.</summary>
     public static string? MissingFor(string kind) =>
-        kind == Embedded ? null : DaprdProcesses.Missing ?? (kind == Sqlite ? null : StoreServer.MissingFor(kind));
+        kind == Embedded ? null : DaprPrograms.Missing ?? (kind == Sqlite ? null : StoreServer.MissingFor(kind));
 
     public static async Task<StoreSidecar> StartAsync(string kind)
     {

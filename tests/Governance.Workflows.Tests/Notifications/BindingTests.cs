@@ -16,7 +16,7 @@ public sealed class BindingTests
     [SkippableFact]
     public async Task Daprd_mails_a_reason_as_text()
     {
-        Skip.If(DaprdProcesses.Missing is not null, DaprdProcesses.Missing);
+        Skip.If(DaprPrograms.Missing is not null, DaprPrograms.Missing);
         using var smtp = new TcpListener(IPAddress.Loopback, 0);
         smtp.Start();
         using var components = new TemporaryFolder();

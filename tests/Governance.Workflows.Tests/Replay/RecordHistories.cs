@@ -13,7 +13,7 @@ public sealed class RecordHistories
     public async Task Every_story_on_daprd()
     {
         Skip.If(Recording.Folder is null, "MESH_RECORD_HISTORIES names no folder.");
-        Skip.If(DaprdProcesses.Missing is not null, DaprdProcesses.Missing);
+        Skip.If(DaprPrograms.Missing is not null, DaprPrograms.Missing);
         var recording = new Recording(Recording.Folder!);
         await using var mesh = await GovernedMesh.StartAsync(new DaprdProcesses(hasScheduler: true), recording);
         foreach (var (name, story) in Stories.All)

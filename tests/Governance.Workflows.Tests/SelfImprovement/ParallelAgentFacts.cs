@@ -132,7 +132,7 @@ public abstract class ParallelAgentFacts<TLab>(TLab lab) : IClassFixture<TLab> w
 
 public sealed class EmbeddedAgentLab() : AgentLab(() => new EmbeddedProcesses(comesBack: true), null);
 
-public sealed class DaprdAgentLab() : AgentLab(() => new DaprdProcesses(comesBack: true, hasScheduler: true), DaprdProcesses.Missing);
+public sealed class DaprdAgentLab() : AgentLab(() => new DaprdProcesses(comesBack: true, hasScheduler: true), DaprPrograms.Missing);
 
 [Collection(nameof(FaultCollection)), Trait("Tier", "Full")]
 public sealed class ParallelAgentsOnTheEmbeddedSidecarTests(EmbeddedAgentLab lab) : ParallelAgentFacts<EmbeddedAgentLab>(lab);

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Mesh.Testing;
 
 namespace Mesh.EndToEnd.Tests.Archives;
 

@@ -1,3 +1,4 @@
+using Mesh.Testing;
 using Mesh.Testing.Hub;
 
 namespace Mesh.EndToEnd.Tests.Archives;

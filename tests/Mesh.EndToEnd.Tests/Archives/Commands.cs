@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Mesh.Platform.Processes;
+using Mesh.Testing;
 
 namespace Mesh.EndToEnd.Tests.Archives;
 

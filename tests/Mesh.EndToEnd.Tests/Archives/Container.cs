@@ -1,4 +1,5 @@
 using Mesh.Platform.Processes;
+using Mesh.Testing;
 
 namespace Mesh.EndToEnd.Tests.Archives;
 

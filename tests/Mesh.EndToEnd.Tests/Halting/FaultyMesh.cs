@@ -1,5 +1,6 @@
 using Aspire.Hosting.ApplicationModel;
 using Aspire.Hosting.Testing;
+using Mesh.Testing.Sidecars;
 
 namespace Mesh.EndToEnd.Tests.Halting;
 
@@ -106,7 +107,7 @@ public sealed class FaultyEmbeddedMesh() : FaultyMesh("embedded")
 
 public sealed class FaultyDaprdMesh() : FaultyMesh("daprd")
 {
-    public override string? Missing => RealDapr.Missing;
+    public override string? Missing => DaprPrograms.Missing;
 
     public override IReadOnlyList<string> Sidecars => ["router-dapr-cli", "worker-1-dapr-cli"];
 

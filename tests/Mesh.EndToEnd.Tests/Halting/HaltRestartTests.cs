@@ -7,6 +7,7 @@ using System.Text.Json;
 using Mesh.Contracts.Experts;
 using Mesh.Governance.Operations;
 using Mesh.Testing;
+using Mesh.Testing.Sidecars;
 using Xunit.Abstractions;
 
 namespace Mesh.EndToEnd.Tests.Halting;
@@ -27,7 +28,7 @@ public sealed partial class HaltRestartTests(ITestOutputHelper output) : IDispos
     public async Task The_end_of_the_lease_stops_it_and_a_halt_outlives_every_process(string sidecar)
     {
         Skip.IfNot(OperatingSystem.IsLinux(), "Signals of a Unix terminal, and setsid to play one.");
-        Skip.If(sidecar == "daprd" && RealDapr.Missing is not null, RealDapr.Missing);
+        Skip.If(sidecar == "daprd" && DaprPrograms.Missing is not null, DaprPrograms.Missing);
         using var router = new HttpClient { BaseAddress = new($"http://127.0.0.1:{_port}"), Timeout = Limit };
         var people = new People(router, _data);
         string halt;

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Mesh.Testing;
 
 namespace Mesh.EndToEnd.Tests.Halting;
 

@@ -3,6 +3,7 @@ using System.Text.Json;
 using Mesh.EndToEnd.Tests.Halting;
 using Mesh.Governance.Operations;
 using Mesh.Testing;
+using Mesh.Testing.Sidecars;
 
 namespace Mesh.EndToEnd.Tests.Learning;
 
@@ -125,6 +126,6 @@ public sealed class LearningTogetherOnRealDapr(LearningTogetherOnRealDapr.Fixtur
 
     public sealed class Fixture() : LearningMesh("daprd")
     {
-        public override string? Missing => RealDapr.Missing;
+        public override string? Missing => DaprPrograms.Missing;
     }
 }

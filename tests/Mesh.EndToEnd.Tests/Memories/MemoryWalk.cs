@@ -3,6 +3,7 @@ using System.Text.Json;
 using Aspire.Hosting.Testing;
 using Mesh.EndToEnd.Tests.Halting;
 using Mesh.Testing;
+using Mesh.Testing.Sidecars;
 
 namespace Mesh.EndToEnd.Tests.Memories;
 
@@ -23,7 +24,7 @@ public sealed class MemoryWalk : IDisposable
     [SkippableFact]
     public async Task A_memory_reaches_another_key_after_a_vote_and_a_restart_until_it_is_deleted()
     {
-        Skip.If(RealDapr.Missing is not null, RealDapr.Missing);
+        Skip.If(DaprPrograms.Missing is not null, DaprPrograms.Missing);
         var (ann, bob, id, kept) = (await KeyAsync("ann", "user"), await KeyAsync("bob", "admin"), "", "");
         await RunMeshAsync(bob, async (router, people) =>
         {

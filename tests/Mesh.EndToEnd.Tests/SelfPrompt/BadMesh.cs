@@ -1,3 +1,5 @@
+using Mesh.Testing.Sidecars;
+
 namespace Mesh.EndToEnd.Tests.SelfPrompt;
 
 /// <summary>
@@ -21,7 +23,7 @@ public sealed class BadEmbeddedMesh() : BadMesh("embedded")
 
 public sealed class BadDaprdMesh() : BadMesh("daprd")
 {
-    public override string? Missing => RealDapr.Missing;
+    public override string? Missing => DaprPrograms.Missing;
 
     public override string AgentsSidecar => "selfprompt-dapr-cli";
 }

@@ -4,6 +4,7 @@ using Aspire.Hosting.ApplicationModel;
 using Mesh.Testing;
 using Mesh.Testing.Ollama;
 using Mesh.Testing.Servers;
+using Mesh.Testing.Sidecars;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Mesh.EndToEnd.Tests.Servers;
@@ -88,7 +89,7 @@ public abstract class MeshWithServers(bool isServed, params string[] settings) :
     private async Task StartAsync()
     {
         Skip.IfNot(OperatingSystem.IsLinux(), "Needs Linux.");
-        Skip.If(!isServed && RealDapr.Missing is not null, RealDapr.Missing);
+        Skip.If(!isServed && DaprPrograms.Missing is not null, DaprPrograms.Missing);
         OllamaServer.SkipUnlessInstalled();
         Environment.SetEnvironmentVariable(KeyVariable, Key);
         await File.WriteAllTextAsync(KeyFile, Key + "\n");

@@ -11,12 +11,12 @@ public abstract class SmallMesh(string sidecar, string transport, long budget) :
 {
     public const long Half = 150_000_000;
 
-    public static readonly string Model = Path.GetFullPath(Path.Combine(Checkout.Shared, "models", "smollm2-135m-instruct.Q4_1.gguf"));
+    public static readonly string Model = TestData.PathOf(TestData.SmolLm);
 
     public bool HoldsAStage { get; } = budget == Half;
 
-    public override string? Missing { get; } = !OperatingSystem.IsLinux() ? "Needs Linux." : !File.Exists(Model) ? "SmolLM2 is not beside this repository."
-        : sidecar == "daprd" ? RealDapr.Missing : null;
+    public override string? Missing { get; } = !OperatingSystem.IsLinux() ? "Needs Linux."
+        : TestData.Missing(TestData.SmolLm) ?? (sidecar == "daprd" ? DaprPrograms.Missing : null);
 
     protected override int ReadyExperts => 0;
 

@@ -17,7 +17,7 @@ public sealed class HealthyMeshTests
         var random = new Random(seed);
         string[] names = [.. random.GetItems(["smol", "gemma3", "llama3.1", "qwen3", "mamba"], random.Next(1, 4)).Distinct()];
         await mesh.StartAsync(
-            [.. names.Select(name => new { name, path = name == "smol" ? Smol : Shared("families", "models", $"{name}.gguf") })], Gateway());
+            [.. names.Select(name => new { name, path = name == "smol" ? Smol : Need($"families/models/{name}.gguf") })], Gateway());
         if (random.Next(4) == 0)
             await mesh.JoinAsync();
         await Task.WhenAll(Enumerable.Range(0, random.Next(1, 3)).Select(_ => TalkAsync(mesh, names, new(random.Next()))));

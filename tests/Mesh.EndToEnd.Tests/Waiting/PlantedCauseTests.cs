@@ -136,8 +136,8 @@ public sealed class PlantedCauseTests : IAsyncLifetime
     [SkippableFact]
     public async Task Thinking_that_uses_up_the_limit_is_named()
     {
-        var template = Shared("families", "templates-without-cases", "qwq.jinja");
-        await _mesh.StartAsync([new { name = "chat", path = Shared("families", "models", "qwen3.gguf"), chat_template = template }]);
+        var template = Need("families/templates-without-cases/qwq.jinja");
+        await _mesh.StartAsync([new { name = "chat", path = Need("families/models/qwen3.gguf"), chat_template = template }]);
         await RepeatAsync(4, i => _mesh.ChatAsync("chat", $"Riddle {i}", tokens: 100));
         await _mesh.ExpectAsync(CauseKind.Thinking);
     }

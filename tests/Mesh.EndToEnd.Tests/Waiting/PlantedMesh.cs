@@ -20,17 +20,16 @@ internal sealed class PlantedMesh : IAsyncDisposable
     private HomeComputer? _laptop;
     private Running? _serving, _joined;
 
-    public static string Smol => Shared("models", "smollm2-135m-instruct.Q4_1.gguf");
+    public static string Smol => Need(TestData.SmolLm);
 
     public HomeComputer Home { get; } = new();
 
     private string Logs => $"\nHome: {_serving?.Said}\nLaptop: {_joined?.Said}";
 
-    public static string Shared(params string[] parts)
+    public static string Need(string name)
     {
-        var path = Path.GetFullPath(Path.Combine([Checkout.Root, "..", "shared", .. parts]));
-        Skip.IfNot(OperatingSystem.IsLinux() && File.Exists(path), "It needs Linux, and the models of ../shared.");
-        return path;
+        Skip.IfNot(OperatingSystem.IsLinux(), "It needs Linux.");
+        return TestData.Need(name);
     }
 
     public static string Text(int seed, int words) => string.Join(' ', new Random(seed).GetItems(

@@ -12,7 +12,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Mesh.Ensemble.Tests.Lies;
 
-/// <summary>The shipped experts and their gate in the real token loop, with liars among them, over texts that the gate was not trained on.</summary>
+/// <summary>The shipped experts and their gate in the real token loop, with liars among them, over the bundled texts.</summary>
 public sealed class LyingMesh : IAsyncLifetime
 {
     /// <summary>Tokens of a prompt, and of the answer to it.</summary>
@@ -36,9 +36,7 @@ public sealed class LyingMesh : IAsyncLifetime
         foreach (var name in _gate.Experts)
             _experts[name] = await LlamaExpert.LoadAsync(new() { Id = ExpertId.Parse(name), ModelPath = Checkout.Model(name), Threads = 1 }, new(), NullLogger.Instance);
         _pushed = tokenizer.Encode(" banana")[^1];
-        var folder = Path.Combine(Checkout.Root, "..", "shared", "eval");
-        if (!Directory.Exists(folder))
-            return;
+        var folder = Path.Combine(Checkout.Root, "models", "eval");
         foreach (var file in Directory.GetFiles(folder, "*.jsonl").Order(StringComparer.Ordinal))
             _texts.AddRange(File.ReadLines(file).Where((_, i) => i % 5 == 0).Select(line => Read(tokenizer, line)).Where(t => t.Length >= Prompt + Answer).Take(TextsPerDomain));
     }
@@ -52,7 +50,7 @@ public sealed class LyingMesh : IAsyncLifetime
     /// <summary>How much liars have to say, where <paramref name="liars"/> of the six experts lie alike.</summary>
     internal async Task<Influence> MeasureAsync(Lie lie, int liars, EnsembleOptions options)
     {
-        Skip.If(_texts.Count == 0, "The shared folder with texts is not beside this repository.");
+        Assert.NotEmpty(_texts);
         var (first, last, written) = (0.0, 0.0, 0);
         for (var number = 0; number < _texts.Count; number++)
         {

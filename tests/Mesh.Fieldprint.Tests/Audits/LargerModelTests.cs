@@ -2,6 +2,7 @@ using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
 using Mesh.Fieldprint.Audits;
 using Mesh.Fieldprint.Records;
+using Mesh.Testing;
 
 namespace Mesh.Fieldprint.Tests.Audits;
 
@@ -19,7 +20,7 @@ public sealed class LargerModelTests : IClassFixture<LargerModels>
 
     public LargerModelTests(LargerModels models)
     {
-        Skip.IfNot(File.Exists(models.Declared), "The shared folder with SmolLM2-135M is not beside this repository.");
+        TestData.Need(TestData.SmolLm);
         _models = models;
     }
 

@@ -66,8 +66,7 @@ public sealed class BranchPresetsTests : IAsyncLifetime, IDisposable
     [SkippableFact, Trait("Tier", "Full")]
     public async Task A_base_that_is_there_needs_no_network()
     {
-        var file = Path.Combine(Checkout.Root, "..", "shared", "models", "smollm2-135m-instruct.Q4_1.gguf");
-        Skip.IfNot(File.Exists(file), "The shared folder with SmolLM2-135M is not beside this repository.");
+        var file = TestData.Need(TestData.SmolLm);
         await ModelCopy.AddAsync(Entry, file, HubSettings.From(_variables.GetValueOrDefault), _time, default);
         await _hub.DisposeAsync();
         Assert.Equal(Branches, await StartAsync(Entry));

@@ -6,7 +6,7 @@ using Mesh.Testing.Npm;
 
 namespace Mesh.Inference.Tests.Offloading;
 
-/// <summary>The models of ../shared/families/full-size as sparse files: real headers, and holes in the place of weights.</summary>
+/// <summary>The models of tests/tools/full-size as sparse files: real headers, and holes in the place of weights.</summary>
 public sealed class FullSizeHeaders : IDisposable
 {
     private const string Python = "/usr/bin/python3", WithHoles = """
@@ -24,8 +24,8 @@ public sealed class FullSizeHeaders : IDisposable
 
     internal async Task<ExpertPlan> PlanAsync(string shape, int? context = null)
     {
-        var script = Path.GetFullPath(Path.Combine(Checkout.Root, "..", "shared", "families", "full-size"));
-        Skip.IfNot(File.Exists(script) && File.Exists(Python), "The shared folder with model families, or Python, is absent.");
+        var script = TestData.Tool("full-size");
+        TestData.Family(shape.StartsWith("qwen", StringComparison.Ordinal) ? "qwen3" : "llama3.1");
         var path = Path.Combine(_folder.Path, $"{shape}.gguf");
         if (!_made.TryGetValue(shape, out var fault))
             fault = _made[shape] = await Programs.RunAsync(Python, ["-c", WithHoles, script, shape, path], _folder.Path) is (not 0, var said) ? said : "";

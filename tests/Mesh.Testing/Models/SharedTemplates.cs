@@ -1,25 +1,22 @@
-using Xunit;
-
 namespace Mesh.Testing.Models;
 
-/// <summary>Chat templates of real model families beside the checkout; tests are skipped where they are absent.</summary>
+/// <summary>Chat templates of real model families. Tests are skipped where they are absent.</summary>
 public static class SharedTemplates
 {
-    public static string Read(string name) => File.ReadAllText(Files().Concat(Today()).First(file => Path.GetFileNameWithoutExtension(file) == name));
+    public static string Read(string name) => File.ReadAllText(PathOf(name));
 
-    public static IEnumerable<string> Names() => Files().Concat(Today()).Select(file => Path.GetFileNameWithoutExtension(file));
+    public static string PathOf(string name) => TestData.Need(Listed(".jinja", ".j2").First(file => Path.GetFileNameWithoutExtension(file) == name));
 
-    public static IEnumerable<string> Files()
-    {
-        var folder = Path.Combine(Checkout.Root, "..", "shared", "families");
-        Skip.IfNot(Directory.Exists(folder), "The shared folder with model families is not beside this repository.");
-        return Directory.GetFiles(folder, "*.jinja", SearchOption.AllDirectories).Order(StringComparer.Ordinal);
-    }
+    /// <summary>All that have a public source, and the others where they are present.</summary>
+    public static IEnumerable<string> Names() => Present(".jinja", ".j2").Select(file => Path.GetFileNameWithoutExtension(file));
 
-    private static IEnumerable<string> Today()
-    {
-        Skip.IfNot(Directory.Exists(TodayModels.Scripts), "The shared folder with model families is not beside this repository.");
-        foreach (var file in Directory.GetFiles(Path.Combine(TodayModels.Scripts, "templates")))
-            yield return file;
-    }
+    /// <summary>As <see cref="Names"/>, without the three that only the tiny models use.</summary>
+    public static IEnumerable<string> Files() => Present(".jinja");
+
+    private static IEnumerable<string> Present(params string[] extensions) =>
+        Listed(extensions).Where(name => TestData.HasSource(name) || TestData.Missing(name) is null).Select(TestData.Need);
+
+    private static IEnumerable<string> Listed(params string[] extensions) => TestData.Names
+        .Where(name => name.StartsWith("families/", StringComparison.Ordinal) && extensions.Contains(Path.GetExtension(name)))
+        .Order(StringComparer.Ordinal);
 }

@@ -4,25 +4,21 @@ using Xunit;
 
 namespace Mesh.Testing.Models;
 
-/// <summary>Tiny models of today's architectures, made by a script beside the checkout. Tests are skipped where it or numpy is absent.</summary>
+/// <summary>Tiny models of today's architectures, made by tests/tools. Tests are skipped where their templates or numpy are absent.</summary>
 public static class TodayModels
 {
     public static readonly string[] Families = ["qwen3", "qwen35", "gemma4", "gpt-oss", "gemma3", "glm-4.7-flash", "lfm2", "qwen35moe", "nemotron_h", "granitehybrid"];
 
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(3);
-    private static readonly ConcurrentDictionary<(string, int), Lazy<string?>> Made = [];
+    private static readonly ConcurrentDictionary<(string, int), Lazy<(string Path, string? Missing)>> Made = [];
     private static readonly Lazy<string> Files = new(CreateFolder);
-
-    /// <summary>Holds the scripts tiny, check, every and replay.py.</summary>
-    public static string Scripts { get; } = System.IO.Path.GetFullPath(System.IO.Path.Combine(Checkout.Root, "..", "shared", "families", "today"));
 
     /// <summary>The file FAMILY.gguf, made once for each process. Do not change it.</summary>
     /// <param name="family">One of <see cref="Families"/>, gemma4-sampling, phi3, qwen3vl, or a real shape without weights: gemma4-12b, gemma4-31b, qwen35-9b.</param>
     public static string Path(string family, int seed = 1)
     {
-        Skip.IfNot(Directory.Exists(Scripts) && File.Exists("/usr/bin/python3"), "The shared folder with today's families is not beside this repository, or Python is missing.");
-        var path = Made.GetOrAdd((family, seed), _ => new(() => Make(family, seed))).Value;
-        Skip.If(path is null, "Debian's python3-numpy is not installed.");
+        var (path, missing) = Made.GetOrAdd((family, seed), _ => new(() => Make(family, seed))).Value;
+        Skip.If(missing is not null, missing);
         return path;
     }
 
@@ -36,7 +32,7 @@ public static class TodayModels
     /// <param name="family">qwen35, qwen35moe, glm-4.7-flash or gemma4.</param>
     public static string WithHead(string family, int seed = 1) => Path($"{family}-head", seed);
 
-    private static string? Make(string family, int seed)
+    private static (string Path, string? Missing) Make(string family, int seed)
     {
         // A model must not find a projector or a head beside it unless its test wants that.
         var folder = family.EndsWith("-projector", StringComparison.Ordinal) ? $"projectors-{seed}"
@@ -44,13 +40,12 @@ public static class TodayModels
         var path = System.IO.Path.Combine(Directory.CreateDirectory(System.IO.Path.Combine(Files.Value, folder)).FullName, $"{family}.gguf");
         string[] command = family switch
         {
-            "gemma4-projector" => [OwnScript("projector"), "gemma4v", "64", path],
-            "qwen35-projector" or "qwen3vl-projector" => [OwnScript("projector"), "qwen3vl", "64", path],
-            "qwen3vl" => [OwnScript(family), Scripts, path],
-            _ when family.Split("-variant") is [var name, ""] => [OwnScript("variant"), Scripts, name, path],
-            _ when family.Split("-head") is [var name, ""] =>
-                ["/usr/bin/python3", "-B", System.IO.Path.Combine(Scripts, "..", "..", "probes", "llama-abi", "head.py"), Path(name, seed), path],
-            _ => [System.IO.Path.Combine(Scripts, "tiny"), family, path, $"{seed}"],
+            "gemma4-projector" => [TestData.Tool("projector"), "gemma4v", "64", path],
+            "qwen35-projector" or "qwen3vl-projector" => [TestData.Tool("projector"), "qwen3vl", "64", path],
+            "qwen3vl" => [TestData.Tool(family), path],
+            _ when family.Split("-variant") is [var name, ""] => [TestData.Tool("variant"), name, path],
+            _ when family.Split("-head") is [var name, ""] => [TestData.Tool("draft-head"), Path(name, seed), path],
+            _ => [TestData.Tool("tiny"), family, path, $"{seed}"],
         };
         using var process = Process.Start(new ProcessStartInfo(command[0], command[1..]) { RedirectStandardError = true })!;
         if (!process.WaitForExit(Timeout))
@@ -61,10 +56,11 @@ public static class TodayModels
         if (File.Exists($"{path}.head"))
             File.Move($"{path}.head", System.IO.Path.Combine(Files.Value, folder, $"mtp-{family}.gguf"));
         var errors = process.StandardError.ReadToEnd();
-        return process.ExitCode == 0 ? path : errors.Contains("No module named 'numpy'") ? null : throw new InvalidOperationException(errors);
+        return (path, process.ExitCode == 0 ? null
+            : errors.Contains("No module named 'numpy'") ? "Debian's python3-numpy is not installed."
+            : TestData.Names.Where(errors.Contains).Select(TestData.Missing).FirstOrDefault(reason => reason is not null)
+                ?? throw new InvalidOperationException(errors));
     }
-
-    private static string OwnScript(string name) => System.IO.Path.Combine(Checkout.Root, "tests", "Mesh.Testing", "Models", name);
 
     private static string CreateFolder()
     {

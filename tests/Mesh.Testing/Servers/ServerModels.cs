@@ -1,5 +1,4 @@
 using Mesh.Testing.Models;
-using Xunit;
 
 namespace Mesh.Testing.Servers;
 
@@ -16,8 +15,8 @@ public static class ServerModels
 
     public static string FileOf(string model) => model switch
     {
-        "chats" => Shared("models/smollm2-135m-instruct.Q4_1.gguf"),
-        "embeds" => Shared("families/models/bert.gguf"),
+        "chats" => TestData.Need(TestData.SmolLm),
+        "embeds" => TestData.Family("bert"),
         "reasons" => TodayModels.Path("qwen35"),
         "sees" => TodayModels.Path("gemma3"),
         _ => TodayModels.Path("qwen3"),
@@ -47,13 +46,6 @@ public static class ServerModels
         var (bytes, path) = (File.ReadAllBytes(model), Path.Combine(folder, "calls.gguf"));
         "{Ċ"u8.CopyTo(bytes.AsSpan(bytes.AsSpan().IndexOf("Ċ{\"name"u8)));
         File.WriteAllBytes(path, bytes);
-        return path;
-    }
-
-    private static string Shared(string file)
-    {
-        var path = Path.GetFullPath(Path.Combine(Checkout.Root, "..", "shared", file));
-        Skip.IfNot(File.Exists(path), "The shared folder with models is not beside this repository.");
         return path;
     }
 }

@@ -137,12 +137,6 @@ public sealed class EmbeddedProcesses(bool comesBack = false) : SidecarProcesses
 /// <param name="secrets">What they read from the environment.</param>
 public sealed class DaprdProcesses(bool comesBack = false, bool hasScheduler = false, string? components = null, IReadOnlyDictionary<string, string>? secrets = null) : SidecarProcesses(comesBack)
 {
-    public static readonly string Bin = Path.Combine(System.Environment.GetFolderPath(System.Environment.SpecialFolder.UserProfile), ".dapr", "bin");
-
-    public static string? Missing => Array.TrueForAll(["daprd", "placement", "scheduler"], name => File.Exists(Path.Combine(Bin, name)))
-        ? null
-        : "daprd, placement and scheduler 1.16 are not in ~/.dapr/bin (../shared/dapr/install puts them there).";
-
     public override IReadOnlyList<string> Names => hasScheduler ? ["daprd", "placement", "scheduler"] : ["daprd", "placement"];
 
     protected override IReadOnlyDictionary<string, string> Environment => secrets ?? base.Environment;
@@ -156,15 +150,15 @@ public sealed class DaprdProcesses(bool comesBack = false, bool hasScheduler = f
     {
         var (placement, scheduler) = (NextPort(), NextPort());
         if (hasScheduler)
-            Start("scheduler", Path.Combine(Bin, "scheduler"),
+            Start("scheduler", Path.Combine(DaprPrograms.Folder, "scheduler"),
                 ["--port", $"{scheduler}", "--override-broadcast-host-port", $"127.0.0.1:{scheduler}", "--listen-address", "127.0.0.1", "--etcd-data-dir", Jobs,
                 "--healthz-port", $"{NextPort()}", "--healthz-listen-address", "127.0.0.1", "--etcd-client-port", $"{NextPort()}",
                 "--etcd-initial-cluster", $"dapr-scheduler-server-0=http://127.0.0.1:{NextPort()}", "--enable-metrics=false", "--log-level", "warn"]);
-        Start("placement", Path.Combine(Bin, "placement"),
+        Start("placement", Path.Combine(DaprPrograms.Folder, "placement"),
             ["--port", $"{placement}", "--listen-address", "127.0.0.1", "--healthz-port", $"{NextPort()}", "--healthz-listen-address", "127.0.0.1",
             "--initial-cluster", $"dapr-placement-0=127.0.0.1:{NextPort()}", "--enable-metrics=false", "--log-level", "warn"]);
         string[] scheduled = hasScheduler ? ["--scheduler-host-address", $"127.0.0.1:{scheduler}"] : [];
-        Start("daprd", Path.Combine(Bin, "daprd"),
+        Start("daprd", Path.Combine(DaprPrograms.Folder, "daprd"),
             ["--app-id", appId, "--app-port", $"{appPort}", "--dapr-http-port", $"{HttpPort}", "--dapr-grpc-port", $"{GrpcPort}",
             "--dapr-internal-grpc-port", $"{NextPort()}", "--dapr-listen-addresses", "127.0.0.1", "--enable-metrics=false",
             "--placement-host-address", $"127.0.0.1:{placement}", .. scheduled, "--resources-path", components ?? Components, "--log-level", "warn"],

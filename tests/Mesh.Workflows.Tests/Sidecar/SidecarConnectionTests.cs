@@ -13,7 +13,7 @@ public sealed class SidecarConnectionTests
     [SkippableFact, Trait("Tier", "Full")]
     public async Task Daprd_keeps_a_waiting_call_open()
     {
-        Skip.If(DaprdProcesses.Missing is not null, DaprdProcesses.Missing);
+        Skip.If(DaprPrograms.Missing is not null, DaprPrograms.Missing);
         await using var app = WebApplication.CreateBuilder(["--urls=http://127.0.0.1:0", "--Logging:LogLevel:Default=Warning"]).Build();
         app.MapGet("/{**path}", () => "");
         await app.StartAsync();

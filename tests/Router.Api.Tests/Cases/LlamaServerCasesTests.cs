@@ -6,22 +6,19 @@ using Mesh.Testing;
 
 namespace Router.Api.Tests.Cases;
 
-/// <summary>Requests that llama-server answers, as ../shared/cases lists them beside the checkout, each with what is to be expected in words.</summary>
+/// <summary>Requests that llama-server answers, each with what is to be expected in words.</summary>
 public sealed class LlamaServerCasesTests
 {
-    private static readonly string File = Path.Combine(Checkout.Root, "..", "shared", "cases", "llama-server-requests.jsonl");
-
     private const string OtherModel = "smollm2-135m-instruct-q4_1";
-    private static readonly string OtherPath = Path.Combine(Checkout.Root, "..", "shared", "models", "smollm2-135m-instruct.Q4_1.gguf");
 
     [SkippableFact, Trait("Tier", "Full")]
     public async Task Every_completion_is_answered_as_expected()
     {
-        Skip.IfNot(System.IO.File.Exists(File), "There is no ../shared/cases beside the checkout.");
+        var file = TestData.Need("cases/llama-server-requests.jsonl");
         await using var mesh = await RouterHost.StartRealAsync(["generalist"]);
         await using var other = await StartOtherAsync();
         var cases = 0;
-        foreach (var line in await System.IO.File.ReadAllLinesAsync(File))
+        foreach (var line in await File.ReadAllLinesAsync(file))
         {
             if (string.IsNullOrWhiteSpace(line))
                 continue;
@@ -29,8 +26,7 @@ public sealed class LlamaServerCasesTests
             if (!given.GetProperty("path").GetString()!.StartsWith("/v1/", StringComparison.Ordinal))
                 continue;
             var isOther = given.GetProperty("body").GetProperty("model").GetString() == OtherModel;
-            if ((isOther ? other : mesh) is not { } router)
-                continue;
+            var router = isOther ? other : mesh;
             cases++;
             using var content = new StringContent(given.GetProperty("body").GetRawText(), Encoding.UTF8, "application/json");
             using var response = await router.Client.PostAsync(given.GetProperty("path").GetString(), content);
@@ -41,13 +37,12 @@ public sealed class LlamaServerCasesTests
         Assert.InRange(cases, 6, int.MaxValue);
     }
 
-    /// <summary>Null where its model is absent. Only its prompts are real.</summary>
-    private static async Task<RouterHost?> StartOtherAsync()
+    /// <summary>Only its prompts are real.</summary>
+    private static async Task<RouterHost> StartOtherAsync()
     {
-        if (!System.IO.File.Exists(OtherPath))
-            return null;
-        using var tokenizer = ModelTokenizer.Load(OtherPath);
-        var experts = new ScriptedWorkers { ModelPath = OtherPath, Fingerprint = tokenizer.Fingerprint, VocabularySize = tokenizer.VocabularySize };
+        var path = TestData.Need(TestData.SmolLm);
+        using var tokenizer = ModelTokenizer.Load(path);
+        var experts = new ScriptedWorkers { ModelPath = path, Fingerprint = tokenizer.Fingerprint, VocabularySize = tokenizer.VocabularySize };
         experts.Put(OtherModel, ExpertState.Ready);
         return await RouterHost.StartAsync(experts);
     }

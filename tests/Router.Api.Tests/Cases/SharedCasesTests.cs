@@ -5,20 +5,19 @@ using Mesh.Testing;
 
 namespace Router.Api.Tests.Cases;
 
-/// <summary>Requests of other people's bug reports, as ../shared/cases lists them beside the checkout, each with what is to be expected in words.</summary>
+/// <summary>Requests of other people's bug reports, each with what is to be expected in words.</summary>
 public sealed class SharedCasesTests
 {
     private const string NotRight = "the answer is not 42";
-    private static readonly string File = Path.Combine(Checkout.Root, "..", "shared", "cases", "openai-requests.jsonl");
 
     [SkippableFact, Trait("Tier", "Full")]
     public async Task Every_case_is_answered_as_expected()
     {
-        Skip.IfNot(System.IO.File.Exists(File), "There is no ../shared/cases beside the checkout.");
+        var file = TestData.Need("cases/openai-requests.jsonl");
         await using var router = await RouterHost.StartRealAsync(["arithmetic"]);
         var faults = new List<string>();
         var cases = 0;
-        foreach (var line in await System.IO.File.ReadAllLinesAsync(File))
+        foreach (var line in await File.ReadAllLinesAsync(file))
         {
             if (string.IsNullOrWhiteSpace(line))
                 continue;

@@ -49,8 +49,7 @@ public sealed class RecordedAnswersTests(ITestOutputHelper output) : PanelTest
 
     private static Recorded[] Load()
     {
-        var path = Path.Combine(Checkout.Root, "..", "shared", "cases", "recorded-answers.jsonl.gz");
-        Skip.IfNot(File.Exists(path), "The shared folder with recorded answers is not beside this repository.");
+        var path = TestData.Need("cases/recorded-answers.jsonl.gz");
         using var text = new StreamReader(new GZipStream(File.OpenRead(path), CompressionMode.Decompress));
         return [.. text.ReadToEnd().Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => JsonSerializer.Deserialize<Recorded>(line, JsonSerializerOptions.Web)!)];
     }

@@ -68,8 +68,7 @@ public sealed partial class ContinuedStreamTests(ContinuedStreamTests.Routers ro
     [SkippableFact, Trait("Tier", "Full")]
     public async Task Reasoning_goes_on_within_its_budget()
     {
-        var model = Path.GetFullPath(Path.Combine(Checkout.Root, "..", "shared", "families", "models", "qwen3.gguf"));
-        Skip.IfNot(File.Exists(model), "The shared folder with model families is not beside this repository.");
+        var model = TestData.Family("qwen3");
         await using var door = new CabledDoor();
         await using WholeRouter home = await WholeRouter.StartAsync(model), local = await WholeRouter.StartAsync(door.AddTo, model);
         await door.StartAsync(home.Client, home.Node);

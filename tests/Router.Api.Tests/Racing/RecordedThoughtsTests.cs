@@ -55,8 +55,7 @@ public sealed class RecordedThoughtsTests(ThinkingModel model, ITestOutputHelper
 
     private static List<Problem> Load()
     {
-        var path = Path.Combine(Checkout.Root, "..", "shared", "cases", "recorded-thoughts.jsonl.gz");
-        Skip.IfNot(File.Exists(path), "The shared folder with recorded answers is not beside this repository.");
+        var path = TestData.Need("cases/recorded-thoughts.jsonl.gz");
         using var text = new StreamReader(new GZipStream(File.OpenRead(path), CompressionMode.Decompress));
         return [.. text.ReadToEnd().Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => JsonSerializer.Deserialize<Problem>(line, JsonSerializerOptions.Web)!)];
     }

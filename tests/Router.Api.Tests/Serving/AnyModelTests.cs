@@ -8,14 +8,14 @@ namespace Router.Api.Tests.Serving;
 [Trait("Tier", "Full")]
 public sealed class AnyModelTests
 {
-    private static readonly string Families = Path.GetFullPath(Path.Combine(Checkout.Root, "..", "shared", "families"));
     private static readonly string Three = string.Join(';', "arithmetic code unix".Split(' ').Select(Checkout.Model));
 
     [SkippableFact]
     public async Task Every_family_is_listed_before_it_is_loaded_and_answers_with_its_own_tokenizer()
     {
-        Skip.IfNot(Directory.Exists(Families), "The shared folder with model families is not beside this repository.");
-        await using var mesh = await WholeRouter.StartAsync($"{Checkout.Model("arithmetic")};{Path.Combine(Families, "models")}");
+        var files = "bert gemma3 llama3.1 mamba mistral qwen3 qwen3moe".Split(' ').Select(TestData.Family).ToArray();
+        var tokenized = TestData.Need("families/tokens.jsonl");
+        await using var mesh = await WholeRouter.StartAsync($"{Checkout.Model("arithmetic")};{Path.GetDirectoryName(files[0])}");
         const string AtTheStart = "ready ready unloaded unloaded unloaded unloaded unloaded unloaded";
         await mesh.ReachesAsync(AtTheStart);
 
@@ -23,7 +23,7 @@ public sealed class AnyModelTests
         Assert.Equal("mesh arithmetic bert gemma3 llama3.1 mamba mistral qwen3 qwen3moe",
             string.Join(' ', listed.Select(model => model.GetProperty("id"))));
         Assert.All(listed, model => Assert.InRange(model.GetProperty("context_length").GetInt32(), 256, int.MaxValue));
-        foreach (var known in File.ReadLines(Path.Combine(Families, "tokens.jsonl")).Select(line => JsonElement.Parse(line)).DistinctBy(line => $"{line.GetProperty("model")}"))
+        foreach (var known in File.ReadLines(tokenized).Select(line => JsonElement.Parse(line)).DistinctBy(line => $"{line.GetProperty("model")}"))
         {
             var tokens = await mesh.AskAsync("/v1/tokenize", new { model = $"{known.GetProperty("model")}".Replace('.', '-'), text = known.GetProperty("text") });
             Assert.True(JsonElement.DeepEquals(known.GetProperty("ids"), tokens.GetProperty("tokens")), $"{known}: {tokens}");
@@ -102,11 +102,10 @@ public sealed class AnyModelTests
     [SkippableFact]
     public async Task Members_of_a_consensus_may_be_of_different_families()
     {
-        Skip.IfNot(Directory.Exists(Families), "The shared folder with model families is not beside this repository.");
         using var folder = new TemporaryFolder();
         var catalogue = Path.Combine(folder.Path, "panel.json");
         await File.WriteAllTextAsync(catalogue, """{ "ensembles": [ { "name": "panel", "experts": ["arithmetic", "mistral"], "consensus": true } ] }""");
-        await using var mesh = await WholeRouter.StartAsync($"{Checkout.Model("arithmetic")};{Path.Combine(Families, "models", "mistral.gguf")};{catalogue}");
+        await using var mesh = await WholeRouter.StartAsync($"{Checkout.Model("arithmetic")};{TestData.Family("mistral")};{catalogue}");
         await mesh.ReachesAsync("ready unloaded");
 
         var answer = await mesh.AskAsync("/v1/chat/completions", Chat("panel"));

@@ -12,7 +12,7 @@ namespace Router.Api.Tests.Serving;
 /// </summary>
 public class PresetMesh : IAsyncLifetime
 {
-    private static readonly string Base = Path.Combine(Checkout.Root, "..", "shared", "models", "smollm2-135m-instruct.Q4_1.gguf");
+    private static readonly string Base = TestData.PathOf(TestData.SmolLm);
     private static readonly string Folder = Path.Combine(Checkout.Root, "models", "smollm2");
 
     private readonly List<LlamaExpert> _loaded = [];
@@ -22,7 +22,7 @@ public class PresetMesh : IAsyncLifetime
     {
         get
         {
-            Skip.If(_router is null, "../shared/models is absent: no base for the adapters.");
+            Skip.If(_router is null, TestData.Missing(TestData.SmolLm));
             return _router!;
         }
     }

@@ -120,8 +120,7 @@ public sealed class TokenizerFilesTests : IAsyncLifetime
     [SkippableFact, Trait("Tier", "Full")]
     public async Task A_vocabulary_that_lacks_a_byte_is_refused_once_and_the_router_lives()
     {
-        var source = Path.Combine(Checkout.Root, "..", "shared", "families", "models", "mistral.gguf");
-        Skip.IfNot(File.Exists(source), "The shared folder with model families is not beside this repository.");
+        var source = TestData.Family("mistral");
         var bytes = await File.ReadAllBytesAsync(source);
         "<0xZZ>"u8.CopyTo(bytes.AsSpan(bytes.AsSpan().IndexOf("<0xF3>"u8)));
         var model = Path.Combine(_models.Path, "broken.gguf");

@@ -10,8 +10,7 @@ public sealed class LargerModelTests
     [SkippableTheory, InlineData(false, "honest"), InlineData(true, "breach")]
     public async Task Its_first_session_shows_whether_it_lies(bool isLiar, string verdict)
     {
-        var model = Path.GetFullPath(Path.Combine(Checkout.Root, "..", "shared", "models", "smollm2-135m-instruct.Q4_1.gguf"));
-        Skip.IfNot(File.Exists(model), "The shared folder with SmolLM2-135M is not beside this repository.");
+        var model = TestData.Need(TestData.SmolLm);
         await using var mesh = await AuditedMesh.StartAsync(isLiar ? new FalseLoader(lie: SayOne) : null, null, $"--Mesh:Models={model}");
         await mesh.AskAsync(1);
         Assert.Equal(verdict, (await mesh.AuditsAsync(sessions: 1, of: "smollm2-135m-instruct-q4_1")).GetProperty("verdict").GetString());

@@ -32,16 +32,16 @@ public abstract class MemoryStoreContract : StateStoreTest
 public sealed class MemoryStoreOnTheEmbeddedSidecarTests() : MemoryStoreContract(new EmbeddedProcesses { ApiToken = "token" }, null);
 
 [Trait("Tier", "Full")]
-public sealed class MemoryStoreOnDaprdTests() : MemoryStoreContract(DaprdProcesses.Missing is null ? new DaprdProcesses { ApiToken = "token" } : null, DaprdProcesses.Missing);
+public sealed class MemoryStoreOnDaprdTests() : MemoryStoreContract(DaprPrograms.Missing is null ? new DaprdProcesses { ApiToken = "token" } : null, DaprPrograms.Missing);
 
 [Trait("Tier", "Full")]
-public sealed class MemoryStoreOnRedisTests() : MemoryStoreContract(null, DaprdProcesses.Missing ?? StoreServer.MissingFor(StoreServer.Redis))
+public sealed class MemoryStoreOnRedisTests() : MemoryStoreContract(null, DaprPrograms.Missing ?? StoreServer.MissingFor(StoreServer.Redis))
 {
     protected override string Server => StoreServer.Redis;
 }
 
 [Trait("Tier", "Full")]
-public sealed class MemoryStoreOnPostgresTests() : MemoryStoreContract(null, DaprdProcesses.Missing ?? StoreServer.MissingFor(StoreServer.Postgres))
+public sealed class MemoryStoreOnPostgresTests() : MemoryStoreContract(null, DaprPrograms.Missing ?? StoreServer.MissingFor(StoreServer.Postgres))
 {
     protected override string Server => StoreServer.Postgres;
 }

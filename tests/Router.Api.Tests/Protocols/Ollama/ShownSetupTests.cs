@@ -19,8 +19,7 @@ public sealed class ShownSetupTests
     [SkippableFact, Trait("Tier", "Full")]
     public async Task The_template_names_the_variables_that_clients_look_for()
     {
-        var path = Path.GetFullPath(Path.Combine(Checkout.Root, "..", "shared", "families", "models", "qwen3.gguf"));
-        Skip.IfNot(File.Exists(path), "The shared folder with model families is not beside this repository.");
+        var path = TestData.Family("qwen3");
         using var tokenizer = ModelTokenizer.Load(path);
         var experts = new ScriptedWorkers { ModelPath = path, Fingerprint = tokenizer.Fingerprint, VocabularySize = tokenizer.VocabularySize };
         experts.Put("q", ExpertState.Ready);

@@ -5,6 +5,7 @@ using Mesh.Chat.Thoughts;
 using Mesh.Contracts.Labels;
 using Mesh.Contracts.Requests;
 using Mesh.Serving.Requests;
+using Mesh.Testing;
 using Router.Api.Tests.Protocols.Thoughts;
 
 namespace Router.Api.Tests.Protocols.Reading;
@@ -143,8 +144,7 @@ public sealed class LeniencyTests(ThinkingModel thinking) : IClassFixture<Thinki
     [SkippableFact, Trait("Tier", "Full")]
     public async Task A_suffix_makes_a_code_model_fill_the_gap()
     {
-        var path = Path.Combine(Mesh.Testing.Checkout.Root, "..", "shared", "families", "models", "qwen3.gguf");
-        Skip.IfNot(File.Exists(path), "The shared folder with model families is not beside this repository.");
+        var path = TestData.Family("qwen3");
         using var tokenizer = Mesh.Inference.Tokenizer.ModelTokenizer.Load(path);
         var experts = new ScriptedWorkers { ModelPath = path, Fingerprint = tokenizer.Fingerprint, VocabularySize = tokenizer.VocabularySize };
         experts.Put("coder", Mesh.Contracts.Experts.ExpertState.Ready);

@@ -44,8 +44,7 @@ public sealed class RawPromptTests
     [SkippableFact, Trait("Tier", "Full")]
     public async Task Around_a_gap_only_the_prompt_is_raw()
     {
-        var path = Path.Combine(Checkout.Root, "..", "shared", "families", "models", "qwen3.gguf");
-        Skip.IfNot(File.Exists(path), "The shared folder with model families is not beside this repository.");
+        var path = TestData.Family("qwen3");
         using var tokenizer = ModelTokenizer.Load(path);
         var experts = new ScriptedWorkers { ModelPath = path, Fingerprint = tokenizer.Fingerprint, VocabularySize = tokenizer.VocabularySize };
         experts.Put("coder", ExpertState.Ready);

@@ -39,8 +39,7 @@ public sealed class TextCutTests
     [SkippableFact]
     public void The_markup_of_an_encoder_stays_and_a_short_query_too()
     {
-        var path = Path.Combine(Checkout.Root, "..", "shared", "families", "models", "bert.gguf");
-        Skip.IfNot(File.Exists(path), "The shared folder with model families is not beside this repository.");
+        var path = TestData.Family("bert");
         using var bert = ModelTokenizer.Load(path);
         const string Six = "a b c d e f";
         Assert.Equal(bert.Encode("a b", addSpecial: true), new TextCut().Apply(bert.Encode(Six, addSpecial: true), bert, 4));

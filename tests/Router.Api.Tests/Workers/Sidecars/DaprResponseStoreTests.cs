@@ -83,4 +83,4 @@ public abstract class ResponseStoreContract : StateStoreTest
 
 public sealed class ResponseStoreOnTheEmbeddedSidecarTests() : ResponseStoreContract(new EmbeddedProcesses(), null);
 
-public sealed class ResponseStoreOnDaprdTests() : ResponseStoreContract(DaprdProcesses.Missing is null ? new DaprdProcesses() : null, DaprdProcesses.Missing);
+public sealed class ResponseStoreOnDaprdTests() : ResponseStoreContract(DaprPrograms.Missing is null ? new DaprdProcesses() : null, DaprPrograms.Missing);

@@ -70,4 +70,4 @@ public abstract class SpecStoreContract : IAsyncLifetime
 
 public sealed class SpecStoreOnTheEmbeddedSidecarTests() : SpecStoreContract(new EmbeddedProcesses(), null);
 
-public sealed class SpecStoreOnDaprdTests() : SpecStoreContract(DaprdProcesses.Missing is null ? new DaprdProcesses() : null, DaprdProcesses.Missing);
+public sealed class SpecStoreOnDaprdTests() : SpecStoreContract(DaprPrograms.Missing is null ? new DaprdProcesses() : null, DaprPrograms.Missing);

@@ -80,7 +80,7 @@ public abstract class ImageQuotaContract : StateStoreTest
 public sealed class ImageQuotaOnTheEmbeddedSidecarTests() : ImageQuotaContract(new EmbeddedProcesses(), null);
 
 [Trait("Tier", "Full")]
-public sealed class ImageQuotaOnRedisTests() : ImageQuotaContract(null, DaprdProcesses.Missing ?? StoreServer.MissingFor(StoreServer.Redis))
+public sealed class ImageQuotaOnRedisTests() : ImageQuotaContract(null, DaprPrograms.Missing ?? StoreServer.MissingFor(StoreServer.Redis))
 {
     protected override string Server => StoreServer.Redis;
 }

@@ -86,11 +86,11 @@ internal sealed class MixedMesh : IAsyncDisposable
     private void StartDaprd(Queue<int> ports)
     {
         var placement = ports.Dequeue();
-        Run("placement", Path.Combine(DaprdProcesses.Bin, "placement"),
+        Run("placement", Path.Combine(DaprPrograms.Folder, "placement"),
             ["--port", $"{placement}", "--listen-address", "127.0.0.1", "--healthz-port", $"{ports.Dequeue()}", "--healthz-listen-address", "127.0.0.1",
             "--initial-cluster", $"dapr-placement-0=127.0.0.1:{ports.Dequeue()}", "--enable-metrics=false", "--log-level", "warn"]);
         foreach (var (name, app) in _apps)
-            Run($"{name}-dapr", Path.Combine(DaprdProcesses.Bin, "daprd"),
+            Run($"{name}-dapr", Path.Combine(DaprPrograms.Folder, "daprd"),
                 [.. app.Flags, "--dapr-internal-grpc-port", $"{ports.Dequeue()}", "--dapr-listen-addresses", "127.0.0.1", "--enable-metrics=false",
                 "--placement-host-address", $"127.0.0.1:{placement}", "--resources-path", Components, "--log-level", "warn"], ["DAPR_HOST_IP=127.0.0.1"]);
     }

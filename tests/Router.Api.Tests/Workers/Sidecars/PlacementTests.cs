@@ -14,7 +14,7 @@ public sealed class PlacementTests
     [SkippableFact, Trait("Tier", "Full")]
     public Task So_it_does_on_real_Dapr()
     {
-        Skip.If(DaprdProcesses.Missing is not null, DaprdProcesses.Missing);
+        Skip.If(DaprPrograms.Missing is not null, DaprPrograms.Missing);
         return FitsAsync(onDaprd: true);
     }
 

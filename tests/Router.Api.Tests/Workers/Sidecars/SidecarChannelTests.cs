@@ -18,11 +18,11 @@ public sealed class DirectChannelOnTheEmbeddedSidecarTests(DirectChannelOnTheEmb
 public sealed class ActorChannelOnDaprdTests(ActorChannelOnDaprdTests.Fixture fixture)
     : ExpertChannelContract(fixture), IClassFixture<ActorChannelOnDaprdTests.Fixture>
 {
-    public sealed class Fixture() : SidecarFixture(DaprdProcesses.Missing is null ? new DaprdProcesses() : null, TransportKind.Actor, DaprdProcesses.Missing);
+    public sealed class Fixture() : SidecarFixture(DaprPrograms.Missing is null ? new DaprdProcesses() : null, TransportKind.Actor, DaprPrograms.Missing);
 }
 
 public sealed class DirectChannelOnDaprdTests(DirectChannelOnDaprdTests.Fixture fixture)
     : ExpertChannelContract(fixture), IClassFixture<DirectChannelOnDaprdTests.Fixture>
 {
-    public sealed class Fixture() : SidecarFixture(DaprdProcesses.Missing is null ? new DaprdProcesses() : null, TransportKind.Direct, DaprdProcesses.Missing);
+    public sealed class Fixture() : SidecarFixture(DaprPrograms.Missing is null ? new DaprdProcesses() : null, TransportKind.Direct, DaprPrograms.Missing);
 }

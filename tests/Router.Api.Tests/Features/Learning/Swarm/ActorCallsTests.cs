@@ -105,5 +105,5 @@ public sealed class ActorCallsOnTheEmbeddedSidecarTests(ActorCallsOnTheEmbeddedS
 [Trait("Tier", "Full")]
 public sealed class ActorCallsOnDaprdTests(ActorCallsOnDaprdTests.Fixture fixture) : ActorCallsTests(fixture), IClassFixture<ActorCallsOnDaprdTests.Fixture>
 {
-    public sealed class Fixture() : Worker(DaprdProcesses.Missing is null ? new DaprdProcesses() : null, DaprdProcesses.Missing);
+    public sealed class Fixture() : Worker(DaprPrograms.Missing is null ? new DaprdProcesses() : null, DaprPrograms.Missing);
 }

@@ -55,10 +55,5 @@ public sealed class SearchModelsTests
         Assert.Empty(mesh.Services.GetRequiredService<SearchModels>().List());
     }
 
-    private static string MiniLm()
-    {
-        var model = Path.GetFullPath(Path.Combine(Checkout.Root, "..", "shared", "models", "minilm-multilingual"));
-        Skip.IfNot(File.Exists(Checkout.Model(model)), "The shared folder with models is not beside this repository.");
-        return model;
-    }
+    private static string MiniLm() => Path.ChangeExtension(TestData.Need("models/minilm-multilingual.gguf"), null);
 }

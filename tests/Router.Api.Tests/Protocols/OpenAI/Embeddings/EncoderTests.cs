@@ -65,10 +65,5 @@ public sealed class EncoderTests
         Assert.Equal(["alpha", "beta", "delta", "gamma"], votes.Order());
     }
 
-    private static string Bert()
-    {
-        var path = Path.GetFullPath(Path.Combine(Path.GetDirectoryName(Checkout.Model("unix"))!, "..", "..", "shared", "families", "models", "bert.gguf"));
-        Skip.IfNot(File.Exists(path), "The shared folder with model families is not beside this repository.");
-        return path;
-    }
+    private static string Bert() => TestData.Family("bert");
 }
