@@ -23,7 +23,7 @@ CALL = {"id": "call00001", "type": "function", "function": {"name": "get_weather
 def post(url: str, path: str, body: Json) -> Json:
     try:
         with urllib.request.urlopen(urllib.request.Request(url + path, json.dumps(body).encode(), HEADERS), timeout=600) as response:
-            return json.load(response)
+            return dict(json.load(response))
     except urllib.error.HTTPError as refusal:
         return {"error": f"{refusal.code} {refusal.read().decode()[:200]}"}
 
@@ -50,11 +50,11 @@ class Step:
 
     @property
     def prompt(self) -> int:
-        return self.response.get("usage", {}).get("prompt_tokens", 0)
+        return int(self.response.get("usage", {}).get("prompt_tokens", 0))
 
     @property
     def computed(self) -> int:
-        return self.prompt - self.response.get("usage", {}).get("prompt_tokens_details", {}).get("cached_tokens", 0)
+        return self.prompt - int(self.response.get("usage", {}).get("prompt_tokens_details", {}).get("cached_tokens", 0))
 
     @property
     def calls(self) -> list[tuple[str, Any]]:
@@ -125,7 +125,7 @@ class Client:
 def prompt_tokens(url: str, oracle: str, request: Json) -> list[int]:
     """The prompt as the server at `url` writes it. Some servers show the first special token, and some leave it to the tokenizer."""
     text = post(url, "/apply-template", request)["prompt"]
-    tokens = post(oracle, "/tokenize", {"content": text, "add_special": True})["tokens"]
+    tokens: list[int] = post(oracle, "/tokenize", {"content": text, "add_special": True})["tokens"]
     return tokens[1:] if tokens[0] == tokens[1] else tokens
 
 
@@ -136,8 +136,9 @@ def letters(positions: list[Json]) -> list[Json]:
 
 def difference(step: Step, tokens: list[int], oracle: str) -> float | None:
     fresh = post(oracle, "/completion", {"prompt": tokens, "cache_prompt": False, "temperature": 0, "n_predict": COMPARED + 4, "n_probs": 30})
-    found = []
-    for ours, theirs in zip(letters((step.response["choices"][0].get("logprobs") or {}).get("content") or []), letters(fresh["completion_probabilities"])):
+    found: list[float] = []
+    positions = (step.response["choices"][0].get("logprobs") or {}).get("content") or []
+    for ours, theirs in zip(letters(positions), letters(fresh["completion_probabilities"]), strict=False):
         right = {entry["token"]: entry["logprob"] for entry in theirs["top_logprobs"]}
         found += [abs(entry["logprob"] - right.get(entry["token"], min(right.values()))) for entry in ours["top_logprobs"]]
         if ours["token"] != theirs["token"]:
