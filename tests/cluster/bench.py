@@ -76,7 +76,8 @@ def latency() -> None:
             kubectl("rollout", "undo", "deployment/router")
         three += first_tokens(3)
     table(["routers", "median ms to the first token", "90th percentile ms", "ms more", "aim ms more"], *(
-        [name, f"{statistics.median(times):.2f}", f"{statistics.quantiles(times, n=10)[-1]:.2f}", f"{statistics.median(times) - statistics.median(one):.2f}", aim]
+        [name, f"{statistics.median(times):.2f}", f"{statistics.quantiles(times, n=10)[-1]:.2f}",
+         f"{statistics.median(times) - statistics.median(one):.2f}", aim]
         for name, times, aim in (("one, SQLite", one, "-"), ("three, PostgreSQL", three, 2))))
 
 

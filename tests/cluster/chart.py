@@ -23,7 +23,8 @@ def helm(*words: str | Path, given: str = "") -> str:
 
 
 def release(command: str, **values: object) -> str:
-    notes = helm(command, "mesh", manifests.CHART, "--values", VALUES, "--values=-", "--post-renderer=node", "--wait", f"--timeout={2 * DEADLINE}s",
+    notes = helm(command, "mesh", manifests.CHART, "--values", VALUES, "--values=-", "--post-renderer=node", "--wait",
+                 f"--timeout={2 * DEADLINE}s",
                  given=json.dumps(values))
     deployment.service_url.cache_clear()
     until("kube-proxy knows the routers", lambda: call("/alive").status == 200)
@@ -73,7 +74,8 @@ def vote() -> None:
 def upgrade() -> None:
     """`helm upgrade` to another tag and `helm rollback` replace every service under streams"""
     with steady() as streams:
-        for change in (lambda: release("upgrade", image={"tag": "next"}, settings={"Mesh__Router__LoadTimeout": "00:04:00"}, **SHARED_MODELS),
+        for change in (lambda: release("upgrade", image={"tag": "next"}, settings={"Mesh__Router__LoadTimeout": "00:04:00"},
+                                       **SHARED_MODELS),
                        lambda: helm("rollback", "mesh", "1", "--wait", f"--timeout={2 * DEADLINE}s")):
             before = {pod.containers.popitem()[1] for app in ("router", "gpu", "worker", "governance", "selfprompt") for pod in pods(app)}
             change()
@@ -129,7 +131,8 @@ def no_secrets() -> None:
 
 def start_outside_store() -> None:
     """The chart's PostgreSQL under another name, which Helm does not know."""
-    objects = [item for item in manifests.load("today", "helm") if item["metadata"]["name"].startswith("postgres") and item["kind"] != "NetworkPolicy"]
+    objects = [item for item in manifests.load("today", "helm") if item["metadata"]["name"].startswith("postgres")
+               and item["kind"] != "NetworkPolicy"]
     for item in objects:
         item["metadata"]["name"] = item["metadata"]["name"].replace("postgres-data", "db-data") if item["kind"] != "Service" else "db"
         for volume in item["spec"].get("template", {}).get("spec", {}).get("volumes", []):

@@ -83,7 +83,8 @@ def mesh(*words: str | Path, url: str = "", version: str = "today") -> str:
 @contextmanager
 def joined(token: str, name: str, port: int) -> Iterator[None]:
     """Runs a machine on the node, with the model of sums and its door on this port."""
-    command = ["dotnet", str(STAGE / "today" / "mesh-tool" / "mesh.dll"), "join", token, "--models", str(STAGE / "models" / "arithmetic.gguf")]
+    command = ["dotnet", str(STAGE / "today" / "mesh-tool" / "mesh.dll"), "join", token, "--models",
+               str(STAGE / "models" / "arithmetic.gguf")]
     environment = {"PATH": os.environ["PATH"], "HOME": str(HOME), "Mesh__Data": str(HOME / name), "Mesh__Port": str(port)}
     with (KEPT_LOGS / f"{name}.log").open("w") as log, subprocess.Popen(command, env=environment, stdout=log, stderr=log) as machine:
         try:
@@ -168,7 +169,8 @@ def install(version: str, folder: str) -> None:
     """Applies a folder of deploy/. The stores come first: a sidecar that misses them crashes, and the kubelet then waits ever longer."""
     objects = manifests.load(version, folder)
     manifests.provide_volumes(objects)
-    apps = [item for item in objects if item["kind"] in ("Deployment", "StatefulSet") and item["metadata"]["name"] not in ("redis", "postgres")]
+    apps = [item for item in objects if item["kind"] in ("Deployment", "StatefulSet")
+            and item["metadata"]["name"] not in ("redis", "postgres")]
     apply([item for item in objects if item not in apps])
     for store in ["dapr-system", *(item["metadata"]["name"] for item in objects if item["kind"] == "Deployment" and item not in apps)]:
         settle(f"deployment/{store}")
@@ -304,4 +306,5 @@ def ledger_size() -> int:
 
 
 def sql(query: str) -> list[str]:
-    return kubectl("exec", "deployment/postgres", "--", "psql", "--username=mesh", "--no-align", "--tuples-only", "--command", query).splitlines()
+    return kubectl("exec", "deployment/postgres", "--", "psql", "--username=mesh", "--no-align", "--tuples-only", "--command",
+                   query).splitlines()

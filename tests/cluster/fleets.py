@@ -75,7 +75,8 @@ def workers() -> None:
     scale_as_keda(0)
     until("the workers are no longer listed", lambda: not any(names.search(replicas()) for names in started))
     expect(not any(names.search(call("/metrics").text) for names in started), "A worker that has gone still has series in /metrics.")
-    expect(all("fleet" in expert.get("reason", "") for expert in read("/mesh/experts")["experts"]), f"A model awaits no fleet: {replicas()}")
+    expect(all("fleet" in expert.get("reason", "") for expert in read("/mesh/experts")["experts"]),
+           f"A model awaits no fleet: {replicas()}")
 
 
 def at_zero() -> None:
@@ -269,7 +270,8 @@ def new_keys() -> None:
                 until(f"{pod.name} has the new key",
                       lambda: kubectl("exec", pod.name, "--", "cat", f"/fleet/{fleet}.key") == (HOME / f"{fleet}.fleet").read_text())
             deployment.vote("fleet", "remove-key", old)
-            expect(all(old not in listed["keys"] for listed in json.loads(mesh("fleet", "list", "--json"))), f"The fleet {fleet} still has its old key.")
+            expect(all(old not in listed["keys"] for listed in json.loads(mesh("fleet", "list", "--json"))),
+                   f"The fleet {fleet} still has its old key.")
             streams.flow()
     for router in resize(routers=2, workers=2):
         receipt(router.url)

@@ -89,7 +89,8 @@ def inject(pod: Json, annotations: dict[str, str], version: str) -> None:
     """Adds the sidecar as Dapr's injector would. An annotation that daprd does not know stops the sidecar."""
     asked = {name.removeprefix("dapr.io/"): value for name, value in annotations.items() if re.match("dapr.io/(?!enabled)", name)}
     variable, secret, key = re.split("[=:]", asked.pop("env-from-secret"))
-    secrets = [("DAPR_API_TOKEN", asked.pop("api-token-secret"), "token"), ("APP_API_TOKEN", asked.pop("app-token-secret"), "token"), (variable, secret, key)]
+    secrets = [("DAPR_API_TOKEN", asked.pop("api-token-secret"), "token"), ("APP_API_TOKEN", asked.pop("app-token-secret"), "token"),
+               (variable, secret, key)]
     pod["containers"][0]["env"] += [{"name": "DAPR_HTTP_PORT", "value": "3500"}, {"name": "DAPR_GRPC_PORT", "value": "50001"}]
     sidecar = dapr_container(pod, "daprd", [
         *(f"--{FLAGS.get(name, name)}={value}" for name, value in asked.items()),
@@ -141,11 +142,13 @@ def adapt_all(objects: list[Json], version: str) -> list[Json]:
 def control_plane() -> list[Json]:
     pod: Json = {"containers": [], "volumes": [{"name": "timers", "emptyDir": {}}], "terminationGracePeriodSeconds": 1}
     dapr_container(pod, "placement", ["--port=50005", "--healthz-port=8082", "--enable-metrics=false"])
-    scheduler = dapr_container(pod, "scheduler", ["--port=50006", "--override-broadcast-host-port=dapr-system:50006", "--etcd-data-dir=/timers/etcd"])
+    scheduler = dapr_container(pod, "scheduler",
+                               ["--port=50006", "--override-broadcast-host-port=dapr-system:50006", "--etcd-data-dir=/timers/etcd"])
     scheduler["volumeMounts"].append({"name": "timers", "mountPath": "/timers"})
     labels = {"app": "dapr-system"}
     return [named("Service", "dapr-system", spec={"clusterIP": "None", "selector": labels, "ports": [{"port": 50005}]}),
-            named("Deployment", "dapr-system", spec={"selector": {"matchLabels": labels}, "template": {"metadata": {"labels": labels}, "spec": pod}})]
+            named("Deployment", "dapr-system",
+                  spec={"selector": {"matchLabels": labels}, "template": {"metadata": {"labels": labels}, "spec": pod}})]
 
 
 def load(version: str, folder: str) -> list[Json]:
@@ -168,7 +171,8 @@ def provide_volumes(objects: list[Json]) -> None:
         volumes.append(named("PersistentVolume", name, spec={
             "capacity": claims[name]["resources"]["requests"], "accessModes": claims[name]["accessModes"], "local": {"path": str(folder)},
             "claimRef": {"namespace": "default", "name": name},
-            "nodeAffinity": {"required": {"nodeSelectorTerms": [{"matchExpressions": [{"key": "kubernetes.io/hostname", "operator": "Exists"}]}]}}}))
+            "nodeAffinity": {"required": {"nodeSelectorTerms": [{"matchExpressions": [{"key": "kubernetes.io/hostname",
+                                                                                       "operator": "Exists"}]}]}}}))
     if volumes:
         apply(volumes)
 

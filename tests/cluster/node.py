@@ -94,7 +94,8 @@ def pods(app: str = "") -> list[Pod]:
     return [
         Pod(name=pod["metadata"]["name"], address=pod["status"].get("podIP", ""), is_stopping="deletionTimestamp" in pod["metadata"],
             is_ready=any(state["type"] == "Ready" and state["status"] == "True" for state in pod["status"].get("conditions", [])),
-            containers={state["name"]: state["containerID"].split("//")[1] for state in pod["status"].get("containerStatuses", []) if "containerID" in state})
+            containers={state["name"]: state["containerID"].split("//")[1]
+                        for state in pod["status"].get("containerStatuses", []) if "containerID" in state})
         for pod in get("pods", f"--selector=app={app}" if app else "--selector=app")["items"]]
 
 
@@ -118,7 +119,8 @@ def restart(workload: str) -> None:
 
 def clear() -> None:
     """Removes an earlier deployment from a cluster that stays."""
-    kubectl("delete", "deployments,statefulsets,replicasets,poddisruptionbudgets,networkpolicies,secrets,configmaps", "--all", "--wait=false")
+    kubectl("delete", "deployments,statefulsets,replicasets,poddisruptionbudgets,networkpolicies,secrets,configmaps", "--all",
+            "--wait=false")
     kubectl("delete", "services", "--field-selector=metadata.name!=kubernetes")
     kubectl("delete", "pods", "--all", "--force", "--grace-period=0")
     kubectl("delete", "persistentvolumeclaims,persistentvolumes", "--all")

@@ -81,7 +81,8 @@ class Answer:
         self.tokens = (chunk.get("usage") or {}).get("completion_tokens", self.tokens)
         self.text += "".join(choice["delta"].get("content") or "" for choice in chunk.get("choices", []))
         for choice in chunk.get("choices", []):
-            self.steps += [(step["token"], step["top_logprobs"][0]["logprob"]) for step in (choice.get("logprobs") or {}).get("content") or []]
+            self.steps += [(step["token"], step["top_logprobs"][0]["logprob"])
+                           for step in (choice.get("logprobs") or {}).get("content") or []]
         if self.text and not self.first_at:
             self.first_at = time.clock_gettime(time.CLOCK_BOOTTIME)
 

@@ -58,7 +58,8 @@ class Step:
 
     @property
     def calls(self) -> list[tuple[str, Any]]:
-        return [(call["function"]["name"], json.loads(call["function"]["arguments"] or "{}")) for call in self.message.get("tool_calls") or []]
+        return [(call["function"]["name"], json.loads(call["function"]["arguments"] or "{}"))
+                for call in self.message.get("tool_calls") or []]
 
 
 class Client:
@@ -135,7 +136,8 @@ def letters(positions: list[Json]) -> list[Json]:
 
 
 def difference(step: Step, tokens: list[int], oracle: str) -> float | None:
-    fresh = post(oracle, "/completion", {"prompt": tokens, "cache_prompt": False, "temperature": 0, "n_predict": COMPARED + 4, "n_probs": 30})
+    fresh = post(oracle, "/completion",
+                 {"prompt": tokens, "cache_prompt": False, "temperature": 0, "n_predict": COMPARED + 4, "n_probs": 30})
     found: list[float] = []
     positions = (step.response["choices"][0].get("logprobs") or {}).get("content") or []
     for ours, theirs in zip(letters(positions), letters(fresh["completion_probabilities"]), strict=False):
