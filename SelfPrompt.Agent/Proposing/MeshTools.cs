@@ -37,7 +37,7 @@ internal static class MeshTools
                 ToolTable.ScoreText),
             KernelFunctionFactory.CreateFromMethod(
                 [Description("Applies a finding's change to the mesh.")] ([Description("Its id.")] string finding, CancellationToken stop) =>
-                    gate.CallAsync(ToolTable.ApplyFinding, new { finding }, Label.External, 0, Task<string> (_) => throw new UnreachableException("The gate lets nothing through that changes the mesh."), stop),
+                    gate.CallAsync(ToolTable.ApplyFinding, new { finding }, Label.External, 0, Task<string> (_) => throw new UnreachableException("The policy allows no call that changes the mesh."), stop),
                 ToolTable.ApplyFinding),
         ]);
     }

@@ -61,7 +61,7 @@ public static class GpuProbe
         var child = await ChildRun.RunAsync(ChildRun.Own(program, [Command, Trial, build.Folder, build.GpuLibrary!, .. build.Runtime]), TrialTimeout, time, cancellationToken);
         return Printed(child, ProbeJson.Default.GpuTrial) is [{ } trial]
             ? trial
-            : new([], $"A trial of llama.cpp on the GPU {Failure(child, TrialTimeout)}. Update the GPU's driver.");
+            : new([], $"A test of llama.cpp on the GPU {Failure(child, TrialTimeout)}. Update the GPU's driver.");
     }
 
     private static GpuDriver? Read(string api)

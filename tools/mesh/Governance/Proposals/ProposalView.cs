@@ -112,7 +112,7 @@ internal static class ProposalView
             if (arm is not null)
                 table.AddRow(Tables.Cells(name, $"{arm.Sessions} of {canary.Sessions}", $"{arm.Errors}",
                     $"{P99(arm):0.#} ms", $"{arm.Own.Mean:0.###}", $"{arm.Feedback.Sum:+0;-0;0}"));
-        var verdict = $"gates: {canary.Verdict} {canary.Reason}{(canary.Ends is { } ends ? $"; ends in {Durations.Until(ends, now)}" : "")}";
+        var verdict = $"verdict: {canary.Verdict} {canary.Reason}{(canary.Ends is { } ends ? $"; ends in {Durations.Until(ends, now)}" : "")}";
         return new Rows(table, new Text(Plain.Of(verdict)));
     }
 

@@ -39,7 +39,7 @@ internal static class PoisonVerb
     private static Table TableOf(PoisonedRounds rounds, string[] domains, CancellationToken cancellationToken)
     {
         var honest = rounds.Honest;
-        var printed = Consoles.Table("", ["right", "difference", "in the worst domain", "the same without checks and trial", "poisoners left out", "honest left out"]);
+        var printed = Consoles.Table("", ["right", "difference", "in the worst domain", "the same without safeguards", "poisoners left out", "honest left out"]);
         printed.AddRow("honest shared model", CompareVerb.Cell(honest.Right()));
         printed.AddRow(Row("no feedback", rounds.Gate));
         printed.AddRow(Row("one member alone", rounds.Alone));
