@@ -33,7 +33,7 @@ spec:
   ordinals: { start: 1 }
   podManagementPolicy: Parallel
   selector: { matchLabels: { app: worker } }
-  # For the stages of split models, the prompt cache and CUDA's compiled kernels. docs/guides/upgrading.md says how to enlarge existing claims.
+  # For the stages of split models, the prompt cache and CUDA's compiled kernels. docs/reference/older-releases.md says how to enlarge claims.
   volumeClaimTemplates:
     - metadata: { name: data }
       spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 32Gi } } }

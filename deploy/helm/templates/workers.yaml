@@ -31,7 +31,7 @@ spec:
   minReadySeconds: 15
   {{- end }}
   selector: { matchLabels: { app: worker } }
-  # For the stages of split models, the prompt cache and CUDA's compiled kernels. docs/guides/upgrading.md says how to enlarge existing claims.
+  # For the stages of split models, the prompt cache and CUDA's compiled kernels. docs/reference/older-releases.md says how to enlarge claims.
   volumeClaimTemplates:
     - metadata: { name: data }
       spec: {{ include "mesh.claimSpec" (list . .Values.store.workerSize) }}
