@@ -8,9 +8,18 @@ namespace Mesh.EndToEnd.Tests.Manual;
 [Trait("Tier", "Full")]
 public sealed class ExampleTests
 {
-    /// <summary>How such commands begin. The build has run the first two. The tests of archives, the owner and coding tools run the others.</summary>
+    /// <summary>How the commands begin that are not typed here.</summary>
     private static readonly string[] RunElsewhere =
-        ["dotnet test", "dotnet build tools/mesh", "sh install.sh", "mesh run", "mesh open", "mesh launch"];
+    [
+        // The build has run these.
+        "dotnet test", "dotnet build tools/mesh",
+        // The tests of archives, the owner and coding tools run these.
+        "sh install.sh", "mesh run", "mesh open", "mesh launch",
+        // HouseholdWalk runs these, with a network namespace for each computer.
+        "mesh serve --lan", "mesh join", "mesh pair",
+        // ClusterWalkTests runs these through tests/cluster/chart.py, with real keys and a cluster.
+        "mesh init --for helm", "helm upgrade",
+    ];
 
     [SkippableTheory]
     [InlineData("README.md")]
