@@ -16,6 +16,7 @@ using Mesh.Swarm.Units;
 using Mesh.Testing;
 using Mesh.Testing.Governance;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -171,6 +172,8 @@ internal sealed partial class RouterHost : IAsyncDisposable
             builder.Services.AddKeyedSingleton<IStateStore, MemoryLearningStore>(IStateStore.Access);
         builder.AddRouterApi();
         builder.Services.AddSingleton<IMeshNode>(new FakeNode());
+        if (builder.Configuration.GetValue<DateTimeOffset?>(StoppedDate.SettingName) is { } date)
+            builder.Services.AddSingleton<TimeProvider>(new StoppedDate { At = date });
         configure?.Invoke(builder);
         builder.Logging.ClearProviders();
         var app = builder.Build();

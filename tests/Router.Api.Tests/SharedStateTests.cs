@@ -53,7 +53,8 @@ public sealed class SharedStateTests(PostgresServer server)
     public async Task Limits_are_sums_over_routers_and_own_counts_while_the_database_is_down()
     {
         using var keys = new TemporaryKeys();
-        string[] settings = [$"--Mesh:ApiKeysFile={keys.File}", "--Mesh:Router:RequestsPerMinute=3", "--Mesh:Router:WrongKeysPerMinute=3"];
+        string[] settings =
+            [$"--Mesh:ApiKeysFile={keys.File}", "--Mesh:Router:RequestsPerMinute=3", "--Mesh:Router:WrongKeysPerMinute=3", StoppedDate.Setting];
         await using var routers = await CreateAsync();
         var (one, two) = (await routers.StartAsync("one", settings), await routers.StartAsync("two", settings));
         Assert.Equal([200, 200, 401, 401], await TryAsync(one));

@@ -74,7 +74,7 @@ public abstract class ActorStateFacts(Site site) : SidecarTest(site)
     {
         Skip.If(IsRedis, "daprd's redis store does not say when a value ends.");
         var proxy = Site.Actors.CreateActorProxy<IProbe>(new(NewId()), "Probe");
-        await proxy.SetWithTtl(60);
+        await proxy.SetWithTtl(3600);
         Assert.True((await Http.GetAsync($"/v1.0/actors/Probe/{((Dapr.Actors.Client.IActorProxy)proxy).ActorId}/state/short")).Headers.ContainsKey("metadata.ttlExpireTime"));
     }
 }

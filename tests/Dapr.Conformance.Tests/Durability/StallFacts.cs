@@ -29,7 +29,7 @@ public abstract class StallFacts(Kind kind) : IAsyncLifetime
     public async Task A_call_ends_with_its_callers_patience_and_the_next_ones_pass(string path)
     {
         Skip.If(kind.Missing is not null, kind.Missing);
-        using var http = new HttpClient { BaseAddress = new(_sidecars!.Http(0)), Timeout = Patience };
+        using var http = new HttpClient { BaseAddress = new(_sidecars!.Http(0)) };
         async Task<bool> AnswersAsync() => (await http.PutAsync(path, null)).IsSuccessStatusCode;
 
         await Eventually.AnswersAsync(AnswersAsync, "it answers before");
@@ -37,7 +37,9 @@ public abstract class StallFacts(Kind kind) : IAsyncLifetime
         await Eventually.AnswersAsync(async () =>
         {
             await _wire!.StallAsync();
-            return await Record.ExceptionAsync(AnswersAsync) is TaskCanceledException;
+            // Only this call is impatient: a healthy one may take longer on a busy machine.
+            using var patience = new CancellationTokenSource(Patience);
+            return await Record.ExceptionAsync(() => http.PutAsync(path, null, patience.Token)) is TaskCanceledException;
         }, "a call meets a stalled connection");
         await Eventually.AnswersAsync(AnswersAsync, "it answers after");
     }

@@ -30,13 +30,15 @@ public abstract class PubSubFacts(Site site) : SidecarTest(site)
     [SkippableFact]
     public async Task An_event_arrives_in_an_envelope()
     {
+        var before = DateTimeOffset.UtcNow;
         await PublishAsync("plain", $$"""{"id":"{{_id}}"}""");
         var e = (await GotAsync("plain"))[0];
         Assert.Equal(_id, e.GetProperty("data").GetProperty("id").GetString());
         Assert.Equal(("1.0", "com.dapr.event.sent", "alpha", "plain", "pubsub", "application/json"),
             (Text("specversion"), Text("type"), Text("source"), Text("topic"), Text("pubsubname"), Text("datacontenttype")));
         Assert.True(Guid.TryParse(Text("id"), out _));
-        Assert.InRange(DateTimeOffset.Parse(Text("time"), System.Globalization.CultureInfo.InvariantCulture), DateTimeOffset.UtcNow.AddMinutes(-1), DateTimeOffset.UtcNow.AddMinutes(1));
+        var time = DateTimeOffset.Parse(Text("time"), System.Globalization.CultureInfo.InvariantCulture);
+        Assert.InRange(time, before.AddSeconds(-1), DateTimeOffset.UtcNow.AddSeconds(1));
         Assert.NotEmpty(Text("traceparent"));
         string Text(string name) => e.GetProperty(name).GetString()!;
     }

@@ -16,11 +16,12 @@ public abstract class LifeFacts(WorkflowSite site) : WorkflowTest(site)
     [SkippableFact]
     public async Task A_running_workflow_shows_its_status()
     {
+        var before = DateTimeOffset.UtcNow;
         var id = await Client.ScheduleNewWorkflowAsync("Count", NewId(), 3);
         var state = await Client.WaitForWorkflowStartAsync(id, true, Deadline.Soon);
         Assert.True(state is { Exists: true, IsWorkflowRunning: true, RuntimeStatus: WorkflowRuntimeStatus.Running });
         Assert.Equal(3, (await UntilAsync(id, s => s.ReadCustomStatusAs<int?>() is not null)).ReadCustomStatusAs<int>());
-        Assert.InRange(state.CreatedAt, DateTimeOffset.UtcNow.AddMinutes(-1), DateTimeOffset.UtcNow.AddSeconds(5));
+        Assert.InRange(state.CreatedAt, before.AddSeconds(-1), DateTimeOffset.UtcNow.AddSeconds(5));
         await Client.TerminateWorkflowAsync(id);
     }
 

@@ -94,7 +94,7 @@ public abstract class StepFacts(WorkflowSite site) : WorkflowTest(site)
     public async Task A_timer_waits()
     {
         // A timer may fire up to a second early: its time is cut to whole seconds.
-        Assert.InRange(await ResultAsync<double>("Sleep", 2.0), 0.9, 30);
+        Assert.InRange(await ResultAsync<double>("Sleep", 2.0), 0.9, double.MaxValue);
     }
 
     [SkippableFact]

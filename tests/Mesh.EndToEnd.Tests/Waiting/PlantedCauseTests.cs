@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Mesh.Contracts.Experts;
 using Mesh.Contracts.Records;
 using Mesh.EndToEnd.Tests.Hosts;
 using Mesh.EndToEnd.Tests.Pairing;
@@ -32,8 +33,7 @@ public sealed class PlantedCauseTests : IAsyncLifetime
         Assert.Matches("1. .* lost: 'chat' and 'mail' evict each other .* Cure: Move 'chat' to 'laptop'", await _mesh.Home.RunAsync("why"));
         Assert.Contains("after an eviction", await _mesh.Home.RunAsync("why", "6"));
         Assert.StartsWith("No request with this id", await _mesh.Home.RunAsync(1, "why", "999"));
-        await _mesh.CureAsync();
-        Assert.StartsWith("kept", await _mesh.OutcomeAsync(AskRivalsAsync));
+        await CureRivalsAsync(new ModelTuning(ExpertId.Parse("chat")) { Machines = ["laptop"] });
     }
 
     [SkippableFact]
@@ -66,10 +66,9 @@ public sealed class PlantedCauseTests : IAsyncLifetime
         await AskRivalsAsync();
         Assert.Contains("a q8_0 cache", (await _mesh.ExpectAsync(CauseKind.Eviction))!.Cure.Text);
 
-        await _mesh.CureAsync();
-
-        Assert.StartsWith("kept", await _mesh.OutcomeAsync(AskRivalsAsync));
+        await CureRivalsAsync(new(ExpertId.Parse("chat")) { CacheType = "q8_0" }, new(ExpertId.Parse("mail")) { CacheType = "q8_0" });
     }
+
     [SkippableFact]
     public async Task A_mix_that_adds_nothing_is_named_and_left_to_one_model()
     {
@@ -79,25 +78,25 @@ public sealed class PlantedCauseTests : IAsyncLifetime
         await _mesh.ExpectAsync(CauseKind.UselessMix);
         await _mesh.CureAsync();
         Assert.DoesNotContain("\"background\"", await _mesh.Home.AskAsync("/mesh/requests?background=true"));
-        // Other work on this computer can hide the gain, so `bench/run agent` checks the verdict.
-        Assert.Contains("later requests saved", await _mesh.OutcomeAsync(TrafficAsync));
+        await _mesh.MeasureAsync(TrafficAsync);
         Assert.Matches("""replicas":\[{[^{}]*}]""", await _mesh.Home.AskAsync("/mesh/requests"));
 
         Task TrafficAsync() => RepeatAsync(8, i => _mesh.ChatAsync("mesh", $"Tell story {i}.", tokens: 24));
     }
 
     [SkippableFact]
-    public async Task A_short_keep_alive_is_named_and_its_cure_is_undone_when_the_gain_is_missing()
+    public async Task A_short_keep_alive_is_named_and_its_cure_is_undone_when_requests_are_refused()
     {
         await _mesh.StartAsync([new { name = "chat", path = Smol, keep_alive = 0 }]);
         await RepeatAsync(8, _ => _mesh.ChatAsync("chat", "Hello", tokens: 1));
         await _mesh.ExpectAsync(CauseKind.KeepAlive);
         await _mesh.CureAsync();
         await Eventually.HoldsAsync(async () => (await _mesh.ExpectAsync(CauseKind.KeepAlive))!.Cure.Change is null, "it is not offered again");
-        // Now the clients unload the model themselves, and crowd it too.
-        var outcome = await _mesh.OutcomeAsync(() =>
-            Task.WhenAll(Enumerable.Range(0, 12).Select(i => _mesh.ChatAsync("chat", Text(i, 8), tokens: 1, keepAlive: 0))));
-        Assert.Contains("undone", outcome);
+        // Refusals are counted, so this verdict is the same at any speed.
+        var tooLong = new { model = "chat", messages = new[] { new { role = "user", content = Text(1, 10_000) } } };
+        var run = await _mesh.TrialAsync(async () => Assert.StartsWith("400", await _mesh.Home.AskAsync("/v1/chat/completions", tooLong)));
+        Assert.Matches("^undone: .* requests were refused", $"{run.GetProperty("outcome")}: {run.GetProperty("summary")}");
+        Assert.Empty(await _mesh.TuningsAsync());
         await _mesh.ChatAsync("chat", "Hello");
         await Eventually.HoldsAsync(async () => (await _mesh.Home.AskAsync("/api/ps")).EndsWith("[]}", StringComparison.Ordinal), "it is unloaded");
     }
@@ -114,8 +113,7 @@ public sealed class PlantedCauseTests : IAsyncLifetime
 
         await _mesh.CureAsync();
 
-        // Both machines have the same cores here, so either verdict can be right.
-        Assert.Contains("later requests saved", await _mesh.OutcomeAsync(TrafficAsync));
+        await _mesh.MeasureAsync(TrafficAsync);
         Assert.Contains("laptop.chat", await _mesh.Home.AskAsync("/mesh/requests?machine=laptop"));
 
         Task TrafficAsync() => Task.WhenAll(Enumerable.Range(0, 24).Select(_ => _mesh.ChatAsync("chat", Text(seed++, 20), tokens: 16)));
@@ -128,7 +126,7 @@ public sealed class PlantedCauseTests : IAsyncLifetime
         await RepeatAsync(4, i => _mesh.ChatAsync("chat", "Sum it up.", system: $"It is {8 + i}:00. {Text(1, 500)}"));
         await _mesh.ExpectAsync(CauseKind.ChangingPrompt);
         Assert.Contains("keeps changing", await _mesh.Home.RunAsync("selfprompt", "run"));
-        Assert.Contains("keeps changing", await _mesh.Home.RunAsync("selfprompt", "ask", "Why was it slow this morning?"));
+        Assert.Contains("keeps changing", await _mesh.Home.RunAsync("selfprompt", "ask", "Why was it slow?"));
         Assert.Contains("keeps changing", await _mesh.AskAgentByGrpcAsync("Why was it slow?"));
         Assert.Matches("4 .* chat .* R+W* +token limit, start changed", await _mesh.Home.RunAsync("requests"));
     }
@@ -157,8 +155,7 @@ public sealed class PlantedCauseTests : IAsyncLifetime
 
         await Eventually.HoldsAsync(
             async () => $"{(await _mesh.FirstExpertAsync()).GetProperty("gpu_layers")}" == "5", "all layers fit", Running.Limit);
-        // A software GPU is slower than the CPU, so the verdict depends on the device.
-        Assert.Contains("later requests saved", await _mesh.OutcomeAsync(TrafficAsync));
+        await _mesh.MeasureAsync(TrafficAsync);
 
         Task TrafficAsync() => RepeatAsync(12, _ => _mesh.ChatAsync("chat", "Hello"));
     }
@@ -200,6 +197,27 @@ public sealed class PlantedCauseTests : IAsyncLifetime
     private object[] Rivals() => [.. Chat, new { name = "mail", path = _mesh.Copy(Smol) }];
 
     private Task AskRivalsAsync() => RepeatAsync(12, i => _mesh.ChatAsync(i % 2 == 0 ? "chat" : "mail", "Hello", tokens: 1));
+
+    /// <summary>The cure must end the evictions whatever the verdict is, and must stay exactly if the trial is kept.</summary>
+    private async Task CureRivalsAsync(params ModelTuning[] cure)
+    {
+        await _mesh.CureAsync();
+        Assert.Equal(cure, await _mesh.TuningsAsync());
+
+        var isKept = await _mesh.MeasureAsync(AskRivalsAsync);
+
+        Assert.Equal(isKept ? cure : [], await _mesh.TuningsAsync());
+        // The rivals are asked in turns, so without the cure each request waits for a load.
+        Assert.Contains("....", await LoadsAsync());
+        if (!isKept)
+            return;
+        await AskRivalsAsync();
+        Assert.EndsWith(new('.', 12), await LoadsAsync());
+
+        // One character for each request, oldest first: L if it waited for a load.
+        async Task<string> LoadsAsync() =>
+            string.Concat((await _mesh.RequestsAsync()).Select(one => one.Replicas.Any(work => work.Load is not null) ? 'L' : '.'));
+    }
 
     private static async Task RepeatAsync(int times, Func<int, Task> ask)
     {

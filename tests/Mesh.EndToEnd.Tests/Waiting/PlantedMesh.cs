@@ -2,10 +2,12 @@ using System.Net.Http.Json;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Grpc.Net.Client;
+using Mesh.Contracts.Experts;
 using Mesh.Contracts.Records;
 using Mesh.EndToEnd.Tests.Hosts;
 using Mesh.EndToEnd.Tests.Household;
 using Mesh.EndToEnd.Tests.Pairing;
+using Mesh.Governance;
 using Mesh.Inference.Tests.Gguf;
 using Mesh.Testing;
 using Mesh.Testing.Sidecars;
@@ -77,10 +79,10 @@ internal sealed class PlantedMesh : IAsyncDisposable
         await Home.ListsAsync("laptop");
     }
 
-    public async Task<JsonElement> ChatAsync(string model, string question, int tokens = 4, string system = "Be brief.", int? keepAlive = null)
+    public async Task<JsonElement> ChatAsync(string model, string question, int tokens = 4, string system = "Be brief.")
     {
         var messages = new[] { new { role = "system", content = system }, new { role = "user", content = question } };
-        return await PostAsync(new { model, messages, max_tokens = tokens, ignore_eos = true, seed = 1, keep_alive = keepAlive });
+        return await PostAsync(new { model, messages, max_tokens = tokens, ignore_eos = true, seed = 1 });
     }
 
     public async Task<JsonElement> PostAsync(object request)
@@ -92,6 +94,13 @@ internal sealed class PlantedMesh : IAsyncDisposable
 
     public async Task<JsonElement> FirstExpertAsync() =>
         (await Home.Http.GetFromJsonAsync<JsonElement>("/mesh/experts")).GetProperty("experts")[0];
+
+    public async Task<IReadOnlyList<ModelTuning>> TuningsAsync() =>
+        (await Home.Http.GetFromJsonAsync("/governance/configuration", GovernanceJson.Default.MeshConfiguration))!.Tunings;
+
+    /// <summary>Oldest first.</summary>
+    public async Task<IEnumerable<RequestRecord>> RequestsAsync() =>
+        (await Home.Http.GetFromJsonAsync("/mesh/requests?limit=1000", RecordJson.Default.RequestList))!.Requests.OrderBy(one => one.Number);
 
     public async Task<string> AskAgentByGrpcAsync(string question)
     {
@@ -123,9 +132,26 @@ internal sealed class PlantedMesh : IAsyncDisposable
         await Home.RunAsync("show", proposal.Groups[1].Value, "--wait");
     }
 
+    /// <summary>
+    /// Runs a trial whose verdict rests on durations. Other work on this computer can hide any gain, so the verdict need only follow from
+    /// the trial's own figures. <c>TrialTests</c> checks verdicts on scripted records, and <c>bench/run agent</c> on a quiet computer.
+    /// </summary>
+    /// <returns>Whether the change was kept.</returns>
+    public async Task<bool> MeasureAsync(Func<Task> traffic)
+    {
+        var run = await TrialAsync(traffic);
+        Assert.Contains("later requests saved", $"{run.GetProperty("summary")}");
+        Assert.True(Figure("measured", "samples") >= Math.Clamp(Figure("promised", "samples"), 5, 30), $"{run}");
+        var isGain = Figure("measured", "low") > 0 && Figure("measured", "gain") >= 0.1 * Figure("promised", "gain");
+        Assert.True($"{run.GetProperty("outcome")}" == (isGain ? "kept" : "undone"), $"{run}");
+        return isGain;
+
+        double Figure(string estimate, string name) => run.GetProperty(estimate).GetProperty(name).GetDouble();
+    }
+
     /// <summary>Repeats the traffic until the agent has judged its change.</summary>
-    /// <returns>The run's outcome and summary.</returns>
-    public async Task<string> OutcomeAsync(Func<Task> traffic)
+    /// <returns>The trial's line in the agent's report.</returns>
+    public async Task<JsonElement> TrialAsync(Func<Task> traffic)
     {
         JsonElement run = default;
         await Eventually.HoldsAsync(async () =>
@@ -135,7 +161,7 @@ internal sealed class PlantedMesh : IAsyncDisposable
                 .Where(one => one.TryGetProperty("proposal", out _)).MaxBy(one => one.TryGetProperty("promised", out _));
             return run.TryGetProperty("promised", out _) && run.TryGetProperty("outcome", out _);
         }, "the change is measured", Running.Limit, () => $"{run}{Logs}");
-        return $"{run.GetProperty("outcome")}: {run.GetProperty("summary")}";
+        return run;
     }
 
     public async ValueTask DisposeAsync()

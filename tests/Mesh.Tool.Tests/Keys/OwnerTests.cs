@@ -112,6 +112,8 @@ public sealed class OwnerTests : ServedTests
         foreach (var line in (string[])[Minor, "waiting", $"approve {hash}", $"reject {hash} --reason x", $"withdraw {hash}",
             $"override {hash} --reason x", "resume --reason x"])
             Assert.Contains("Choose a member with --as", (await RunAsync(line, ExitCode.Usage)).Error);
+        // A halt gives the other mesh only a moment to say who it is.
+        Cli.Clock = new NoTimeouts();
         Assert.NotEqual(ExitCode.Ok, (await Cli.RunAsync("halt", "--reason", "x")).Code);
         Assert.Equal(2, other.Mesh.Log.Size);
     }

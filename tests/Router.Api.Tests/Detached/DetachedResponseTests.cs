@@ -171,7 +171,7 @@ public sealed class DetachedResponseTests : IDisposable
     {
         var keys = new ApiKeyFile(Path.Combine(_data.Path, "keys"));
         var ann = keys.Add("ann", limits: new(["alpha"], TokensPerDay: 1));
-        await using var router = await StartAsync(null, $"--{ApiKeys.FileSetting}={keys.FilePath}");
+        await using var router = await StartAsync(null, $"--{ApiKeys.FileSetting}={keys.FilePath}", StoppedDate.Setting);
         Assert.Equal("model_not_found", await FailureAsync("beta"));
         await router.Client.EndOfAsync(await router.Client.CreateAsync());
         Assert.Equal("insufficient_quota", await FailureAsync("alpha"));

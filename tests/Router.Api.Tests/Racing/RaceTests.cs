@@ -232,7 +232,7 @@ public sealed class RaceTests(ThinkingModel model) : ThinkersTest(model)
     {
         var keys = new ApiKeyFile(Path.Combine(Data.Path, "api-keys"));
         var key = keys.Add("sam", limits: new() { TokensPerDay = 1200 });
-        await StartAsync(settings: $"--Mesh:ApiKeysFile={keys.FilePath}");
+        await StartAsync(settings: [$"--Mesh:ApiKeysFile={keys.FilePath}", StoppedDate.Setting]);
         Array.ForEach(Thinkers, one => one.Say(Short));
         WaitFor(2, Thinkers);
         var reply = await Router.CallAsync(key, KeyCalls.Chat, $"'model': 'alpha', {KeyCalls.Hi}, 'max_tokens': 500, 'mesh': {{'race': 4}}");

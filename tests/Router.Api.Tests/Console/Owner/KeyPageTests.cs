@@ -143,6 +143,7 @@ public sealed class KeyPageTests(Browser browser, OwnedRouter owned) : ConsoleTe
         await Expect(Row(owner, "dan")).ToContainTextAsync("budget spent");
 
         Assert.Equal(204, await owned.StatusAsync("PUT /mesh/owner/keys/limits?name=dan", new { expires = "1s" }, owned.NewSession()));
+        owned.Date.At += TimeSpan.FromSeconds(2);
         await Expect(Row(owner, "dan")).ToContainTextAsync("expired");
         await Expect(page.Locator("#sign-in-failure")).ToContainTextAsync("The API key 'dan' expired");
     }
@@ -160,6 +161,13 @@ public sealed class KeyPageTests(Browser browser, OwnedRouter owned) : ConsoleTe
         await Expect(page.Locator("#usage-rows")).ToContainTextAsync(name);
         await CheckAsync(page, "limits and usage");
         Assert.True(await page.Locator("html, #keys").EvaluateAllAsync<bool>("all => all.every(e => e.scrollWidth <= e.clientWidth)"));
+    }
+
+    /// <summary>The page shows today's tokens, so no day may end during a test.</summary>
+    protected override Task<string[]> PrepareAsync()
+    {
+        owned.Date.At = DateTimeOffset.UtcNow;
+        return base.PrepareAsync();
     }
 
     private static ILocator Row(IPage page, string name) => page.Locator($"#key-list [data-id={name}]");

@@ -36,7 +36,8 @@ public sealed class SecurityTests
     {
         using var keys = new TemporaryKeys();
         var other = new ApiKeyFile(keys.File).Add("other");
-        await using var router = await RouterHost.StartAsync(settings: [$"--Mesh:ApiKeysFile={keys.File}", "--Mesh:Router:RequestsPerMinute=1"]);
+        await using var router = await RouterHost.StartAsync(
+            settings: [$"--Mesh:ApiKeysFile={keys.File}", "--Mesh:Router:RequestsPerMinute=1", StoppedDate.Setting]);
         await AllowsAsync(router, keys.Key, 1);
         router.Node.Configuration = Configurations.Of(1, security: new() { RateLimits = [new("client", 3)], RateLimit = 2 });
         await AllowsAsync(router, keys.Key, 3);

@@ -29,6 +29,9 @@ public sealed class OwnedRouter : IAsyncLifetime, IDisposable
     public string UserKey { get; private set; } = "";
     internal RouterHost Router { get; private set; } = null!;
 
+    /// <summary>The router's clock. It runs until a test stops it.</summary>
+    internal StoppedDate Date { get; } = new();
+
     /// <summary>The genesis was made by people, though it has the same names and its keys are in the same place.</summary>
     public bool HasOwnGenesis { get; init; }
 
@@ -53,7 +56,7 @@ public sealed class OwnedRouter : IAsyncLifetime, IDisposable
 
         void Configure(WebApplicationBuilder app)
         {
-            app.Services.AddSingleton<IMeshNode>(node);
+            app.Services.AddSingleton<IMeshNode>(node).AddSingleton<TimeProvider>(Date);
             if (Shared is var (_, store))
                 app.Services.AddKeyedSingleton(IStateStore.Access, store);
         }

@@ -12,8 +12,9 @@ namespace Router.Api.Tests.Features.Usage;
 public sealed class SharedBudgetTests(PostgresServer server) : IDisposable
 {
     private readonly TemporaryKeys _keys = new();
+    private readonly string _date = StoppedDate.Setting;
 
-    private string Setting => $"--Mesh:ApiKeysFile={_keys.File}";
+    private string[] Settings => [$"--Mesh:ApiKeysFile={_keys.File}", _date];
 
     public void Dispose() => _keys.Dispose();
 
@@ -23,13 +24,13 @@ public sealed class SharedBudgetTests(PostgresServer server) : IDisposable
         const int Limit = 600;
         var key = new ApiKeyFile(_keys.File).Add("ann", limits: new(TokensPerDay: Limit));
         await using var routers = new SharedRouters(await server.CreateAsync());
-        RouterHost[] both = [await routers.StartAsync("one", Setting), await routers.StartAsync("two", Setting)];
+        RouterHost[] both = [await routers.StartAsync("one", Settings), await routers.StartAsync("two", Settings)];
         var replies = await Task.WhenAll(Enumerable.Range(0, 80).Select(i => both[i % 2].CallAsync(key, Chat, Hi + ", 'max_tokens': 20")));
         Assert.Equal([200, 429], replies.Select(reply => reply.Status).Distinct().Order());
         long[] answers = [.. replies.Where(reply => reply.Status == 200).Select(reply => reply.Tokens)];
         Assert.InRange(answers.Sum(), Limit, Limit + 2 * answers.Max());
 
-        var later = await routers.StartAsync("three", Setting);
+        var later = await routers.StartAsync("three", Settings);
         Assert.Equal(429, (await later.CallAsync(key, Chat, Hi)).Status);
         Assert.Equal(answers.Sum(), await later.SpentAsync(key));
     }
@@ -39,13 +40,13 @@ public sealed class SharedBudgetTests(PostgresServer server) : IDisposable
     {
         var key = new ApiKeyFile(_keys.File).Add("ann", limits: new(TokensPerDay: 5));
         await using var routers = new SharedRouters(await server.CreateAsync());
-        var one = await routers.StartAsync("one", Setting);
+        var one = await routers.StartAsync("one", Settings);
         Assert.Empty(await one.UsageAsync(key));
         await routers.Database.CloseAsync();
         var tokens = (await one.CallAsync(key, Chat, Hi)).Tokens;
         Assert.Equal(429, (await one.CallAsync(key, Chat, Hi)).Status);
         Assert.Equal(503, (await one.CallAsync(key, "/mesh/usage")).Status);
-        var fresh = await routers.StartAsync("two", Setting);
+        var fresh = await routers.StartAsync("two", Settings);
         Assert.Equal((503, 200), ((await fresh.CallAsync(key, Chat, Hi)).Status, (await fresh.CallAsync(_keys.Key, Chat, Hi)).Status));
 
         await routers.Database.OpenAsync();
@@ -58,7 +59,7 @@ public sealed class SharedBudgetTests(PostgresServer server) : IDisposable
     {
         await using var routers = new SharedRouters(await server.CreateAsync());
         routers.Store.Before = (_, _) => throw new StateStoreException("The store is away.");
-        var router = await routers.StartAsync("one", Setting);
+        var router = await routers.StartAsync("one", Settings);
         Assert.Equal(503, (await router.CallAsync(_keys.Key, "/v1/models")).Status);
         routers.Store.Before = null;
         await Eventually.AnswersAsync(async () => (await router.CallAsync(_keys.Key, "/v1/models")).Status == 200, "the keys are read");

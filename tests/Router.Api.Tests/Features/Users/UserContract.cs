@@ -84,7 +84,7 @@ public abstract class UserContract : IDisposable
     public async Task A_budget_and_a_rate_limit_count_all_credentials_of_a_user()
     {
         Keys.SetLimits("ann", _ => new(TokensPerDay: 1));
-        var router = await StartAsync("--Mesh:Router:RequestsPerMinute=4");
+        var router = await StartAsync("--Mesh:Router:RequestsPerMinute=4", StoppedDate.Setting);
         await router.As(_admin).CallAsync("/mesh/users/bob/join", new { into = "ann" });
         await router.As(_ann).ChatAsync();
         var request = new { model = "mesh", messages = new[] { Turn("user", "Hi") } };

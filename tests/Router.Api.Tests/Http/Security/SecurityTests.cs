@@ -237,7 +237,7 @@ public sealed class SecurityTests : IDisposable
     [Fact]
     public async Task Too_many_requests_a_minute_are_told_when_to_come_back()
     {
-        await using var router = await RouterHost.StartAsync(settings: "--Mesh:Router:RequestsPerMinute=2");
+        await using var router = await RouterHost.StartAsync(settings: ["--Mesh:Router:RequestsPerMinute=2", StoppedDate.Setting]);
         Assert.True((await router.Client.GetAsync("/v1/models")).IsSuccessStatusCode);
         Assert.True((await router.Client.GetAsync("/v1/models")).IsSuccessStatusCode);
         using var third = await router.Client.GetAsync("/v1/models");
@@ -250,7 +250,7 @@ public sealed class SecurityTests : IDisposable
     [InlineData("/governance/status"), InlineData("/ledger/checkpoint"), InlineData("/mesh/status")]
     public async Task What_people_govern_by_has_the_limit_too_and_a_halt_and_its_end_have_none(string path)
     {
-        await using var router = await RouterHost.StartAsync(settings: "--Mesh:Router:RequestsPerMinute=2");
+        await using var router = await RouterHost.StartAsync(settings: ["--Mesh:Router:RequestsPerMinute=2", StoppedDate.Setting]);
         foreach (var _ in Enumerable.Range(0, 2))
             Assert.NotEqual(429, (int)(await router.Client.GetAsync(path)).StatusCode);
         await RouterHost.ErrorAsync(await router.Client.GetAsync(path), 429);

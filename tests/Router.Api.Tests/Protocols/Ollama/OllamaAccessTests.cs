@@ -10,7 +10,8 @@ public sealed class OllamaAccessTests
     public async Task Keys_roles_and_rate_limits_hold()
     {
         using var keys = new TemporaryKeys(ApiKeyRole.User);
-        await using var router = await RouterHost.StartAsync(experts: null, null, $"--{ApiKeys.FileSetting}={keys.File}", "--Mesh:Router:RequestsPerMinute=2");
+        await using var router = await RouterHost.StartAsync(
+            experts: null, null, $"--{ApiKeys.FileSetting}={keys.File}", "--Mesh:Router:RequestsPerMinute=2", StoppedDate.Setting);
         Assert.Contains("Ollama is running", await router.Client.GetStringAsync("/"));
         await router.Client.GetAsync("/api/tags").RefusalAsync(401);
         router.Client.DefaultRequestHeaders.Authorization = new("Bearer", keys.Key);

@@ -101,9 +101,16 @@ public sealed class TrialTests
     {
         var trial = Of() with { Baseline = Baseline.Of([.. InTurn().Select(r => Reloaded(r, LoadReason.Evicted))]) };
         Assert.Equal(areBothAsked, trial.Judge(areBothAsked ? InTurn() : Many(10, 0), isLast: false)!.IsKept);
+    }
 
-        static RequestRecord[] InTurn() =>
-            [.. Many(10, 0).Select((r, i) => i % 2 == 0 ? r : r with { Model = "mail", Replicas = [new("mail", "mail", "old")] })];
+    /// <param name="slowdown">Seconds that other work on the computer adds to each later request. A load took 10 s.</param>
+    [Theory, InlineData(false, 0, true), InlineData(false, 5, true), InlineData(false, 10, false), InlineData(true, 0, false)]
+    public void Smaller_caches_stay_only_if_the_evictions_end_and_the_requests_get_faster(bool stillEvict, double slowdown, bool isKept)
+    {
+        var caches = """{"kind":"tune_models","models":[{"expert":"chat","cache_type":"q8_0"},{"expert":"mail","cache_type":"q8_0"}]}""";
+        var trial = Of(5, operation: caches) with { Baseline = Baseline.Of([.. InTurn().Select(r => Reloaded(r, LoadReason.Evicted))]) };
+        var later = InTurn().Select(r => (stillEvict ? Reloaded(r, LoadReason.Evicted) : r) with { ReadSeconds = r.ReadSeconds + slowdown });
+        Assert.Equal(isKept, trial.Judge([.. later], isLast: false)!.IsKept);
     }
 
     [Fact]
@@ -141,6 +148,9 @@ public sealed class TrialTests
         return [.. Many(count, 0).Select((r, i) =>
             r with { At = Sightings.From, QueueSeconds = i / slots * 2 * pace, ReadSeconds = pace, WriteSeconds = pace })];
     }
+
+    private static RequestRecord[] InTurn() =>
+        [.. Many(10, 0).Select((r, i) => i % 2 == 0 ? r : r with { Model = "mail", Replicas = [new("mail", "mail", "old")] })];
 
     private static RequestRecord Reloaded(RequestRecord request, LoadReason reason) => request with
     {
