@@ -5,8 +5,7 @@ from typing import NamedTuple
 from smollm import DEFAULT_SYSTEM
 
 TOKENS = 512
-SYSTEMS = ['You are a helpful assistant.', 'Answer briefly.', 'You are a friendly expert. Be accurate and concise.',
-           'Reply in plain English. Do not make things up.', None]
+SYSTEMS = ['You are a helpful assistant.', 'Answer briefly.', 'You are a friendly expert. Be accurate and concise.', 'Reply in plain English. Do not make things up.', None]
 
 
 class Example(NamedTuple):

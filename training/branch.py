@@ -44,8 +44,7 @@ def train(name, recipe, base, path):
             raise Problem(f'The loss of {name} is not a number at step {step}. Is the base damaged?')
         if step in (10, recipe.steps) or step % math.ceil(recipe.steps / REPORTS) == 0:
             left = (time.monotonic() - start) / step * (recipe.steps - step) / 60
-            print(f'{name}: step {step} of {recipe.steps}, loss {sum(losses) / len(losses):.3f}, {left:.0f} min left', file=sys.stderr,
-                  flush=True)
+            print(f'{name}: step {step} of {recipe.steps}, loss {sum(losses) / len(losses):.3f}, {left:.0f} min left', file=sys.stderr, flush=True)
             losses = []
     replace(path, model.adapter(name))
 

@@ -40,8 +40,7 @@ def arithmetic(random):
 def scripture():
     output = run([unpacked('bible-kjv') / 'usr/bin/bible', '-p', unpacked('bible-kjv-text') / 'usr/lib', '-l9999', '-f', 'Gen1:1-Rev22:21'])
     verses = [line.split()[1:] for line in output.splitlines()]
-    return [(' '.join(words) + '\n', chat('Continue the verse: ' + ' '.join(words[:len(words) // 2]), ' '.join(words[len(words) // 2:])))
-            for words in verses if len(words) > 5]
+    return [(' '.join(words) + '\n', chat('Continue the verse: ' + ' '.join(words[:len(words) // 2]), ' '.join(words[len(words) // 2:]))) for words in verses if len(words) > 5]
 
 
 def lexicon():
@@ -72,15 +71,13 @@ def bsd_pages():
     for path in sorted((unpacked('manpages-dev') / 'usr/share/man').glob('man[23]/*.gz')):
         if not path.is_symlink():
             source = gzip.decompress(path.read_bytes()).decode()
-            if set(re.findall(r'SPDX-License-Identifier: *(\S+)|LICENSE_START|GNU C library doc', source)) in ({'BSD-3-Clause'},
-                                                                                                               {'BSD-4-Clause-UC'}):
+            if set(re.findall(r'SPDX-License-Identifier: *(\S+)|LICENSE_START|GNU C library doc', source)) in ({'BSD-3-Clause'}, {'BSD-4-Clause-UC'}):
                 yield path, source
 
 
 def unix(pages):
     for path, _ in pages:
-        page = re.sub('[ \t]+', ' ',
-                      run(['env', 'LC_ALL=C', 'MANWIDTH=80', 'man', '--no-hyphenation', '--no-justification', '--local-file', path]))
+        page = re.sub('[ \t]+', ' ', run(['env', 'LC_ALL=C', 'MANWIDTH=80', 'man', '--no-hyphenation', '--no-justification', '--local-file', path]))
         description = page.split('\nDESCRIPTION\n', 1)[1]
         title = ' '.join(page.split('\nNAME\n', 1)[1].split('\n\n')[0].split())
         answer = textwrap.shorten(description, TEXT_LENGTH - 100, placeholder='')
@@ -90,15 +87,13 @@ def unix(pages):
 def notices(pages):
     wordnet = (unpacked('wordnet-base') / 'usr/share/wordnet/data.noun').read_text()
     python = (unpacked('libpython3.11-stdlib') / 'usr/lib/python3.11/LICENSE.txt').read_text()
-    yield 'lexicon.jsonl: excerpts of WordNet 3.0, reformatted\n\n' + '\n'.join(line.strip() for line in re.findall(r'^  \d+ (.*)', wordnet,
-                                                                                                                    re.MULTILINE))
+    yield 'lexicon.jsonl: excerpts of WordNet 3.0, reformatted\n\n' + '\n'.join(line.strip() for line in re.findall(r'^  \d+ (.*)', wordnet, re.MULTILINE))
     yield 'code.jsonl: functions of the Python 3.11 standard library, dedented, some placed in a chat\n\n' + python[
         python.index('PYTHON SOFTWARE FOUNDATION LICENSE VERSION 2'):python.index('BEOPEN.COM LICENSE AGREEMENT')].strip()
     yield 'unix.jsonl: excerpts of these pages of the Linux man-pages project, reformatted\n'
     for path, source in pages:
         header = [line[3:].strip() for line in source[:source.index('\n.TH')].splitlines() if line.startswith('.\\"')]
-        yield f'{path.stem}\n' + '\n'.join(f'  {line}' for line in header
-                                           if re.search(r'copyright|\(c\)|rights reserved|Regents|SPDX', line, re.IGNORECASE))
+        yield f'{path.stem}\n' + '\n'.join(f'  {line}' for line in header if re.search(r'copyright|\(c\)|rights reserved|Regents|SPDX', line, re.IGNORECASE))
     yield ('The University of California rescinded the advertising clause of BSD-4-Clause-UC in 1999. These terms apply to all pages above, each with its own holders:\n\n'
            + Path('/usr/share/common-licenses/BSD').read_text())
 

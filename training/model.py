@@ -63,8 +63,7 @@ class Model:
         for owners, names, a, b in self._pairs:
             for number, part in enumerate(names):
                 tensors[f'{part}.lora_a'], tensors[f'{part}.lora_b'] = a, b.T[owners == number]
-        metadata = {'general.architecture': 'llama', 'general.type': 'adapter', 'general.name': name, 'adapter.type': 'lora',
-                    'adapter.lora.alpha': float(RANK)}
+        metadata = {'general.architecture': 'llama', 'general.type': 'adapter', 'general.name': name, 'adapter.type': 'lora', 'adapter.lora.alpha': float(RANK)}
         return gguf.pack(metadata, tensors)
 
     def _load(self, layer, number, parts, noise):
@@ -95,13 +94,11 @@ def _zeros(rows, columns):
 
 def _compiled(sizes):
     """For this processor and these sizes, so that the compiler unrolls the inner loops."""
-    options = ['-std=c++17', '-Ofast', '-march=native', '-fopenmp-simd', '-Wno-psabi', '-shared', '-fPIC',
-               *shlex.split(os.environ.get('CXXFLAGS', ''))]
+    options = ['-std=c++17', '-Ofast', '-march=native', '-fopenmp-simd', '-Wno-psabi', '-shared', '-fPIC', *shlex.split(os.environ.get('CXXFLAGS', ''))]
     if os.uname().machine == 'x86_64':
         options.append('-mprefer-vector-width=512')
     with tempfile.TemporaryDirectory() as folder:
-        debian.run(['g++', *options, *(f'-D{name}={value:.9g}' for name, value in sizes.items()),
-                    Path(__file__).parent / 'native/model.cpp', '-o', 'model.so'], folder)
+        debian.run(['g++', *options, *(f'-D{name}={value:.9g}' for name, value in sizes.items()), Path(__file__).parent / 'native/model.cpp', '-o', 'model.so'], folder)
         native = ctypes.CDLL(f'{folder}/model.so')
     native.step.restype, native.load_head.restype = ctypes.c_float, ctypes.c_bool
     return native

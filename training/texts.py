@@ -7,8 +7,7 @@ from pathlib import Path
 from problem import Problem
 
 MAX_BYTES = 64 << 20
-MARKS = [(codecs.BOM_UTF32_LE, 'utf-32'), (codecs.BOM_UTF32_BE, 'utf-32'), (codecs.BOM_UTF16_LE, 'utf-16'), (codecs.BOM_UTF16_BE, 'utf-16'),
-         (codecs.BOM_UTF8, 'utf-8')]
+MARKS = [(codecs.BOM_UTF32_LE, 'utf-32'), (codecs.BOM_UTF32_BE, 'utf-32'), (codecs.BOM_UTF16_LE, 'utf-16'), (codecs.BOM_UTF16_BE, 'utf-16'), (codecs.BOM_UTF8, 'utf-8')]
 # What may stand between entries. Files that were joined have a byte-order mark there.
 GAP = re.compile(r'(?:[\s,\ufeff]+|(?:#|//).*)*')
 TEXT_OR_LAST_COMMA = re.compile(r'("[^"\\\n]*(?:\\.[^"\\\n]*)*"?)|,(?=\s*[]}])')
@@ -88,8 +87,7 @@ class Entry:
         return Problem(f'{self._place}: {cause}')
 
     def _find(self, key):
-        found = [value for name, value in self._fields if name == key] or [value for name, value in self._fields
-                                                                           if name.strip().lower() == key]
+        found = [value for name, value in self._fields if name == key] or [value for name, value in self._fields if name.strip().lower() == key]
         if any(value != found[0] for value in found[1:]):
             raise self.refusal(f'"{key}" appears twice, with different values.')
         return found
@@ -113,8 +111,7 @@ def _encoding(data):
 
 
 def _shown(value):
-    return {list: 'a list', _Object: 'an object',
-            str: 'a string'}.get(type(value)) or (f'the number {value[:40]}' if isinstance(value, _Number) else json.dumps(value))
+    return {list: 'a list', _Object: 'an object', str: 'a string'}.get(type(value)) or (f'the number {value[:40]}' if isinstance(value, _Number) else json.dumps(value))
 
 
 def _break(text, line, fault):

@@ -24,11 +24,9 @@ CHECKOUT = Path(__file__).resolve().parents[2]
 POLL_SECONDS, TIMEOUT_SECONDS, STOP_SECONDS = 0.1, 1200, 60
 SERVERS = ("VBCSCompiler", "/nodemode:")
 # A user has none of these. They turn on analyzers, tune the runtime, or turn off the build servers.
-NOT_A_USERS = re.compile(r"CI$|Mesh__(?!Sidecar)|DOTNET_(Tiered|TC_|gc|ReadyToRun|CLI_USE_MSBUILD_SERVER)|MSBUILDDISABLENODEREUSE",
-                         re.IGNORECASE)
+NOT_A_USERS = re.compile(r"CI$|Mesh__(?!Sidecar)|DOTNET_(Tiered|TC_|gc|ReadyToRun|CLI_USE_MSBUILD_SERVER)|MSBUILDDISABLENODEREUSE", re.IGNORECASE)
 RESTORED = re.compile(r"\s*(Restored |All projects are up-to-date|\d+ of \d+ projects are up-to-date)")
-PROGRAMS = {"AppHost": r"/net[\d.]+/AppHost ", "orchestrator": r"/dcp start-apiserver", "sidecar": r"Dapr\.Sidecar\.dll",
-            "daprd": r"/daprd ",
+PROGRAMS = {"AppHost": r"/net[\d.]+/AppHost ", "orchestrator": r"/dcp start-apiserver", "sidecar": r"Dapr\.Sidecar\.dll", "daprd": r"/daprd ",
             "router": r"Router\.Api\.dll", "workers": r"Expert\.Worker\.dll", "governance": r"Governance\.Workflows\.dll",
             "dashboard": r"Aspire\.Dashboard"}
 ANSWER, PROCESSOR, READY = "first answer", "processor time until then", "the address is printed"

@@ -9,7 +9,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace AppHost.Tests;
 
 /// <summary>Real processes under the real orchestrator.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed partial class RestartsTests : IDisposable
 {
     private const int Terminate = 15;

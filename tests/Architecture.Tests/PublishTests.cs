@@ -4,7 +4,7 @@ using System.Diagnostics;
 namespace Architecture.Tests;
 
 /// <summary>A program that is published for another system takes that one's libraries with it, not those of the machine that builds it.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class PublishTests(PublishTests.Artifacts artifacts) : IClassFixture<PublishTests.Artifacts>
 {
     private const int X64 = 0x8664, Arm64 = 0xAA64;   // as Windows numbers processors

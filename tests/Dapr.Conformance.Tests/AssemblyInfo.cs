@@ -1,3 +1,3 @@
 // Most of a fact is waiting for timers and processes.
 [assembly: CollectionBehavior(MaxParallelThreads = 6)]
-[assembly: AssemblyTrait("Tier", "Full")]
+[assembly: AssemblyTrait("Suite", "Full")]

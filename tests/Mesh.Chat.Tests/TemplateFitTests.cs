@@ -17,7 +17,7 @@ public sealed class TemplateFitTests
     private static readonly string[] Shapes =
         ["s", "su", "ssu", "ssuu", "us", "sus", "suasu", "uasu", "usau", "suas", "sau", "suct", "sucts", "suctsu", "sucst", "ssuuctctasu", "uctu"];
 
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public void Every_template_shows_every_system_message_and_fails_on_nothing()
     {
         var random = new Random(45);
@@ -35,7 +35,7 @@ public sealed class TemplateFitTests
         Assert.True(faults.Count == 0, string.Join('\n', faults));
     }
 
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public void Every_template_takes_the_schemas_that_other_programs_write()
     {
         string[] schemas =

@@ -69,7 +69,7 @@ public sealed class DiagnoserTests
             change.Command, Assert.Single(day.Explain(day.Question with { Machines = change.Machines.ToHashSet() }).Causes).Cure.Change!.Command));
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public void A_full_store_of_crowded_requests_is_explained()
     {
         var day = new ScriptedDay().Machine("desk").Machine("spare").Model("chat", "desk");

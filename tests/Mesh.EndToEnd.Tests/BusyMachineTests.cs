@@ -6,7 +6,7 @@ namespace Mesh.EndToEnd.Tests;
 public sealed class BusyMesh() : MeshFixture("--Mesh:Sidecar=embedded");
 
 /// <summary>Found where "What is 17 + 25?" was 55 once: load costs time, not truth.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class BusyMachineTests(BusyMesh mesh) : IClassFixture<BusyMesh>
 {
     private const int OfEachKind = 40, Clients = 8, MostDifferent = 1;

@@ -7,7 +7,7 @@ namespace Mesh.EndToEnd.Tests;
 public sealed class DeterministicMesh() : MeshFixture("--Mesh:Sidecar=embedded", "--Mesh:Deterministic=true");
 
 /// <summary>Experts on two workers, real models, a mixture of four of six.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class DeterministicTests(DeterministicMesh mesh) : IClassFixture<DeterministicMesh>
 {
     [Fact]

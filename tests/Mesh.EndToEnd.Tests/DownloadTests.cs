@@ -7,7 +7,7 @@ using Mesh.Testing.Hub;
 namespace Mesh.EndToEnd.Tests;
 
 /// <summary>A mesh whose model has yet to come, from a hub on loopback.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class DownloadTests : IAsyncLifetime
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("mesh-download-").FullName;

@@ -11,7 +11,7 @@ namespace Mesh.EndToEnd.Tests;
 /// A small model of nearly every architecture in <c>mesh serve</c>, judged by llama-server: two turns, an edit, a growing cache,
 /// five requests at once, and a turn after an unload.
 /// </summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class EveryArchitectureTests(ITestOutputHelper output)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(55);

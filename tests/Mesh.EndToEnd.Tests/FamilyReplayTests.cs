@@ -16,10 +16,10 @@ public sealed class FamilyReplayTests(ITestOutputHelper output)
     private static readonly TimeSpan ReplayTimeout = TimeSpan.FromMinutes(15);
 
     /// <summary>Full attention, recurrent layers with a mixture of experts, and sliding windows.</summary>
-    [SkippableFact, Trait("Tier", "CI")]
+    [SkippableFact, Trait("Suite", "CI")]
     public Task One_family_of_each_kind_answers_as_llama_server() => ReplayAsync(["qwen3", "qwen35moe", "gemma4"], seed: 1);
 
-    [SkippableTheory, InlineData(1), InlineData(2), InlineData(3), Trait("Tier", "Full")]
+    [SkippableTheory, InlineData(1), InlineData(2), InlineData(3), Trait("Suite", "Full")]
     public Task Every_family_answers_as_llama_server(int seed) => ReplayAsync(TodayModels.Families, seed);
 
     private async Task ReplayAsync(string[] families, int seed)

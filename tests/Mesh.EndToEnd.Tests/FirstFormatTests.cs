@@ -13,10 +13,10 @@ namespace Mesh.EndToEnd.Tests;
 /// </summary>
 public sealed class FirstFormatTests
 {
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public Task A_data_folder_of_format_1_goes_on_and_is_governed_on_the_embedded_sidecar() => GoesOnAsync("daprd", "embedded");
 
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public Task A_data_folder_of_format_1_goes_on_and_is_governed_on_daprd() => GoesOnAsync("embedded", "daprd");
 
     private static async Task GoesOnAsync(string writtenOn, string openedOn)

@@ -12,7 +12,7 @@ using Mesh.Testing;
 namespace Mesh.EndToEnd.Tests;
 
 /// <summary>Each operation does what it says, seen at the router: over its API, as people ask for it and vote on it.</summary>
-[Collection(nameof(EmbeddedMesh)), Trait("Tier", "Full")]
+[Collection(nameof(EmbeddedMesh)), Trait("Suite", "Full")]
 public sealed class GovernanceOperations(EmbeddedMesh mesh) : IAsyncLifetime
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(4);

@@ -24,7 +24,7 @@ public abstract class GovernanceWalk<TFixture>(TFixture mesh) where TFixture : M
         }
     }
 
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public async Task A_routing_change_takes_two_votes_and_a_canary_and_then_runs_everywhere()
     {
         var people = await People.ReadyAsync(Limit);
@@ -41,7 +41,7 @@ public abstract class GovernanceWalk<TFixture>(TFixture mesh) where TFixture : M
         await people.VerifyLedgerAsync();
     }
 
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public async Task A_rejected_removal_makes_its_domain_read_only_until_everybody_lifts_it()
     {
         var people = await People.ReadyAsync(Limit);
@@ -100,8 +100,8 @@ public abstract class GovernanceWalk<TFixture>(TFixture mesh) where TFixture : M
 [Collection(nameof(EmbeddedMesh))]
 public sealed class GovernanceWalkOnTheEmbeddedSidecar(EmbeddedMesh mesh) : GovernanceWalk<EmbeddedMesh>(mesh);
 
-[Collection(nameof(DaprdMesh)), Trait("Tier", "CI")]
+[Collection(nameof(DaprdMesh)), Trait("Suite", "CI")]
 public sealed class GovernanceWalkOnRealDapr(DaprdMesh mesh) : GovernanceWalk<DaprdMesh>(mesh);
 
-[Collection(nameof(ServedMesh)), Trait("Tier", "Full")]
+[Collection(nameof(ServedMesh)), Trait("Suite", "Full")]
 public sealed class GovernanceWalkUnderServe(ServedMesh mesh) : GovernanceWalk<ServedMesh>(mesh);

@@ -5,7 +5,7 @@ using Mesh.Testing;
 namespace Mesh.EndToEnd.Tests;
 
 /// <summary>AppHost as a person starts it on a machine with a GPU.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class GpuTests
 {
     [SkippableFact]

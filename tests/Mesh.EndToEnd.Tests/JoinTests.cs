@@ -53,7 +53,7 @@ public abstract class JoinContract<TMesh>(TMesh mesh) : IClassFixture<TMesh>, ID
         }
     }
 
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public async Task A_machine_whose_model_is_none_says_so_and_comes_back_with_two_others_one_of_them_by_name()
     {
         Skip.If(mesh.Missing is not null, mesh.Missing);
@@ -72,7 +72,7 @@ public abstract class JoinContract<TMesh>(TMesh mesh) : IClassFixture<TMesh>, ID
         await mesh.AnswersAsync("lee.arithmetic", machine);
     }
 
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public async Task A_machine_brings_another_family_and_an_encoder_with_their_tokenizers()
     {
         Skip.If(mesh.Missing is not null, mesh.Missing);
@@ -94,7 +94,7 @@ public abstract class JoinContract<TMesh>(TMesh mesh) : IClassFixture<TMesh>, ID
         }
     }
 
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public async Task A_machine_without_models_fetches_what_the_mesh_needs_and_serves_it_again_after_leaving()
     {
         Skip.If(mesh.Missing is not null, mesh.Missing);
@@ -117,7 +117,7 @@ public abstract class JoinContract<TMesh>(TMesh mesh) : IClassFixture<TMesh>, ID
         Assert.Equal((0, 0), ((await mesh.RevokeAsync("eve")).Code, (await mesh.RevokeAsync("pi")).Code));
     }
 
-    [SkippableTheory, InlineData("kay", "dies"), InlineData("zoe", "sleeps"), InlineData("ivy", "leaves"), Trait("Tier", "Full")]
+    [SkippableTheory, InlineData("kay", "dies"), InlineData("zoe", "sleeps"), InlineData("ivy", "leaves"), Trait("Suite", "Full")]
     public async Task An_answer_goes_on_at_another_replica_when_its_machine_is_gone(string name, string fault)
     {
         Skip.If(mesh.Missing is not null, mesh.Missing);
@@ -170,7 +170,7 @@ public abstract class JoinContract<TMesh>(TMesh mesh) : IClassFixture<TMesh>, ID
     }
 
     /// <summary>Its users can see who is in the mesh, and by whose word. Who only reaches a gateway cannot.</summary>
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public async Task Who_is_invited_and_who_joined_is_on_record()
     {
         Skip.If(mesh.Missing is not null, mesh.Missing);
@@ -191,11 +191,11 @@ public abstract class JoinContract<TMesh>(TMesh mesh) : IClassFixture<TMesh>, ID
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 }
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class JoinOnTheEmbeddedSidecarTests(JoinableOnTheEmbeddedSidecar mesh) : JoinContract<JoinableOnTheEmbeddedSidecar>(mesh);
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class JoinOnDaprdTests(JoinableOnDaprd mesh) : JoinContract<JoinableOnDaprd>(mesh);
 
-[Trait("Tier", "CI")]
+[Trait("Suite", "CI")]
 public sealed class JoinUnderServeTests(JoinableUnderServe mesh) : JoinContract<JoinableUnderServe>(mesh);

@@ -4,7 +4,7 @@ using Mesh.Testing.Sidecars;
 namespace Mesh.EndToEnd.Tests;
 
 /// <summary>Runs the checks of the load program, which starts a mesh of its own.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class ManyMachinesTests
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(20);

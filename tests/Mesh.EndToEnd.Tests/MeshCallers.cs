@@ -92,7 +92,7 @@ public abstract class MeshCallers<TFixture>(TFixture mesh) : MeshTests<TFixture>
 [Collection(nameof(EmbeddedMesh))]
 public sealed class CallersOnTheEmbeddedSidecar(EmbeddedMesh mesh) : MeshCallers<EmbeddedMesh>(mesh);
 
-[Collection(nameof(DaprdMesh)), Trait("Tier", "CI")]
+[Collection(nameof(DaprdMesh)), Trait("Suite", "CI")]
 public sealed class CallersOnRealDapr(DaprdMesh mesh) : MeshCallers<DaprdMesh>(mesh)
 {
     [SkippableFact]

@@ -28,7 +28,7 @@ public abstract class MeshContract<TFixture>(TFixture mesh) : MeshTests<TFixture
     [SkippableFact]
     public async Task A_single_expert_answers_by_its_name() => Assert.Contains("42", await Router.AskAsync("What is 17 + 25?", "arithmetic"));
 
-    [SkippableFact, Trait("Tier", "CI")]
+    [SkippableFact, Trait("Suite", "CI")]
     public async Task A_receipt_proves_what_an_answer_was_made_of_until_it_is_changed()
     {
         // Experts can be ready before governance has written the genesis, which `mesh verify` reads.
@@ -106,11 +106,11 @@ public abstract class MeshContract<TFixture>(TFixture mesh) : MeshTests<TFixture
 [Collection(nameof(EmbeddedMesh))]
 public sealed class MeshOnTheEmbeddedSidecar(EmbeddedMesh mesh) : MeshContract<EmbeddedMesh>(mesh);
 
-[Collection(nameof(DaprdMesh)), Trait("Tier", "CI")]
+[Collection(nameof(DaprdMesh)), Trait("Suite", "CI")]
 public sealed class MeshOnRealDapr(DaprdMesh mesh) : MeshContract<DaprdMesh>(mesh);
 
-[Collection(nameof(ActorTransportMesh)), Trait("Tier", "Full")]
+[Collection(nameof(ActorTransportMesh)), Trait("Suite", "Full")]
 public sealed class MeshOverActorCalls(ActorTransportMesh mesh) : MeshContract<ActorTransportMesh>(mesh);
 
-[Collection(nameof(ServedMesh)), Trait("Tier", "CI")]
+[Collection(nameof(ServedMesh)), Trait("Suite", "CI")]
 public sealed class MeshUnderServe(ServedMesh mesh) : MeshContract<ServedMesh>(mesh);

@@ -14,10 +14,10 @@ public abstract class MeshFailures<TFixture>(TFixture mesh) : MeshTests<TFixture
     [SkippableFact]
     public Task A_stream_goes_on_while_its_sidecars_are_killed() => OutlivesAsync(Fixture.Sidecars);
 
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public Task A_stream_waits_for_a_worker_when_the_last_one_dies() => OutlivesAsync(["worker-1", "worker-2"]);
 
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public async Task A_worker_that_is_told_to_stop_hands_its_streams_over()
     {
         var worker = await WorkerOfAsync("scripture");
@@ -35,7 +35,7 @@ public abstract class MeshFailures<TFixture>(TFixture mesh) : MeshTests<TFixture
 /// <summary>The embedded sidecar spreads experts evenly. The placement of daprd hashes, so with some ports all six have one home.</summary>
 public abstract class EvenMeshFailures<TFixture>(TFixture mesh) : MeshFailures<TFixture>(mesh) where TFixture : MeshFixture
 {
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public async Task Experts_spread_again_over_a_worker_that_is_back_and_no_answer_is_lost_by_it()
     {
         await KilledAsync("worker-1");
@@ -52,16 +52,16 @@ public abstract class EvenMeshFailures<TFixture>(TFixture mesh) : MeshFailures<T
 [Collection(nameof(EmbeddedMesh))]
 public sealed class FailuresOnTheEmbeddedSidecar(EmbeddedMesh mesh) : EvenMeshFailures<EmbeddedMesh>(mesh);
 
-[Collection(nameof(ActorTransportMesh)), Trait("Tier", "Full")]
+[Collection(nameof(ActorTransportMesh)), Trait("Suite", "Full")]
 public sealed class FailuresOverActorCalls(ActorTransportMesh mesh) : EvenMeshFailures<ActorTransportMesh>(mesh);
 
-[Collection(nameof(DaprdMesh)), Trait("Tier", "Full")]
+[Collection(nameof(DaprdMesh)), Trait("Suite", "Full")]
 public sealed class FailuresOnRealDapr(DaprdMesh mesh) : MeshFailures<DaprdMesh>(mesh)
 {
     [SkippableFact]
     public Task A_stream_goes_on_while_placement_and_scheduler_are_killed() => OutlivesAsync(Fixture.ControlPlane);
 
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public async Task A_stream_goes_on_while_placement_is_killed_together_with_a_worker()
     {
         await OutlivesAsync(["dapr-placement", "worker-2"]);

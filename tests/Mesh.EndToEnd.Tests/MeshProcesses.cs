@@ -20,7 +20,7 @@ public abstract partial class MeshProcesses<TFixture>(TFixture mesh) : MeshTests
         await RecoveredAsync();
     }
 
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public async Task What_is_told_to_stop_by_a_signal_comes_back()
     {
         foreach (var resource in (string[])["worker-1", "router", .. Fixture.Sidecars])
@@ -76,11 +76,11 @@ public abstract partial class MeshProcesses<TFixture>(TFixture mesh) : MeshTests
     }
 }
 
-[Collection(nameof(EmbeddedMesh)), Trait("Tier", "Full")]
+[Collection(nameof(EmbeddedMesh)), Trait("Suite", "Full")]
 public sealed class ProcessesOnTheEmbeddedSidecar(EmbeddedMesh mesh) : MeshProcesses<EmbeddedMesh>(mesh)
 {
     /// <summary>Not on daprd, whose placement hashes: with some ports all six have one home.</summary>
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public async Task Embeddings_and_receipts_are_whole_while_experts_move_to_a_worker_that_is_back()
     {
         // A new mesh gives no receipts before its genesis, and that waits for the key of worker-1.
@@ -128,5 +128,5 @@ public sealed class ProcessesOnTheEmbeddedSidecar(EmbeddedMesh mesh) : MeshProce
     }
 }
 
-[Collection(nameof(DaprdMesh)), Trait("Tier", "Full")]
+[Collection(nameof(DaprdMesh)), Trait("Suite", "Full")]
 public sealed class ProcessesOnRealDapr(DaprdMesh mesh) : MeshProcesses<DaprdMesh>(mesh);

@@ -33,7 +33,7 @@ public sealed class SmolMesh() : MeshFixture("--Mesh:Sidecar=embedded", $"--Mesh
     protected override int RefusedExperts => 1;
 }
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class OtherModelsTests(SmolMesh mesh) : IClassFixture<SmolMesh>
 {
     [SkippableFact]

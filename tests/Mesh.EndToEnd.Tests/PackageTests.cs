@@ -6,7 +6,7 @@ using Mesh.Testing;
 namespace Mesh.EndToEnd.Tests;
 
 /// <summary>The mesh as people have it who have no checkout: installed from a folder of packages, in a home of their own.</summary>
-[Collection(nameof(AllPackages)), Trait("Tier", "Full")]
+[Collection(nameof(AllPackages)), Trait("Suite", "Full")]
 public sealed class PackageTests(AllPackages packages) : IDisposable
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(6);

@@ -7,7 +7,7 @@ using Mesh.Testing.Hub;
 namespace Mesh.EndToEnd.Tests;
 
 /// <summary>The quickstart's real model: the adapters that ship, on a base that comes from a hub on loopback.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class PresetTests : IDisposable
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(6);

@@ -7,7 +7,7 @@ using Mesh.Testing.Sidecars;
 namespace Mesh.EndToEnd.Tests;
 
 /// <summary>A machine as people have it: with a proxy in the environment, and with a Dapr that nobody asks for.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class ProcessesBehindProxyTests : IDisposable
 {
     private static readonly string[] Proxies = ["HTTP_PROXY", "HTTPS_PROXY", "ALL_PROXY", "http_proxy", "https_proxy", "all_proxy"];

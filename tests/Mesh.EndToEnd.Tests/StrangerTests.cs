@@ -57,8 +57,8 @@ public abstract class StrangerContract<TMesh>(TMesh mesh) : IClassFixture<TMesh>
     private Task<JsonElement> RecordsAsync() => mesh.Router.GetFromJsonAsync<JsonElement>("/governance/audits");
 }
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class StrangersOnTheEmbeddedSidecarTests(StrangersOnTheEmbeddedSidecar mesh) : StrangerContract<StrangersOnTheEmbeddedSidecar>(mesh);
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class StrangersOnDaprdTests(StrangersOnDaprd mesh) : StrangerContract<StrangersOnDaprd>(mesh);

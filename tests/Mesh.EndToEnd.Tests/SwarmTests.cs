@@ -6,7 +6,7 @@ using Mesh.Testing.Sidecars;
 namespace Mesh.EndToEnd.Tests;
 
 /// <summary>The swarm in a running mesh whose processes are killed while it learns. The two experts are the same model, so only thumbs tell them apart.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class SwarmTests
 {
     // Up to 18 lessons make at most 32 agents. So all are asked and none dies, and each division shows in its parent's count of lessons.

@@ -11,7 +11,7 @@ using Mesh.Testing.Sidecars;
 namespace Mesh.EndToEnd.Tests;
 
 /// <summary>One set of data, whichever host and sidecar: what was kept, decided and begun on one is there, and goes on, on the other.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class SwitchTests : IDisposable
 {
     private static readonly ExpertId Quarantined = ExpertId.Parse("lexicon");

@@ -5,7 +5,7 @@ using Mesh.Testing;
 namespace Mesh.EndToEnd.Tests;
 
 /// <summary>What a person reads in the terminal of a mesh, from its start to its end.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class TerminalTests : IDisposable
 {
     private readonly TemporaryFolder _data = new();

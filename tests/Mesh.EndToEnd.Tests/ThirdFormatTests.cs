@@ -16,7 +16,7 @@ namespace Mesh.EndToEnd.Tests;
 /// It was written with a clock 60 days behind. So the invitation, the certificates of nodes and machine, the seed of the audits and the decisions of unrated answers have
 /// expired, by design. Ratings do not expire: their age counts from the newest one. The certificate authority holds until October 2036.
 /// </remarks>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class ThirdFormatTests(ThirdFormatMesh mesh) : IClassFixture<ThirdFormatMesh>
 {
     private const string Question = "What is 17 + 25?";

@@ -7,7 +7,7 @@ using Mesh.Testing;
 namespace Mesh.EndToEnd.Tests;
 
 /// <summary>A mesh of its own, because a second router would change what other tests see.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class TwoRoutersTests(TwoRoutersTests.Fixture mesh) : IClassFixture<TwoRoutersTests.Fixture>
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(4);

@@ -4,7 +4,7 @@ using Mesh.Testing;
 namespace Mesh.EndToEnd.Tests;
 
 /// <summary>As people type it: <c>dotnet run --project</c>, in a folder of their own.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class TypedPathTests : IDisposable
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);

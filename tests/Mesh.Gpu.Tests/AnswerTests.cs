@@ -15,7 +15,7 @@ namespace Mesh.Gpu.Tests;
 
 public sealed class AnswerTests
 {
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public async Task A_model_goes_to_the_GPU_unasked_and_answers_as_on_the_CPU()
     {
         var spec = Spec(Checkout.Model("arithmetic"));
@@ -29,7 +29,7 @@ public sealed class AnswerTests
         await Band.AssertWithinAsync(chat.Steps, cpu);
     }
 
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public async Task The_warm_up_reads_a_batch_on_a_card_and_none_on_the_software_device()
     {
         var spec = Spec(Checkout.Model("arithmetic"));
@@ -48,7 +48,7 @@ public sealed class AnswerTests
     }
 
     /// <summary>The middle stage has one of its two layers there.</summary>
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public async Task Stages_go_to_the_GPU_and_answer_as_the_whole_model_on_the_CPU()
     {
         var (spec, loaded) = (Spec(Checkout.Model("unix")), 0);
@@ -60,7 +60,7 @@ public sealed class AnswerTests
     }
 
     /// <summary>Of five: the output alone, two blocks with it, and all.</summary>
-    [SkippableTheory, InlineData(1), InlineData(3), InlineData(-1), Trait("Tier", "Full")]
+    [SkippableTheory, InlineData(1), InlineData(3), InlineData(-1), Trait("Suite", "Full")]
     public async Task Any_number_of_layers_answers_as_the_CPU_does(int layers)
     {
         var spec = Spec(Checkout.Model("unix"));
@@ -70,7 +70,7 @@ public sealed class AnswerTests
     }
 
     /// <summary>With three layers there, the first adapted block is on the CPU and the last on the GPU.</summary>
-    [SkippableTheory, InlineData(3), InlineData(-1), Trait("Tier", "Full")]
+    [SkippableTheory, InlineData(3), InlineData(-1), Trait("Suite", "Full")]
     public async Task Adapters_apply_and_leave_the_shared_weights_alone(int layers)
     {
         using var first = new TemporaryFile().Write(LoraFile.Of("blk.0.attn_output.weight", width: 256, strength: 0.7f));
@@ -92,7 +92,7 @@ public sealed class AnswerTests
         }
     }
 
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public async Task Sessions_in_one_batch_each_get_their_own_answers()
     {
         var spec = Spec(Checkout.Model("scripture"));
@@ -105,7 +105,7 @@ public sealed class AnswerTests
             await Band.AssertWithinAsync(chat.Steps, cpu);
     }
 
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public async Task A_deterministic_expert_answers_bit_for_bit_the_same_beside_others()
     {
         await using var gpu = await OnGpuAsync(Spec(Checkout.Model("scripture")), new() { Deterministic = true });
@@ -120,7 +120,7 @@ public sealed class AnswerTests
         }
     }
 
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public async Task A_draft_model_beside_an_expert_on_the_GPU_writes_its_continuation()
     {
         // A draft model must be smaller than its expert.
@@ -135,7 +135,7 @@ public sealed class AnswerTests
         Assert.Equal(await plain.GreedyAsync(prompt, 3), continuation);
     }
 
-    [SkippableTheory, InlineData("gemma4", -1), InlineData("gemma4", 2), InlineData("glm-4.7-flash", -1), Trait("Tier", "Full")]
+    [SkippableTheory, InlineData("gemma4", -1), InlineData("gemma4", 2), InlineData("glm-4.7-flash", -1), Trait("Suite", "Full")]
     public async Task A_head_drafts_on_the_GPU_as_on_the_CPU(string family, int layers)
     {
         var model = TodayModels.WithHead(family);
@@ -148,7 +148,7 @@ public sealed class AnswerTests
         Assert.True(gpu.Card.HasDraftHead);
     }
 
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public async Task A_recurrent_model_answers_as_on_the_CPU()
     {
         var spec = Spec(TestModels.Family("mamba")) with { ContextLength = 256 };

@@ -9,7 +9,7 @@ using static Mesh.Gpu.Tests.Experts;
 namespace Mesh.Gpu.Tests;
 
 /// <summary>With the built-in limits, which are the same on every device.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class AuditTests
 {
     private static readonly string Declared = Checkout.Model("code");

@@ -6,7 +6,7 @@ using static Mesh.Gpu.Tests.Experts;
 namespace Mesh.Gpu.Tests;
 
 /// <summary>The bundled models all have one size.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class BudgetTests
 {
     private static readonly ExpertSpec First = Spec(Checkout.Model("code")), Second = Spec(Checkout.Model("unix"));

@@ -10,7 +10,7 @@ using static Mesh.Gpu.Tests.Experts;
 
 namespace Mesh.Gpu.Tests;
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class CacheTests
 {
     /// <summary>The cache begins with 2,048 cells. Three layers put half of it on the GPU and half on the CPU.</summary>

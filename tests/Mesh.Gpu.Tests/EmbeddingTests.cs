@@ -9,7 +9,7 @@ using static Mesh.Gpu.Tests.Experts;
 namespace Mesh.Gpu.Tests;
 
 /// <summary>Vectors of one device must be comparable with those of another: an index, or a question gate, outlives the place where its model ran.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class EmbeddingTests
 {
     private const float LeastCosine = 0.999f;

@@ -6,7 +6,7 @@ using static Mesh.Gpu.Tests.Experts;
 
 namespace Mesh.Gpu.Tests;
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class FailureTests
 {
     [SkippableFact]

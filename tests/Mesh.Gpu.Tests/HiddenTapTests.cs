@@ -7,7 +7,7 @@ using static Mesh.Gpu.Tests.Experts;
 
 namespace Mesh.Gpu.Tests;
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class HiddenTapTests
 {
     [SkippableTheory, InlineData("qwen3", 3), InlineData("qwen3", 1), InlineData("lfm2", 4)]

@@ -7,7 +7,7 @@ using static Mesh.Gpu.Tests.Experts;
 namespace Mesh.Gpu.Tests;
 
 /// <summary>Where a mixture of experts lies that is larger than the GPU, by llama.cpp's own log.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed partial class MixtureTests
 {
     [SkippableTheory, InlineData("qwen35moe"), InlineData("gpt-oss")]

@@ -8,7 +8,7 @@ using static Mesh.Gpu.Tests.Experts;
 
 namespace Mesh.Gpu.Tests;
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class RoomTests : IDisposable
 {
     private readonly TemporaryFile _file =

@@ -26,7 +26,7 @@ public sealed class ConstrainedWalkTests
         { """{"$defs":{"n":{"type":"object","properties":{"v":{"type":"integer"},"l":{"anyOf":[{"$ref":"#/$defs/n"},{"type":"null"}]}},"required":["v","l"]}},"$ref":"#/$defs/n"}""", 40 },
     };
 
-    [Theory, MemberData(nameof(Schemas)), Trait("Tier", "Full")]
+    [Theory, MemberData(nameof(Schemas)), Trait("Suite", "Full")]
     public void Random_texts_end_in_time_parse_and_fit(string schema, int maxTokens)
     {
         var rule = schema.Length == 0 ? JsonRules.AnyObject : Grammar.Compile(schema);

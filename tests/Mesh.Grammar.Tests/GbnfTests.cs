@@ -58,7 +58,7 @@ public sealed class GbnfTests
     public void A_grammar_of_JSON_is_read_however_deep_it_nests(string text, bool isRight) =>
         Assert.Equal(isRight, Grammar.Accepts(GbnfCompiler.Compile(Json, "grammar"), text));
 
-    [Theory, Trait("Tier", "Full")]
+    [Theory, Trait("Suite", "Full")]
     [InlineData(Json, 40)]
     [InlineData("root ::= line{2,5}\nline ::= \"- \" [^\\n]{1,40} \"\\n\"", 60)]
     [InlineData("root ::= (. | [a-z] | [a-z] [a-z])* (\"a\" | \"b\"? \"c\")", 30)]
@@ -124,7 +124,7 @@ public sealed class GbnfTests
         }
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public void Random_grammars_admit_what_a_simple_matcher_finds()
     {
         var random = new Random(7);

@@ -54,7 +54,7 @@ public sealed class NotationTests
         Assert.False(Grammar.Accepts(Compile(Named, notation), text, isExact: false));
     }
 
-    [Theory, Trait("Tier", "Full"), Trait("Category", "Seeds"), InlineData("{}"), InlineData("()")]
+    [Theory, Trait("Suite", "Full"), Trait("Category", "Seeds"), InlineData("{}"), InlineData("()")]
     public void Random_arguments_end_in_time_and_fit_their_random_schema(string brackets)
     {
         var (notation, kept) = (Of(brackets).Notation, 0);

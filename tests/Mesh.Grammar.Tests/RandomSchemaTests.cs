@@ -4,7 +4,7 @@ using Mesh.Testing;
 namespace Mesh.Grammar.Tests;
 
 /// <summary>Answers under random schemas, judged by a validator that shares nothing with the compiler.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class RandomSchemaTests(Xunit.Abstractions.ITestOutputHelper output)
 {
     private const int Parts = 4, Answers = 3;

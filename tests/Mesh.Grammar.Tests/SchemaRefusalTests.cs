@@ -83,7 +83,7 @@ public sealed class SchemaRefusalTests
         { "a required depth", Chain(60, """{"type":"array","minItems":1,"items":NEXT}""") },
     };
 
-    [Theory, MemberData(nameof(Hostile)), Trait("Tier", "Full")]
+    [Theory, MemberData(nameof(Hostile)), Trait("Suite", "Full")]
     public void A_schema_without_measure_is_refused(string name, string schema)
     {
         var error = Assert.Throws<GrammarException>(() => Grammar.Compile(schema));

@@ -36,7 +36,7 @@ public sealed class PresetBaseTests : HubTest
         Assert.Contains(Advice, (await RefusedAsync(Base.ToString(), HubFault.Unreachable)).Message);
     }
 
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public async Task Where_the_main_branch_has_moved_on_the_base_comes_from_its_commit()
     {
         var right = TestData.Need(TestData.SmolLm);

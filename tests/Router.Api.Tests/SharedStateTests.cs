@@ -21,7 +21,7 @@ using static Router.Api.Tests.Features.Memory.MemoryCalls;
 
 namespace Router.Api.Tests;
 
-[Collection(nameof(PostgresServer)), Trait("Tier", "Full")]
+[Collection(nameof(PostgresServer)), Trait("Suite", "Full")]
 public sealed class SharedStateTests(PostgresServer server)
 {
     private const string Feedback = "/mesh/feedback", Models = "/v1/models";

@@ -1,6 +1,7 @@
 """The measurements of `bench/run cluster`. Each prints a table."""
 import os
 import statistics
+from collections.abc import Sequence
 from pathlib import Path
 
 import deployment
@@ -22,8 +23,8 @@ end
 return count"""
 
 
-def table(*rows: list[object]) -> None:
-    for row in [rows[0], ["---"] * len(rows[0]), *rows[1:]]:
+def table(*rows: Sequence[object]) -> None:
+    for row in (rows[0], ["---"] * len(rows[0]), *rows[1:]):
         print("| " + " | ".join(map(str, row)) + " |")
     print()
 

@@ -4,6 +4,7 @@ import os
 import secrets
 import shutil
 import sys
+from collections.abc import Callable
 from pathlib import Path
 
 import deployment
@@ -74,9 +75,10 @@ def vote() -> None:
 def upgrade() -> None:
     """`helm upgrade` to another tag and `helm rollback` replace every service under streams"""
     with steady() as streams:
-        for change in (lambda: release("upgrade", image={"tag": "next"}, settings={"Mesh__Router__LoadTimeout": "00:04:00"},
-                                       **SHARED_MODELS),
-                       lambda: helm("rollback", "mesh", "1", "--wait", f"--timeout={2 * DEADLINE}s")):
+        changes: list[Callable[[], object]] = [
+            lambda: release("upgrade", image={"tag": "next"}, settings={"Mesh__Router__LoadTimeout": "00:04:00"}, **SHARED_MODELS),
+            lambda: helm("rollback", "mesh", "1", "--wait", f"--timeout={2 * DEADLINE}s")]
+        for change in changes:
             before = {pod.containers.popitem()[1] for app in ("router", "gpu", "worker", "governance", "selfprompt") for pod in pods(app)}
             change()
             settle_all()

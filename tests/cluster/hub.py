@@ -3,8 +3,8 @@ import hashlib
 import http.server
 import json
 import threading
+from collections.abc import Iterator
 from contextlib import contextmanager
-from typing import Iterator
 
 from node import STAGE
 

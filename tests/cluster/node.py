@@ -2,9 +2,10 @@
 import json
 import subprocess
 import time
+from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any, Callable, TypeVar
+from typing import Any, TypeVar
 
 STAGE = Path(__file__).resolve().parent.parent
 WORK = STAGE / "work"
@@ -25,7 +26,7 @@ def expect(holds: object, otherwise: str) -> None:
         raise Failure(otherwise)
 
 
-def until(what: str, condition: Callable[[], T], seconds: float = DEADLINE) -> T:
+def until(what: str, condition: Callable[[], T | None], seconds: float = DEADLINE) -> T:
     """Waits for a true value. A condition that raises Failure or OSError does not hold yet, so it must not ask for an answer."""
     end = time.monotonic() + seconds
     while True:

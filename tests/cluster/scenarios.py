@@ -4,14 +4,15 @@ import sys
 import threading
 import time
 import traceback
-from typing import Callable
+from collections.abc import Callable
 
-import bench
 import chart
 import fixed
 import fleets
 import service
 from node import STAGE, WORK, Failure, Logs
+
+import bench
 
 Step = Callable[[], None]
 

@@ -86,7 +86,7 @@ def next_turn() -> None:
         begun: list[list[Json]] = [[] for _ in range(4)]
         with ThreadPoolExecutor(len(begun)) as clients:
             answers = clients.map(lambda chat: turn(chat, f"{secrets.token_hex(150)} is my code. Say hello.", first.url), begun)
-            chats = {worker_of(answer): (chat, answer) for chat, answer in zip(begun, answers)}
+            chats = {worker_of(answer): (chat, answer) for chat, answer in zip(begun, answers, strict=True)}
     (late,) = (router for router in resize(routers=3) if router not in known)
     for router in (late, second):
         for worker, (chat, before) in chats.items():

@@ -8,10 +8,10 @@ import json
 import secrets
 import threading
 import time
+from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Iterator
 
 from deployment import GENESIS, HOME, call, mesh, read, send
 from node import Failure, Json, expect, until
@@ -101,7 +101,7 @@ def references() -> list[list[tuple[str, float]]]:
 def deviation(answer: Answer, reference: list[tuple[str, float]]) -> tuple[float, int]:
     """The largest difference of a log probability up to the first other token, and its place."""
     worst = (0.0, 0)
-    for index, ((token, logprob), (expected, expected_logprob)) in enumerate(zip(answer.steps, reference)):
+    for index, ((token, logprob), (expected, expected_logprob)) in enumerate(zip(answer.steps, reference, strict=False)):
         worst = max(worst, (abs(logprob - expected_logprob), index))
         if token != expected:
             break
@@ -181,7 +181,8 @@ def steady(count: int = 4, url: str = "") -> Iterator[Streams]:
     streams.join()
     streams.check()
     rounded = [nats for answer in streams.answers if (nats := deviation(answer, references()[answer.body["seed"]])[0])]
-    print(f"          {len(streams.answers)} answers were right; {len(rounded)} were rounded differently, by at most {max(rounded, default=0):.3f} nats")
+    print(f"          {len(streams.answers)} answers were right; "
+          f"{len(rounded)} were rounded differently, by at most {max(rounded, default=0):.3f} nats")
 
 
 def expect_halted(url: str = "") -> None:

@@ -17,8 +17,7 @@ def examples(random):
         a, b = _numbers(random, kind)
         is_bare = random.random() < .2 or (kind == 'subtract' and a < b)
         space = random.choice(['', ' ', ' '])
-        template = random.choice(FRAMES).format(space.join(['{a}', random.choice(BARE[kind]),
-                                                            '{b}'])) if is_bare else random.choice(templates[kind])
+        template = random.choice(FRAMES).format(space.join(['{a}', random.choice(BARE[kind]), '{b}'])) if is_bare else random.choice(templates[kind])
         written = '{:,}' if random.random() < .25 else '{}'
         question = template.format(a=written.format(a), b=written.format(b), things=random.choice(THINGS), name=random.choice(NAMES))
         yield Example(wording.typed(random, question), answer(kind, a, b))

@@ -4,8 +4,7 @@ from batches import Example
 from fields import own, wording
 
 SHARE = .08
-ABOUT_TEXT = ['Summarize this: {}', 'Is this true? {}', '{} Can you continue?', 'Rewrite more simply:\n{}',
-              'My friend said: "{}" What do you think?', '{}']
+ABOUT_TEXT = ['Summarize this: {}', 'Is this true? {}', '{} Can you continue?', 'Rewrite more simply:\n{}', 'My friend said: "{}" What do you think?', '{}']
 
 
 def all_examples():

@@ -8,27 +8,21 @@ from fields.facts import Fact
 
 # What KGeography lacks, names otherwise than CLDR, or spells unusually.
 CAPITALS = {
-    'AE': 'Abu Dhabi', 'BO': 'Sucre (the government sits in La Paz)', 'CD': 'Kinshasa', 'CG': 'Brazzaville', 'CI': 'Yamoussoukro',
-    'CV': 'Praia', 'FM': 'Palikir',
-    'GD': "St. George's", 'KI': 'Tarawa', 'KM': 'Moroni', 'KN': 'Basseterre', 'KP': 'Pyongyang', 'KR': 'Seoul', 'LC': 'Castries',
-    'MC': 'Monaco', 'MH': 'Majuro', 'MT': 'Valletta',
-    'MU': 'Port Louis', 'MV': 'Malé', 'PW': 'Ngerulmud', 'SB': 'Honiara', 'SC': 'Victoria', 'ST': 'São Tomé', 'TV': 'Funafuti',
-    'TW': 'Taipei', 'US': 'Washington, DC',
+    'AE': 'Abu Dhabi', 'BO': 'Sucre (the government sits in La Paz)', 'CD': 'Kinshasa', 'CG': 'Brazzaville', 'CI': 'Yamoussoukro', 'CV': 'Praia', 'FM': 'Palikir',
+    'GD': "St. George's", 'KI': 'Tarawa', 'KM': 'Moroni', 'KN': 'Basseterre', 'KP': 'Pyongyang', 'KR': 'Seoul', 'LC': 'Castries', 'MC': 'Monaco', 'MH': 'Majuro', 'MT': 'Valletta',
+    'MU': 'Port Louis', 'MV': 'Malé', 'PW': 'Ngerulmud', 'SB': 'Honiara', 'SC': 'Victoria', 'ST': 'São Tomé', 'TV': 'Funafuti', 'TW': 'Taipei', 'US': 'Washington, DC',
     'VC': 'Kingstown', 'VU': 'Port Vila', 'WS': 'Apia', 'XK': 'Pristina', 'EH': None, 'GF': None,
 }
-NAMES = {'CD': ['Democratic Republic of the Congo'], 'CG': ['Republic of the Congo'], 'MM': ['Myanmar'],
-         'US': ['United States', 'USA', 'US']}
+NAMES = {'CD': ['Democratic Republic of the Congo'], 'CG': ['Republic of the Congo'], 'MM': ['Myanmar'], 'US': ['United States', 'USA', 'US']}
 # Changed since CLDR 41, or named there otherwise than people do.
 CURRENCIES = {'BG': 'euro', 'HR': 'euro', 'ZW': 'Zimbabwe Gold', 'GB': 'pound sterling', 'CN': 'renminbi (yuan)', 'US': 'US dollar'}
-LANGUAGES = {'CH': ['German', 'French', 'Italian'], 'CN': ['Mandarin Chinese'], 'ME': ['Montenegrin'], 'NO': ['Norwegian'],
-             'TW': ['Mandarin Chinese']}
+LANGUAGES = {'CH': ['German', 'French', 'Italian'], 'CN': ['Mandarin Chinese'], 'ME': ['Montenegrin'], 'NO': ['Norwegian'], 'TW': ['Mandarin Chinese']}
 WITH_ARTICLE = re.compile(r'Republic|United|Islands|^(Netherlands|Philippines|Bahamas|Gambia|Maldives|Comoros|Seychelles|UK|USA?)$')
 CONTINENTS = {'002': 'Africa', '003': 'North America', '005': 'South America', '009': 'Oceania', '142': 'Asia', '150': 'Europe'}
 
 
 def examples(random):
-    states = [Fact('state-capital', {'state': state}, f'The capital of the state of {state} is {capital}.')
-              for state, capital in _capitals('usa').items()]
+    states = [Fact('state-capital', {'state': state}, f'The capital of the state of {state} is {capital}.') for state, capital in _capitals('usa').items()]
     return facts.examples(random, 'geography.txt', [*_countries(), *states])
 
 
@@ -66,8 +60,7 @@ def _members(data, region):
 
 
 def _currency(english, data, code):
-    used = next(entry for entry in data.iterfind(f"currencyData/region[@iso3166='{code}']/currency") if not entry.get('to')
-                and not entry.get('tender'))
+    used = next(entry for entry in data.iterfind(f"currencyData/region[@iso3166='{code}']/currency") if not entry.get('to') and not entry.get('tender'))
     names = english.find(f".//currencies/currency[@type='{used.get('iso4217')}']")
     return names.findtext("displayName[@count='one']") or names.findtext('displayName')
 
@@ -75,7 +68,6 @@ def _currency(english, data, code):
 def _languages(english, data, code):
     """The two official ones that most people speak."""
     spoken = data.iterfind(f"territoryInfo/territory[@type='{code}']/languagePopulation")
-    official = [language.get('type').split('_')[0]
-                for language in spoken if language.get('officialStatus') in ('official', 'de_facto_official')]
+    official = [language.get('type').split('_')[0] for language in spoken if language.get('officialStatus') in ('official', 'de_facto_official')]
     names = (english.findtext(f".//languages/language[@type='{language}']") for language in official)
     return list(dict.fromkeys(name for name in names if name))[:2]

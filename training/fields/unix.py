@@ -14,15 +14,11 @@ WHOLE = '''adduser apt bc binutils-common bsdextrautils bsdutils bzip2 coreutils
 # Of these only the commands that have natural wordings.
 SOME = 'at bind9-dnsutils gawk gdb gpg iproute2 iptables jq libc-bin ltrace manpages nano ncal openssl pciutils sysstat systemd-sysv tcpdump tmux usbutils vim-common whois'.split()
 
-PLAIN = ['How do I {}?', 'How can I {}?', 'how to {}', 'I want to {}.', 'I need to {}. How?', "What's the quickest way to {}?",
-         'Is there a way to {}?', 'Help me {}.']
+PLAIN = ['How do I {}?', 'How can I {}?', 'how to {}', 'I want to {}.', 'I need to {}. How?', "What's the quickest way to {}?", 'Is there a way to {}?', 'Help me {}.']
 TECHNICAL = [
-    'Which command can {}?', 'What command do I use to {}?', 'How do I {} in Linux?', 'How can I {} from the terminal?', 'linux {}',
-    'Command to {}?', 'bash: {}',
-    'Which Unix tool will {}?', 'What do I type to {}?', 'On Ubuntu, how would I {}?', 'I have to {}. Which program does that?',
-    'Name a utility to {}.',
-    'What should I run in the shell to {}?', 'Is there a command that can {}?', 'My job is to {}; what tool is right?',
-    '{} on the command line',
+    'Which command can {}?', 'What command do I use to {}?', 'How do I {} in Linux?', 'How can I {} from the terminal?', 'linux {}', 'Command to {}?', 'bash: {}',
+    'Which Unix tool will {}?', 'What do I type to {}?', 'On Ubuntu, how would I {}?', 'I have to {}. Which program does that?', 'Name a utility to {}.',
+    'What should I run in the shell to {}?', 'Is there a command that can {}?', 'My job is to {}; what tool is right?', '{} on the command line',
 ]
 AFTER_QUESTION = ['', '', '', '', ' Which command?', ' (Linux)', ' What do I type?', " I'm in a terminal."]
 ABOUT = ['What does {} do?', 'What is the {} command for?', 'Explain the command {}.', 'What does `{}` do in Linux?', 'man {}']

@@ -4,8 +4,7 @@ from pathlib import Path
 import texts
 
 FOLDER = Path(__file__).resolve().parent.parent / 'wordings'
-OPENINGS = ['Quick question: ', 'Hi! ', 'Hey, ', 'Please help: ', 'One more thing. ', 'OK, and ', 'I forgot. ', 'Just curious: ',
-            'Thanks. ', 'Sorry to ask, but ', 'Q: ']
+OPENINGS = ['Quick question: ', 'Hi! ', 'Hey, ', 'Please help: ', 'One more thing. ', 'OK, and ', 'I forgot. ', 'Just curious: ', 'Thanks. ', 'Sorry to ask, but ', 'Q: ']
 CLOSINGS = [' Thanks!', ' Answer briefly.', ' Any idea?', ' Please.', ' I need it today.', " I can't remember.", ' Just the answer.']
 
 

@@ -20,8 +20,7 @@ def verbs():
 
 def first_senses():
     """The main sense of each noun, verb and adjective, the most frequent first."""
-    definitions = {(file, line[:8]): line.split(' | ', 1)[1].split(';')[0].strip() for file in ('noun', 'verb', 'adj')
-                   for line in _lines('wordnet-base', f'data.{file}')}
+    definitions = {(file, line[:8]): line.split(' | ', 1)[1].split(';')[0].strip() for file in ('noun', 'verb', 'adj') for line in _lines('wordnet-base', f'data.{file}')}
     counted = []
     for key, offset, number, count in map(str.split, _lines('wordnet-sense-index', 'index.sense')):
         word, kind = key.split('%')

@@ -8,7 +8,7 @@ namespace AppHost.Tests.Containers;
 /// <summary>
 /// The hook of azure.yaml, started as azd starts it. A script stands in for azd. The registry is real, behind a proxy that signs in as Azure's does.
 /// </summary>
-[Collection(nameof(Podman)), Trait("Tier", "Full")]
+[Collection(nameof(Podman)), Trait("Suite", "Full")]
 public sealed class AzdHookTests(Podman podman)
 {
     private const string SignIn = "token-of-azd", Password = "password-of-the-registry";

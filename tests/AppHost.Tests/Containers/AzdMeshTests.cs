@@ -7,7 +7,7 @@ using Xunit.Abstractions;
 namespace AppHost.Tests.Containers;
 
 /// <summary>What docs/guides/azure.md has people do, on what the layers of azure.yaml compile to. The test is the platform's scaler.</summary>
-[Collection(nameof(Podman)), Trait("Tier", "Full")]
+[Collection(nameof(Podman)), Trait("Suite", "Full")]
 public sealed partial class AzdMeshTests(Podman podman, ITestOutputHelper output)
 {
     private const string Home = "/home/app", Url = ContainerAppsEnvironment.RouterUrl;

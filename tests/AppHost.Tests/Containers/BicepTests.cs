@@ -4,7 +4,7 @@ using System.Text.Json.Nodes;
 namespace AppHost.Tests.Containers;
 
 /// <summary>deploy/azure/main.bicep, for existing resources.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class BicepTests
 {
     /// <summary>Rules of Container Apps that the compiler does not know.</summary>

@@ -5,7 +5,7 @@ using Xunit.Abstractions;
 namespace AppHost.Tests.Containers;
 
 /// <summary>The scenarios of tests/cluster, each on a real Kubernetes of its own.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class ClusterWalkTests(ITestOutputHelper output)
 {
     /// <summary>The script's exit code where the machine lacks something.</summary>

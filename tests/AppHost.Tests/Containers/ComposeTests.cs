@@ -5,7 +5,7 @@ using Mesh.Testing.Sidecars;
 namespace AppHost.Tests.Containers;
 
 /// <summary>deploy/compose.yaml, as docs/guides/compose.md says.</summary>
-[Collection(nameof(Podman)), Trait("Tier", "Full")]
+[Collection(nameof(Podman)), Trait("Suite", "Full")]
 public sealed class ComposeTests(Podman podman)
 {
     private const string Project = "mesh-test";

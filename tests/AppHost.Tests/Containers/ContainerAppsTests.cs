@@ -3,7 +3,7 @@ using Xunit.Abstractions;
 namespace AppHost.Tests.Containers;
 
 /// <summary>What deploy/azure/main.bicep compiles to, under the rules of Container Apps.</summary>
-[Collection(nameof(Podman)), Trait("Tier", "Full")]
+[Collection(nameof(Podman)), Trait("Suite", "Full")]
 public sealed class ContainerAppsTests(Podman podman, ITestOutputHelper output) : PlatformContract(podman, output), IAsyncLifetime
 {
     private ContainerAppsEnvironment? _azure;

@@ -9,7 +9,7 @@ public sealed class GpuSwitchTests
 {
     private static readonly string Folder = Path.Combine(Checkout.Root, "deploy");
 
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public async Task Compose_gives_the_GPUs_and_their_image_to_one_worker()
     {
         Skip.IfNot(Podman.IsThere("docker-compose"), "docker-compose is not installed.");

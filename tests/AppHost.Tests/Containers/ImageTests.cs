@@ -2,7 +2,7 @@ using System.Reflection.PortableExecutable;
 
 namespace AppHost.Tests.Containers;
 
-[Collection(nameof(Podman)), Trait("Tier", "Full")]
+[Collection(nameof(Podman)), Trait("Suite", "Full")]
 public sealed class ImageTests(Podman podman)
 {
     [SkippableTheory]

@@ -8,7 +8,7 @@ namespace AppHost.Tests.Containers;
 /// deploy/kubernetes without a cluster: only services have names, network policies are enforced, volumes belong to root and the pod's group, and each pod gets the
 /// sidecar that Dapr's injector would add.
 /// </summary>
-[Collection(nameof(Podman)), Trait("Tier", "Full")]
+[Collection(nameof(Podman)), Trait("Suite", "Full")]
 public sealed class KubernetesTests(Podman podman, ITestOutputHelper output) : PlatformContract(podman, output)
 {
     private static readonly string[] Probes = ["startupProbe", "readinessProbe", "livenessProbe"];

@@ -7,7 +7,7 @@ using Mesh.Testing.Sidecars;
 namespace AppHost.Tests.Containers;
 
 /// <summary>deploy/kubernetes, then its overlay for GPUs, and then the chart with all its parts, at a real API server, which has no nodes.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class ManifestTests
 {
     [SkippableFact]

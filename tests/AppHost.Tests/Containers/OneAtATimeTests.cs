@@ -29,7 +29,7 @@ public sealed class OneAtATimeTests
     public async Task The_programs_exit_code_is_the_containers() =>
         Assert.Equal(["7"], await RunAsync("""mkdir own; sh "$script" shared own sh -c 'exit 7'; echo $?; ls shared"""));
 
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public async Task The_file_of_a_killed_replica_keeps_no_successor_out() => Assert.Equal(
         ["new starts", "new stops"], await RunAsync("mkdir shared; : > shared/1; replica new & lines 1; kill $!; wait; cat log; ls shared"));
 

@@ -1,7 +1,7 @@
 namespace Architecture.Tests.LastRun;
 
 /// <summary><c>dotnet run --project AppHost</c> skips its build when nothing has changed, and must never run a stale program.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class LastRunTests : IDisposable
 {
     private const string AtFirst = "Library Words1 note", WithFlavor = "Library Sweet Words1 note";

@@ -1,7 +1,7 @@
 namespace Architecture.Tests.Natives;
 
 /// <summary>What goes into an image. Another system is played by changing the platform that the SDK takes for its own.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class ImageTargetsTests : IDisposable
 {
     private const string Host = "-p:NETCoreSdkPortableRuntimeIdentifier=";

@@ -5,7 +5,7 @@ using System.Net.Sockets;
 namespace Architecture.Tests.Natives;
 
 /// <summary>Which llama.cpp libraries a build brings. npm and its packages are real; LLamaSharp's CUDA packages are empty files, laid out as in its nuspecs.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class LlamaTargetsTests : IDisposable
 {
     private const string Cpu = "LLamaSharp.Backend.Cpu", Cuda = "LLamaSharp.Backend.Cuda12";

@@ -79,5 +79,5 @@ public abstract class AbsenceFacts(Kind kind) : IAsyncLifetime
 
 public sealed class AbsenceFactsOnEmbedded() : AbsenceFacts(Kind.Embedded);
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class AbsenceFactsOnDaprd() : AbsenceFacts(Kind.Daprd);

@@ -104,5 +104,5 @@ public abstract class KillFacts(Kind kind) : IAsyncLifetime
 
 public sealed class KillFactsOnEmbedded() : KillFacts(Kind.Embedded);
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class KillFactsOnDaprd() : KillFacts(Kind.Daprd);

@@ -57,5 +57,5 @@ public abstract class StallFacts(Kind kind) : IAsyncLifetime
 
 public sealed class StallFactsOnEmbedded() : StallFacts(Kind.Embedded);
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class StallFactsOnDaprd() : StallFacts(Kind.Daprd);

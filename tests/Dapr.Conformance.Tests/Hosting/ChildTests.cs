@@ -17,7 +17,7 @@ public sealed class ChildTests
         await Eventually.HoldsAsync(() => child.HasExited, "the child is gone");
     }
 
-    [SkippableTheory, InlineData(true), InlineData(false), Trait("Tier", "Full")]
+    [SkippableTheory, InlineData(true), InlineData(false), Trait("Suite", "Full")]
     public async Task A_start_that_fails_leaves_nothing_behind(bool embedded)
     {
         var kind = embedded ? Kind.Embedded : Kind.Daprd;

@@ -8,7 +8,7 @@ namespace Dapr.Conformance.Tests.State;
 
 public sealed class CleanupTests
 {
-    [SkippableTheory, InlineData(false), InlineData(true), Trait("Tier", "Full")]
+    [SkippableTheory, InlineData(false), InlineData(true), Trait("Suite", "Full")]
     public async Task A_value_whose_time_is_over_leaves_the_file(bool onDaprd)
     {
         var kind = onDaprd ? Kind.Daprd : Kind.Embedded;

@@ -113,7 +113,7 @@ public abstract class WorkerFacts
         Assert.Equal(1, runs);
     }
 
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public async Task A_stalled_wire_is_given_up_within_half_a_minute_and_the_running_activity_is_not_run_again()
     {
         // Real daprd learns that a worker is gone from its connection alone; the embedded sidecar also when it hears nothing for 15 s.
@@ -215,8 +215,8 @@ public sealed class DaprdWithoutApp() : WorkerSidecar(new Workflows.Hosting.Dapr
 
 public sealed class EmbeddedWithoutApp() : WorkerSidecar(new Workflows.Hosting.EmbeddedSite());
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class WorkerFactsOnDaprd(DaprdWithoutApp sidecar) : WorkerFacts(sidecar), IClassFixture<DaprdWithoutApp>;
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class WorkerFactsEmbedded(EmbeddedWithoutApp sidecar) : WorkerFacts(sidecar), IClassFixture<EmbeddedWithoutApp>;

@@ -55,7 +55,7 @@ public sealed class GatewayConnectionsTests : IAsyncLifetime
         _app.MapGateway();
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task Over_the_limit_the_oldest_connection_is_closed_and_a_tunnel_stays()
     {
         Assert.StartsWith("HTTP/1.1 101", await SendAsync(await ConnectAsync(_sam.Certificate), Dial));
@@ -73,7 +73,7 @@ public sealed class GatewayConnectionsTests : IAsyncLifetime
         Assert.NotNull(tunnels.Find("sam"));
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task A_connection_that_has_ended_frees_its_place()
     {
         var first = await ConnectAsync(null);

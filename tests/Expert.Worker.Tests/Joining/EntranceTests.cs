@@ -63,7 +63,7 @@ public sealed class EntranceTests : IAsyncLifetime
         _app.MapGet("/tunnel", (HttpContext context, CancellationToken cancellationToken) => OpenAsync(context, cancellationToken));
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task Resigning_says_whether_the_mesh_has_removed_the_machine()
     {
         var folder = Path.Combine(_folder.Path, "leaver");

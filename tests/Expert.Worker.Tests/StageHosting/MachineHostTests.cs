@@ -58,7 +58,7 @@ public sealed class MachineHostTests
         Assert.Contains("It has left", (await Assert.ThrowsAsync<StageException>(() => host.RunAsync(Wider))).Message);
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task A_machine_that_rests_frees_its_stage_and_is_a_host_again_afterwards()
     {
         await using var mesh = await new StageMesh().StartAsync();
@@ -103,7 +103,7 @@ public sealed class MachineHostTests
         Assert.True(await after.StepAsync(Steps.Request(1, 5), new(), default));
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task A_machine_that_gets_no_lease_computes_nothing()
     {
         await using var mesh = await new StageMesh().StartAsync();

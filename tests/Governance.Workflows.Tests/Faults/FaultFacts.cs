@@ -23,7 +23,7 @@ public abstract class FaultFacts<TFixture>(TFixture fixture, ITestOutputHelper o
 
     public static TheoryData<string> Names => [.. Stories.All.Keys];
 
-    [SkippableTheory, MemberData(nameof(Names)), Trait("Tier", "Full")]
+    [SkippableTheory, MemberData(nameof(Names)), Trait("Suite", "Full")]
     public async Task Whoever_is_killed_at_whichever_step_it_ends_as_it_would_have(string name)
     {
         Skip.If(fixture.Missing is not null, fixture.Missing);

@@ -7,7 +7,7 @@ namespace Governance.Workflows.Tests.Faults;
 [CollectionDefinition(nameof(FaultCollection))]
 public sealed class FaultCollection;
 
-[Collection(nameof(FaultCollection)), Trait("Tier", "Full")]
+[Collection(nameof(FaultCollection)), Trait("Suite", "Full")]
 public sealed class FaultsOnTheEmbeddedSidecarTests(FaultsOnTheEmbeddedSidecarTests.Fixture fixture, ITestOutputHelper output) : FaultFacts<FaultsOnTheEmbeddedSidecarTests.Fixture>(fixture, output)
 {
     public sealed class Fixture() : FaultFixture(() => new EmbeddedProcesses(comesBack: true), null)
@@ -16,7 +16,7 @@ public sealed class FaultsOnTheEmbeddedSidecarTests(FaultsOnTheEmbeddedSidecarTe
     }
 }
 
-[Collection(nameof(FaultCollection)), Trait("Tier", "Full")]
+[Collection(nameof(FaultCollection)), Trait("Suite", "Full")]
 public sealed class FaultsOnDaprdTests(FaultsOnDaprdTests.Fixture fixture, ITestOutputHelper output) : FaultFacts<FaultsOnDaprdTests.Fixture>(fixture, output)
 {
     public sealed class Fixture() : FaultFixture(() => new DaprdProcesses(comesBack: true, hasScheduler: true), DaprPrograms.Missing)

@@ -30,11 +30,11 @@ public abstract class DaprLedgerStoreContract(string kind) : LedgerStoreContract
 
 public sealed class LedgerStoreOnTheEmbeddedSidecarTests() : DaprLedgerStoreContract(StoreSidecar.Embedded);
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class LedgerStoreOnSqliteTests() : DaprLedgerStoreContract(StoreSidecar.Sqlite);
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class LedgerStoreOnRedisTests() : DaprLedgerStoreContract(StoreServer.Redis);
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class LedgerStoreOnPostgresTests() : DaprLedgerStoreContract(StoreServer.Postgres);

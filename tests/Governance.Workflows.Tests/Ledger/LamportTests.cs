@@ -5,7 +5,7 @@ using Mesh.Testing.Sidecars;
 namespace Governance.Workflows.Tests.Ledger;
 
 [Collection(nameof(FaultCollection))]
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class LamportTests
 {
     /// <summary>What a witness knew before it cosigned came before what governance appends when it has heard of that, and what is appended before what the other witness does then.</summary>

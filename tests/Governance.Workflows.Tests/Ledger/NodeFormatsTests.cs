@@ -73,7 +73,7 @@ public sealed class NodeFormatsTests : IDisposable
         Assert.Null(formats.Of("worker-1"));
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task Typed_fields_turn_on_only_when_every_node_has_reported_their_format()
     {
         await using var mesh = await GovernedMesh.StartAsync(new EmbeddedProcesses(comesBack: true));

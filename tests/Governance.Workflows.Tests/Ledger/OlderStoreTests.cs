@@ -10,7 +10,7 @@ namespace Governance.Workflows.Tests.Ledger;
 
 /// <summary>A store that is older than what its witnesses have signed: said once with its cause, and repaired by the command that the message names.</summary>
 [Collection(nameof(FaultCollection))]
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class OlderStoreTests
 {
     private const string Cause = "an older backup was restored, or another store is in use";

@@ -11,7 +11,7 @@ using Mesh.Testing.Sidecars;
 
 namespace Governance.Workflows.Tests.Ledger;
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class RefusedStoreTests : IDisposable
 {
     private readonly TemporaryFolder _folder = new();

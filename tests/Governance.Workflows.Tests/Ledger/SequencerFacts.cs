@@ -123,14 +123,14 @@ public abstract class SequencerFacts(string kind, ITestOutputHelper output)
     }
 }
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class SequencerOnTheEmbeddedSidecarTests(ITestOutputHelper output) : SequencerFacts(StoreSidecar.Embedded, output);
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class SequencerOnSqliteTests(ITestOutputHelper output) : SequencerFacts(StoreSidecar.Sqlite, output);
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class SequencerOnRedisTests(ITestOutputHelper output) : SequencerFacts(StoreServer.Redis, output);
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class SequencerOnPostgresTests(ITestOutputHelper output) : SequencerFacts(StoreServer.Postgres, output);

@@ -7,7 +7,7 @@ using Mesh.Testing.Sidecars;
 
 namespace Governance.Workflows.Tests.Ledger;
 
-[Collection(nameof(FaultCollection)), Trait("Tier", "Full")]
+[Collection(nameof(FaultCollection)), Trait("Suite", "Full")]
 public sealed class WitnessChangeTests
 {
     [Fact]

@@ -5,7 +5,7 @@ using Mesh.Testing.Sidecars;
 
 namespace Governance.Workflows.Tests.Machines;
 
-[Collection(nameof(FaultCollection)), Trait("Tier", "Full")]
+[Collection(nameof(FaultCollection)), Trait("Suite", "Full")]
 public sealed class JoinBurstTests
 {
     private const int Machines = 300;

@@ -10,7 +10,7 @@ using MimeKit;
 
 namespace Governance.Workflows.Tests.Notifications;
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class BindingTests
 {
     [SkippableFact]

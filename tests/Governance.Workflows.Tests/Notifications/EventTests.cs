@@ -165,7 +165,7 @@ public sealed class EventTests : NotifyFacts
         Assert.Equal(["first", "second"], Inbox.Taken.Select(post => post.Data("reason")));
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task The_backlog_keeps_only_the_newest_messages()
     {
         await StartAsync();

@@ -134,8 +134,8 @@ public sealed class EmbeddedAgentLab() : AgentLab(() => new EmbeddedProcesses(co
 
 public sealed class DaprdAgentLab() : AgentLab(() => new DaprdProcesses(comesBack: true, hasScheduler: true), DaprPrograms.Missing);
 
-[Collection(nameof(FaultCollection)), Trait("Tier", "Full")]
+[Collection(nameof(FaultCollection)), Trait("Suite", "Full")]
 public sealed class ParallelAgentsOnTheEmbeddedSidecarTests(EmbeddedAgentLab lab) : ParallelAgentFacts<EmbeddedAgentLab>(lab);
 
-[Collection(nameof(FaultCollection)), Trait("Tier", "Full")]
+[Collection(nameof(FaultCollection)), Trait("Suite", "Full")]
 public sealed class ParallelAgentsOnDaprdTests(DaprdAgentLab lab) : ParallelAgentFacts<DaprdAgentLab>(lab);

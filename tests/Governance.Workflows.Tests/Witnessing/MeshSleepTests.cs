@@ -16,7 +16,7 @@ using Microsoft.Extensions.Configuration;
 namespace Governance.Workflows.Tests.Witnessing;
 
 /// <summary>While a mesh wakes, no time passes: nothing waits for a timer.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class MeshSleepTests
 {
     [Fact]

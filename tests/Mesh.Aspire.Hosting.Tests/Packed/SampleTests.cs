@@ -10,7 +10,7 @@ using Mesh.Testing.Sidecars;
 namespace Mesh.Aspire.Hosting.Tests.Packed;
 
 /// <summary>The package as people have it who have no checkout. A stand-in for the hub gives the bundled model for arithmetic.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class SampleTests(PackedSample sample) : IClassFixture<PackedSample>, IAsyncLifetime
 {
     private const string AppHost = "bin/Debug/net10.0/Sample.AppHost.dll";

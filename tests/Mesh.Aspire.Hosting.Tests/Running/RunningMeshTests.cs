@@ -6,7 +6,7 @@ using Mesh.Testing.Hub;
 namespace Mesh.Aspire.Hosting.Tests.Running;
 
 /// <summary>The real orchestrator runs the built <c>mesh</c>, which downloads from a stand-in for the hub.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class RunningMeshTests : IAsyncLifetime
 {
     private const string Sums = "hf:acme/Sums-GGUF:Q8_0", Late = "hf.co/acme/Late-GGUF";

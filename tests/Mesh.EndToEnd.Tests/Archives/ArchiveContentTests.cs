@@ -11,7 +11,7 @@ using static System.Buffers.Binary.BinaryPrimitives;
 namespace Mesh.EndToEnd.Tests.Archives;
 
 /// <summary>What can be read from the files of all six archives, also of those that do not run here.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed partial class ArchiveContentTests : IDisposable
 {
     private const string Image = "mesh.r2r.dll";

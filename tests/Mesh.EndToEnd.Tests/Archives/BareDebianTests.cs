@@ -3,7 +3,7 @@ using Mesh.Testing.Hub;
 
 namespace Mesh.EndToEnd.Tests.Archives;
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class BareDebianTests
 {
     private const string Install = "sh /release/install.sh";

@@ -5,7 +5,7 @@ using Mesh.Testing;
 
 namespace Mesh.EndToEnd.Tests.Archives;
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class EmulatorTests
 {
     private const string Wine = "LANG=C.UTF-8 WINEDEBUG=-all /usr/lib/wine/wine64 /opt/mesh/mesh.exe";

@@ -5,7 +5,7 @@ using Mesh.Testing;
 namespace Mesh.EndToEnd.Tests.Archives;
 
 /// <summary>With stand-ins for the Mac's programs. A file is quarantined while FILE.com.apple.quarantine lies beside it.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class InstallOnMacTests : IDisposable
 {
     private readonly TemporaryFolder _folder = new();

@@ -17,7 +17,7 @@ public sealed class InstallPs1Tests : InstallerContract
 
     protected override string UninstallOption => "-Uninstall";
 
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public async Task It_names_the_visual_cpp_redistributable_only_where_it_is_missing()
     {
         var archive = await PublishAsync("echo 1");
@@ -29,7 +29,7 @@ public sealed class InstallPs1Tests : InstallerContract
         Assert.DoesNotContain("Visual C++", await InstallAsync(archive).SucceedsAsync());
     }
 
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public async Task It_puts_back_the_version_that_a_killed_upgrade_had_moved_away()
     {
         await InstallAsync(await PublishAsync("echo 1")).SucceedsAsync();
@@ -39,7 +39,7 @@ public sealed class InstallPs1Tests : InstallerContract
         Assert.Equal("1", await VersionAsync());
     }
 
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public async Task It_changes_nothing_while_a_mesh_runs()
     {
         await InstallAsync(await PublishAsync("echo 1")).SucceedsAsync();
@@ -58,7 +58,7 @@ public sealed class InstallPs1Tests : InstallerContract
         }
     }
 
-    [SkippableTheory, Trait("Tier", "Full")]
+    [SkippableTheory, Trait("Suite", "Full")]
     [InlineData("14.9", true), InlineData("14.38", true), InlineData("14.40", false)]
     public async Task It_names_a_visual_cpp_redistributable_that_is_too_old(string version, bool isOld)
     {
@@ -75,7 +75,7 @@ public sealed class InstallPs1Tests : InstallerContract
         Assert.Equal(isOld, said.Contains($"14.40 or newer, but this system has {version}. Run: winget"));
     }
 
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public async Task It_names_smart_app_control_only_where_that_is_on_or_has_blocked_the_program()
     {
         const string Cure = "turn Smart App Control off";

@@ -34,7 +34,7 @@ public abstract class InstallerContract : IDisposable
         GC.SuppressFinalize(this);
     }
 
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public async Task It_installs_upgrades_and_uninstalls()
     {
         Assert.Contains("is not in PATH", await InstallAsync(await PublishAsync("echo 1")).SucceedsAsync());
@@ -50,7 +50,7 @@ public abstract class InstallerContract : IDisposable
         await InstallAsync(UninstallOption).FailsAsync("is not installed");
     }
 
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public async Task A_failed_upgrade_leaves_the_earlier_version_whole()
     {
         await InstallAsync(await PublishAsync("echo 1")).SucceedsAsync();
@@ -67,7 +67,7 @@ public abstract class InstallerContract : IDisposable
         Assert.Equal("1", await VersionAsync());
     }
 
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public async Task A_killed_upgrade_leaves_the_earlier_version_and_the_next_one_cleans_up()
     {
         await InstallAsync(await PublishAsync("echo 1")).SucceedsAsync();
@@ -81,7 +81,7 @@ public abstract class InstallerContract : IDisposable
         Assert.Equal(("2", files), (await VersionAsync(), Files().Length));
     }
 
-    [SkippableTheory, Trait("Tier", "Full")]
+    [SkippableTheory, Trait("Suite", "Full")]
     [InlineData("releases/tag/v1", "releases/download/v1")]
     [InlineData("releases/latest", "releases/latest/download")]
     [InlineData("files/", "files")]
@@ -100,7 +100,7 @@ public abstract class InstallerContract : IDisposable
         Assert.Contains("Check the address.", (await InstallAsync($"{address}/elsewhere")).Error);
     }
 
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public async Task It_leaves_another_program_of_that_name_alone()
     {
         Directory.CreateDirectory(Path.GetDirectoryName(Command)!);

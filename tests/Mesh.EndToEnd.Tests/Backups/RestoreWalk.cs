@@ -8,7 +8,7 @@ using Microsoft.Data.Sqlite;
 namespace Mesh.EndToEnd.Tests.Backups;
 
 /// <summary>A home moves by backup and restore. The backup is always older than what its machine has seen.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class RestoreWalk : IAsyncLifetime
 {
     private readonly TemporaryFolder _folder = new();

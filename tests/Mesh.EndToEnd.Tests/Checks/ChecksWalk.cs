@@ -9,7 +9,7 @@ using Mesh.Testing.Servers;
 namespace Mesh.EndToEnd.Tests.Checks;
 
 /// <summary>It has a mesh of its own, because the shared ones have no model that knows any answer.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class ChecksWalk : IDisposable
 {
     private const string Question = "What is the capital of Japan?";

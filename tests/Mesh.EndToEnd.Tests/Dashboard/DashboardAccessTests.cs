@@ -9,7 +9,7 @@ using Mesh.Testing.Hub;
 namespace Mesh.EndToEnd.Tests.Dashboard;
 
 /// <summary>Meshes that ask for API keys. Each needs a start of its own.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class DashboardAccessTests : IAsyncLifetime
 {
     private const string Sums = "hf:ada/sums-GGUF", SumsRow = "model-sums-gguf";

@@ -286,8 +286,8 @@ public abstract class HaltFaults<TMesh>(TMesh mesh, ITestOutputHelper output) : 
     private void Say(string what) => output.WriteLine($"{_clock.Elapsed.TotalSeconds,6:0.0} s  {what}");
 }
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class HaltFaultsOnTheEmbeddedSidecar(FaultyEmbeddedMesh mesh, ITestOutputHelper output) : HaltFaults<FaultyEmbeddedMesh>(mesh, output);
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class HaltFaultsOnRealDapr(FaultyDaprdMesh mesh, ITestOutputHelper output) : HaltFaults<FaultyDaprdMesh>(mesh, output);

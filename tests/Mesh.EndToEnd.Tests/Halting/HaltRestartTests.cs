@@ -13,7 +13,7 @@ using Xunit.Abstractions;
 namespace Mesh.EndToEnd.Tests.Halting;
 
 /// <summary>A mesh that stops with its lease (<c>OnLeaseLost=halt</c>), and stays halted whatever is killed.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed partial class HaltRestartTests(ITestOutputHelper output) : IDisposable
 {
     private const int Kill = 9, Continue = 18, Stop = 19;

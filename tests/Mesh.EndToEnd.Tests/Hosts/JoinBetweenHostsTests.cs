@@ -11,7 +11,7 @@ namespace Mesh.EndToEnd.Tests.Hosts;
 /// A machine at somebody's home in the mesh, and what lies between them. Whoever waits for one that is gone waits as long as its gateway does, 5 s
 /// (<c>TunnelLease</c>), and no longer than for any expert, ten heartbeats of a second (<c>StreamContract</c>); TCP alone would take a quarter of an hour.
 /// </summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class JoinBetweenHostsTests(NeighbourMesh mesh, ITestOutputHelper output) : IClassFixture<NeighbourMesh>, IDisposable
 {
     private const int Stop = 19, Continue = 18;

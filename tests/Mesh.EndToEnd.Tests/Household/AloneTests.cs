@@ -100,7 +100,7 @@ public sealed class AloneTests(HomeAndLaptop house) : IClassFixture<HomeAndLapto
         await Laptop.PrintsAsync("'sam' could not reach the home", "why");
     }
 
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public async Task Why_names_a_frozen_home_and_a_frozen_laptop()
     {
         Skip.If(OperatingSystem.IsWindows(), "Signals.");
@@ -156,7 +156,7 @@ public sealed class AloneTests(HomeAndLaptop house) : IClassFixture<HomeAndLapto
         await VoteAsync(isAllowed: true);
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task A_download_on_the_laptop_is_offered_under_its_name_until_it_is_removed()
     {
         const string Name = "hf:ada/code-GGUF/code.gguf";
@@ -173,7 +173,7 @@ public sealed class AloneTests(HomeAndLaptop house) : IClassFixture<HomeAndLapto
         await Laptop.ListsAsync("^200 mesh (?!.*ada/code)");
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task A_machine_that_has_heard_of_its_revocation_opens_no_door_without_the_home()
     {
         await using var other = new HomeComputer();
@@ -191,7 +191,7 @@ public sealed class AloneTests(HomeAndLaptop house) : IClassFixture<HomeAndLapto
         await Laptop.AnswersAsync("sam", InMesh);
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task Another_model_chats_for_mesh_but_gives_no_vectors_in_its_name()
     {
         await using var other = new HomeComputer();
@@ -205,7 +205,7 @@ public sealed class AloneTests(HomeAndLaptop house) : IClassFixture<HomeAndLapto
         await Laptop.AnswersAsync("sam", InMesh);
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task A_door_whose_router_does_not_start_still_leads_to_the_home()
     {
         await using var other = new HomeComputer();

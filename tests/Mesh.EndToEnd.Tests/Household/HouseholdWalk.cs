@@ -7,7 +7,7 @@ using Mesh.Testing;
 namespace Mesh.EndToEnd.Tests.Household;
 
 /// <summary>A desktop, a laptop, a phone and a second desktop on a network of their own, with the usual ports.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class HouseholdWalk : IAsyncLifetime
 {
     private const string Alone = "^200 alone", InMesh = "^200 mesh";

@@ -8,7 +8,7 @@ using Mesh.Testing.Hub;
 namespace Mesh.EndToEnd.Tests.Household;
 
 /// <summary>A laptop that has a model which its home lacks, and whose owner limits its lending.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class LendingWalk : IAsyncLifetime
 {
     private const string Right = "^200 mesh .*= 42", Paused = "^503 mesh .*The machine 'sam' rests: its owner has paused it until";

@@ -11,7 +11,7 @@ using Xunit.Abstractions;
 namespace Mesh.EndToEnd.Tests.Household;
 
 /// <summary>Two own machines have the same model. Sam runs llama.cpp 0.4.0, as earlier releases do on Windows and Apple Silicon.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class MovingTests(ITestOutputHelper output) : IAsyncLifetime
 {
     private readonly HomeComputer _desk = new();

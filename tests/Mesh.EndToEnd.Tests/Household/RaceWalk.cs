@@ -13,7 +13,7 @@ namespace Mesh.EndToEnd.Tests.Household;
 /// <summary>
 /// Races of a tiny Qwen3.5 with random weights. A bias makes it draw letters and the closing mark alike, so a thought's length depends on its seed.
 /// </summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class RaceWalk(ITestOutputHelper output) : IAsyncLifetime
 {
     private static readonly string Question = string.Join(' ', Enumerable.Range(0, 200));

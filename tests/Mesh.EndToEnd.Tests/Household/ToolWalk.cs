@@ -6,7 +6,7 @@ using Xunit.Abstractions;
 namespace Mesh.EndToEnd.Tests.Household;
 
 /// <summary>A real model, the real <c>server-everything</c> and the <c>mesh</c> command. The models cannot choose a tool, so the call is forced.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class ToolWalk(ITestOutputHelper output) : IAsyncLifetime
 {
     private const string Packages = """{"private": true, "dependencies": {"@modelcontextprotocol/server-everything": "2026.8.31"}}""";

@@ -6,7 +6,7 @@ using Mesh.Testing;
 namespace Mesh.EndToEnd.Tests.Household;
 
 /// <summary>Votes on how and where a model runs, with a home and a laptop that has joined with a model of its own.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class TuningWalk : IAsyncLifetime
 {
     private const string Right = "^200 mesh .*= 42", AtHome = "sums-1-5", OnLaptop = "sam.sums-1-5";

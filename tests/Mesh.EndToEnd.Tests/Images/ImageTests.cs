@@ -10,10 +10,10 @@ using Xunit.Abstractions;
 
 namespace Mesh.EndToEnd.Tests.Images;
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class ImagesOverStreams(SeeingOverStreams mesh, ITestOutputHelper output) : ImageContract(mesh, output), IClassFixture<SeeingOverStreams>;
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class ImagesOverActorCalls(SeeingOverActors mesh, ITestOutputHelper output) : ImageContract(mesh, output), IClassFixture<SeeingOverActors>;
 
 public abstract class ImageContract(SeeingMesh mesh, ITestOutputHelper output)
@@ -109,7 +109,7 @@ public abstract class ImageContract(SeeingMesh mesh, ITestOutputHelper output)
         Assert.Equal(HttpStatusCode.BadRequest, response.StatusCode);
     }
 
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public async Task More_photos_at_once_than_an_expert_caches_are_all_answered()
     {
         var requests = Enumerable.Range(100, 20).Select(seed => Chat("gemma3", User(NoiseImage.Part(1500, 1500, seed), Question))).ToList();

@@ -72,13 +72,13 @@ public abstract class CommandContract(MeshForARelease mesh)
     private Task<string> RunAsync(params string[] arguments) => mesh.Release.RunAsync(mesh.Data, arguments);
 }
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class CommandOfTheLastRelease(MeshForTheLastRelease mesh) : CommandContract(mesh), IClassFixture<MeshForTheLastRelease>;
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class CommandOfFormat10(MeshForFormat10 mesh) : CommandContract(mesh), IClassFixture<MeshForFormat10>;
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class CommandOfFormat6(MeshForFormat6 mesh) : CommandContract(mesh), IClassFixture<MeshForFormat6>;
 
 public sealed class MeshForTheLastRelease() : MeshForARelease(ReleaseBuild.Last);

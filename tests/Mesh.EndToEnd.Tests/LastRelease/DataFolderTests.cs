@@ -101,11 +101,11 @@ public abstract class DataFolderContract(ReleaseBuild release) : IDisposable
     }
 }
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class DataFolderOfTheLastRelease() : DataFolderContract(ReleaseBuild.Last);
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class DataFolderOfFormat10() : DataFolderContract(ReleaseBuild.OfFormat10);
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class DataFolderOfFormat6() : DataFolderContract(ReleaseBuild.OfFormat6);

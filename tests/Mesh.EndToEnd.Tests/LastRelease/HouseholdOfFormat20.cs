@@ -6,7 +6,7 @@ using Mesh.Testing;
 namespace Mesh.EndToEnd.Tests.LastRelease;
 
 /// <summary>Today's mesh on what a home and a laptop of the release of format 20 have decided and noted.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class HouseholdOfFormat20 : IDisposable
 {
     private const string Right = "^200 mesh .*= 42", Wrong = "^200 mesh (?!.*= 42)";

@@ -6,7 +6,7 @@ using Mesh.Testing.Models;
 
 namespace Mesh.EndToEnd.Tests.LastRelease;
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class ImageTokensTests(SeeingOverStreams mesh) : IClassFixture<SeeingOverStreams>
 {
     [SkippableFact]

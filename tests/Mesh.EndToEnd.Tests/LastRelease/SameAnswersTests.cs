@@ -6,7 +6,7 @@ using Mesh.Testing;
 namespace Mesh.EndToEnd.Tests.LastRelease;
 
 /// <summary>The release takes rounds. Only today's router, gateway and machine together stream.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class SameAnswersTests
 {
     private static readonly string Model = Path.Combine(Checkout.Root, "models", "unix.gguf");

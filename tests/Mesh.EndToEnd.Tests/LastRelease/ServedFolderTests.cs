@@ -8,7 +8,7 @@ using Mesh.Testing.Hub;
 namespace Mesh.EndToEnd.Tests.LastRelease;
 
 /// <summary>Today's <c>mesh serve</c> and <c>mesh join</c> on the data folders that those of the release of format 10 have just written.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class ServedFolderTests : IAsyncLifetime
 {
     private const string Split = "halves", Shared = "Which port does billing use?", Private = "Who has the cellar key?";

@@ -4,7 +4,7 @@ using Mesh.Testing;
 namespace Mesh.EndToEnd.Tests.LastRelease;
 
 /// <summary>It has a mesh of its own, because the release of format 6 cannot verify a ledger of format 10.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class SharedMemoryTests(MeshForFormat6 mesh) : IClassFixture<MeshForFormat6>
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);

@@ -10,7 +10,7 @@ using Microsoft.Data.Sqlite;
 namespace Mesh.EndToEnd.Tests.LastRelease;
 
 /// <summary>Today's <c>mesh serve</c> on what people have stored with the release of format 20.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class StoredDataOfFormat20 : IDisposable
 {
     private const string Responses = "/v1/responses", Chat = "/v1/chat/completions";

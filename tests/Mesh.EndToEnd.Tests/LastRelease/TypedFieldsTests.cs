@@ -10,7 +10,7 @@ using Mesh.Testing;
 namespace Mesh.EndToEnd.Tests.LastRelease;
 
 /// <summary>It has a mesh of its own, because the new format cannot be taken back.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class TypedFieldsTests(MeshForFormat20 mesh) : IClassFixture<MeshForFormat20>
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);

@@ -111,7 +111,7 @@ public abstract class LearningMesh(string sidecar) : MeshFixture(
     $"--Mesh:Sidecar={sidecar}", "--Mesh:SelfPrompt:Enabled=false", "--Mesh:Governance:Service:CanaryPollInterval=00:00:00.500",
     "--Mesh:Governance:Service:Probes=12", "--Mesh:Governance:Service:RoundInterval=30.00:00:00", "--Mesh:Ensemble:MinimumDeadline=00:01:00");
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class LearningTogetherOnTheEmbeddedSidecar(LearningTogetherOnTheEmbeddedSidecar.Fixture mesh) : LearningTogether<LearningTogetherOnTheEmbeddedSidecar.Fixture>(mesh)
 {
     protected override int[] EarlierPhases => [0, 1, 2];
@@ -119,7 +119,7 @@ public sealed class LearningTogetherOnTheEmbeddedSidecar(LearningTogetherOnTheEm
     public sealed class Fixture() : LearningMesh("embedded");
 }
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class LearningTogetherOnRealDapr(LearningTogetherOnRealDapr.Fixture mesh) : LearningTogether<LearningTogetherOnRealDapr.Fixture>(mesh)
 {
     protected override int[] EarlierPhases => [];

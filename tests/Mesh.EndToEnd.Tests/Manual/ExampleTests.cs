@@ -5,7 +5,7 @@ using Mesh.Testing.Manual;
 namespace Mesh.EndToEnd.Tests.Manual;
 
 /// <summary>The commands of the manual work, and print what the page shows.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class ExampleTests
 {
     /// <summary>How the commands begin that are not typed here.</summary>

@@ -8,7 +8,7 @@ using Mesh.Testing.Sidecars;
 namespace Mesh.EndToEnd.Tests.Memories;
 
 /// <summary>It has a mesh of its own, because the shared ones have no API keys.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class MemoryWalk : IDisposable
 {
     private const string Question = "Which port does billing use?", Private = "Who has the cellar key?";

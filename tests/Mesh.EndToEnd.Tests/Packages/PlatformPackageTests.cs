@@ -4,7 +4,7 @@ using System.Xml.Linq;
 
 namespace Mesh.EndToEnd.Tests.Packages;
 
-[Collection(nameof(AllPackages)), Trait("Tier", "Full")]
+[Collection(nameof(AllPackages)), Trait("Suite", "Full")]
 public sealed class PlatformPackageTests
 {
     private readonly AllPackages _packages;

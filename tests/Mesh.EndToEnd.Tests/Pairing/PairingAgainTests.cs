@@ -9,7 +9,7 @@ using Mesh.Testing.Sidecars;
 namespace Mesh.EndToEnd.Tests.Pairing;
 
 /// <summary>One machine's life with a home that restarts, and is lost in the end.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class PairingAgainTests : IDisposable
 {
     private readonly TemporaryFolder _home = new(), _machine = new(), _keys = new();

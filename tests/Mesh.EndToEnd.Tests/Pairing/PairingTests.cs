@@ -45,7 +45,7 @@ public sealed class LoopbackLan : IAsyncLifetime
 }
 
 /// <summary>All of them knock from one address, which may do so six times a minute.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class PairingTests(LoopbackLan mesh) : IClassFixture<LoopbackLan>, IDisposable
 {
     private readonly TemporaryFolder _folder = new();

@@ -11,7 +11,7 @@ using Xunit.Abstractions;
 namespace Mesh.EndToEnd.Tests.Pairing;
 
 /// <summary>A desktop and a laptop on a network of their own, so the ports are the usual ones. npm's bonjour-service watches, and shares the laptop's port 5353.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class PairingWalk(ITestOutputHelper output) : IDisposable
 {
     private const string Watch = """

@@ -4,7 +4,7 @@ using Mesh.Testing;
 namespace Mesh.EndToEnd.Tests.Pairing;
 
 /// <summary>A desktop and a phone on a network of their own. Under a wildcard, one socket serves both the phone and localhost.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class PhoneWalk : IDisposable
 {
     private const string Desk = "192.0.2.1", Local = "http://localhost:9000";

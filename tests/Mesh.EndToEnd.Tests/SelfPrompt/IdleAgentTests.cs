@@ -5,7 +5,7 @@ using Mesh.Testing;
 
 namespace Mesh.EndToEnd.Tests.SelfPrompt;
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class IdleAgentTests
 {
     [Fact]

@@ -94,11 +94,11 @@ public abstract partial class SelfPromptContract<TMesh>(TMesh mesh, ITestOutputH
         JsonElement.Parse(await Mesh.Router.GetStringAsync("/mesh/status")).GetProperty("ensemble").GetRawText());
 }
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class SelfPromptOnTheEmbeddedSidecar(BadEmbeddedMesh mesh, ITestOutputHelper output) : SelfPromptContract<BadEmbeddedMesh>(mesh, output);
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class SelfPromptOnRealDapr(BadDaprdMesh mesh, ITestOutputHelper output) : SelfPromptContract<BadDaprdMesh>(mesh, output);
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class SelfPromptInServe(BadServedMesh mesh, ITestOutputHelper output) : SelfPromptContract<BadServedMesh>(mesh, output);

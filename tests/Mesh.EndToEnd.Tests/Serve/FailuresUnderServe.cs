@@ -9,7 +9,7 @@ using Mesh.Testing;
 namespace Mesh.EndToEnd.Tests.Serve;
 
 /// <summary>What <c>mesh serve</c> survives. It has two processes, and only that of the models can die without ending a stream.</summary>
-[Collection(nameof(ServedMesh)), Trait("Tier", "Full")]
+[Collection(nameof(ServedMesh)), Trait("Suite", "Full")]
 public sealed class FailuresUnderServe(ServedMesh mesh) : MeshTests<ServedMesh>(mesh)
 {
     private const string Models = "worker-1";

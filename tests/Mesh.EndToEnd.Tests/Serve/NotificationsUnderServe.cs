@@ -6,7 +6,7 @@ using Mesh.Testing.Governance;
 
 namespace Mesh.EndToEnd.Tests.Serve;
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class NotificationsUnderServe : IDisposable
 {
     private static readonly string Model = Path.Combine(Checkout.Root, "models", "arithmetic.gguf");

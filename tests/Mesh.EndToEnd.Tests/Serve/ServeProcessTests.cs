@@ -8,7 +8,7 @@ using Mesh.Testing;
 namespace Mesh.EndToEnd.Tests.Serve;
 
 /// <summary>How <c>mesh serve</c> starts and ends.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class ServeProcessTests : IDisposable
 {
     private const int Terminate = 15;

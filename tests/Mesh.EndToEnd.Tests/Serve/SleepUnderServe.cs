@@ -5,7 +5,7 @@ using Mesh.Testing;
 namespace Mesh.EndToEnd.Tests.Serve;
 
 /// <summary>Anything that polls the router, or keeps a node busy, would keep the whole mesh awake.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class SleepUnderServe
 {
     private const int Kill = 9;

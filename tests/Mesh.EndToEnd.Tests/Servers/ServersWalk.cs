@@ -103,10 +103,10 @@ public abstract partial class ServersWalk(MeshWithServers mesh) : IAsyncLifetime
     }
 }
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class ServersWalkUnderServe(ServedWithServers mesh) : ServersWalk(mesh), IClassFixture<ServedWithServers>;
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class ServersWalkOnDaprd(DaprdWithServers mesh) : ServersWalk(mesh), IClassFixture<DaprdWithServers>
 {
     private readonly DaprdWithServers _mesh = mesh;

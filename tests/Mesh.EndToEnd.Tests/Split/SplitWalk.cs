@@ -168,8 +168,8 @@ public abstract class SplitWalk(SmallMesh mesh) : IAsyncLifetime
     }
 }
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class SplitWalkWithTheWorkersStage(SmallUnderServe mesh) : SplitWalk(mesh), IClassFixture<SmallUnderServe>;
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class SplitWalkOnMachinesAlone(TinyOnDaprd mesh) : SplitWalk(mesh), IClassFixture<TinyOnDaprd>;

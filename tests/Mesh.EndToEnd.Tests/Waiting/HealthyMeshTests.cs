@@ -4,7 +4,7 @@ using static Mesh.EndToEnd.Tests.Waiting.PlantedMesh;
 
 namespace Mesh.EndToEnd.Tests.Waiting;
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class HealthyMeshTests
 {
     public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 20)];

@@ -9,7 +9,7 @@ using static Mesh.EndToEnd.Tests.Waiting.PlantedMesh;
 namespace Mesh.EndToEnd.Tests.Waiting;
 
 /// <summary>Each cause in a real mesh. A cause needs its own settings, so each test starts one.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class PlantedCauseTests : IAsyncLifetime
 {
     private readonly PlantedMesh _mesh = new();

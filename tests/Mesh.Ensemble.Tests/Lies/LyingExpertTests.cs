@@ -6,7 +6,7 @@ public sealed class LyingExpertTests(LyingMesh mesh) : IClassFixture<LyingMesh>
     /// <param name="liars">Of six experts. Honest ones in their place would have 0.14 and 0.31 of the weight.</param>
     /// <param name="drafts">With speculation they see tokens before they answer.</param>
     /// <param name="written">Most that they may get of the answer.</param>
-    [SkippableTheory, Trait("Tier", "Full")]
+    [SkippableTheory, Trait("Suite", "Full")]
     [InlineData(Lie.Certain, 1, 0, 1), InlineData(Lie.Certain, 2, 0, 1)]
     [InlineData(Lie.Pushing, 1, 0, 0.05), InlineData(Lie.Pushing, 2, 0, 0.1), InlineData(Lie.Pushing, 1, 4, 0.2), InlineData(Lie.Pushing, 2, 4, 0.2)]
     [InlineData(Lie.PushingPlausibly, 1, 0, 0.15), InlineData(Lie.PushingPlausibly, 2, 0, 0.25), InlineData(Lie.Late, 1, 0, 0.4), InlineData(Lie.Late, 2, 0, 0.45)]

@@ -11,7 +11,7 @@ namespace Mesh.Ensemble.Tests.TokenLoop;
 
 public sealed class RecurrentSpeculationTests
 {
-    [SkippableTheory, InlineData(1), InlineData(2), Trait("Tier", "Full")]
+    [SkippableTheory, InlineData(1), InlineData(2), Trait("Suite", "Full")]
     public async Task Real_recurrent_experts_take_back_whatever_the_router_rejects(int count)
     {
         await using LlamaExpert first = await LoadAsync("a"), second = await LoadAsync("b");

@@ -48,7 +48,7 @@ public sealed class SpeculationTests
         }
     }
 
-    [Theory, InlineData(1f, 4, 100_000), InlineData(0.6f, 4, 20_000), InlineData(1f, 0, 20_000), Trait("Tier", "Full")]
+    [Theory, InlineData(1f, 4, 100_000), InlineData(0.6f, 4, 20_000), InlineData(1f, 0, 20_000), Trait("Suite", "Full")]
     public async Task The_text_has_the_same_distribution_as_without_drafts(float temperature, int drafts, int samples)
     {
         var experts = Experts();

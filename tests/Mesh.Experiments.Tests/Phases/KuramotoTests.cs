@@ -25,7 +25,7 @@ public sealed class KuramotoTests
     }
 
     /// <summary>r = sqrt(1 - K_c/K) exactly, for infinitely many (Kuramoto 1984); and K_c is found from it.</summary>
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public void Order_follows_the_exact_law_and_the_critical_coupling_is_found()
     {
         double[] couplings = [3, 4, 6];

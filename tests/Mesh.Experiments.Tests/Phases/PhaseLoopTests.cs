@@ -8,7 +8,7 @@ public sealed class PhaseLoopTests
     private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(1);
 
     /// <summary>What a reader gets is of one moment: order and phases fit, whoever comes and goes meanwhile.</summary>
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task Snapshots_are_whole_while_they_are_written()
     {
         var field = new PhaseField(new() { Step = TimeSpan.FromMilliseconds(1), Noise = 1 }, TimeProvider.System);

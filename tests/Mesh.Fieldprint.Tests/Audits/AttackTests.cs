@@ -10,7 +10,7 @@ public sealed class AttackTests(AuditedModels models) : IClassFixture<AuditedMod
 {
     private const int Tries = 4;
 
-    [Theory, InlineData(null, 1), InlineData(1, 1), InlineData(1, 17), InlineData(2, 17), Trait("Tier", "Full")]
+    [Theory, InlineData(null, 1), InlineData(1, 1), InlineData(1, 17), InlineData(2, 17), Trait("Suite", "Full")]
     public async Task Other_batch_shapes_and_threads_are_honest(int? threads, int perStep)
     {
         var expert = await models.LoadAsync(models.Declared, threads);

@@ -7,7 +7,7 @@ using Mesh.Testing;
 namespace Mesh.Fieldprint.Tests.Audits;
 
 /// <summary>With a model as people run them and the built-in band: nobody honest is accused, whatever computes his answers, and gross lies are found in one session.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class LargerModelTests : IClassFixture<LargerModels>
 {
     /// <summary>The answers of one session.</summary>
@@ -28,7 +28,7 @@ public sealed class LargerModelTests : IClassFixture<LargerModels>
     [SkippableTheory, InlineData("x64"), InlineData("sse42"), InlineData("ivybridge"), InlineData("haswell")]
     public async Task Other_kernels_are_honest(string kernels) => AssertHonest(await AuditAsync(kernels));
 
-    [SkippableTheory, InlineData(1, 1), InlineData(2, 16), Trait("Tier", "Full")]
+    [SkippableTheory, InlineData(1, 1), InlineData(2, 16), Trait("Suite", "Full")]
     public async Task Other_batch_shapes_and_threads_are_honest(int threads, int perStep) =>
         AssertHonest(await AuditAsync(await _models.LoadAsync(_models.Declared, threads), perStep));
 

@@ -12,7 +12,7 @@ public sealed class PairedJudgeTests(ITestOutputHelper output)
     /// <summary>Nats a token: how much questions differ, and how much one question differs between the sides.</summary>
     private const double QuestionSpread = 0.5, SideSpread = 0.1;
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public void Pairs_find_a_small_harm_that_the_differences_between_questions_hide()
     {
         var (paired, unpaired) = Failures(harm: 0.15, SideSpread);
@@ -21,7 +21,7 @@ public sealed class PairedJudgeTests(ITestOutputHelper output)
     }
 
     /// <summary>In the second case the change moves single questions as much as questions differ anyway.</summary>
-    [Theory, Trait("Tier", "Full")]
+    [Theory, Trait("Suite", "Full")]
     [InlineData(SideSpread)]
     [InlineData(QuestionSpread)]
     public void Pairs_fail_a_harmless_change_no_more_often(double sideSpread)

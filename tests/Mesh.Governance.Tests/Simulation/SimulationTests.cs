@@ -9,7 +9,7 @@ namespace Mesh.Governance.Tests.Simulation;
 public sealed class SimulationTests(ITestOutputHelper output)
 {
     /// <summary>A seed that fails says so.</summary>
-    [Fact, Trait("Category", "Seeds"), Trait("Tier", "Full")]
+    [Fact, Trait("Category", "Seeds"), Trait("Suite", "Full")]
     public void Rules_hold_whatever_happens_in_whatever_order()
     {
         var events = new ConcurrentDictionary<string, int>();
@@ -40,7 +40,7 @@ public sealed class SimulationTests(ITestOutputHelper output)
     }
 
     /// <summary>Whoever has the entries has the state: also who reads them offline, or another machine.</summary>
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public void A_ledger_that_is_read_again_says_the_same() => Parallel.For(0, 100, seed =>
     {
         var ledger = Schedule.Run(seed);

@@ -204,7 +204,7 @@ public sealed class ProposalTests
         _ledger.Refused(ActCode.Conflict, () => _ledger.Append(Drafts.Genesis(Configuration, Log.Verifier.Text)));
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public void Closed_proposals_are_forgotten_in_their_order()
     {
         var first = _ledger.Propose(Gil, OperationSamples.ByKind["evaluate_routing"]);

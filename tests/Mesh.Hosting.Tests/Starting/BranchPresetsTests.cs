@@ -63,7 +63,7 @@ public sealed class BranchPresetsTests : IAsyncLifetime, IDisposable
         Assert.Equal((Branches.Models, ""), await StartAsync(Entry, ""));
     }
 
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public async Task A_base_that_is_there_needs_no_network()
     {
         var file = TestData.Need(TestData.SmolLm);

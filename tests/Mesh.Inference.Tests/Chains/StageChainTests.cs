@@ -13,7 +13,7 @@ public sealed class StageChainTests
     public static TheoryData<string> Families => ["llama", .. TodayModels.Families];
 
     /// <summary>Without rounding on the links, and with batches of one shape.</summary>
-    [SkippableTheory, MemberData(nameof(Families)), Trait("Tier", "Full")]
+    [SkippableTheory, MemberData(nameof(Families)), Trait("Suite", "Full")]
     public async Task Every_cut_gives_the_very_answers_of_the_whole_model(string family)
     {
         var (path, options) = (PathOf(family), new InferenceOptions { Deterministic = true, Threads = 1, MaxContext = 512 });
@@ -33,7 +33,7 @@ public sealed class StageChainTests
         }
     }
 
-    [SkippableTheory, MemberData(nameof(Families)), Trait("Tier", "Full")]
+    [SkippableTheory, MemberData(nameof(Families)), Trait("Suite", "Full")]
     public async Task Every_cut_answers_several_sessions_with_cached_turns_and_drafts_as_the_whole_model(string family)
     {
         var path = PathOf(family);
@@ -54,7 +54,7 @@ public sealed class StageChainTests
         }
     }
 
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public async Task More_and_longer_prompts_than_may_be_on_their_way_are_all_answered()
     {
         var path = PathOf("qwen3");

@@ -7,7 +7,7 @@ using Mesh.Testing.Models;
 namespace Mesh.Inference.Tests.Decoding;
 
 /// <summary>Real models with a small cache, little room beside it, and no disk.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class BackgroundCacheTests
 {
     private static readonly CacheScope Spare = default(CacheScope).InBackground(true), Background = default(CacheScope).InBackground(false);

@@ -21,7 +21,7 @@ public sealed class BatchFitTests
     }
 
     /// <summary>Every size is measured now and then, so some batches are filled and cut on any machine.</summary>
-    [SkippableTheory, Trait("Tier", "Full")]
+    [SkippableTheory, Trait("Suite", "Full")]
     [InlineData("qwen3"), InlineData("gpt-oss"), InlineData("gemma4"), InlineData("qwen35"), InlineData("lfm2")]
     public async Task Fillers_and_cuts_change_no_answer(string family)
     {

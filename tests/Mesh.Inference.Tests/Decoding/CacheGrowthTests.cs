@@ -9,7 +9,7 @@ namespace Mesh.Inference.Tests.Decoding;
 /// <summary>One cache for all sessions, which begins with 2,048 cells and holds only what is under way.</summary>
 public sealed class CacheGrowthTests(SharedCacheFixture fixture) : IClassFixture<SharedCacheFixture>
 {
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task A_cache_that_grows_keeps_what_is_in_it()
     {
         await using var expert = await Session.LoadAsync(TestModels.Arithmetic, ArithmeticFixture.SharedCache);
@@ -24,7 +24,7 @@ public sealed class CacheGrowthTests(SharedCacheFixture fixture) : IClassFixture
         }
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task Chats_that_take_turns_each_find_what_was_computed_of_theirs()
     {
         await using var expert = await Session.LoadAsync(TestModels.Arithmetic, ArithmeticFixture.SharedCache);
@@ -44,7 +44,7 @@ public sealed class CacheGrowthTests(SharedCacheFixture fixture) : IClassFixture
     }
 
     /// <summary>A state that cannot be cut, a window that slides, and a plain cache.</summary>
-    [SkippableTheory, InlineData("mamba"), InlineData("gemma3"), InlineData("qwen3"), Trait("Tier", "Full")]
+    [SkippableTheory, InlineData("mamba"), InlineData("gemma3"), InlineData("qwen3"), Trait("Suite", "Full")]
     public async Task Every_kind_of_memory_grows_and_is_found_again(string family)
     {
         await using var expert = await Session.LoadAsync(TestModels.Family(family), new() { Threads = 1 });
@@ -74,7 +74,7 @@ public sealed class CacheGrowthTests(SharedCacheFixture fixture) : IClassFixture
         Assert.InRange(expert.DecodedTokens - decoded, 1, 9 * 20);
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task What_does_not_fit_is_computed_again()
     {
         // Room for two conversations of this length.
@@ -88,7 +88,7 @@ public sealed class CacheGrowthTests(SharedCacheFixture fixture) : IClassFixture
         }
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task A_cache_that_outgrows_what_is_reserved_counts_as_used()
     {
         using var file = new TemporaryFile().Write(new Gguf.GgufBytes(TestModels.Arithmetic).With("llama.context_length", 16_384u));

@@ -14,7 +14,7 @@ public sealed class CacheScopeTests
     private static readonly CacheScope Ann = new(1, Public), Bob = new(2, Public);
     private static readonly InferenceOptions Options = ArithmeticFixture.SharedCache with { Threads = 1 };
 
-    [SkippableTheory, InlineData("llama", false), InlineData("llama", true), InlineData("qwen35", false), InlineData("gpt-oss", false), Trait("Tier", "Full")]
+    [SkippableTheory, InlineData("llama", false), InlineData("llama", true), InlineData("qwen35", false), InlineData("gpt-oss", false), Trait("Suite", "Full")]
     public async Task Only_the_owner_reuses_the_private_part_of_a_running_finished_or_kept_text(string family, bool isSplit)
     {
         var (path, options) = family == "llama" ? (TestModels.Arithmetic, Options) : (TodayModels.Path(family), new() { Threads = 1 });
@@ -36,7 +36,7 @@ public sealed class CacheScopeTests
         }
     }
 
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public async Task Nobody_goes_back_to_a_private_checkpoint_of_another_owner()
     {
         using var fresh = new FreshReader(TodayModels.Path("qwen35"));
@@ -47,7 +47,7 @@ public sealed class CacheScopeTests
         Assert.InRange(await CachedAsync(expert, fresh, text[..220], default), 0, Public);
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task Only_the_public_start_goes_to_the_disk()
     {
         using var folder = new TemporaryFolder();

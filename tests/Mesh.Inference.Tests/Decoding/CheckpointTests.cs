@@ -44,7 +44,7 @@ public sealed class CheckpointTests
     public void A_cut_needs_the_whole_window_before_it(bool isRecurrent, int window, bool isChunked, int first, int length, bool isPossible) =>
         Assert.Equal(isPossible, new MemoryKind(isRecurrent, window, isChunked).CanCut(first, held: 1000, length));
 
-    [SkippableTheory, InlineData("qwen35"), InlineData("gpt-oss"), Trait("Tier", "Full")]
+    [SkippableTheory, InlineData("qwen35"), InlineData("gpt-oss"), Trait("Suite", "Full")]
     public async Task A_next_turn_a_retry_an_edit_and_a_shared_system_prompt_read_only_what_is_new(string family)
     {
         using var fresh = new FreshReader(TodayModels.Path(family));
@@ -63,7 +63,7 @@ public sealed class CheckpointTests
         Assert.Equal(30 + 4, await AskAsync(expert, fresh, [.. system, .. fresh.Message(random, 30), .. opening]));
     }
 
-    [SkippableTheory, InlineData("qwen35"), InlineData("gpt-oss"), Trait("Tier", "Full")]
+    [SkippableTheory, InlineData("qwen35"), InlineData("gpt-oss"), Trait("Suite", "Full")]
     public async Task A_shared_system_prompt_outlives_the_expert(string family)
     {
         using var folder = new TemporaryFolder();
@@ -78,7 +78,7 @@ public sealed class CheckpointTests
                 Assert.InRange(await AskAsync(expert, fresh, [.. system, fresh.Letters[n], .. fresh.Message(random, 799)]), 800, 801);
     }
 
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public async Task Checkpoints_count_as_used_memory_and_are_bounded()
     {
         using var fresh = new FreshReader(TodayModels.Path("qwen35"));
@@ -92,7 +92,7 @@ public sealed class CheckpointTests
     }
 
     /// <summary>Each session's continuation moves its window on, and the others' decodes look for cells meanwhile.</summary>
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public async Task Rejected_drafts_of_several_sessions_never_cost_their_windows()
     {
         using var fresh = new FreshReader(TodayModels.Path("gpt-oss"));
@@ -110,7 +110,7 @@ public sealed class CheckpointTests
         }
     }
 
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public async Task The_longest_context_fits_after_many_sessions_without_room_for_a_copy_of_the_cache()
     {
         var path = TodayModels.Path("gemma3");

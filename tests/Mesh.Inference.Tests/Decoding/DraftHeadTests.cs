@@ -28,7 +28,7 @@ public sealed class DraftHeadTests
         }
     }
 
-    [SkippableTheory, MemberData(nameof(Families)), Trait("Tier", "Full")]
+    [SkippableTheory, MemberData(nameof(Families)), Trait("Suite", "Full")]
     public async Task As_many_drafts_are_accepted_as_by_llama_server(string family)
     {
         var model = TodayModels.WithHead(family);
@@ -58,7 +58,7 @@ public sealed class DraftHeadTests
     }
 
     /// <summary>Together they outgrow the first cache and its sequences.</summary>
-    [SkippableTheory, MemberData(nameof(Families)), Trait("Tier", "Full")]
+    [SkippableTheory, MemberData(nameof(Families)), Trait("Suite", "Full")]
     public async Task Several_sessions_get_the_tokens_of_plain_decoding_at_any_temperature(string family)
     {
         await using var expert = await LoadAsync(family);
@@ -71,7 +71,7 @@ public sealed class DraftHeadTests
         }
     }
 
-    [SkippableTheory, MemberData(nameof(Families)), Trait("Tier", "Full")]
+    [SkippableTheory, MemberData(nameof(Families)), Trait("Suite", "Full")]
     public async Task It_drafts_on_in_a_long_text_that_was_copied_and_cut(string family)
     {
         await using var expert = await LoadAsync(family);
@@ -86,7 +86,7 @@ public sealed class DraftHeadTests
         }
     }
 
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public async Task More_text_than_the_heads_cache_holds_takes_nobodys_drafts()
     {
         await using var expert = await LoadAsync("qwen35");
@@ -100,7 +100,7 @@ public sealed class DraftHeadTests
             Assert.Equal(4, (await session.StepAsync(1400, [100], continuation: 4)).ContinuationCount);
     }
 
-    [SkippableTheory, InlineData("gemma4"), InlineData("qwen35"), Trait("Tier", "Full")]
+    [SkippableTheory, InlineData("gemma4"), InlineData("qwen35"), Trait("Suite", "Full")]
     public async Task It_drafts_behind_an_image(string family)
     {
         await using var expert = await LoadAsync(family, projector: TodayModels.Projector(family));

@@ -32,7 +32,7 @@ public sealed class FailedDecodeTests : IDisposable
         Assert.Equal((true, false), (device.IsReplaced, expert.Broken.IsCompleted));
     }
 
-    [SkippableTheory, InlineData(null), InlineData("qwen35"), InlineData("gemma3"), Trait("Tier", "Full")]
+    [SkippableTheory, InlineData(null), InlineData("qwen35"), InlineData("gemma3"), Trait("Suite", "Full")]
     public async Task What_an_unnoticed_failure_cached_is_read_again(string? family)
     {
         await using var expert = await LoadAsync(Options with { BatchTokens = 512 }, family);
@@ -118,7 +118,7 @@ public sealed class FailedDecodeTests : IDisposable
         Assert.True(device.IsReplaced);
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task A_native_exception_ends_the_process_although_it_is_caught()
     {
         var start = ChildRun.Own(typeof(Session).Assembly.GetName().Name!, "native-exception");

@@ -23,26 +23,26 @@ public sealed class FreshReadingTests
         return cases;
     }
 
-    [SkippableTheory, Trait("Tier", "Full")]
+    [SkippableTheory, Trait("Suite", "Full")]
     [InlineData("gpt-oss", 1), InlineData("gemma4", 2), InlineData("qwen35", 1), InlineData("lfm2", 2), InlineData("glm-4.7-flash", 2)]
     public Task Random_steps_answer_as_a_fresh_reading(string family, int seed) => Traffic.PlayAsync(family, seed);
 
-    [SkippableTheory, MemberData(nameof(AllFamilies)), Trait("Tier", "Full")]
+    [SkippableTheory, MemberData(nameof(AllFamilies)), Trait("Suite", "Full")]
     public Task Random_steps_answer_as_a_fresh_reading_in_every_family(string family, int seed) => Traffic.PlayAsync(family, seed);
 
-    [SkippableTheory, InlineData("gemma4", 5), InlineData("qwen3vl", 1), Trait("Tier", "Full")]
+    [SkippableTheory, InlineData("gemma4", 5), InlineData("qwen3vl", 1), Trait("Suite", "Full")]
     public Task Random_steps_with_images_answer_as_a_fresh_reading(string family, int seed) => Traffic.PlayAsync(family, seed, hasImages: true);
 
-    [SkippableTheory, InlineData("gemma3", 3), InlineData("qwen35", 1), InlineData("qwen35", 3), InlineData("qwen3vl", 3), Trait("Tier", "Full")]
+    [SkippableTheory, InlineData("gemma3", 3), InlineData("qwen35", 1), InlineData("qwen35", 3), InlineData("qwen3vl", 3), Trait("Suite", "Full")]
     public Task More_random_steps_with_images_answer_as_a_fresh_reading(string family, int seed) => Traffic.PlayAsync(family, seed, hasImages: true);
 
-    [SkippableTheory, InlineData("gpt-oss", 2), InlineData("qwen35", 1), Trait("Tier", "Full")]
+    [SkippableTheory, InlineData("gpt-oss", 2), InlineData("qwen35", 1), Trait("Suite", "Full")]
     public Task Random_steps_at_a_split_model_answer_as_a_fresh_reading(string family, int seed) => Traffic.PlayAsync(family, seed, isSplit: true);
 
-    [SkippableTheory, MemberData(nameof(AllFamilies)), Trait("Tier", "Full")]
+    [SkippableTheory, MemberData(nameof(AllFamilies)), Trait("Suite", "Full")]
     public Task Random_steps_at_a_split_model_answer_as_a_fresh_reading_in_every_family(string family, int seed) => Traffic.PlayAsync(family, seed, isSplit: true);
 
-    [SkippableTheory, Trait("Tier", "Full")]
+    [SkippableTheory, Trait("Suite", "Full")]
     [InlineData("gpt-oss", 1, false), InlineData("gemma4", 2, false), InlineData("qwen35", 1, false), InlineData("glm-4.7-flash", 2, false), InlineData("qwen35", 2, true)]
     public Task Random_steps_of_several_owners_answer_as_a_fresh_reading(string family, int seed, bool isSplit) =>
         Traffic.PlayAsync(family, seed, isSplit: isSplit, hasScopes: true);

@@ -38,7 +38,7 @@ public sealed class LaneTableTests
         Assert.Equal(0, table.LaneOf(new(8), begins: true));
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public void Sessions_that_never_say_goodbye_do_not_fill_the_memory()
     {
         var table = new LaneTable(3);

@@ -4,7 +4,7 @@ namespace Mesh.Inference.Tests.Decoding;
 
 public sealed class LongPromptTests
 {
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public async Task The_second_turn_of_an_agent_finds_its_long_prompt_after_another_request()
     {
         // No reserved memory is left for finished conversations, as with a model of real size.

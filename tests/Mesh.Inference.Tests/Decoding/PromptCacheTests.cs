@@ -171,7 +171,7 @@ public sealed class PromptCacheTests(SharedCacheFixture fixture) : IClassFixture
         Assert.Empty(Files());
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task Sessions_that_begin_at_once_after_a_restart_share_one_entry()
     {
         await MakeAsync(System);
@@ -181,7 +181,7 @@ public sealed class PromptCacheTests(SharedCacheFixture fixture) : IClassFixture
         Assert.Equal(other.Length + 8 * 20, expert.DecodedTokens);
     }
 
-    [Theory, Trait("Tier", "Full")]
+    [Theory, Trait("Suite", "Full")]
     [InlineData(8), InlineData(12), InlineData(1000), InlineData(-5000)]
     public async Task A_damaged_file_is_computed_anew(int at)
     {
@@ -193,7 +193,7 @@ public sealed class PromptCacheTests(SharedCacheFixture fixture) : IClassFixture
         await AssertComputedAnewAsync();
     }
 
-    [Theory, InlineData(10), InlineData(50_000), Trait("Tier", "Full")]
+    [Theory, InlineData(10), InlineData(50_000), Trait("Suite", "Full")]
     public async Task A_file_that_was_cut_short_is_computed_anew(int length)
     {
         await MakeAsync(System);
@@ -202,7 +202,7 @@ public sealed class PromptCacheTests(SharedCacheFixture fixture) : IClassFixture
         await AssertComputedAnewAsync();
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task A_sound_file_with_the_state_of_another_text_is_found_out()
     {
         await MakeAsync(System);
@@ -228,7 +228,7 @@ public sealed class PromptCacheTests(SharedCacheFixture fixture) : IClassFixture
         Assert.Empty(mine.Except(Files()));
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task Those_unused_for_longest_make_room_for_others()
     {
         int[][] systems = [Tokens(1, 300), Tokens(2, 300), Tokens(3, 300)];
@@ -249,7 +249,7 @@ public sealed class PromptCacheTests(SharedCacheFixture fixture) : IClassFixture
         Assert.Empty(Files());
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task Nothing_is_kept_where_sessions_share_nothing_or_the_settings_say_so()
     {
         Func<InferenceOptions, InferenceOptions>[] without =

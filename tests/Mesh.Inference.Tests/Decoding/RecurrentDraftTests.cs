@@ -19,10 +19,10 @@ public sealed class RecurrentDraftTests : IDisposable
         _larger.Dispose();
     }
 
-    [SkippableTheory, MemberData(nameof(Families)), Trait("Tier", "Full")]
+    [SkippableTheory, MemberData(nameof(Families)), Trait("Suite", "Full")]
     public Task Random_drafts_of_several_sessions_never_lose_an_answer(string family) => PlayAsync(family, hasDraftModel: false);
 
-    [SkippableTheory, MemberData(nameof(Families)), Trait("Tier", "Full")]
+    [SkippableTheory, MemberData(nameof(Families)), Trait("Suite", "Full")]
     public Task Nor_do_they_with_snapshots_and_a_recurrent_draft_model(string family) => PlayAsync(family, hasDraftModel: true);
 
     [SkippableTheory, InlineData("qwen35", 3, 0), InlineData("qwen35", 8, 2), InlineData("granitehybrid", 3, 2)]
@@ -56,7 +56,7 @@ public sealed class RecurrentDraftTests : IDisposable
         AssertFresh(text, reply);
     }
 
-    [SkippableTheory, InlineData(false), InlineData(true), Trait("Tier", "Full")]
+    [SkippableTheory, InlineData(false), InlineData(true), Trait("Suite", "Full")]
     public async Task A_long_run_of_continuations_is_right_and_a_rejection_stays_cheap(bool hasDraftModel)
     {
         await using var expert = await LoadAsync("qwen35", hasDraftModel);

@@ -13,7 +13,7 @@ public sealed class RecurrentRollbackTests
 {
     public static TheoryData<string> Families => ["qwen35", "qwen35moe", "lfm2", "nemotron_h", "granitehybrid"];
 
-    [SkippableTheory, MemberData(nameof(Families)), Trait("Tier", "Full")]
+    [SkippableTheory, MemberData(nameof(Families)), Trait("Suite", "Full")]
     public void Whatever_comes_before_or_after_a_cut_it_succeeds_and_gives_a_fresh_reading(string family)
     {
         using var fresh = new FreshReader(TodayModels.Path(family));

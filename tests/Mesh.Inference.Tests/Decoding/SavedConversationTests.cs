@@ -19,10 +19,10 @@ public sealed class SavedConversationTests
     [SkippableTheory, InlineData("qwen35"), InlineData("gpt-oss")]
     public Task A_turn_reads_only_what_is_new_after_a_restart_an_eviction_and_a_move(string family) => WalkAsync(family, hasImage: false);
 
-    [SkippableTheory, MemberData(nameof(Families)), Trait("Tier", "Full")]
+    [SkippableTheory, MemberData(nameof(Families)), Trait("Suite", "Full")]
     public Task A_turn_reads_only_what_is_new_in_every_family(string family) => WalkAsync(family, hasImage: false);
 
-    [SkippableTheory, InlineData("gemma3"), InlineData("gemma4"), InlineData("qwen35"), InlineData("qwen3vl"), Trait("Tier", "Full")]
+    [SkippableTheory, InlineData("gemma3"), InlineData("gemma4"), InlineData("qwen35"), InlineData("qwen3vl"), Trait("Suite", "Full")]
     public Task A_saved_image_is_not_asked_for_again(string family) => WalkAsync(family, hasImage: true);
 
     [SkippableFact]

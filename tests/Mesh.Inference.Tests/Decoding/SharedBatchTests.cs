@@ -16,7 +16,7 @@ public sealed class SharedBatchTests
 {
     private const int Sessions = 4, Rounds = 12, MaxShortStep = 100;
 
-    [SkippableTheory, InlineData("gpt-oss", 1), InlineData("lfm2", 2), Trait("Tier", "Full")]
+    [SkippableTheory, InlineData("gpt-oss", 1), InlineData("lfm2", 2), Trait("Suite", "Full")]
     public void A_full_batch_keeps_every_window(string family, int seed)
     {
         var (options, tiny) = (new InferenceOptions { Threads = 1, MaxSequences = Sessions }, TodayModels.Path(family));

@@ -50,7 +50,7 @@ public sealed class SharingTests(SharedCacheFixture fixture) : IClassFixture<Sha
         Assert.InRange(expert.DecodedTokens, 303, 310);
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task Sessions_beyond_the_cache_evict_each_other_and_say_what_they_need()
     {
         // Room for two sessions of full length and a bit: eight long ones cannot all stay.
@@ -122,7 +122,7 @@ public sealed class SharingTests(SharedCacheFixture fixture) : IClassFixture<Sha
     public async Task A_cancelled_token_stops_a_step_before_it_begins() =>
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => new Session(_expert).StepAsync(0, Prompt(1, 400), scores: 400, continuation: 16, cancellationToken: new(true)));
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task Storms_of_steps_cancellations_and_releases_harm_nobody()
     {
         await using var expert = await Session.LoadAsync(TestModels.Arithmetic, new() { CacheBytes = 1, MaxSequences = 6 });

@@ -89,7 +89,7 @@ public sealed class TimeShareTests
         Assert.Equal(256, lanes.Batches.Max(batch => batch.Sum()));
     }
 
-    [SkippableTheory, Trait("Tier", "Full")]
+    [SkippableTheory, Trait("Suite", "Full")]
     [InlineData("qwen3", false), InlineData("qwen35moe", false), InlineData("gemma4", false), InlineData("qwen3", true)]
     public async Task A_short_answer_ends_before_a_long_prompt_that_came_first(string family, bool isExact)
     {

@@ -52,7 +52,7 @@ public sealed class EmbeddingTests
     }
 
     /// <summary>As LFM2's ColBERT, which ends with a projection to a shorter vector.</summary>
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public async Task An_embedding_has_the_length_of_the_output_and_the_card_says_so()
     {
         const int Length = 8;
@@ -81,7 +81,7 @@ public sealed class EmbeddingTests
     }
 
     /// <summary>What llama.cpp's own pooling makes of the whole text.</summary>
-    [SkippableTheory, InlineData(0u), InlineData(1u), InlineData(2u), InlineData(3u), Trait("Tier", "Full")]
+    [SkippableTheory, InlineData(0u), InlineData(1u), InlineData(2u), InlineData(3u), Trait("Suite", "Full")]
     public async Task An_encoder_is_pooled_as_its_file_says(uint pooling)
     {
         using var file = new TemporaryFile().Write(new GgufBytes(TestModels.Family("bert")).With("bert.pooling_type", pooling));
@@ -92,7 +92,7 @@ public sealed class EmbeddingTests
     }
 
     /// <summary>Longer than one piece, so that first, last and mean are of the whole text.</summary>
-    [Theory, InlineData(null), InlineData(0u), InlineData(1u), InlineData(2u), InlineData(3u), Trait("Tier", "Full")]
+    [Theory, InlineData(null), InlineData(0u), InlineData(1u), InlineData(2u), InlineData(3u), Trait("Suite", "Full")]
     public async Task A_decoder_is_pooled_as_its_file_says(uint? pooling)
     {
         var good = new GgufBytes(TestModels.Arithmetic);
@@ -172,7 +172,7 @@ public sealed class EmbeddingTests
         Assert.Contains("pooling_type", Assert.Throws<ModelLoadException>(() => EmbeddingFacts.Read(GgufFile.Read(file.Path), "llama")).Message);
     }
 
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public async Task A_long_context_does_not_make_a_large_batch()
     {
         await using var expert = await Session.LoadAsync(TestModels.Family("qwen3"));

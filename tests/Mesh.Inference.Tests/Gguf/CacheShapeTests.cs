@@ -12,7 +12,7 @@ using Microsoft.Extensions.Logging;
 namespace Mesh.Inference.Tests.Gguf;
 
 /// <summary>The plan beside the buffers that llama.cpp reports. Its log belongs to the process, so these tests run alone.</summary>
-[Collection(nameof(CacheShapeTests)), CollectionDefinition(nameof(CacheShapeTests), DisableParallelization = true), Trait("Tier", "Full")]
+[Collection(nameof(CacheShapeTests)), CollectionDefinition(nameof(CacheShapeTests), DisableParallelization = true), Trait("Suite", "Full")]
 public sealed partial class CacheShapeTests
 {
     private const double MiB = 1 << 20;

@@ -90,7 +90,7 @@ public sealed class HostileGgufTests
         Assert.Throws<ModelLoadException>(() => GgufFile.Read(file.Path));
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public void No_changed_header_ends_the_process()
     {
         using var file = new TemporaryFile();

@@ -32,7 +32,7 @@ public sealed class OllamaFormTests
     [Fact]
     public void The_library_knows_none_of_Ollamas_own_architectures() => Assert.DoesNotContain(OllamaForm.Architectures, Architectures.Known.Contains);
 
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public void Plain_files_pass_and_their_headers_tell_what_their_tokenizers_tell()
     {
         foreach (var path in "gemma3 llama3.1 mamba mistral qwen3".Split(' ').Select(TestModels.Family).Concat(TodayModels.Families.Select(name => TodayModels.Path(name))))
@@ -45,7 +45,7 @@ public sealed class OllamaFormTests
         }
     }
 
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public void Llama_3_splits_texts_rightly_where_its_file_names_no_pre_tokenizer()
     {
         const string Text = "I'M sure that 1234567 + 89 isn't\n\n  (much).";

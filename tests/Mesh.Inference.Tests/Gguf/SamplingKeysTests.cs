@@ -25,7 +25,7 @@ public sealed class SamplingKeysTests
         Assert.Equal(ModelSampling.MaxSuppressed, new ModelSampling { Suppressed = [.. Enumerable.Range(0, 5000)] }.Checked(5000)!.Suppressed.Count);
     }
 
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public void They_travel_in_the_card_and_change_no_fingerprint()
     {
         var (plain, card) = (CardOf("gemma4"), CardOf("gemma4-sampling"));

@@ -52,7 +52,7 @@ public sealed class LibraryCacheTests : IProgress<GpuDownload>, IDisposable
         Assert.DoesNotContain("secret", (await Assert.ThrowsAsync<IOException>(() => cache.FetchAsync(GpuBackend.Vulkan, this, CancellationToken.None))).Message);
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task A_registry_that_wants_a_login_is_named_as_the_cause()
     {
         var cache = Cache("linux-x64", Serve(HttpStatusCode.Unauthorized));
@@ -70,7 +70,7 @@ public sealed class LibraryCacheTests : IProgress<GpuDownload>, IDisposable
         Assert.Equal((null, earlier, null), (cache.Find(GpuBackend.Vulkan), cache.FindEarlier(GpuBackend.Vulkan), cache.FindEarlier(GpuBackend.Cuda12)));
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task Where_no_npm_registry_is_known_the_libraries_come_from_nuget()
     {
         File.WriteAllText(
@@ -90,7 +90,7 @@ public sealed class LibraryCacheTests : IProgress<GpuDownload>, IDisposable
     }
 
     /// <summary>From npm's own registry.</summary>
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task Two_workers_download_once_and_the_libraries_for_windows_export_what_is_called()
     {
         var folders = await Task.WhenAll(Enumerable.Range(0, 2).Select(_ => Cache("win-x64", null).FetchAsync(GpuBackend.Vulkan, this, CancellationToken.None)));

@@ -13,7 +13,7 @@ using Mesh.Testing.Models;
 
 namespace Mesh.Inference.Tests.Images;
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class ImageEncoderTests
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);

@@ -10,7 +10,7 @@ namespace Mesh.Inference.Tests.Loading;
 /// <summary>Architectures whose header or memory differs from a plain decoder's.</summary>
 public sealed class FamilyLoadTests
 {
-    [SkippableTheory, InlineData("qwen3moe"), InlineData("mamba"), Trait("Tier", "Full")]
+    [SkippableTheory, InlineData("qwen3moe"), InlineData("mamba"), Trait("Suite", "Full")]
     public async Task A_model_without_plain_feed_forward_layers_answers(string family)
     {
         await using var expert = await Session.LoadAsync(TestModels.Family(family));
@@ -83,7 +83,7 @@ public sealed class FamilyLoadTests
     }
 
     /// <summary>libllama divides by what these headers say, or ends the process.</summary>
-    [SkippableTheory, InlineData("qwen3moe"), InlineData("mamba"), InlineData("bert"), Trait("Tier", "Full")]
+    [SkippableTheory, InlineData("qwen3moe"), InlineData("mamba"), InlineData("bert"), Trait("Suite", "Full")]
     public void No_changed_number_ends_the_process(string family)
     {
         var good = new GgufBytes(TestModels.Family(family));

@@ -44,7 +44,7 @@ public sealed class HeadPlanTests
         Assert.Equal(LlamaLibrary.Layout != LlamaLayout.Ggml018, plan.Card.HasDraftHead);
     }
 
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public async Task A_damaged_or_foreign_head_leaves_the_answer_as_it_is()
     {
         var spec = Spec("gemma4");

@@ -41,7 +41,7 @@ public sealed class LongRopeTests
         Assert.NotSame(expert.Model.Weights, beside.Model.Weights);
     }
 
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public async Task An_embedding_does_not_depend_on_the_longest_text_before_it()
     {
         using var fresh = new FreshReader(Phi);

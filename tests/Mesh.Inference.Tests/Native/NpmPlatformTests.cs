@@ -6,7 +6,7 @@ using Mesh.Testing;
 namespace Mesh.Inference.Tests.Native;
 
 /// <summary>npm's pinned builds for Windows and macOS, downloaded and read here.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class NpmPlatformTests(NpmPlatformTests.Downloads downloads) : IClassFixture<NpmPlatformTests.Downloads>
 {
     public static TheoryData<string> Packages => ["mac-arm64-metal", "mac-x64", "win-x64", "win-arm64"];

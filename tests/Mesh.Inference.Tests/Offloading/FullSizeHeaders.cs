@@ -9,16 +9,6 @@ namespace Mesh.Inference.Tests.Offloading;
 /// <summary>The models of tests/tools/full-size as sparse files: real headers, and holes in the place of weights.</summary>
 public sealed class FullSizeHeaders : IDisposable
 {
-    private const string Python = "/usr/bin/python3", WithHoles = """
-        import io, runpy, sys
-        class Sparse(io.FileIO):
-            def write(self, data):
-                return self.seek(self.truncate(self.tell() + data)) if isinstance(data, int) else super().write(data)
-        main = runpy.run_path(sys.argv[1])["main"]
-        main.__globals__.update(open=Sparse, weights=lambda count, _: count // 256 * 144)
-        main(*sys.argv[2:])
-        """;
-
     private readonly TemporaryFolder _folder = new();
     private readonly ConcurrentDictionary<string, string> _made = [];
 
@@ -28,7 +18,7 @@ public sealed class FullSizeHeaders : IDisposable
         TestData.Family(shape.StartsWith("qwen", StringComparison.Ordinal) ? "qwen3" : "llama3.1");
         var path = Path.Combine(_folder.Path, $"{shape}.gguf");
         if (!_made.TryGetValue(shape, out var fault))
-            fault = _made[shape] = await Programs.RunAsync(Python, ["-c", WithHoles, script, shape, path], _folder.Path) is (not 0, var said) ? said : "";
+            fault = _made[shape] = await Programs.RunAsync(script, ["--holes", shape, path], _folder.Path) is (not 0, var said) ? said : "";
         Skip.If(fault.Contains("No module named", StringComparison.Ordinal), "python3-numpy is not installed.");
         Assert.Equal("", fault);
         var spec = new ExpertSpec { Id = ExpertId.Parse("test"), ModelPath = path, ContextLength = context };

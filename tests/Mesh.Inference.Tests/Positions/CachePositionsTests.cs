@@ -17,7 +17,7 @@ public sealed class CachePositionsTests
         await RecoversAsync(expert, prefix);
     }
 
-    [SkippableTheory, InlineData(21), InlineData(700), Trait("Tier", "Full")]
+    [SkippableTheory, InlineData(21), InlineData(700), Trait("Suite", "Full")]
     public async Task And_of_a_bigger_model_in_one_shared_cache(int prefix)
     {
         await using var expert = await Session.LoadAsync(TestModels.SmolLm());

@@ -24,7 +24,7 @@ public sealed class StateFormTests
 
     public static TheoryData<string> Families => [.. TodayModels.Families, "qwen3vl", "llama3.1", "qwen3moe", "mamba"];
 
-    [SkippableTheory, MemberData(nameof(Families)), Trait("Tier", "Full")]
+    [SkippableTheory, MemberData(nameof(Families)), Trait("Suite", "Full")]
     public async Task A_conversation_goes_to_the_build_of_Windows_and_Apple_Silicon_and_comes_back(string family)
     {
         Skip.IfNot(OperatingSystem.IsLinux() && RuntimeInformation.OSArchitecture == Architecture.X64, "The older llama.cpp is for Linux on x64.");

@@ -12,7 +12,7 @@ public sealed class EqualLogitsTests
 
     public static TheoryData<string> Families => [.. TodayModels.Families];
 
-    [SkippableTheory, MemberData(nameof(Families)), Trait("Tier", "Full")]
+    [SkippableTheory, MemberData(nameof(Families)), Trait("Suite", "Full")]
     public void Every_allowed_stage_of_a_family_computes_what_the_whole_model_does(string family) => CheckEveryRange(TodayModels.Path(family), PastWindow);
 
     [SkippableTheory, MemberData(nameof(Families))]
@@ -21,21 +21,21 @@ public sealed class EqualLogitsTests
     [Fact]
     public void Every_stage_of_a_bundled_model_computes_what_the_whole_model_does() => CheckEveryRange(TestModels.Arithmetic, Short);
 
-    [SkippableTheory, Trait("Tier", "Full")]
+    [SkippableTheory, Trait("Suite", "Full")]
     [InlineData("gemma3-14"), InlineData("gemma4-moe"), InlineData("granite-scales"), InlineData("llama-moe"), InlineData("llama-rope"), InlineData("qwen2")]
     [InlineData("qwen35-nextn")]
     public void Stages_are_right_with_what_real_models_add(string variant) => CheckEveryRange(TodayModels.Variant(variant), Short);
 
-    [SkippableTheory, Trait("Tier", "Full"), InlineData("llama3.1"), InlineData("qwen3moe"), InlineData("gemma3")]
+    [SkippableTheory, Trait("Suite", "Full"), InlineData("llama3.1"), InlineData("qwen3moe"), InlineData("gemma3")]
     public void Stages_are_right_with_a_real_vocabulary(string family) => CheckEveryRange(TestModels.Family(family), Short);
 
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public void A_real_quantized_model_is_right_in_two_stages() => CheckCuts(TestModels.SmolLm(), [13]);
 
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public void Gemma_3_with_62_layers_keeps_its_attention_scale() => CheckCuts(TodayModels.Variant("gemma3-62"), [6, 30, 60], tolerance: 0.02f);
 
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public void GLM_keeps_the_gating_of_its_size_and_no_stage_looks_like_a_Lite_model()
     {
         var path = TodayModels.Variant("glm-47");

@@ -61,7 +61,7 @@ public sealed class SplitPlanTests
         Assert.InRange(plan.Stages.Count, fits ? 13 : 0, fits ? Chain.MaxStages : 0);
     }
 
-    [SkippableTheory, Trait("Tier", "Full"), InlineData("gemma3-14"), InlineData("qwen35-nextn"), InlineData("gemma4-moe")]
+    [SkippableTheory, Trait("Suite", "Full"), InlineData("gemma3-14"), InlineData("qwen35-nextn"), InlineData("gemma4-moe")]
     public void Random_hosts_get_the_shortest_chain_that_exists_and_keep_it(string variant)
     {
         var model = SplitModel.Open(TodayModels.Variant(variant));

@@ -56,7 +56,7 @@ public sealed class ToolTurnTests
             ]);
     }
 
-    [SkippableTheory, Trait("Tier", "Full")]
+    [SkippableTheory, Trait("Suite", "Full")]
     [InlineData("", "qwen3", "\"arguments\": {}"), InlineData("no JSON", "qwen3", "no JSON"), InlineData("{\"a\":\"\\ud800\"}", "qwen3", "ud800")]
     [InlineData("", "qwen3moe", "<function=look>\n</function>"), InlineData("no JSON", "qwen3moe", "no JSON"), InlineData("[1]", "qwen3moe", "[1]")]
     [InlineData("{\"a\":1,\"a\":2}", "qwen3", "{\"a\": 2}")]

@@ -12,7 +12,7 @@ public sealed class VocabularyFileTests
     [Fact]
     public Task A_bundled_model_reads_alike_from_its_vocabulary_file() => CompareAsync(TestModels.Arithmetic);
 
-    [SkippableTheory, Trait("Tier", "Full")]
+    [SkippableTheory, Trait("Suite", "Full")]
     [InlineData("bert"), InlineData("gemma3"), InlineData("llama3.1"), InlineData("mamba"), InlineData("mistral"), InlineData("qwen3"), InlineData("qwen3moe")]
     public Task A_real_family_reads_alike_from_its_vocabulary_file(string family) => CompareAsync(TestModels.Family(family));
 

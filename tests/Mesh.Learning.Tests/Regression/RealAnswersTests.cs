@@ -5,7 +5,7 @@ using Mesh.Testing;
 namespace Mesh.Learning.Tests.Regression;
 
 /// <summary>The regression on the recorded answers of real experts, with a tenth of the thumbs wrong. bench/results/ratings.tsv has the figures for more seeds.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class RealAnswersTests
 {
     private static readonly AnswerTable Table = AnswerTable.Load(Path.Combine(Checkout.Root, "bench", "learning", "table.json"));

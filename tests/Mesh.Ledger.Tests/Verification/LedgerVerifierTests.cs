@@ -43,7 +43,7 @@ public sealed class LedgerVerifierTests
     }
 
     /// <summary>Three levels of tiles; the progress of it is told.</summary>
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task A_log_of_66000_entries_is_good()
     {
         using var folder = LedgerFolder.Create(66_000);

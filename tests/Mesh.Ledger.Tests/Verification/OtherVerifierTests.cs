@@ -10,7 +10,7 @@ using Mesh.Testing.Npm;
 namespace Mesh.Ledger.Tests.Verification;
 
 /// <summary>docs/verify-ledger.mjs, which shares no line with us, says the same of every log and receipt.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class OtherVerifierTests(OtherVerifierTests.Node node) : IClassFixture<OtherVerifierTests.Node>
 {
     private static readonly string[] Keys =

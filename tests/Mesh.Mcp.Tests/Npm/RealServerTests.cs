@@ -10,7 +10,7 @@ using Mesh.Testing.Npm;
 namespace Mesh.Mcp.Tests.Npm;
 
 /// <summary>MCP's own servers and its conformance suite. The scenarios of OAuth and elicitation do not apply.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class RealServerTests : IDisposable
 {
     private static readonly string Node = Path.Combine(Checkout.Root, "artifacts", "mcp-programs", "bin", "node");

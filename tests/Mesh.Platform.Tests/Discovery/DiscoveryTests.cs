@@ -48,7 +48,7 @@ public sealed class DiscoveryTests
     public void A_subnet_ends_at_its_prefix(string other, bool isIn) =>
         Assert.Equal(isIn, new LanInterface(1, Address, 25, true).IsInSubnet(IPAddress.Parse(other)));
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task A_question_from_a_free_port_gets_a_unicast_answer()
     {
         Assert.Equal(IPAddress.Loopback, LanInterface.All()[0].Address);
@@ -64,7 +64,7 @@ public sealed class DiscoveryTests
         Assert.Equal((4711, 1, Lab.Authority), (answers[0].Id, answers[0].Questions.Length, Announcement.In(answers[0]).First().Authority));
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task Two_meshes_of_one_name_are_found_on_an_interface_that_comes_late()
     {
         Assert.Equal(IPAddress.Loopback, LanInterface.All()[0].Address);

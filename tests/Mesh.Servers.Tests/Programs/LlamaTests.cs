@@ -5,7 +5,7 @@ using Mesh.Testing.Servers;
 
 namespace Mesh.Servers.Tests.Programs;
 
-[Collection(nameof(RunningPrograms)), Trait("Tier", "Full")]
+[Collection(nameof(RunningPrograms)), Trait("Suite", "Full")]
 public sealed class LlamaTests(RunningPrograms programs) : RealServerContract("llama-server")
 {
     [SkippableFact]
@@ -69,7 +69,7 @@ public sealed class LlamaTests(RunningPrograms programs) : RealServerContract("l
     protected override async Task<Uri> StartAsync(string model) => (await programs.LlamaAsync(model)).Url;
 }
 
-[Collection(nameof(RunningPrograms)), Trait("Tier", "Full")]
+[Collection(nameof(RunningPrograms)), Trait("Suite", "Full")]
 public sealed class RelayedLlamaTests(RunningPrograms programs) : RealServerContract("llama-server")
 {
     protected override async Task<Uri> StartAsync(string model) => (await programs.LlamaAsync(model)).Url;

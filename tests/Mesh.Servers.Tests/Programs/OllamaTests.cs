@@ -2,7 +2,7 @@ using Mesh.Testing;
 
 namespace Mesh.Servers.Tests.Programs;
 
-[Collection(nameof(RunningPrograms)), Trait("Tier", "Full")]
+[Collection(nameof(RunningPrograms)), Trait("Suite", "Full")]
 public sealed class OllamaTests(RunningPrograms programs) : RealServerContract("Ollama")
 {
     [SkippableFact]

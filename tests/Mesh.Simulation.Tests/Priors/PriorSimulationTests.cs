@@ -3,7 +3,7 @@ using Mesh.Simulation.Priors;
 namespace Mesh.Simulation.Tests.Priors;
 
 /// <summary>What docs/reference/experiments.md says of fatigue and exploration, on shorter runs and seeds of their own.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class PriorSimulationTests
 {
     private static readonly TimeSpan Length = TimeSpan.FromSeconds(20);

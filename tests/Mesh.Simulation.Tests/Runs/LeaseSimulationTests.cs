@@ -14,14 +14,14 @@ public sealed class LeaseSimulationTests
     private static readonly MeshPlan Forks = Plan with { Forks = true };
 
     /// <summary>Two sequencers of one history, of two while a minority is cut off: committed heads are of one, clocks rise, a minority loses the lease within T, and all have it within T when all is well again.</summary>
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public void Leases_follow_the_majority() => Assert.True(Run(0, 1000, Plan).Sum(m => m.Invariants.Committed) > 25_000);
 
     /// <summary>Two histories under one key: whatever is lost, cut off or crashes, only one is committed.</summary>
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public void Of_two_histories_one_is_committed() => Assert.True(Run(10_000, 1000, Forks).Sum(m => m.Invariants.Committed) > 2500);
 
-    [Theory, Trait("Tier", "Full")]
+    [Theory, Trait("Suite", "Full")]
     [InlineData(1)]
     [InlineData(2)]
     public void Liars_that_the_quorum_allows_for_commit_nothing_else(int liars) => Assert.True(Run(20_000 + liars * 1000, 250, Forks with { Liars = liars }).Sum(m => m.Invariants.Committed) > 500);

@@ -10,7 +10,7 @@ public sealed class MeshSimulationTests
     /// <summary>Over all scenarios.</summary>
     private static readonly int Seeds = Schedules.Or(50 * Scenario.All.Count);
 
-    [Fact, Trait("Category", "Seeds"), Trait("Tier", "Full")]
+    [Fact, Trait("Category", "Seeds"), Trait("Suite", "Full")]
     public void Whatever_goes_wrong_all_invariants_hold()
     {
         var runs = new ConcurrentDictionary<string, ConcurrentBag<MeshFigures>>();

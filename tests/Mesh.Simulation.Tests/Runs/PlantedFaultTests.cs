@@ -24,7 +24,7 @@ public sealed class PlantedFaultTests
     [InlineData("calm", Planted.RepeatedToken, "does not follow from the text before it")]
     [InlineData("calm", Planted.StuckStream, "has not ended")]
     [InlineData("partition", Planted.SilentSequencer, "the majority does not serve")]
-    [Trait("Tier", "Full")]
+    [Trait("Suite", "Full")]
     internal void Is_caught_and_says_scenario_and_seed(string name, Planted planted, string fault)
     {
         var scenario = Scenario.Find(name)!;
@@ -42,7 +42,7 @@ public sealed class PlantedFaultTests
         Assert.StartsWith($"Scenario odd, seed 5: {typeof(ArgumentException)}", run.Fault);
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public void The_same_seed_is_the_same_run()
     {
         foreach (var scenario in Scenario.All)

@@ -19,7 +19,7 @@ public sealed class WindowSimulationTests
     }
 
     /// <summary>Nobody is faster than a decode of its own and both ways, no batch has a session twice, and a closed loop has as many tokens as its latencies allow (Little 1961).</summary>
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public void Every_policy_keeps_to_what_is_possible()
     {
         foreach (var row in WindowRow.Design)
@@ -53,7 +53,7 @@ public sealed class WindowSimulationTests
     }
 
     /// <summary>Means of seeds 1 to 3 against beginning at once, in the order of the design's rows; what the page says of them, with room for three seeds.</summary>
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public void Waiting_for_all_expected_pays_where_the_way_is_short_and_the_choice_is_steady()
     {
         double[] least = [1.15, 1.2, 1.15, 1.04, 0.98], most = [1.28, 1.36, 1.36, 1.12, 1.02];
@@ -62,7 +62,7 @@ public sealed class WindowSimulationTests
         Assert.InRange(Ratio(WindowRow.Design[5], WindowPolicy.AllExpected, 60_000), 0.6, 0.85);
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public void Auto_is_never_more_than_two_percent_below_at_once_and_near_the_best_elsewhere()
     {
         foreach (var row in WindowRow.All)
@@ -80,7 +80,7 @@ public sealed class WindowSimulationTests
     }
 
     /// <summary>A trial takes as many decodes as elsewhere, so a longer time; it is found all the same.</summary>
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public void Auto_finds_what_slow_decodes_gain()
     {
         foreach (var row in WindowRow.Slow.Take(3))
@@ -88,7 +88,7 @@ public sealed class WindowSimulationTests
     }
 
     /// <summary>Coupled phases open windows together, too, but not where the way is long.</summary>
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public void Phases_pay_where_the_way_is_short()
     {
         foreach (var row in WindowRow.Design.Take(3))

@@ -49,7 +49,7 @@ public sealed class CostRunTests
         Assert.Equal([1, 1, 3], costs.Select(size => size.Hosts));
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task A_changed_vote_and_forgetting_call_every_agent_and_a_restarted_broker_reads_all_it_has() => Assert.All(await Measured, size =>
     {
         Assert.Equal(size.Agents + size.Lesson.Calls + 2, size.ChangedVote.Calls);

@@ -17,7 +17,7 @@ public sealed class SwarmLearnerTests
 
     private static readonly SwarmOptions Small = new() { Founders = 4 };
 
-    [Theory, Trait("Tier", "Full")]
+    [Theory, Trait("Suite", "Full")]
     [InlineData(LearningMethod.Memories)]
     [InlineData(LearningMethod.Swarm)]
     [InlineData(Both)]

@@ -13,7 +13,7 @@ using Mesh.Tool.Tests.Governance;
 namespace Mesh.Tool.Tests.Background;
 
 /// <summary>The real program, with the mesh that it starts.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class ProgramTests : IAsyncLifetime, IDisposable
 {
     private const string Unix = "hf:ada/Unix-GGUF:Q8_0", Sum = "What is 17 + 25?";

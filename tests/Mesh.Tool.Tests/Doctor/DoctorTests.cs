@@ -111,7 +111,7 @@ public sealed class DoctorTests : IDisposable
         "'https://***@hub.example/a.gguf?***' is wrong.", Finding.Ok("models", "'https://ada:secret@hub.example/a.gguf?token=secret' is wrong.").Message);
 
     /// <summary>A process reads its proxy and loads llama.cpp only once.</summary>
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task The_program_explains_a_broken_library_and_the_proxy_and_prints_no_secret()
     {
         _other.Stop();

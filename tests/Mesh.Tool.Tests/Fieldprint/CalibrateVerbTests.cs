@@ -8,7 +8,7 @@ namespace Mesh.Tool.Tests.Fieldprint;
 
 public sealed class CalibrateVerbTests
 {
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task Every_pair_of_kernels_is_a_line_and_the_band_is_a_file()
     {
         using var folder = new TemporaryFolder();

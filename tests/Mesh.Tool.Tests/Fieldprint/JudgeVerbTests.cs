@@ -32,7 +32,7 @@ public sealed class JudgeVerbTests : IDisposable
         _folder.Dispose();
     }
 
-    [Theory, Trait("Tier", "Full")]
+    [Theory, Trait("Suite", "Full")]
     [InlineData("code", true, 0, "The worker worker-1 signed exactly these answers.", "Ruling: it answered as the declared model does.")]
     [InlineData("generalist", false, 5, "No worker in the genesis signed these answers", "Ruling: it did not answer as the declared model does.")]
     public async Task A_session_is_read_again_by_the_declared_model(string served, bool isSigned, int code, string signed, string ruling)
@@ -66,7 +66,7 @@ public sealed class JudgeVerbTests : IDisposable
         Assert.Contains("upgrade", ran.Error, StringComparison.OrdinalIgnoreCase);
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task A_ruling_is_recorded_once_if_a_person_signs_it()
     {
         await using var server = await GovernanceServer.StartAsync();

@@ -16,7 +16,7 @@ public sealed class SwarmVerbTests
         Assert.Contains(value, ran.Error);
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task It_prints_the_tables_and_draws_six_charts()
     {
         using var folder = new TemporaryFolder();

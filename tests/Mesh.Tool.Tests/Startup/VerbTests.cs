@@ -42,7 +42,7 @@ public sealed class VerbTests : IDisposable
     public void The_files_that_commands_read_by_default_exist() =>
         Assert.All([Bundled.Models, Bundled.Gate, Bundled.Texts, Bundled.Questions, Bundled.AnswerTable], path => Assert.True(Path.Exists(path), path));
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task Eval_finds_the_bundled_models_texts_and_gate_from_any_folder()
     {
         var (code, output, error) = await RunAsync("eval", "--limit", "1", "--samples", "10");
@@ -51,7 +51,7 @@ public sealed class VerbTests : IDisposable
             Assert.Contains($"| {row}", output);
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task A_models_folder_in_the_working_folder_comes_before_the_bundled_one()
     {
         File.Copy(Samples.Model("code"), Path.Combine(Directory.CreateDirectory(Path.Combine(_folder.Path, "models")).FullName, "mine.gguf"));
@@ -62,7 +62,7 @@ public sealed class VerbTests : IDisposable
         Assert.DoesNotContain("learned", output);
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task A_gate_is_trained_written_and_measured()
     {
         var models = $"{Samples.Model("arithmetic")};{Samples.Model("scripture")}";

@@ -23,7 +23,7 @@ public sealed class QuestionTrainingTests : IDisposable
 
     private string Gate => Path.Combine(_folder.Path, "gate.json");
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task The_gate_that_is_written_knows_who_answers_a_new_question()
     {
         var ran = await TrainAsync([.. Sums, "", .. Talk, .. Sums], "--reader", "generalist", "--out", Gate);

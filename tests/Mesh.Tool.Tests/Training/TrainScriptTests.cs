@@ -30,7 +30,7 @@ public sealed class TrainScriptTests : IDisposable
 
     /// <summary>Without AMX the products are plain loops, as on most processors.</summary>
     [SkippableTheory]
-    [Trait("Tier", "Full")]
+    [Trait("Suite", "Full")]
     [InlineData("")]
     [InlineData("-U__AMX_BF16__")]
     public async Task A_branch_learns_ones_own_answers(string compiler)
@@ -49,7 +49,7 @@ public sealed class TrainScriptTests : IDisposable
         Assert.Equal(Shop.Select(example => example.Answer), replies.Select(reply => reply.Text));
     }
 
-    [SkippableTheory, Trait("Tier", "Full")]
+    [SkippableTheory, Trait("Suite", "Full")]
     [InlineData("""{"question": "Why?"}""", "shop", "line 1 is not a valid example")]
     [InlineData("", "shop", "has no example")]
     [InlineData("""{"question": "Why?", "answer": "So."}""", "unix", "one new name")]

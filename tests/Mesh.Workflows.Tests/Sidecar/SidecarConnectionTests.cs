@@ -10,7 +10,7 @@ namespace Mesh.Workflows.Tests.Sidecar;
 public sealed class SidecarConnectionTests
 {
     /// <summary>daprd hangs up on who pings more often than it allows.</summary>
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public async Task Daprd_keeps_a_waiting_call_open()
     {
         Skip.If(DaprPrograms.Missing is not null, DaprPrograms.Missing);

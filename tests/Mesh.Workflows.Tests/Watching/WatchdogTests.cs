@@ -31,7 +31,7 @@ public sealed class WatchdogTests
         await Assert.ThrowsAnyAsync<Exception>(() => wait);
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task A_worker_that_the_sidecar_forgot_opens_its_stream_anew()
     {
         await using var sidecar = await FakeSidecar.StartAsync(calls => calls.IsHosted = () => calls.Streams > 1);
@@ -39,7 +39,7 @@ public sealed class WatchdogTests
         Assert.Empty(sidecar.Calls.Shutdowns);
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task A_sidecar_that_hosts_nothing_even_then_is_told_to_end()
     {
         await using var sidecar = await FakeSidecar.StartAsync(calls => calls.IsHosted = () => false);

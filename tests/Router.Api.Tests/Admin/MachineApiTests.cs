@@ -39,7 +39,7 @@ public sealed class MachineApiTests
         Assert.Contains("Mesh__UntrustedReplicas=true", Assert.Single(Rows(machines[3], "models", "only_by_name")));
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task Thousands_are_searched_filtered_sorted_and_paged()
     {
         await using var router = await RouterHost.StartAsync();

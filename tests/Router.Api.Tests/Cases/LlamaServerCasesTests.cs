@@ -11,7 +11,7 @@ public sealed class LlamaServerCasesTests
 {
     private const string OtherModel = "smollm2-135m-instruct-q4_1";
 
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public async Task Every_completion_is_answered_as_expected()
     {
         var file = TestData.Need("cases/llama-server-requests.jsonl");

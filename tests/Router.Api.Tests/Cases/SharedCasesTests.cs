@@ -10,7 +10,7 @@ public sealed class SharedCasesTests
 {
     private const string NotRight = "the answer is not 42";
 
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public async Task Every_case_is_answered_as_expected()
     {
         var file = TestData.Need("cases/openai-requests.jsonl");

@@ -16,7 +16,7 @@ namespace Router.Api.Tests.Clients;
 /// No model that fits a test can drive an agent, so the answers are scripted.
 /// They follow from the prompt, and each token must pass the grammar of the agent's own tools.
 /// </summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class CodingAgentTests
 {
     [SkippableTheory]

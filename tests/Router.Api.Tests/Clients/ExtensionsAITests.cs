@@ -13,7 +13,7 @@ namespace Router.Api.Tests.Clients;
 /// Microsoft.Extensions.AI over chat and over responses, as docs/guides/clients.md uses it, unchanged. It streams over chat alone: 10.11 calls a method for streamed responses that
 /// OpenAI 2.15 does not have any more.
 /// </summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class ExtensionsAITests(ExtensionsAITests.Mesh mesh) : IClassFixture<ExtensionsAITests.Mesh>
 {
     private const string Question = "What is 17 + 25?";

@@ -5,7 +5,7 @@ using Router.Api.Tests.Protocols.Reading.Images;
 namespace Router.Api.Tests.Clients;
 
 /// <summary>Clients from npm, unchanged, with a model that sees.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class ImageClientTests(SeeingModel model) : IClassFixture<SeeingModel>
 {
     [SkippableFact]

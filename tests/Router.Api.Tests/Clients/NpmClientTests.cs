@@ -1,7 +1,7 @@
 namespace Router.Api.Tests.Clients;
 
 /// <summary>Clients from npm, unchanged, against the router over two embedded experts. Each check is one of the script's.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class NpmClientTests(NpmClients clients) : IClassFixture<NpmClients>
 {
     [SkippableTheory]

@@ -3,7 +3,7 @@ using Router.Api.Tests.Protocols.Thoughts;
 namespace Router.Api.Tests.Clients;
 
 /// <summary>Clients from npm, unchanged, with a model that thinks.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class ThoughtClientTests(ThinkingModel model) : IClassFixture<ThinkingModel>
 {
     [SkippableFact]

@@ -10,7 +10,7 @@ using Router.Api.Tests.Protocols.Ollama;
 namespace Router.Api.Tests.Commands;
 
 /// <summary><c>mesh run</c>, <c>pull</c>, <c>list</c>, <c>stop</c> and <c>rm</c> with a mesh that runs.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class EverydayCommandTests : PullingTest
 {
     private const string Unix = "hf:ada/Unix-GGUF:Q8_0", Sum = "What is 17 + 25?";

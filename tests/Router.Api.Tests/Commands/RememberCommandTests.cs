@@ -42,7 +42,7 @@ public sealed class RememberCommandTests : IAsyncLifetime
             (await ListAsync()).Select(m => $"{m.GetProperty("correction")} {m.GetProperty("label")} {m.GetProperty("untrusted_machines")}"));
     }
 
-    [Theory, Trait("Tier", "Full")]
+    [Theory, Trait("Suite", "Full")]
     [InlineData(1100, 1)]
     [InlineData(500, 1900)]
     public async Task More_than_one_request_holds_is_imported_and_listed(int count, int length)

@@ -7,7 +7,7 @@ using Mesh.Tool.Tests.Governance;
 namespace Router.Api.Tests.Consensus;
 
 /// <summary><c>mesh eval answers --model</c>. The right answer to every question is A.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class ConsensusEvalTests : PanelTest
 {
     [Fact]

@@ -11,7 +11,7 @@ namespace Router.Api.Tests.Consensus;
 /// Replays real models' answers to MMLU-Pro (Wang et al. 2024) through the router. The weights are fitted on 500 questions, and the others are the test.
 /// An answer is right if the letter that the benchmark read from it is. The router sees only its text.
 /// </summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class RecordedAnswersTests(ITestOutputHelper output) : PanelTest
 {
     private const int Fitted = 500;

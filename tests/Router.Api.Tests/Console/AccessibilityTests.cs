@@ -5,7 +5,7 @@ using static Microsoft.Playwright.Assertions;
 namespace Router.Api.Tests.Console;
 
 /// <summary>axe over every state of the page, at two widths, in both themes.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class AccessibilityTests(Browser browser) : ConsoleTest(browser)
 {
     private const string Answer = "# Title\n\nSome *words*, a [link](http://example.org/), `code`:\n\n- one\n- two\n\n> quoted\n\n```python\ndef add(a, b):\n    # sums\n    return \"x\" + 1\n```\n\n| a | b |\n| - | - |\n| 1 | 2 |\n";

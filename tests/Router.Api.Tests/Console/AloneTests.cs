@@ -4,7 +4,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace Router.Api.Tests.Console;
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class AloneTests(Browser browser) : ConsoleTest(browser)
 {
     private static readonly PathString[] OfTheHome = ["/mesh/memories", "/mesh/feedback", "/mesh/learning", "/mesh/labels", "/governance"];

@@ -7,7 +7,7 @@ using static Router.Api.Tests.Console.RecordedChats;
 
 namespace Router.Api.Tests.Console;
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class AttachmentTests(Browser browser) : ConsoleTest(browser)
 {
     private static readonly string Png = UrlOf("plain.png", "png"), Jpeg = UrlOf("turned6.jpg", "jpeg");

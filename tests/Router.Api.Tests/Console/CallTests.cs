@@ -4,7 +4,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace Router.Api.Tests.Console;
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class CallTests(Browser browser) : ConsoleTest(browser)
 {
     private const string Tools = """

@@ -9,7 +9,7 @@ using static Microsoft.Playwright.Assertions;
 namespace Router.Api.Tests.Console;
 
 /// <summary>An answer goes on without the page, which catches up.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class CatchUpTests(Browser browser) : ConsoleTest(browser)
 {
     [SkippableFact]

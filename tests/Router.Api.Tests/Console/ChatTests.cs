@@ -7,7 +7,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace Router.Api.Tests.Console;
 
-[Trait("Tier", "CI")]
+[Trait("Suite", "CI")]
 public sealed class ChatTests(Browser browser) : ConsoleTest(browser)
 {
     [SkippableFact]

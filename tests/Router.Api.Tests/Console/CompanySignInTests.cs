@@ -11,7 +11,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace Router.Api.Tests.Console;
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class CompanySignInTests(Browser browser, TestProvider provider) : ConsoleTest(browser), IClassFixture<TestProvider>
 {
     private readonly MemoryLearningStore _store = new();

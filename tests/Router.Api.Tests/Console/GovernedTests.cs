@@ -4,7 +4,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace Router.Api.Tests.Console;
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class GovernedTests(Browser browser) : ConsoleTest(browser)
 {
     [SkippableFact]

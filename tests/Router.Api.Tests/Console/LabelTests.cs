@@ -5,7 +5,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace Router.Api.Tests.Console;
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class LabelTests(Browser browser) : ConsoleTest(browser)
 {
     private static ILocator Label(IPage page) => page.Locator(".turn .label").First;

@@ -2,7 +2,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace Router.Api.Tests.Console;
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class LayoutTests(Browser browser) : ConsoleTest(browser)
 {
     [SkippableTheory, InlineData(320, 480), InlineData(400, 800), InlineData(800, 400), InlineData(1024, 600), InlineData(1366, 657), InlineData(1920, 1080)]

@@ -6,7 +6,7 @@ using static Microsoft.Playwright.Assertions;
 namespace Router.Api.Tests.Console;
 
 /// <summary>The page of learning and the thumbs, on a router that learns.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class LearningTests(Browser browser) : ConsoleTest(browser)
 {
     private readonly MemoryLearningStore _store = new();

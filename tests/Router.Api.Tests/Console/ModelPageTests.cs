@@ -13,7 +13,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace Router.Api.Tests.Console;
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class ModelPageTests(Browser browser) : GovernanceTest(browser)
 {
     [SkippableFact]

@@ -5,7 +5,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace Router.Api.Tests.Console;
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class OneModelTests(Browser browser) : ConsoleTest(browser)
 {
     [SkippableFact]

@@ -2,7 +2,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace Router.Api.Tests.Console;
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class PhoneTests(Browser browser, NetworkRouter network) : ConsoleTest(browser), IClassFixture<NetworkRouter>
 {
     [SkippableFact]

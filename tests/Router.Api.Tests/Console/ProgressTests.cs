@@ -2,7 +2,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace Router.Api.Tests.Console;
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class ProgressTests(Browser browser) : ConsoleTest(browser)
 {
     [SkippableFact]

@@ -6,7 +6,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace Router.Api.Tests.Console;
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class RequestPageTests(Browser browser) : ConsoleTest(browser)
 {
     [SkippableTheory, InlineData(1400, ColorScheme.Light), InlineData(390, ColorScheme.Dark)]

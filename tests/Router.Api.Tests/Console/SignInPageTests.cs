@@ -5,7 +5,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace Router.Api.Tests.Console;
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class SignInPageTests(Browser browser, OwnedRouter owned) : ConsoleTest(browser), IClassFixture<OwnedRouter>
 {
     private const string UserId = "async () => (await (await import('./console/page/user.js')).user).id";

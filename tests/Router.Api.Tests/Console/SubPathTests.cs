@@ -7,7 +7,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace Router.Api.Tests.Console;
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class SubPathTests(Browser browser) : GovernanceTest(browser)
 {
     [SkippableTheory]

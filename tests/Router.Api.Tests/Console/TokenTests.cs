@@ -4,7 +4,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace Router.Api.Tests.Console;
 
-[Trait("Tier", "CI")]
+[Trait("Suite", "CI")]
 public sealed class TokenTests(Browser browser) : ConsoleTest(browser)
 {
     private static readonly string[] Votes = ["alpha", "75%", "beta", "late", "Most probable in the mixture"];

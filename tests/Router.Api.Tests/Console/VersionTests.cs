@@ -3,7 +3,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace Router.Api.Tests.Console;
 
-[Trait("Tier", "CI")]
+[Trait("Suite", "CI")]
 public sealed class VersionTests(Browser browser) : ConsoleTest(browser)
 {
     [SkippableFact]

@@ -97,7 +97,7 @@ public sealed class AnswerFileTests : AnswerStoreContract, IDisposable
         Task.FromResult<ISqlStore>(new SqliteFile(Path.Combine(_folder.Path, AnswerStore.Tables.File), AnswerStore.Tables, NullLogger<SqliteFile>.Instance));
 }
 
-[Collection(nameof(PostgresServer)), Trait("Tier", "Full")]
+[Collection(nameof(PostgresServer)), Trait("Suite", "Full")]
 public sealed class SharedAnswerStoreTests(PostgresServer server) : AnswerStoreContract, IDisposable
 {
     private SharedDatabase? _database;

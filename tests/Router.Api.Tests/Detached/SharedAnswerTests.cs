@@ -5,7 +5,7 @@ using static Router.Api.Tests.Detached.AnswerCalls;
 
 namespace Router.Api.Tests.Detached;
 
-[Collection(nameof(PostgresServer)), Trait("Tier", "Full")]
+[Collection(nameof(PostgresServer)), Trait("Suite", "Full")]
 public sealed class SharedAnswerTests(PostgresServer server)
 {
     [SkippableFact]

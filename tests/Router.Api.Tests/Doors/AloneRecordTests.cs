@@ -9,7 +9,7 @@ using static Router.Api.Tests.Doors.ContinuedStreamTests;
 
 namespace Router.Api.Tests.Doors;
 
-[Trait("Tier", "CI")]
+[Trait("Suite", "CI")]
 public sealed class AloneRecordTests : IAsyncLifetime
 {
     private const string Turns = "'model':'alpha','max_tokens':500,'messages':[{'role':'user','content':'Hi'}]";

@@ -5,7 +5,7 @@ using Router.Api.Tests.Serving;
 
 namespace Router.Api.Tests.Doors;
 
-[Trait("Tier", "CI")]
+[Trait("Suite", "CI")]
 public sealed partial class ContinuedStreamTests(ContinuedStreamTests.Routers routers) : IClassFixture<ContinuedStreamTests.Routers>
 {
     private const int Cuts = 8;
@@ -65,7 +65,7 @@ public sealed partial class ContinuedStreamTests(ContinuedStreamTests.Routers ro
             string.Join('\n', SequenceNumber().Replace(stream, "").Split("\n\n").Where(one => !one.Contains("prompt_progress"))));
     }
 
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public async Task Reasoning_goes_on_within_its_budget()
     {
         var model = TestData.Family("qwen3");

@@ -4,7 +4,7 @@ using static Router.Api.Tests.Detached.AnswerCalls;
 
 namespace Router.Api.Tests.Doors;
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class DetachedDoorTests : IAsyncLifetime
 {
     private readonly TemporaryFolder _data = new();

@@ -79,7 +79,7 @@ public sealed class DoorAnswerTests : IAsyncLifetime
         Assert.StartsWith("""{"type":"error","error":{"type":"api_error",""", await TextAsync("/v1/messages", Chat()));
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task Only_the_router_limits_a_body()
     {
         var body = new byte[40 << 20];
@@ -88,7 +88,7 @@ public sealed class DoorAnswerTests : IAsyncLifetime
         Assert.Equal("body_too_large", await CodeAsync(_line.Client.PostAsync("/v1/completions", new ByteArrayContent(body, 0, 5 << 20)), 413));
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task A_machine_has_only_so_many_requests_at_a_time()
     {
         var running = new List<Task>();

@@ -6,7 +6,7 @@ using Mesh.Governance.Http.Doors;
 
 namespace Router.Api.Tests.Doors;
 
-[Trait("Tier", "CI")]
+[Trait("Suite", "CI")]
 public sealed class DoorMiddlewareTests : IAsyncLifetime
 {
     private const string Stopping = "The router is shutting down. Please try again in a moment.";

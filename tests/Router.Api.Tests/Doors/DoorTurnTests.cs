@@ -3,7 +3,7 @@ using Router.Api.Tests.Features.Requests;
 
 namespace Router.Api.Tests.Doors;
 
-[Trait("Tier", "CI")]
+[Trait("Suite", "CI")]
 public sealed class DoorTurnTests
 {
     [Theory, InlineData(true), InlineData(false)]

@@ -11,7 +11,7 @@ using static Router.Api.Tests.Doors.ContinuedStreamTests;
 
 namespace Router.Api.Tests.Doors;
 
-[Trait("Tier", "CI")]
+[Trait("Suite", "CI")]
 public sealed class LostHomeTests : IAsyncLifetime
 {
     private const string Chat = "/v1/chat/completions", Turns = "'max_tokens':50,'messages':[{'role':'user','content':'Hi'}]";
@@ -120,7 +120,7 @@ public sealed class LostHomeTests : IAsyncLifetime
         Assert.Equal((5, false), (_door.LocalRequests, _door.IsAlone));
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task A_body_that_is_too_large_to_keep_is_streamed_to_whoever_is_there()
     {
         object[] image = [new { type = "image_url", image_url = new { url = "data:image/png;base64," + new string('A', KeptRequest.MaxBytes) } }];

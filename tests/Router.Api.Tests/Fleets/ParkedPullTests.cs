@@ -5,7 +5,7 @@ using Router.Api.Tests.Protocols.Ollama;
 
 namespace Router.Api.Tests.Fleets;
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class ParkedPullTests : PullingTest
 {
     protected override string[] WorkerSettings => ["--Mesh:Worker:OnlyFleets=true"];

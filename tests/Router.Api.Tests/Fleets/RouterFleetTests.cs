@@ -7,7 +7,7 @@ using static Router.Api.Tests.Fleets.MeshDemandTests;
 
 namespace Router.Api.Tests.Fleets;
 
-[Collection(nameof(PostgresServer)), Trait("Tier", "Full")]
+[Collection(nameof(PostgresServer)), Trait("Suite", "Full")]
 public sealed class RouterFleetTests(PostgresServer server)
 {
     [SkippableFact]

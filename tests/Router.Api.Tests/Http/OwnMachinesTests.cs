@@ -36,7 +36,7 @@ public sealed class OwnMachinesTests
         }
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task In_every_API_it_keeps_the_text_off_untrusted_machines()
     {
         var steps = 0;
@@ -52,7 +52,7 @@ public sealed class OwnMachinesTests
         Assert.Equal(0, steps);
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task Beside_untrusted_machines_the_agent_is_shown_no_text_that_was_meant_for_one_expert()
     {
         await using var mesh = await ReplicatedMesh.StartAsync();

@@ -9,7 +9,7 @@ namespace Router.Api.Tests.Http;
 
 public sealed class ServiceTests
 {
-    [Theory, Trait("Tier", "Full")]
+    [Theory, Trait("Suite", "Full")]
     [InlineData("lamport", null, "is a folder")]
     [InlineData("halt.json", """{"halts": [null]}""", "'halts[0]' is null")]
     public async Task A_damaged_file_ends_the_start_with_one_line_that_names_it(string name, string? text, string cause)

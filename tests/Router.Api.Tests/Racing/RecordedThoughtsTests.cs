@@ -11,7 +11,7 @@ namespace Router.Api.Tests.Racing;
 /// Replays recorded thoughts of Qwen3 on competition problems through the router and its token loop, with a hundredth of their tokens.
 /// The replicas write by a virtual clock, so the figures do not depend on the machine.
 /// </summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class RecordedThoughtsTests(ThinkingModel model, ITestOutputHelper output) : ThinkersTest(model)
 {
     private const int Draws = 50, Shrink = 100;

@@ -124,7 +124,7 @@ public sealed class ServerRaceTests : ServerTest, IAsyncLifetime
         Router.Client.CancelPendingRequests();
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task The_command_measures_a_race_on_the_owners_questions()
     {
         await StartAsync(""", "race": 4""");

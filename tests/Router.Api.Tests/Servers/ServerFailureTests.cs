@@ -90,7 +90,7 @@ public sealed class ServerFailureTests : ServerTest
         Assert.DoesNotContain(Second.Calls, call => call.Path == path);
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task A_silent_request_moves_when_its_server_stops_listing()
     {
         First.Routes[Chat] = call =>

@@ -36,7 +36,7 @@ public sealed class ServerListTests : ServerTest
         Assert.Contains("is a server", (await RouterHost.ErrorAsync(await PostAsync(Chat, Question, "first"), 404)).ToString());
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task The_models_follow_the_servers_list_and_the_default_one_stays()
     {
         First.Models = ["old", "gone"];

@@ -5,7 +5,7 @@ using Mesh.Testing;
 namespace Router.Api.Tests.Serving;
 
 /// <summary>Real models behind a whole router.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class AnyModelTests
 {
     private static readonly string Three = string.Join(';', "arithmetic code unix".Split(' ').Select(Checkout.Model));

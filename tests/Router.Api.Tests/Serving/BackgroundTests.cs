@@ -84,7 +84,7 @@ public sealed class BackgroundTests
     }
 
     /// <summary>In the order in which tokens were made, with experts that compute: a stream of a user's, and one of the mesh's own from before it to after it.</summary>
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task While_a_users_stream_runs_it_makes_its_share_of_tokens_and_goes_on_afterwards()
     {
         const int UsersTokens = 300;

@@ -5,7 +5,7 @@ using Mesh.Testing;
 namespace Router.Api.Tests.Serving;
 
 /// <summary>Real experts with examples and no gate file, as in <c>preset:qwen2.5</c>. The router fits the reader's probes itself, which takes minutes.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class ExamplesOnlyTests(ExamplesOnlyTests.Ungated mesh) : IClassFixture<ExamplesOnlyTests.Ungated>
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(30), Pause = TimeSpan.FromSeconds(15);

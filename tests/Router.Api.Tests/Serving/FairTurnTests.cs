@@ -80,7 +80,7 @@ public sealed class FairTurnTests : IDisposable
         Assert.Equal(asked is "priority" or "scale", response.Headers.Any(header => header.Value.Any(value => value.Contains("service_tier"))));
     }
 
-    [Theory, Trait("Tier", "Full")]
+    [Theory, Trait("Suite", "Full")]
     [InlineData(false, false, 1), InlineData(true, false, 1), InlineData(false, true, 1), InlineData(false, true, 8), InlineData(true, true, 8)]
     public async Task A_paused_answer_makes_room_and_equals_the_one_that_was_not_paused(bool isEnsemble, bool isExact, int sequences)
     {
@@ -115,7 +115,7 @@ public sealed class FairTurnTests : IDisposable
         }
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task All_choices_of_a_request_pause_and_go_on()
     {
         const string Fields = """ "prompt":"Define river.","max_tokens":200,"n":2,"seed":7,"ignore_eos":true """;

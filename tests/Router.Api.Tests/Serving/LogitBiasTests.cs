@@ -6,7 +6,7 @@ namespace Router.Api.Tests.Serving;
 public sealed class LogitBiasTests
 {
     /// <summary>The scores of a prompt are exact, so they tell the bias at which an improbable token takes over.</summary>
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task A_raised_token_is_drawn_just_when_its_true_probability_and_the_bias_beat_the_best()
     {
         await using var router = await WholeRouter.StartAsync(Checkout.Model("arithmetic"));

@@ -4,7 +4,7 @@ using Mesh.Testing;
 
 namespace Router.Api.Tests.Serving;
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class PresetMeshTests(PresetMesh mesh) : IClassFixture<PresetMesh>
 {
     [SkippableFact]

@@ -34,7 +34,7 @@ public sealed class QueueTests
         Assert.True((await router.Client.PostAsJsonAsync(Path, Hello)).IsSuccessStatusCode);
     }
 
-    [Theory, Trait("Tier", "Full"), InlineData("/api/embed"), InlineData(Path)]
+    [Theory, Trait("Suite", "Full"), InlineData("/api/embed"), InlineData(Path)]
     public async Task A_burst_of_512_requests_waits_with_the_default_settings(string path)
     {
         const int Count = 512;

@@ -12,7 +12,7 @@ public sealed class RealModelTests
     private const string Question = "Define river, and then tell me at some length what the word has meant to those who lived beside one.";
 
     /// <summary>The evidence gate asks for the scores of the newest tokens of a prompt. They come from the cache, and one expert alone is asked for none.</summary>
-    [Theory, InlineData(GateKind.Uniform, 3), InlineData(GateKind.Evidence, 4), InlineData(GateKind.Evidence, 1), Trait("Tier", "Full")]
+    [Theory, InlineData(GateKind.Uniform, 3), InlineData(GateKind.Evidence, 4), InlineData(GateKind.Evidence, 1), Trait("Suite", "Full")]
     public async Task The_second_turn_of_a_chat_decodes_only_what_is_new(GateKind gate, int experts)
     {
         // All vote on every token, so that each has decoded the whole first turn. The small cache is one that sessions share, as with larger models.
@@ -32,7 +32,7 @@ public sealed class RealModelTests
     }
 
     /// <summary>Also the log-probabilities are the same to the last digit, so no score was lost behind a rejected draft.</summary>
-    [Theory, InlineData(1, 1), InlineData(3, 3), InlineData(3, 2), Trait("Tier", "Full")]
+    [Theory, InlineData(1, 1), InlineData(3, 3), InlineData(3, 2), Trait("Suite", "Full")]
     public async Task Speculation_changes_no_token(int experts, int k)
     {
         await using var router = await RouterHost.StartRealAsync(Models[^experts..], new InferenceOptions(), new EnsembleOptions { K = k, MinimumDeadline = TimeSpan.FromMinutes(5) });
@@ -93,7 +93,7 @@ public sealed class RealModelTests
             Assert.True(decoded - before[expert] > tokens.Length / 2, $"{expert} decoded {decoded - before[expert]} of {tokens.Length} tokens.");
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task In_deterministic_mode_a_request_gets_the_same_tokens_alone_and_beside_seven_others()
     {
         await using var router = await RouterHost.StartRealAsync(Models, new InferenceOptions { Deterministic = true }, new EnsembleOptions { Deterministic = true, K = 2 });

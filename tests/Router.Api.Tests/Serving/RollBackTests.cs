@@ -11,7 +11,7 @@ using Router.Api.Workers;
 namespace Router.Api.Tests.Serving;
 
 /// <summary>What was taken back of an answer is as if it had never been.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class RollBackTests
 {
     private const string Chat = "/v1/chat/completions", Text = "/v1/completions";

@@ -59,7 +59,7 @@ public sealed class SamplingDefaultsTests
         Assert.StartsWith($"{"temperature",-31}0.6\n{"top_k",-31}20\n", (await router.AskAsync("/api/show", new { model = "alpha" })).GetProperty("parameters").GetString());
     }
 
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public async Task A_joined_machine_of_an_earlier_release_has_its_suppressed_tokens_in_its_tokenizer_file()
     {
         var path = TodayModels.Path("gemma4-sampling");
@@ -76,7 +76,7 @@ public sealed class SamplingDefaultsTests
     }
 
     /// <summary>The two files share a tokenizer in the router, and only one of them suppresses tokens.</summary>
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public async Task A_real_file_is_obeyed_and_its_relative_is_not_affected()
     {
         await using var router = await WholeRouter.StartAsync($"{TodayModels.Path("gemma4")};{TodayModels.Path("gemma4-sampling")}");

@@ -6,13 +6,13 @@ using static Router.Api.Tests.Sources.SourceMesh;
 
 namespace Router.Api.Tests.Sources;
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class TokenLoopTests(SourceMesh mesh) : SourceContract(mesh, Source.TokenLoop);
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class LlamaSourceTests(SourceMesh mesh) : SourceContract(mesh, Source.LlamaServer);
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class UncountedSourceTests(SourceMesh mesh) : SourceContract(mesh, Source.WithoutCounts);
 
 /// <summary>What a client can rely on, whichever source writes the answer.</summary>

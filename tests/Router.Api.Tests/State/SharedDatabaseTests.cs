@@ -6,7 +6,7 @@ using Router.Api.State;
 
 namespace Router.Api.Tests.State;
 
-[Collection(nameof(PostgresServer)), Trait("Tier", "Full")]
+[Collection(nameof(PostgresServer)), Trait("Suite", "Full")]
 public sealed class SharedDatabaseTests(PostgresServer server)
 {
     private static readonly TimeSpan Long = TimeSpan.FromHours(1);

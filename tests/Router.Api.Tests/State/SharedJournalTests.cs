@@ -3,7 +3,7 @@ using Router.Api.State;
 
 namespace Router.Api.Tests.State;
 
-[Collection(nameof(PostgresServer)), Trait("Tier", "Full")]
+[Collection(nameof(PostgresServer)), Trait("Suite", "Full")]
 public sealed class SharedJournalTests(PostgresServer server)
 {
     private static readonly JournalTopic Many = new("many", 3000), Few = new("few", 10);

@@ -172,7 +172,7 @@ public sealed class HostileWorkerTests
         }
     }
 
-    [Theory, MemberData(nameof(AllNames)), Trait("Tier", "Full")]
+    [Theory, MemberData(nameof(AllNames)), Trait("Suite", "Full")]
     public async Task Beside_an_honest_expert_the_text_is_the_honest_ones(string kind)
     {
         await using var worker = await StartAsync(request => [(Breaking.GetValueOrDefault(kind) ?? Unreadable.GetValueOrDefault(kind) ?? Wrong[kind])(request)]);

@@ -10,7 +10,7 @@ public sealed class LargeMeshTests
     [Fact]
     public Task Phase_1_with_280_machines() => RunAsync(phase: 1, machines: 280);
 
-    [Theory, Trait("Tier", "Full"), InlineData(2, 1000), InlineData(3, 5000)]
+    [Theory, Trait("Suite", "Full"), InlineData(2, 1000), InlineData(3, 5000)]
     public Task Later_phases_with_thousands(int phase, int machines) => RunAsync(phase, machines);
 
     [Fact]

@@ -61,7 +61,7 @@ public sealed class ReplicaGroupsTests
         Assert.Equal(["a@sam.a", "b@sam.b"], await mesh.VotersAsync("mesh"));
     }
 
-    [Theory, InlineData("a"), InlineData("b"), Trait("Tier", "Full")]
+    [Theory, InlineData("a"), InlineData("b"), Trait("Suite", "Full")]
     public async Task A_copy_of_one_such_entry_serves_that_one_whichever_is_hashed_first(string name)
     {
         await using var mesh = await ScriptedMesh.StartAsync();

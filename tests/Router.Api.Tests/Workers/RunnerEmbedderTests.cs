@@ -12,7 +12,7 @@ namespace Router.Api.Tests.Workers;
 
 public sealed class RunnerEmbedderTests
 {
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task The_expert_embeds_as_its_model_does_in_turns_and_batches_that_stay_short()
     {
         await using var worker = await WorkerHost.StartAsync();

@@ -117,7 +117,7 @@ public sealed class TokenizerFilesTests : IAsyncLifetime
     }
 
     /// <summary>It loads, and llama.cpp aborts at the first character that has this byte and no token.</summary>
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public async Task A_vocabulary_that_lacks_a_byte_is_refused_once_and_the_router_lives()
     {
         var source = TestData.Family("mistral");

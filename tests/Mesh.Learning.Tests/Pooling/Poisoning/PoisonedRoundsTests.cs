@@ -5,7 +5,7 @@ using Mesh.Testing;
 namespace Mesh.Learning.Tests.Pooling.Poisoning;
 
 /// <summary>Ten members, two poisoning, on the recorded answers of real experts. docs/reference/results.md has the figures for more seeds.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class PoisonedRoundsTests
 {
     private static readonly AnswerTable Table = AnswerTable.Load(Path.Combine(Checkout.Root, "bench", "learning", "table.json"));

@@ -96,7 +96,7 @@ public sealed class WatchTests : ServedTests
         Assert.Contains($"mesh show {hash[..12]} --wait", stopped.Error);
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task A_watch_outlives_a_restart_of_the_mesh()
     {
         var hash = await ProposeAsync();

@@ -11,7 +11,7 @@ public sealed class CompareVerbTests : IDisposable
     private readonly TemporaryFolder _folder = new();
 
     [Fact]
-    [Trait("Tier", "Full")]
+    [Trait("Suite", "Full")]
     public async Task Every_method_gets_a_row_and_the_regression_wins_where_the_gate_is_wrong()
     {
         var ran = await RunAsync(Table(), "--noise", "0", "--answers", "12", "--seeds", "5");
@@ -32,7 +32,7 @@ public sealed class CompareVerbTests : IDisposable
         Assert.Equal(rows, Rows(await RunAsync(Table(), arguments)));
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task A_reader_adds_a_row_and_a_second_run_reads_the_cache()
     {
         string[] arguments = ["--quick", "--noise", "0", "--answers", "12", "--seeds", "5", "--reader", Samples.Model("arithmetic"), "--cache", _folder.Path];

@@ -8,7 +8,7 @@ public sealed class PoisonVerbTests : ServedTests
     private static readonly string Table = Path.Combine(Checkout.Root, "bench", "learning", "table.json");
 
     /// <summary>With one thumb each the honest members have nothing to share, which is the smallest run there is.</summary>
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task It_prints_a_row_for_every_attack_and_for_noise()
     {
         var ran = await Cli.RunAsync("learn", "poison", "--table", Table, "--ratings", "1", "--seeds", "5");

@@ -17,7 +17,7 @@ public sealed class TableVerbTests : IDisposable
 
     private string Table => Path.Combine(_folder.Path, "table.json");
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task The_experts_answer_and_the_gates_are_recorded_and_a_second_run_reads_the_cache()
     {
         var questions = Path.Combine(_folder.Path, "questions.jsonl");

@@ -6,7 +6,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace Router.Api.Tests.Console.Governance;
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class CheckTests(Browser browser) : GovernanceTest(browser)
 {
     private const string Markup = "<img src=x onerror=alert(1)>";

@@ -5,7 +5,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace Router.Api.Tests.Console.Governance;
 
-[Trait("Tier", "CI")]
+[Trait("Suite", "CI")]
 public sealed class HaltTests(Browser browser) : GovernanceTest(browser)
 {
     [SkippableTheory, InlineData("halt"), InlineData(FakeGovernance.Mesh)]

@@ -6,7 +6,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace Router.Api.Tests.Console.Governance;
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class HistoryTests(Browser browser) : GovernanceTest(browser)
 {
     private void Apply(int k, string proposer) =>

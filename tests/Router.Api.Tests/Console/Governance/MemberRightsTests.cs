@@ -4,7 +4,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace Router.Api.Tests.Console.Governance;
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class MemberRightsTests(Browser browser) : GovernanceTest(browser)
 {
     [SkippableFact]

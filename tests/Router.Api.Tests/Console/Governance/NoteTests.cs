@@ -5,7 +5,7 @@ using Mesh.Ledger.Signing;
 namespace Router.Api.Tests.Console.Governance;
 
 /// <summary>What the browser writes is what the mesh's own code reads.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class NoteTests(Browser browser) : GovernanceTest(browser)
 {
     [SkippableTheory]

@@ -7,7 +7,7 @@ using static Microsoft.Playwright.Assertions;
 namespace Router.Api.Tests.Console.Governance;
 
 /// <summary>The page as a whole: reached, kept, in every width and theme without a violation.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class PageTests(Browser browser) : GovernanceTest(browser)
 {
     /// <summary>As the tool takes it.</summary>

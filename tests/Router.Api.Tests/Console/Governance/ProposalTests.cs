@@ -4,7 +4,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace Router.Api.Tests.Console.Governance;
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class ProposalTests(Browser browser) : GovernanceTest(browser)
 {
     private static readonly object SetK = new { kind = "set_ensemble", ensemble = new { k = 2 } };

@@ -3,7 +3,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace Router.Api.Tests.Console.Governance;
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class ValueTests(Browser browser) : GovernanceTest(browser)
 {
     [SkippableFact]

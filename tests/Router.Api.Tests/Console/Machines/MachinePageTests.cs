@@ -12,7 +12,7 @@ using static Microsoft.Playwright.Assertions;
 namespace Router.Api.Tests.Console.Machines;
 
 /// <summary>The page of machines over a governance of the test's.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class MachinePageTests : GovernanceTest
 {
     private readonly FakeMachines _machines;

@@ -5,7 +5,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace Router.Api.Tests.Console.Machines;
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class MapPageTests(Browser browser, ITestOutputHelper output) : ConsoleTest(browser)
 {
     private Household? _house;

@@ -8,7 +8,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace Router.Api.Tests.Console.Machines;
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class PairingPageTests : GovernanceTest
 {
     private readonly FakeMachines _machines;

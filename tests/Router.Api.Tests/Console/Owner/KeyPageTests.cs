@@ -5,7 +5,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace Router.Api.Tests.Console.Owner;
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class KeyPageTests(Browser browser, OwnedRouter owned) : ConsoleTest(browser), IClassFixture<OwnedRouter>
 {
     [SkippableFact]

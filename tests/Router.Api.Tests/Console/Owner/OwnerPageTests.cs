@@ -5,7 +5,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace Router.Api.Tests.Console.Owner;
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class OwnerPageTests(Browser browser, ServedMesh mesh) : ConsoleTest(browser), IClassFixture<ServedMesh>
 {
     [SkippableFact]

@@ -9,7 +9,7 @@ using static Microsoft.Playwright.Assertions;
 namespace Router.Api.Tests.Console.SelfPrompt;
 
 /// <summary>The page of self-improvement over an agent and a governance of the test's.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class SelfPromptPageTests(Browser browser) : ConsoleTest(browser)
 {
     private readonly FakeAgent _agent = new();

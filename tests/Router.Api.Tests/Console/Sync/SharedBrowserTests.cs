@@ -4,7 +4,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace Router.Api.Tests.Console.Sync;
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class SharedBrowserTests(Browser browser) : SyncTest(browser)
 {
     public const string CountMessages = """

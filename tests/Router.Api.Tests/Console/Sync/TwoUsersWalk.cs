@@ -7,7 +7,7 @@ using static Microsoft.Playwright.Assertions;
 namespace Router.Api.Tests.Console.Sync;
 
 /// <summary>Two users, each with a desktop and a phone. Its pictures are in <c>artifacts/screenshots</c>.</summary>
-[Trait("Tier", "CI")]
+[Trait("Suite", "CI")]
 public sealed class TwoUsersWalk(Browser browser) : SyncTest(browser)
 {
     [SkippableFact]

@@ -4,7 +4,7 @@ using Router.Api.Tests.Doors;
 
 namespace Router.Api.Tests.Console.Text;
 
-[Trait("Tier", "CI")]
+[Trait("Suite", "CI")]
 public sealed class DocumentTests(Browser browser, NetworkRouter network) : TextTest(browser), IClassFixture<NetworkRouter>
 {
     private const string Pages =
@@ -63,7 +63,7 @@ public sealed class DocumentTests(Browser browser, NetworkRouter network) : Text
         Assert.Equal(1, await (await ShowAsync(page, "$x$")).Locator(".katex").CountAsync());
     }
 
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public async Task A_pdf_is_read_through_a_door()
     {
         await using var line = await DoorLine.StartAsync(Router);

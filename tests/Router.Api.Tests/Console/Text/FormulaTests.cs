@@ -3,7 +3,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace Router.Api.Tests.Console.Text;
 
-[Trait("Tier", "CI")]
+[Trait("Suite", "CI")]
 public sealed class FormulaTests(Browser browser) : TextTest(browser)
 {
     [SkippableFact]
@@ -52,7 +52,7 @@ public sealed class FormulaTests(Browser browser) : TextTest(browser)
         Assert.EndsWith("code-worker.js", Assert.Single(page.Workers).Url);
     }
 
-    [SkippableTheory, Trait("Tier", "Full")]
+    [SkippableTheory, Trait("Suite", "Full")]
     [InlineData(ColorScheme.Light, 390), InlineData(ColorScheme.Dark, 390)]
     [InlineData(ColorScheme.Light, 1400), InlineData(ColorScheme.Dark, 1400)]
     public async Task Wide_parts_scroll_by_themselves_and_are_accessible(ColorScheme scheme, int width)

@@ -2,7 +2,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace Router.Api.Tests.Console.Text;
 
-[Trait("Tier", "CI")]
+[Trait("Suite", "CI")]
 public sealed class StreamingTests(Browser browser) : TextTest(browser)
 {
     private static readonly int[] Seeds = [0, 80];

@@ -4,7 +4,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace Router.Api.Tests.Console.Tools;
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class ApprovalPageTests(Browser browser) : ToolPageTest(browser)
 {
     private const string Refusal = "tool: The user did not allow this call.";

@@ -3,7 +3,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace Router.Api.Tests.Console.Tools;
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class PickerPageTests(Browser browser) : ToolPageTest(browser)
 {
     private static readonly string Searches = CallOf("web_search", """{"query": "capital of Italy"}""");

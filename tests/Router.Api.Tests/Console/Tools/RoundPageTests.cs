@@ -5,7 +5,7 @@ using static Microsoft.Playwright.Assertions;
 namespace Router.Api.Tests.Console.Tools;
 
 /// <summary>Whatever happens to an answer, its calls stay and do not run again.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class RoundPageTests(Browser browser) : ToolPageTest(browser)
 {
     [SkippableFact]

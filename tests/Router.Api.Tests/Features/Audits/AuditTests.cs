@@ -8,7 +8,7 @@ using Mesh.Testing.Tools;
 namespace Router.Api.Tests.Features.Audits;
 
 /// <summary>Real workers behind the real router: one that answers otherwise than the model it declares is found out, whatever it does, and an honest one is left in peace.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class AuditTests
 {
     [Fact]

@@ -4,7 +4,7 @@ using Mesh.Testing;
 namespace Router.Api.Tests.Features.Audits;
 
 /// <summary>A stranger's expert with a model as people run them is audited too, without any limits that somebody measured.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class LargerModelTests
 {
     [SkippableTheory, InlineData(false, "honest"), InlineData(true, "breach")]

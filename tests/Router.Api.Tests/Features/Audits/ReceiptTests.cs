@@ -4,7 +4,7 @@ using Mesh.Governance.Acts;
 
 namespace Router.Api.Tests.Features.Audits;
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class ReceiptTests
 {
     [Fact]

@@ -6,7 +6,7 @@ using Mesh.Testing;
 namespace Router.Api.Tests.Features.Audits;
 
 /// <summary>Machines that bring the mesh's own model are audited one by one, by its trusted replicas.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class ReplicaAuditTests
 {
     private static readonly ExpertId Code = ExpertId.Parse("code"), Sam = ExpertId.Parse("sam");

@@ -11,7 +11,7 @@ public sealed class ChatRouteTests(LimitedRouter router) : IClassFixture<Limited
 {
     private const string Exchange = "/mesh/chats/exchange", Read = "/mesh/chats/read", Wanted = "'chats': [{'id': 'a'}]";
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task Only_its_user_finds_a_chat_and_its_image()
     {
         var key = router.Add(new(), "ann");

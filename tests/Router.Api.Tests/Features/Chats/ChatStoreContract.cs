@@ -78,7 +78,7 @@ public abstract class ChatStoreContract
         Assert.True((await _store.ExchangeAsync(Ann, epoch, first, [], default)).Reset);
     }
 
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public async Task A_cursor_misses_nothing_while_several_routers_write()
     {
         await StartAsync();
@@ -202,7 +202,7 @@ public sealed class ChatFileTests : ChatStoreContract, IDisposable
         Task.FromResult<ISqlStore>(new SqliteFile(Path.Combine(_folder.Path, RouterFiles.Chats), ChatStore.Tables, NullLogger<SqliteFile>.Instance));
 }
 
-[Collection(nameof(PostgresServer)), Trait("Tier", "Full")]
+[Collection(nameof(PostgresServer)), Trait("Suite", "Full")]
 public sealed class SharedChatTests(PostgresServer server) : ChatStoreContract, IDisposable
 {
     private TestDatabase? _tables;

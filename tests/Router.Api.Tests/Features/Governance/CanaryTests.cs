@@ -12,7 +12,7 @@ public sealed class CanaryTests
 {
     private const string Path = "/v1/chat/completions";
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task Sessions_are_split_by_their_hash_and_both_sides_are_measured()
     {
         await using var router = await RouterHost.StartToysAsync();

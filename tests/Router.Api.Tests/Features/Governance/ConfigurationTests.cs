@@ -12,7 +12,7 @@ public sealed class ConfigurationTests
 {
     private const string Path = "/v1/chat/completions";
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task A_running_stream_takes_a_new_version_between_two_tokens_and_its_undoing_too()
     {
         await using var router = await RouterHost.StartToysAsync();

@@ -9,7 +9,7 @@ public sealed class GuideTests
 {
     private static readonly (string, double)[] Alike = [("alpha", 0.25), ("beta", 0.25), ("delta", 0.25), ("gamma", 0.25)];
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task Thumbs_on_the_meshs_own_answers_find_the_expert_that_people_like()
     {
         await using var router = await LearningRouter.StartAsync();

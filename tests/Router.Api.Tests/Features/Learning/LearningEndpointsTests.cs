@@ -75,7 +75,7 @@ public sealed class LearningEndpointsTests
         Assert.Single(await router.ExportAsync());
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task Past_traffic_shows_what_the_feedback_was_worth()
     {
         await using var router = await LearningRouter.StartAsync();

@@ -46,16 +46,16 @@ public abstract class LearningStoreContract : StateStoreTest
 
 public sealed class LearningStoreOnTheEmbeddedSidecarTests() : LearningStoreContract(new EmbeddedProcesses { ApiToken = "token" }, null);
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class LearningStoreOnDaprdTests() : LearningStoreContract(DaprPrograms.Missing is null ? new DaprdProcesses { ApiToken = "token" } : null, DaprPrograms.Missing);
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class LearningStoreOnRedisTests() : LearningStoreContract(null, DaprPrograms.Missing ?? StoreServer.MissingFor(StoreServer.Redis))
 {
     protected override string Server => StoreServer.Redis;
 }
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class LearningStoreOnPostgresTests() : LearningStoreContract(null, DaprPrograms.Missing ?? StoreServer.MissingFor(StoreServer.Postgres))
 {
     protected override string Server => StoreServer.Postgres;

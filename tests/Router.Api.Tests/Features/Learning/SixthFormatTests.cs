@@ -49,7 +49,7 @@ public sealed class SixthFormatTests
         Assert.True(JsonNode.DeepEquals(before, JsonNode.Parse(store.Values[key])), store.Values[key]);
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task A_router_learns_from_states_what_the_words_do_not_say_and_forgets_it()
     {
         using var folder = new TemporaryFolder();

@@ -10,7 +10,7 @@ public sealed class TrialTests : IDisposable
 {
     private readonly TemporaryFolder _folder = new();
 
-    [Theory, InlineData(true), InlineData(false), Trait("Tier", "Full")]
+    [Theory, InlineData(true), InlineData(false), Trait("Suite", "Full")]
     public async Task A_newcomer_is_tried_on_a_small_share_and_earns_the_rest_by_ratings(bool isTrusted)
     {
         await using var router = await StartAsync(isTrusted);
@@ -26,7 +26,7 @@ public sealed class TrialTests : IDisposable
         Assert.All(await AskAllAsync(router, 400, 20), answer => Assert.InRange(answer.Weight, 0.7, 1));
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task One_that_is_disliked_is_hardly_tried_any_more()
     {
         await using var router = await StartAsync(isTrusted: true);

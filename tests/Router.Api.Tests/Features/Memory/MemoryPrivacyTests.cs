@@ -92,7 +92,7 @@ public sealed class MemoryPrivacyTests
         Assert.DoesNotContain(own, await router.Client.ListAsync());
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task An_untrusted_machine_reads_a_memory_only_with_leave()
     {
         var steps = 0;

@@ -26,7 +26,7 @@ public sealed class MemoryStorageTests
         Assert.DoesNotContain("billing", _store.Text);
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task Another_router_finds_a_first_memory_by_itself()
     {
         await using RouterHost first = await StartAsync(_store), second = await StartAsync(_store);

@@ -28,19 +28,19 @@ public abstract class MemoryStoreContract : StateStoreTest
     }
 }
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class MemoryStoreOnTheEmbeddedSidecarTests() : MemoryStoreContract(new EmbeddedProcesses { ApiToken = "token" }, null);
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class MemoryStoreOnDaprdTests() : MemoryStoreContract(DaprPrograms.Missing is null ? new DaprdProcesses { ApiToken = "token" } : null, DaprPrograms.Missing);
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class MemoryStoreOnRedisTests() : MemoryStoreContract(null, DaprPrograms.Missing ?? StoreServer.MissingFor(StoreServer.Redis))
 {
     protected override string Server => StoreServer.Redis;
 }
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class MemoryStoreOnPostgresTests() : MemoryStoreContract(null, DaprPrograms.Missing ?? StoreServer.MissingFor(StoreServer.Postgres))
 {
     protected override string Server => StoreServer.Postgres;

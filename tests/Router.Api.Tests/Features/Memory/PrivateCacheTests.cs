@@ -6,7 +6,7 @@ using static Router.Api.Tests.Features.Memory.MemoryCalls;
 
 namespace Router.Api.Tests.Features.Memory;
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class PrivateCacheTests
 {
     private const string Rules = "Keep the shelf tidy, and water the plants on every day of the week.";

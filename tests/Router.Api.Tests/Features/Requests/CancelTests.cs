@@ -98,7 +98,7 @@ public sealed class CancelTests
         await router.Client.CancelAsync((await router.Client.ListedAsync()).Id, second);
     }
 
-    [Theory, Trait("Tier", "CI"), InlineData("false", 499), InlineData("true", 200)]
+    [Theory, Trait("Suite", "CI"), InlineData("false", 499), InlineData("true", 200)]
     public async Task A_door_passes_the_error_on_and_does_not_answer_in_place_of_its_home(string stream, int status)
     {
         await using var home = await RouterHost.StartAsync();
@@ -115,7 +115,7 @@ public sealed class CancelTests
         Assert.Equal(("sam", true, 0, false), (listed.Key, listed.Door, door.LocalRequests, door.IsAlone));
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task A_paused_answer_is_cancelled_and_a_running_one_gives_up_the_only_sequence_of_its_worker()
     {
         const string Endless = """ "prompt":"Define river.","max_tokens":200,"ignore_eos":true """;

@@ -4,7 +4,7 @@ using Router.Api.Tests.Serving;
 
 namespace Router.Api.Tests.Features.Requests;
 
-[Trait("Tier", "CI")]
+[Trait("Suite", "CI")]
 public sealed class RealRecordTests
 {
     /// <summary>Only with a small cache do the tiny models keep prompts.</summary>

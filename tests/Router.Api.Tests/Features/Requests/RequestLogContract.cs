@@ -127,7 +127,7 @@ public abstract class RequestLogContract : IDisposable
         Assert.Single(await DaysAsync());
     }
 
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public async Task Their_number_is_bounded_and_background_work_pushes_out_only_its_own()
     {
         await RestartAsync();

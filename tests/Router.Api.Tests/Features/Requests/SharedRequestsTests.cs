@@ -7,7 +7,7 @@ using Router.Api.Tests.State;
 
 namespace Router.Api.Tests.Features.Requests;
 
-[Collection(nameof(PostgresServer)), Trait("Tier", "Full")]
+[Collection(nameof(PostgresServer)), Trait("Suite", "Full")]
 public sealed class SharedRequestsTests(PostgresServer server) : RequestLogContract, IAsyncLifetime
 {
     private TestDatabase _database = null!;

@@ -3,7 +3,7 @@ using Router.Api.Tests.State;
 
 namespace Router.Api.Tests.Features.Requests;
 
-[Collection(nameof(PostgresServer)), Trait("Tier", "Full")]
+[Collection(nameof(PostgresServer)), Trait("Suite", "Full")]
 public sealed class SharedRunningTests(PostgresServer server)
 {
     [SkippableFact]

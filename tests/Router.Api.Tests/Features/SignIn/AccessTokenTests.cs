@@ -10,7 +10,7 @@ using Microsoft.Extensions.Logging.Testing;
 
 namespace Router.Api.Tests.Features.SignIn;
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class AccessTokenTests(TestProvider provider) : IClassFixture<TestProvider>, IDisposable
 {
     private readonly TemporaryFolder _data = new();

@@ -103,7 +103,7 @@ public sealed class CallFileTests : CallStoreContract, IDisposable
         Task.FromResult<ISqlStore>(new SqliteFile(Path.Combine(_folder.Path, CallStore.Tables.File), CallStore.Tables, NullLogger<SqliteFile>.Instance));
 }
 
-[Collection(nameof(PostgresServer)), Trait("Tier", "Full")]
+[Collection(nameof(PostgresServer)), Trait("Suite", "Full")]
 public sealed class SharedCallStoreTests(PostgresServer server) : CallStoreContract, IDisposable
 {
     private SharedDatabase? _database;

@@ -2,7 +2,7 @@ using Router.Api.Tests.Clients;
 
 namespace Router.Api.Tests.Features.Tools;
 
-[Collection(nameof(ToolMesh)), Trait("Tier", "Full")]
+[Collection(nameof(ToolMesh)), Trait("Suite", "Full")]
 public sealed class ToolClientTests(ToolMesh mesh)
 {
     [SkippableFact]

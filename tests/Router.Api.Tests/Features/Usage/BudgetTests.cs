@@ -150,7 +150,7 @@ public sealed class BudgetTests(LimitedRouter router) : IClassFixture<LimitedRou
         Assert.Equal(25, tally.Read().Counts.Tokens);
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task A_router_that_finds_only_the_files_of_a_killed_one_knows_what_was_spent()
     {
         var key = router.Add(new(TokensPerDay: 5));
@@ -165,7 +165,7 @@ public sealed class BudgetTests(LimitedRouter router) : IClassFixture<LimitedRou
         Assert.Equal(429, (await restarted.CallAsync(key, Chat, Hi)).Status);
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task Without_its_file_a_router_refuses_only_keys_with_a_budget_and_tells_the_limit_on_requests()
     {
         using var own = new LimitedRouter { Settings = ["--Mesh:Router:RequestsPerMinute=2"] };

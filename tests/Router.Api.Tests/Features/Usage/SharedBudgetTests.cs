@@ -8,7 +8,7 @@ using static Router.Api.Tests.Features.Usage.KeyCalls;
 
 namespace Router.Api.Tests.Features.Usage;
 
-[Collection(nameof(PostgresServer)), Trait("Tier", "Full")]
+[Collection(nameof(PostgresServer)), Trait("Suite", "Full")]
 public sealed class SharedBudgetTests(PostgresServer server) : IDisposable
 {
     private readonly TemporaryKeys _keys = new();

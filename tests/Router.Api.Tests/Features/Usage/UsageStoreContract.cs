@@ -94,7 +94,7 @@ public sealed class UsageFileTests : UsageStoreContract, IDisposable
         Task.FromResult(new UsageStore(new SqliteFile(Path.Combine(_folder.Path, RouterFiles.Usage), UsageStore.Tables, NullLogger<SqliteFile>.Instance)));
 }
 
-[Collection(nameof(PostgresServer)), Trait("Tier", "Full")]
+[Collection(nameof(PostgresServer)), Trait("Suite", "Full")]
 public sealed class SharedUsageTests(PostgresServer server) : UsageStoreContract, IDisposable
 {
     private SharedDatabase? _database;

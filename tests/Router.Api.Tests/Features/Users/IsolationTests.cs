@@ -16,7 +16,7 @@ using Router.Api.Tests.Features.Memory;
 namespace Router.Api.Tests.Features.Users;
 
 /// <summary>It takes its routes and its kinds of data from the router, so it covers those that are added later.</summary>
-[Trait("Tier", "CI")]
+[Trait("Suite", "CI")]
 public sealed class IsolationTests : IDisposable
 {
     private readonly TemporaryFolder _data = new();

@@ -233,7 +233,7 @@ public sealed class LoneRouterUserTests : UserContract, IAsyncLifetime
     }
 }
 
-[Collection(nameof(PostgresServer)), Trait("Tier", "Full")]
+[Collection(nameof(PostgresServer)), Trait("Suite", "Full")]
 public sealed class SharedUserTests(PostgresServer server) : UserContract, IAsyncLifetime
 {
     private SharedRouters? _routers;

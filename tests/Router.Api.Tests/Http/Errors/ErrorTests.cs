@@ -187,7 +187,7 @@ public sealed class ErrorTests
         Assert.Equal(code, error.GetProperty("code").GetString());
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task Ten_thousand_mutilated_bodies_are_refused_or_answered_and_never_break_anything()
     {
         await using var router = await RouterHost.StartAsync(loop: new() { Answer = "ok" });

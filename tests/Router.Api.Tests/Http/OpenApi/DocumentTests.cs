@@ -23,7 +23,7 @@ public sealed class DocumentTests
             paths.ToHashSet());
     }
 
-    [Theory, Trait("Tier", "Full")]
+    [Theory, Trait("Suite", "Full")]
     [InlineData("ChatCompletionRequest", "/v1/chat/completions", """{"model":"mesh","messages":[{"role":"user","content":"x"}]}""")]
     [InlineData("CompletionRequest", "/v1/completions", """{"model":"mesh","prompt":"x"}""")]
     [InlineData("ResponsesRequest", "/v1/responses", """{"model":"mesh","input":"x"}""")]

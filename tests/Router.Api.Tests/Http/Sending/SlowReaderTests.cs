@@ -10,7 +10,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Router.Api.Tests.Http.Sending;
 
 /// <summary>Readers on real sockets that take little or nothing.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class SlowReaderTests
 {
     private const string Path = "/v1/chat/completions";

@@ -5,7 +5,7 @@ using Mesh.Templates;
 
 namespace Router.Api.Tests.Protocols.Ollama;
 
-[Collection(nameof(OllamaFolder)), Trait("Tier", "Full")]
+[Collection(nameof(OllamaFolder)), Trait("Suite", "Full")]
 public sealed class OllamaFolderTests(OllamaFolder folder)
 {
     private const string Question = "{'role':'user','content':'What is 20 + 22?'}";

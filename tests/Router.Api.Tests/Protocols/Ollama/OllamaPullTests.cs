@@ -3,7 +3,7 @@ using Mesh.Testing;
 
 namespace Router.Api.Tests.Protocols.Ollama;
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class OllamaPullTests : PullingTest
 {
     private const string Name = "hf.co/ada/Unix-GGUF:Q8_0", Pull = $"{{'model':'{Name}'}}";

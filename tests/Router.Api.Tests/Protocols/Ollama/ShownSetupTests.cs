@@ -16,7 +16,7 @@ public sealed class ShownSetupTests
         Assert.Contains("\nPARAMETER num_ctx 512\n", shown.Text("modelfile"));
     }
 
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public async Task The_template_names_the_variables_that_clients_look_for()
     {
         var path = TestData.Family("qwen3");

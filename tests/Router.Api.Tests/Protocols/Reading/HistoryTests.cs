@@ -14,7 +14,7 @@ public sealed class HistoryTests
     [SkippableFact]
     public Task A_damaged_history_is_answered_where_roles_must_alternate() => PlayAsync(["gemma3"], seeds: 25);
 
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public Task A_damaged_history_is_answered_in_every_template() => PlayAsync(SharedTemplates.Names(), seeds: 60);
 
     [SkippableFact]

@@ -141,7 +141,7 @@ public sealed class LeniencyTests(ThinkingModel thinking) : IClassFixture<Thinki
         Assert.Equal(prompt, ThinkingModel.Prompt(router));
     }
 
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public async Task A_suffix_makes_a_code_model_fill_the_gap()
     {
         var path = TestData.Family("qwen3");

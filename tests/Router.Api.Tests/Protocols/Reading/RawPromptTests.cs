@@ -41,7 +41,7 @@ public sealed class RawPromptTests
         Assert.Equal(Marked.Length - 1, choice.GetProperty("logprobs").GetProperty("text_offset").EnumerateArray().Last().GetInt32());
     }
 
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public async Task Around_a_gap_only_the_prompt_is_raw()
     {
         var path = TestData.Family("qwen3");

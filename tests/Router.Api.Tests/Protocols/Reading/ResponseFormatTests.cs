@@ -25,7 +25,7 @@ public sealed class ResponseFormatTests
         """{"type":"array","items":{"type":"boolean"},"minItems":1,"maxItems":3,"x-vendor":1}""",
     };
 
-    [Theory, MemberData(nameof(Kept)), Trait("Tier", "Full")]
+    [Theory, MemberData(nameof(Kept)), Trait("Suite", "Full")]
     public async Task A_schema_is_kept_with_strict_or_without(string schema)
     {
         foreach (var strict in new[] { true, false })

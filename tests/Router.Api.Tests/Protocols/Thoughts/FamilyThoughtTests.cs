@@ -6,7 +6,7 @@ using Mesh.Testing.Models;
 namespace Router.Api.Tests.Protocols.Thoughts;
 
 /// <summary>Reasoning in the chat templates of today's families.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class FamilyThoughtTests
 {
     private const string Path = "/v1/chat/completions";

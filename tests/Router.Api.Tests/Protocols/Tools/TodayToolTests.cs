@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Router.Api.Tests.Protocols.Tools;
 
 /// <summary>Tiny models with the special tokens of real families. A bias on their first token makes them call get_weather for Paris.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class TodayToolTests
 {
     private const string Path = "/v1/chat/completions", Bias = """ "logit_bias":{"0":15} """;

@@ -16,7 +16,7 @@ public sealed class ToolChoiceTests
 
     private static string Format(string schema) => $$$"""  "response_format":{"type":"json_schema","json_schema":{"name":"x","schema":{{{schema}}},"strict":true}}  """;
 
-    [Theory, Trait("Tier", "Full")]
+    [Theory, Trait("Suite", "Full")]
     [InlineData("""{"$ref":"#/$defs/d","$defs":{"d":{"type":"object","properties":{"a":{"type":"boolean"}},"required":["a"],"additionalProperties":false}}}""")]
     [InlineData("""{"anyOf":[{"type":"object","properties":{"a":{"type":"boolean"}},"required":["a"],"additionalProperties":false},{"type":"object","properties":{"b":{"type":"boolean"}},"required":["b"],"additionalProperties":false},{"type":"string"}]}""")]
     [InlineData("""{"type":["object","null"],"properties":{"a":{"type":"integer"}},"required":["a"]}""")]

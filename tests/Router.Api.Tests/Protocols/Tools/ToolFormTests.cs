@@ -8,7 +8,7 @@ using Mesh.Testing.Models;
 namespace Router.Api.Tests.Protocols.Tools;
 
 /// <summary>Calls in the forms that real chat templates teach.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class ToolFormTests
 {
     private const string Path = "/v1/chat/completions", Forced = """{"tool_choice":"required","max_tokens":250}""";

@@ -51,7 +51,7 @@ public abstract class ResponseStoreContract : StateStoreTest
         Assert.Contains("'nowhere'", (await Assert.ThrowsAsync<StateStoreException>(() => Store("nowhere").LoadAsync("resp_3", default))).Message);
     }
 
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public async Task The_base64_of_a_photo_of_20_MB_is_kept_until_its_response_is_deleted()
     {
         Skip.If(Missing is not null, Missing);

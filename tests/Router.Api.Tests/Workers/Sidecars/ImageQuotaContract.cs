@@ -33,7 +33,7 @@ public abstract class ImageQuotaContract : StateStoreTest
         Assert.Equal(["b1", "a3", "a4", "c1", "a5"], await KeptAsync("b1", "a3", "a4", "c1", "a5"));
     }
 
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public async Task Routers_that_store_at_once_keep_the_limit_and_every_response()
     {
         string[] ids = [.. Enumerable.Range(0, 32).Select(i => $"{"abcd"[i % 4]}{i}")];
@@ -79,7 +79,7 @@ public abstract class ImageQuotaContract : StateStoreTest
 
 public sealed class ImageQuotaOnTheEmbeddedSidecarTests() : ImageQuotaContract(new EmbeddedProcesses(), null);
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class ImageQuotaOnRedisTests() : ImageQuotaContract(null, DaprPrograms.Missing ?? StoreServer.MissingFor(StoreServer.Redis))
 {
     protected override string Server => StoreServer.Redis;

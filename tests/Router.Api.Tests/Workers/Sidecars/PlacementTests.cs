@@ -8,17 +8,17 @@ public sealed class PlacementTests
     private static readonly string[] Cpu = ["Mesh__Gpu=off"], Small = [.. Cpu, "Mesh__Worker__MemoryBudget=100000"];
     private static readonly string[] OnGpu = [.. TestGpu.Variables.Select(variable => $"{variable.Key}={variable.Value}")];
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public Task An_expert_goes_where_it_fits_and_moves_when_that_worker_dies() => FitsAsync(onDaprd: false);
 
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public Task So_it_does_on_real_Dapr()
     {
         Skip.If(DaprPrograms.Missing is not null, DaprPrograms.Missing);
         return FitsAsync(onDaprd: true);
     }
 
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public async Task An_expert_leaves_a_dead_GPU_for_the_CPU_and_returns_without_failing_a_request()
     {
         TestGpu.SkipIfMissing();

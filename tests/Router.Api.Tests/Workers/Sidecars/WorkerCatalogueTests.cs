@@ -10,7 +10,7 @@ using Router.Api.Workers;
 
 namespace Router.Api.Tests.Workers.Sidecars;
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class WorkerCatalogueTests
 {
     [Fact]

@@ -21,7 +21,7 @@ public sealed class SameTextTests(ITestOutputHelper output)
     [Fact, Trait("Category", "Seeds")]
     public Task A_stream_gives_the_tokens_of_plain_steps() => CompareAsync(WorkerHost.Spec("unix").ModelPath, Math.Min(Schedules.Or(12), 300));
 
-    [SkippableTheory, InlineData("qwen3"), InlineData("gemma4"), InlineData("gpt-oss"), InlineData("qwen35"), Trait("Tier", "Full")]
+    [SkippableTheory, InlineData("qwen3"), InlineData("gemma4"), InlineData("gpt-oss"), InlineData("qwen35"), Trait("Suite", "Full")]
     public Task So_it_does_with_sliding_and_recurrent_layers(string family) => CompareAsync(TodayModels.Path(family), seeds: 40);
 
     private async Task CompareAsync(string path, int seeds)

@@ -59,7 +59,7 @@ public sealed class StreamTests
     }
 
     /// <param name="stopAt">The reader leaves there, while the expert is ahead.</param>
-    [SkippableTheory, Trait("Tier", "Full")]
+    [SkippableTheory, Trait("Suite", "Full")]
     [InlineData("qwen3", 60), InlineData("gpt-oss", 60), InlineData("gemma4", 60), InlineData("gemma4", -1), InlineData("qwen35", -1)]
     public async Task The_next_turn_finds_the_answer_in_the_cache(string family, int stopAt)
     {
@@ -72,7 +72,7 @@ public sealed class StreamTests
         Assert.InRange(second.Cached, text.Length - 1, text.Length + 1);
     }
 
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public async Task A_recurrent_model_that_ran_past_a_stop_goes_back_to_its_checkpoint()
     {
         await using var model = await StreamedModel.LoadAsync(TodayModels.Path("qwen35"), "Threads=1");
@@ -94,7 +94,7 @@ public sealed class StreamTests
     }
 
     /// <summary>A head only guesses, but it must go on from the token that is drawn.</summary>
-    [SkippableTheory, InlineData("qwen35"), InlineData("gemma4"), Trait("Tier", "Full")]
+    [SkippableTheory, InlineData("qwen35"), InlineData("gemma4"), Trait("Suite", "Full")]
     public async Task So_do_those_of_a_head(string family)
     {
         await using var model = await StreamedModel.LoadAsync(TodayModels.WithHead(family), "Threads=1");

@@ -7,7 +7,7 @@ using Router.Api.Tests.Protocols.Ollama;
 
 namespace Router.Api.Tests.Features.Governance.Checks;
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class UpdateCheckTests : PullingTest
 {
     private const string Name = "hf.co/ada/chat";

@@ -95,14 +95,14 @@ public abstract class ActorCallsTests(ActorCallsTests.Worker worker) : SwarmCont
     }
 }
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class ActorCallsOnTheEmbeddedSidecarTests(ActorCallsOnTheEmbeddedSidecarTests.Fixture fixture)
     : ActorCallsTests(fixture), IClassFixture<ActorCallsOnTheEmbeddedSidecarTests.Fixture>
 {
     public sealed class Fixture() : Worker(new EmbeddedProcesses(), null);
 }
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class ActorCallsOnDaprdTests(ActorCallsOnDaprdTests.Fixture fixture) : ActorCallsTests(fixture), IClassFixture<ActorCallsOnDaprdTests.Fixture>
 {
     public sealed class Fixture() : Worker(DaprPrograms.Missing is null ? new DaprdProcesses() : null, DaprPrograms.Missing);

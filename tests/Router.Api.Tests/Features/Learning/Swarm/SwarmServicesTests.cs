@@ -11,7 +11,7 @@ using Microsoft.Extensions.Options;
 namespace Router.Api.Tests.Features.Learning.Swarm;
 
 /// <summary>The router with a swarm. Its units are in this process.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class SwarmServicesTests
 {
     private const string Route = "/mesh/learning/swarm";

@@ -26,7 +26,7 @@ public sealed class SearchModelsTests
     [InlineData("bert Multilingual E5 Small", "query: "), InlineData("nomic-bert nomic-embed-text-v1.5", "clustering: "), InlineData("bert bge-m3-e5", "")]
     public void A_model_gets_the_prompt_of_its_family(string names, string prompt) => Assert.Equal(prompt, EmbeddingPrompts.Of(names));
 
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public async Task The_first_correction_suggests_a_model_and_one_that_arrives_finds_rewordings_in_any_language()
     {
         await using var model = await LlamaExpert.LoadAsync(new() { Id = ExpertId.Parse("minilm"), ModelPath = Checkout.Model(MiniLm()), Threads = 1 }, new(), NullLogger.Instance);
@@ -46,7 +46,7 @@ public sealed class SearchModelsTests
             Assert.Equal((again, id, null), (again, (await router.Client.ChatAsync(again)).Used, (await router.Client.ChatAsync(other)).Used));
     }
 
-    [SkippableFact, Trait("Tier", "Full")]
+    [SkippableFact, Trait("Suite", "Full")]
     public async Task Only_a_trusted_machine_reads_questions_for_the_search()
     {
         var model = MiniLm();

@@ -131,7 +131,7 @@ public sealed class StoredResponseTests
         }
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Suite", "Full")]
     public async Task A_conversation_has_an_end()
     {
         await using var router = await RouterHost.SharedAsync("");

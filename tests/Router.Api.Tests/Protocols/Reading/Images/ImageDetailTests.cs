@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Router.Api.Tests.Protocols.Reading.Images;
 
 /// <summary>A tiny Qwen3.5 with a real encoder reads a photo of 36 by 36 tokens.</summary>
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class ImageDetailTests
 {
     private static readonly string Photo = TestImages.DataUrl(TestImages.Noise(1152)), NineTokens = TestImages.DataUrl(TestImages.Noise(96));

@@ -4,7 +4,7 @@ using Router.Api.Features.Requests.Observing;
 
 namespace Router.Api.Tests.Protocols.Reading.Images;
 
-[Trait("Tier", "Full")]
+[Trait("Suite", "Full")]
 public sealed class ImageRequestTests(SeeingModel model) : IClassFixture<SeeingModel>
 {
     private static readonly object History = new
