@@ -65,6 +65,9 @@ def fitted(name: str, request: Json) -> Json:
         system = messages.pop(0)
         messages[0]["content"] = f"{system['content']}\n{messages[0]['content']}"
     for message in messages:
+        # gpt-oss knows it only by this name.
+        if "reasoning_content" in message:
+            message["thinking"] = message["reasoning_content"]
         if name != STRING_ARGUMENTS:
             message["content"] = message["content"] or ""
             for call in message.get("tool_calls", []):
