@@ -7,7 +7,7 @@ namespace Pictures;
 /// <summary>The computers and the browser's page of one picture.</summary>
 internal sealed class Scene(string name, string model, IBrowser browser) : IAsyncDisposable
 {
-    private const int Width = 1280, MostBytes = 200_000;
+    private const int Width = 1280, MostBytes = 300_000;
 
     private readonly List<Computer> _computers = [];
     private IPage? _page;
@@ -50,7 +50,7 @@ internal sealed class Scene(string name, string model, IBrowser browser) : IAsyn
     public async Task TakeAsync(ILocator? part = null, Func<Task>? stillHolds = null)
     {
         var page = _page ?? throw new InvalidOperationException("No page is open.");
-        await page.Mouse.MoveAsync(Width / 2, 0);
+        await page.Mouse.MoveAsync(0, 0);
         var picture = await (part?.ScreenshotAsync() ?? page.ScreenshotAsync());
         await (stillHolds?.Invoke() ?? Task.CompletedTask);
         var text = await (part ?? page.Locator("body")).InnerTextAsync();

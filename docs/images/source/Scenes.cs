@@ -67,9 +67,8 @@ internal static class Scenes
         await ServeAsync(home);
         await ModelsAreReadyAsync(home);
         await home.RunAsync("propose", "ensemble", "--k", "3", "--reason", "three experts are enough");
-        var page = await scene.OpenConsoleAsync(home, "Governance", height: 720);
-        await Expect(page.Locator("#waiting .verdict")).ToBeVisibleAsync();
-        await Expect(page.Locator("#waiting progress")).ToHaveCountAsync(0);
+        var page = await scene.OpenConsoleAsync(home, "Governance", height: 660);
+        await Expect(page.Locator("#waiting")).ToContainTextAsync("The checks passed");
         await Expect(page.Locator("#waiting").GetByRole(AriaRole.Button, new() { Name = "Approve" })).ToBeEnabledAsync();
         await scene.TakeAsync();
     }
@@ -85,7 +84,7 @@ internal static class Scenes
             .GroupBy(line => $"{line.GetProperty("domain")}").SelectMany(domain => domain.Take(4));
         foreach (var line in questions)
         {
-            var answer = await home.ChatAsync("mesh", $"{line.GetProperty("question")}", tokens: 24);
+            var answer = await home.ChatAsync("mesh", $"{line.GetProperty("question")}", tokens: 120);
             var text = $"{answer.GetProperty("choices")[0].GetProperty("message").GetProperty("content")}";
             var isRight = line.GetProperty("accept").EnumerateArray()
                 .Any(word => Regex.IsMatch(text, $@"(?<!\w){Regex.Escape($"{word}")}(?!\w)", RegexOptions.IgnoreCase));
@@ -147,7 +146,7 @@ internal static class Scenes
             await home.ChatAsync("chat", $"Name a city with {round + 4} letters.", tokens: 60);
             await home.ChatAsync("code", "Write a function that adds two numbers.", tokens: 25, $"It is 9:1{round}. {rules}");
         }
-        var page = await scene.OpenConsoleAsync(home, "Requests", height: 720);
+        var page = await scene.OpenConsoleAsync(home, "Requests", height: 860);
         await Expect(page.Locator("#request-list summary")).ToHaveCountAsync(2 * Rounds);
         await Expect(page.Locator("#causes")).ToContainTextAsync("keeps changing");
         await Expect(page.Locator("#causes")).ToContainTextAsync("evict each other");

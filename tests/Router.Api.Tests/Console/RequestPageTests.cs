@@ -22,6 +22,8 @@ public sealed class RequestPageTests(Browser browser) : ConsoleTest(browser)
         await Expect(page.Locator("#causes")).ToContainTextAsync($"27 s lostThe start of the prompts for '{Model}'");
         await Expect(page.Locator("#days tr", new() { HasText = "other" })).ToContainTextAsync("10,000");
         await Expect(page.Locator("#requests")).Not.ToContainTextAsync("private");
+        await Expect(page.Locator("#running-title")).ToBeVisibleAsync();
+        Assert.True((await page.Locator("#request-list").BoundingBoxAsync())!.Width > width / 2, "The list is in the narrow column.");
 
         await page.Locator("#requests").GetByLabel("Order").SelectOptionAsync("slowest");
         await Expect(names).ToHaveTextAsync([Model, "mesh"]);

@@ -25,8 +25,8 @@ export function startRequests() {
   const legend = element("p", { className: "phases" },
     ...Object.entries(phases).map(([phase, name]) => element("span", {}, element("span", { "data-phase": phase }), name)));
   const filters = element("div", { className: "filters" }, element("label", {}, "Period", period), element("label", {}, "Order", order), legend);
-  $("requests").append(element("h2", { className: "hidden", textContent: "Requests" }), failure, startRunning(),
-    element("div", { className: "part" },
+  $("requests").append(element("h2", { className: "hidden", textContent: "Requests" }), failure,
+    element("div", { className: "part" }, startRunning(),
       section("causes", "Why requests waited", causes), section("request-list", "Recent requests", filters, list, status, paging)),
     element("div", { className: "part" }, section("days", "Tokens by key and day", days,
       element("p", { className: "only-user not-at-door more" }, element("a", { href: "#keys", textContent: "Your usage by model" })))));
