@@ -30,6 +30,7 @@ public sealed class PlantedCauseTests : IAsyncLifetime
         await AskRivalsAsync();
         Assert.Contains("raise Mesh__Worker__MemoryBudget", (await _mesh.ExpectAsync(CauseKind.Eviction))!.Cure.Text);
         await _mesh.JoinAsync();
+        await _mesh.OfferAsync(CauseKind.Eviction, AskRivalsAsync);
         Assert.Matches("1. .* lost: 'chat' and 'mail' evict each other .* Cure: Move 'chat' to 'laptop'", await _mesh.Home.RunAsync("why"));
         Assert.Contains("after an eviction", await _mesh.Home.RunAsync("why", "6"));
         Assert.StartsWith("No request with this id", await _mesh.Home.RunAsync(1, "why", "999"));
@@ -41,8 +42,7 @@ public sealed class PlantedCauseTests : IAsyncLifetime
     {
         await StartRivalsAsync();
         await _mesh.JoinAsync();
-        await AskRivalsAsync();
-        var command = (await _mesh.ExpectAsync(CauseKind.Eviction))!.Cure.Change!.Command;
+        var command = (await _mesh.OfferAsync(CauseKind.Eviction, AskRivalsAsync)).Cure.Change!.Command;
         await _mesh.Home.DecideAsync(Regex.Match(command, "^mesh propose (.*) --reason").Groups[1].Value.Split(' '));
         await AskUntilAsync("/mesh/requests?machine=laptop", hasCopy: true);
 
@@ -63,8 +63,7 @@ public sealed class PlantedCauseTests : IAsyncLifetime
         await _mesh.ChatAsync("chat", "Hello");
         var bytes = (await _mesh.FirstExpertAsync()).GetProperty("model").GetProperty("memory_bytes").GetInt64();
         await _mesh.StartAsync(rivals, $"--Mesh:Worker:MemoryBudget={2 * bytes - 10_000_000}");
-        await AskRivalsAsync();
-        Assert.Contains("a q8_0 cache", (await _mesh.ExpectAsync(CauseKind.Eviction))!.Cure.Text);
+        Assert.Contains("a q8_0 cache", (await _mesh.OfferAsync(CauseKind.Eviction, AskRivalsAsync)).Cure.Text);
 
         await CureRivalsAsync(new(ExpertId.Parse("chat")) { CacheType = "q8_0" }, new(ExpertId.Parse("mail")) { CacheType = "q8_0" });
     }
@@ -74,8 +73,7 @@ public sealed class PlantedCauseTests : IAsyncLifetime
     {
         // The bundled gate knows these names, but not these models.
         await _mesh.StartAsync([.. Chat, new { name = "code", path = Smol }, new { name = "unix", path = Smol }]);
-        await TrafficAsync();
-        await _mesh.ExpectAsync(CauseKind.UselessMix);
+        await _mesh.OfferAsync(CauseKind.UselessMix, TrafficAsync);
         await _mesh.CureAsync();
         Assert.DoesNotContain("\"background\"", await _mesh.Home.AskAsync("/mesh/requests?background=true"));
         await _mesh.MeasureAsync(TrafficAsync);
@@ -88,8 +86,7 @@ public sealed class PlantedCauseTests : IAsyncLifetime
     public async Task A_short_keep_alive_is_named_and_its_cure_is_undone_when_requests_are_refused()
     {
         await _mesh.StartAsync([new { name = "chat", path = Smol, keep_alive = 0 }]);
-        await RepeatAsync(8, _ => _mesh.ChatAsync("chat", "Hello", tokens: 1));
-        await _mesh.ExpectAsync(CauseKind.KeepAlive);
+        await _mesh.OfferAsync(CauseKind.KeepAlive, () => RepeatAsync(8, _ => _mesh.ChatAsync("chat", "Hello", tokens: 1)));
         await _mesh.CureAsync();
         await Eventually.HoldsAsync(async () => (await _mesh.ExpectAsync(CauseKind.KeepAlive))!.Cure.Change is null, "it is not offered again");
         // Refusals are counted, so this verdict is the same at any speed.
@@ -108,8 +105,7 @@ public sealed class PlantedCauseTests : IAsyncLifetime
         await _mesh.JoinAsync();
         await _mesh.ChatAsync("chat", "Hello");
         var seed = 0;
-        await TrafficAsync();
-        Assert.Contains("while 'laptop' is idle", (await _mesh.ExpectAsync(CauseKind.Queue))!.Text);
+        Assert.Contains("while 'laptop' is idle", (await _mesh.OfferAsync(CauseKind.Queue, TrafficAsync)).Text);
 
         await _mesh.CureAsync();
 
@@ -146,8 +142,8 @@ public sealed class PlantedCauseTests : IAsyncLifetime
         TestGpu.SkipIfMissing();
         _mesh.UseGpu();
         await _mesh.StartAsync([new { name = "chat", path = _mesh.LongModel(), contextLength = 16_384 }], SmallGpu);
-        await TrafficAsync();
-        var cause = (await _mesh.ExpectAsync(CauseKind.LeftGpu))!;
+        await _mesh.LoadedAsync();
+        var cause = await _mesh.OfferAsync(CauseKind.LeftGpu, TrafficAsync);
         Assert.Matches(@"has only \d of 5 layers on the GPU", cause.Text);
         Assert.Contains("context of 'chat' to 4,096", cause.Cure.Text);
 
@@ -170,6 +166,7 @@ public sealed class PlantedCauseTests : IAsyncLifetime
         await _mesh.ChatAsync("chat", Text(1, 8000));
         _mesh.UseGpu();
         await _mesh.StartAsync(experts, SmallGpu);
+        await _mesh.LoadedAsync();
 
         await RepeatAsync(6, _ => _mesh.ChatAsync("chat", Text(1, 8000)));
 

@@ -95,6 +95,10 @@ internal sealed class PlantedMesh : IAsyncDisposable
     public async Task<JsonElement> FirstExpertAsync() =>
         (await Home.Http.GetFromJsonAsync<JsonElement>("/mesh/experts")).GetProperty("experts")[0];
 
+    /// <summary>A request does not wait for the download of a GPU's libraries.</summary>
+    public Task LoadedAsync() => Eventually.HoldsAsync(
+        async () => (await FirstExpertAsync()).GetProperty("state").ValueEquals("ready"), "the model is loaded", Running.Limit, () => Logs);
+
     public async Task<IReadOnlyList<ModelTuning>> TuningsAsync() =>
         (await Home.Http.GetFromJsonAsync("/governance/configuration", GovernanceJson.Default.MeshConfiguration))!.Tunings;
 
@@ -112,10 +116,25 @@ internal sealed class PlantedMesh : IAsyncDisposable
     /// <param name="kind">Null: <c>mesh why</c> must name no cause.</param>
     public async Task<WaitCause?> ExpectAsync(CauseKind? kind)
     {
-        var said = await Home.RunAsync("why", "--json");
-        var first = JsonSerializer.Deserialize(said, RecordJson.Default.WaitReport)!.Causes.ElementAtOrDefault(0);
+        var (first, said) = await FirstCauseAsync();
         Assert.True(first?.Kind == kind, $"{said} {await Home.AskAsync("/mesh/requests?limit=8")}");
         return first;
+    }
+
+    /// <summary>
+    /// Repeats the traffic until <c>mesh why</c> offers a change for this cause. A change must save time beyond chance,
+    /// so each request that is slow for another reason raises the number of requests that this takes.
+    /// </summary>
+    public async Task<WaitCause> OfferAsync(CauseKind kind, Func<Task> traffic)
+    {
+        (WaitCause? First, string Said) report = (null, "");
+        await Eventually.HoldsAsync(async () =>
+        {
+            await traffic();
+            report = await FirstCauseAsync();
+            return report.First is { Cure.Change: not null } cause && cause.Kind == kind;
+        }, "a change is offered", TimeSpan.FromMinutes(10), () => report.Said);
+        return report.First!;
     }
 
     /// <summary>Runs the agent, and approves its proposal.</summary>
@@ -169,5 +188,11 @@ internal sealed class PlantedMesh : IAsyncDisposable
         await (_laptop?.DisposeAsync() ?? default);
         await Home.DisposeAsync();
         _folder.Dispose();
+    }
+
+    private async Task<(WaitCause? First, string Said)> FirstCauseAsync()
+    {
+        var said = await Home.RunAsync("why", "--json");
+        return (JsonSerializer.Deserialize(said, RecordJson.Default.WaitReport)!.Causes.ElementAtOrDefault(0), said);
     }
 }
