@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
+using System.Runtime.InteropServices;
 
 namespace Architecture.Tests.Natives;
 
@@ -11,6 +12,7 @@ public sealed class LlamaTargetsTests : IDisposable
     private const string Cpu = "LLamaSharp.Backend.Cpu", Cuda = "LLamaSharp.Backend.Cuda12";
     private const string Linux = "LLamaSharpRuntimes/linux-x64/native", Windows = "LLamaSharpRuntimes/win-x64/native";
     private readonly StubCheckout _checkout = new();
+    private int _downloads;
 
     /// <summary>With a cache of its own, so that no other build finds the empty packages.</summary>
     private string[] FromFeed => ["-p:MeshGpu=cuda12", $"-p:RestoreSources={_checkout.Root}/feed", $"-p:RestorePackagesPath={_checkout.Root}/packages"];
@@ -63,22 +65,7 @@ public sealed class LlamaTargetsTests : IDisposable
     [Fact]
     public async Task A_download_with_another_hash_from_the_registry_of_the_npmrc_ends_in_NuGets_libraries()
     {
-        using var registry = new TcpListener(IPAddress.Loopback, 0);
-        registry.Start();
-        _ = Task.Run(async () =>
-        {
-            while (true)
-            {
-                using var client = await registry.AcceptTcpClientAsync();
-                using var request = new StreamReader(client.GetStream());
-                while (await request.ReadLineAsync() is { Length: > 0 })
-                    continue;
-                await client.GetStream().WriteAsync("HTTP/1.1 200 OK\r\nContent-Length: 3\r\nConnection: close\r\n\r\nabc"u8.ToArray());
-            }
-        });
-        _checkout.HideNpm();
-        _checkout.Variables["npm_config_registry"] = _checkout.Variables["NPM_CONFIG_REGISTRY"] = null;
-        _checkout.Write(".npmrc", $"; registry=none\nfund=false\nregistry = http://user:secret@{registry.LocalEndpoint}/\n");
+        using var registry = StartWrongRegistry();
 
         var said = await _checkout.SucceedAsync("-o", "published", "-r", "win-x64", "-v:n");
 
@@ -86,6 +73,24 @@ public sealed class LlamaTargetsTests : IDisposable
         Assert.DoesNotContain("secret", said);
         Assert.Contains("avx2/llama.dll", _checkout.FilesIn("published/llama"));
         Assert.Contains("its download failed", await _checkout.FailAsync("-r", "win-x64", "-p:MeshNatives=npm"));
+    }
+
+    [Fact]
+    public async Task A_publish_that_builds_the_library_with_and_without_a_platform_downloads_once()
+    {
+        using var registry = StartWrongRegistry();
+        const string Inference = """<ProjectReference Include="../libs/Mesh.Inference/Mesh.Inference.csproj" />""";
+        _checkout.Write("Portable/Portable.csproj", $"""<Project Sdk="Microsoft.NET.Sdk"><ItemGroup>{Inference}</ItemGroup></Project>""");
+        _checkout.Write("Expert.Worker/Expert.Worker.csproj", $"""
+            <Project Sdk="Microsoft.NET.Sdk">
+              <PropertyGroup><OutputType>Exe</OutputType></PropertyGroup>
+              <ItemGroup>{Inference}<ProjectReference Include="../Portable/Portable.csproj" /></ItemGroup>
+            </Project>
+            """);
+
+        await _checkout.SucceedAsync("-o", "published", "-r", RuntimeInformation.RuntimeIdentifier, "--self-contained", "-p:UseAppHost=true");
+
+        Assert.Equal(1, _downloads);
     }
 
     [Fact]
@@ -112,6 +117,29 @@ public sealed class LlamaTargetsTests : IDisposable
     {
         PackCuda12(["libllama.so"], ["llama.dll"]);
         Assert.Contains($"{Cuda}.Linux has no CUDA library", await _checkout.FailAsync(["-r", "linux-x64", .. FromFeed]));
+    }
+
+    /// <summary>The build downloads from it, and gets three bytes for every package.</summary>
+    private TcpListener StartWrongRegistry()
+    {
+        var registry = new TcpListener(IPAddress.Loopback, 0);
+        registry.Start();
+        _ = Task.Run(async () =>
+        {
+            while (true)
+            {
+                using var client = await registry.AcceptTcpClientAsync();
+                using var request = new StreamReader(client.GetStream());
+                while (await request.ReadLineAsync() is { Length: > 0 })
+                    continue;
+                Interlocked.Increment(ref _downloads);
+                await client.GetStream().WriteAsync("HTTP/1.1 200 OK\r\nContent-Length: 3\r\nConnection: close\r\n\r\nabc"u8.ToArray());
+            }
+        });
+        _checkout.HideNpm();
+        _checkout.Variables["npm_config_registry"] = _checkout.Variables["NPM_CONFIG_REGISTRY"] = null;
+        _checkout.Write(".npmrc", $"; registry=none\nfund=false\nregistry = http://user:secret@{registry.LocalEndpoint}/\n");
+        return registry;
     }
 
     private void PackCuda12(string[] linux, string[] windows)
