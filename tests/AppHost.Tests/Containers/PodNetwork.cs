@@ -39,10 +39,12 @@ public sealed class PodNetwork(Podman podman) : IAsyncDisposable
     public async Task<string> NewHostAddressAsync()
     {
         var address = $"{_prefix}.{200 + _hostAddresses++}";
-        var bridge = (await podman.RunAsync("podman", "network", "inspect", "--format={{.NetworkInterface}}", Name)).Trim();
-        await podman.RunAsync("ip", "address", "add", $"{address}/24", "dev", bridge);
+        await podman.RunAsync("ip", "address", "add", $"{address}/24", "dev", await BridgeAsync());
         return address;
     }
+
+    private async Task<string> BridgeAsync() =>
+        (await podman.RunAsync("podman", "network", "inspect", "--format={{.NetworkInterface}}", Name)).Trim();
 
     /// <summary>A folder for a volume, with what was put there before.</summary>
     /// <param name="owner">As <c>chown</c> takes it.</param>
@@ -75,11 +77,13 @@ public sealed class PodNetwork(Podman podman) : IAsyncDisposable
         spec["dnsConfig"] = JsonPaths.Node(new { nameservers = new[] { "127.0.0.1" } });
         var file = Files.Write($"{pod}.json", JsonPaths.Node(new { apiVersion = "v1", kind = "Pod", metadata = new { name = pod }, spec }).ToString());
         await podman.RunAsync("podman", "kube", "play", "--start=false", $"--network={Name}:ip={AddressOf(pod)}", file);
+        // The network is ready before any of its programs runs.
+        var infra = (await podman.RunAsync("podman", "pod", "inspect", "--format={{.InfraContainerID}}", pod)).Trim();
+        await podman.RunAsync("podman", "start", infra);
+        // With Debian 12's netavark, the bridge takes its ports' lowest address. A new pod would then cut the others off from this host.
+        await podman.RunAsync("ip", "link", "set", await BridgeAsync(), "address", "02:00:c6:13:00:01");
         if (admits is not null)
         {
-            // The rules are there before any of its programs runs.
-            var infra = (await podman.RunAsync("podman", "pod", "inspect", "--format={{.InfraContainerID}}", pod)).Trim();
-            await podman.RunAsync("podman", "start", infra);
             var network = (await podman.RunAsync("podman", "inspect", "--format={{.NetworkSettings.SandboxKey}}", infra)).Trim();
             var rules = string.Concat(admits.Append("iif lo").Append("ct state established,related").Select(match => $"{match} accept; "));
             await podman.RunAsync("nsenter", $"--net={network}", "nft", $"table inet platform {{ chain in {{ type filter hook input priority 0; {rules}reject; }}; }}");
