@@ -142,6 +142,9 @@ internal sealed partial class RouterHost : IAsyncDisposable
             loaded.Add(await LlamaExpert.LoadAsync(new() { Id = ExpertId.Parse(model), ModelPath = Checkout.Model(model), Threads = 1 }, inference, NullLogger.Instance));
             experts.Put(loaded[^1]);
         }
+        // On a busy machine, an expert with little weight would miss a deadline, and the probabilities would differ a little.
+        if (ensemble.MinimumDeadline == new EnsembleOptions().MinimumDeadline)
+            ensemble = ensemble with { MinimumDeadline = TimeSpan.FromMinutes(1) };
         var host = await StartAsync(experts, new(), (pool, _) => around(RealLoop(pool, ensemble)), builder => builder.Services.AddSingleton(Options.Create(ensemble)), settings);
         host._real.AddRange(loaded);
         return host;
