@@ -21,16 +21,16 @@ internal sealed partial record DaprRuntime(string? Folder)
     public bool IsForced { get; private init; }
 
     /// <summary><c>Mesh:Sidecar</c> (embedded or daprd) forces one.</summary>
-    /// <param name="home">The folder that has <c>.dapr</c>; null is the user's own.</param>
+    /// <param name="usual">The folders to search last; null: those of the PATH, and <c>~/.dapr/bin</c>.</param>
     /// <exception cref="UnusableDaprException">daprd is forced and absent, or the setting is neither.</exception>
-    public static DaprRuntime Find(IConfiguration configuration, string? chosen, string? home = null)
+    public static DaprRuntime Find(IConfiguration configuration, string? chosen, IEnumerable<string>? usual = null)
     {
         var forced = configuration["Mesh:Sidecar"];
         if (forced is not (null or "" or "embedded" or "daprd"))
             throw new UnusableDaprException($"Mesh__Sidecar is '{forced}'; it must be embedded or daprd.");
         if (forced == "embedded")
             return new((string?)null);
-        var folders = Folders(configuration, chosen, home).ToArray();
+        var folders = NamedFolders(configuration, chosen).Concat(usual ?? UsualFolders()).ToArray();
         var found = folders.FirstOrDefault(folder => Names.All(name => Has(folder, name)));
         if (found is null && forced == "daprd")
             throw new UnusableDaprException(
@@ -88,14 +88,18 @@ internal sealed partial record DaprRuntime(string? Folder)
 
     public string Program(string name) => Path.Combine(Folder!, name + Suffix);
 
-    private static IEnumerable<string> Folders(IConfiguration configuration, string? chosen, string? home)
+    private static IEnumerable<string> NamedFolders(IConfiguration configuration, string? chosen)
     {
         foreach (var path in new[] { chosen, configuration["DAPRD"] })
             if (!string.IsNullOrEmpty(path))
                 yield return Directory.Exists(path) ? path : Path.GetDirectoryName(Path.GetFullPath(path))!;
+    }
+
+    private static IEnumerable<string> UsualFolders()
+    {
         foreach (var folder in (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries))
             yield return folder;
-        yield return Path.Combine(home ?? Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".dapr", "bin");
+        yield return Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".dapr", "bin");
     }
 
     [GeneratedRegex(@"^v?([0-9]{1,4}\.[0-9]{1,4}\.[0-9]{1,4})", RegexOptions.Multiline)]

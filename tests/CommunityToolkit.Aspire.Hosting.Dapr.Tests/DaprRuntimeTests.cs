@@ -52,5 +52,5 @@ public sealed class DaprRuntimeTests : IDisposable
     }
 
     private DaprRuntime Find(params (string Key, string Value)[] settings) =>
-        DaprRuntime.Find(new ConfigurationBuilder().AddInMemoryCollection(settings.ToDictionary(s => s.Key, s => (string?)s.Value)).Build(), chosen: null, home: _folder);
+        DaprRuntime.Find(new ConfigurationBuilder().AddInMemoryCollection(settings.ToDictionary(s => s.Key, s => (string?)s.Value)).Build(), chosen: null, usual: []);
 }

@@ -96,6 +96,6 @@ public sealed class DaprTrialTests : IDisposable
     }
 
     private Task<DaprRuntime> CheckAsync(string sidecar = "") =>
-        DaprRuntime.Find(new ConfigurationBuilder().AddInMemoryCollection([new("Mesh:Sidecar", sidecar)]).Build(), _folder, _folder)
+        DaprRuntime.Find(new ConfigurationBuilder().AddInMemoryCollection([new("Mesh:Sidecar", sidecar)]).Build(), _folder, usual: [])
             .CheckAsync(new DaprTrial(Path.Combine(_folder, "trial"), _time).RunAsync, _time).WaitAsync(TimeSpan.FromMinutes(1));
 }
