@@ -17,7 +17,7 @@ public sealed class ExpertPace(ModelCard card)
     private const double UsualSharing = 0.5, MinSharing = 0.05, MaxSharing = 1.5;
 
     /// <summary>A replica that was slow once is not measured again while others are preferred. So after this long without work, its first guess begins to count again.</summary>
-    private static readonly TimeSpan Stale = TimeSpan.FromMinutes(2);
+    internal static readonly TimeSpan Stale = TimeSpan.FromMinutes(2);
 
     private readonly double _guess = card.TokensPerSecond > 0 ? 1 / card.TokensPerSecond : 0.1;
     private readonly Lock _gate = new();

@@ -1,3 +1,4 @@
+using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
 using Mesh.Ensemble.Experts;
 using Mesh.Ensemble.SavedStates;
@@ -24,6 +25,9 @@ internal sealed class ReplicaChoice(EnsembleTokenLoop loop, SessionText text, in
     /// <summary>A copy makes leaving cheap, but each move costs memory and traffic. So it counts so much while the holder is sound.</summary>
     private const double MovePenalty = 5.0 / 3;
 
+    /// <summary>Sessions at the best replica from which on an unused worker of a fleet is measured again.</summary>
+    private const int Crowd = 2;
+
     private ulong[]? _hashes;
     private (long, int) _hashed;
 
@@ -34,7 +38,7 @@ internal sealed class ReplicaChoice(EnsembleTokenLoop loop, SessionText text, in
     public ExpertPeer? Best(ExpertPeer[] replicas, int excess, long now, ExpertPeer? except = null, bool mustBeSound = false)
     {
         var answer = Math.Clamp(maxTokens - text.Answered, 1, UsualAnswer);
-        var (best, holder) = (default(Bid), default(Bid));
+        var (best, holder, unused) = (default(Bid), default(Bid), default(Bid));
         var (source, saved, held) = Survey(replicas, except, now);
         foreach (var peer in replicas)
         {
@@ -50,10 +54,22 @@ internal sealed class ReplicaChoice(EnsembleTokenLoop loop, SessionText text, in
                 best = bid;
             if (cached > holder.Cached || (cached == holder.Cached && bid.Beats(holder)))
                 holder = bid;
+            if (IsUnusedWorker(peer, now) && bid.Beats(unused))
+                unused = bid;
         }
         var isConversation = holder.Cached > best.Cached && holder.Cached * 4 >= text.Count;
-        return isConversation && (holder with { Seconds = holder.Seconds * Loyalty }).Beats(best) ? holder.Peer : best.Peer;
+        if (isConversation && (holder with { Seconds = holder.Seconds * Loyalty }).Beats(best))
+            best = holder;
+        var isWorthATry = unused.Peer is not null && unused.Rank >= best.Rank && best.Cached - unused.Cached < PublicText.MinTokens;
+        return isWorthATry && best.Peer!.Load.LastingSessions >= Crowd ? unused.Peer : best.Peer;
     }
+
+    /// <summary>
+    /// A fleet's workers are alike, so one that looks slow was probably measured at a bad moment, such as its start.
+    /// Only a session corrects that. Without one, a GPU that is paid for would stay idle beside a crowded one.
+    /// </summary>
+    private static bool IsUnusedWorker(ExpertPeer peer, long now) =>
+        FleetWorker.IsReplica(peer.Replica.Name) && peer.Load.AllSessions == 0 && peer.Load.IdleFor(now) >= ExpertPace.Stale;
 
     /// <summary>Tokens of the text that the replica has to read.</summary>
     public int UnreadAt(ExpertPeer peer) => text.Count - Math.Max(CachedAt(peer), SavedAt(peer));

@@ -80,6 +80,22 @@ public sealed class ReplicaChoiceTests
         Assert.Equal(1, boaster.Prompts);
     }
 
+    [Theory, InlineData(10, 4, 200, 2000), InlineData(10, 1, 0, 0), InlineData(200, 4, 1, 3)]
+    public void A_fleets_worker_that_looked_slow_is_measured_again_beside_a_crowd(double milliseconds, int clients, int least, int most)
+    {
+        var pool = new ToyPool(Plain);
+        pool.Add("a.0000000a", "a");
+        var doubted = pool.Add("a.0000000b", "a", milliseconds);
+        pool.Remove(doubted);
+        pool.Put(doubted.Peer = new(doubted.Peer.Card with { TokensPerSecond = 1 }, doubted) { Id = doubted.Peer.Id });
+        pool.Time.Run(() => Task.WhenAll(Enumerable.Range(0, clients).Select(async client =>
+        {
+            for (var i = 0; pool.Time.Elapsed < TimeSpan.FromMinutes(5); i++)
+                await pool.AskAsync(Request(Prompt(client * 1000 + i)));
+        })));
+        Assert.InRange(doubted.Prompts, least, most);
+    }
+
     [Fact]
     public void Conversations_stay_where_their_cache_is_although_they_share_a_system_prompt()
     {
