@@ -9,10 +9,10 @@ internal static class Repository
 
     /// <summary>Without the samples: they use the packages, as other people's projects do.</summary>
     public static IReadOnlyList<Project> Projects { get; } =
-        [.. Directory.GetFiles(Root, "*.csproj", SearchOption.AllDirectories)
-            .Where(f => !f.Contains("node_modules") && !IsIn(f, "artifacts") && !IsIn(f, "samples")).Select(Project.Read).OrderBy(p => p.Path)];
-
-    private static bool IsIn(string file, string folder) => file.StartsWith(Path.Combine(Root, folder), StringComparison.Ordinal);
+        // Other tests keep whole systems in artifacts, which cannot be searched.
+        [.. Directory.GetDirectories(Root).Where(folder => Path.GetFileName(folder) is not ("artifacts" or "samples"))
+            .SelectMany(folder => Directory.GetFiles(folder, "*.csproj", SearchOption.AllDirectories))
+            .Where(f => !f.Contains("node_modules")).Select(Project.Read).OrderBy(p => p.Path)];
 
     private static string FindRoot()
     {
