@@ -77,7 +77,7 @@ public abstract class ResponseStoreContract : StateStoreTest
     private static JsonElement Json(string text) => JsonDocument.Parse(text).RootElement;
 
     private DaprResponseStore Store(string name = "statestore", TimeSpan? ttl = null) =>
-        new(Client, Options.Create(new RegistryOptions { StateStore = name }),
+        new(Client, Options.Create(new RegistryOptions { StateStore = name, CallTimeout = TimeSpan.FromMinutes(1) }),
             Options.Create(new RouterOptions { ResponseTtl = ttl ?? TimeSpan.FromDays(1) }), TimeProvider.System);
 }
 
