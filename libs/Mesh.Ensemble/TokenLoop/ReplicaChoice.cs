@@ -25,7 +25,7 @@ internal sealed class ReplicaChoice(EnsembleTokenLoop loop, SessionText text, in
     /// <summary>A copy makes leaving cheap, but each move costs memory and traffic. So it counts so much while the holder is sound.</summary>
     private const double MovePenalty = 5.0 / 3;
 
-    /// <summary>Sessions at the best replica from which on an unused worker of a fleet is measured again.</summary>
+    /// <summary>If the best replica has this many sessions, an unused worker of a fleet gets the next one.</summary>
     private const int Crowd = 2;
 
     private ulong[]? _hashes;
