@@ -21,7 +21,8 @@ public sealed class ModelServerTests : IAsyncLifetime
     public async Task A_request_is_a_stream_of_events(bool stream, string events)
     {
         await AnswerAsync(Ask() with { Stream = stream });
-        Assert.Equal(events, string.Join(' ', _sink.Events.Select(e => e.GetType().Name)));
+        // The tokenizer is read in the background, so the first request may have to wait for it.
+        Assert.Equal(events, string.Join(' ', _sink.Events.SkipWhile(e => e is AnswerEvent.Loading).Select(e => e.GetType().Name)));
         Assert.Equal((3, FinishReason.Length), (_sink.Completion.CompletionTokens, _sink.Completion.Choices[0].Finish));
     }
 
