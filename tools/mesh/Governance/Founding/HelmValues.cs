@@ -21,7 +21,7 @@ internal static class HelmValues
         var path = Path.Combine(folder, "values.json");
         var text = values.ToJsonString(new() { WriteIndented = true, Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping });
         DurableFile.Write(path, Encoding.UTF8.GetBytes(text + "\n"));
-        terminal.Say("Next: helm upgrade --install mesh deploy/helm --namespace mesh --create-namespace "
-            + $"--values {path} --values YOUR-VALUES.yaml");
+        terminal.Say(
+            $"Next: helm upgrade --install mesh deploy/helm -n mesh --create-namespace --values {path} --values YOUR-VALUES.yaml");
     }
 }
