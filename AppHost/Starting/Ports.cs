@@ -13,6 +13,9 @@ internal static class Ports
             foreach (var endpoint in resource.Annotations.OfType<EndpointAnnotation>())
                 if (endpoint.Port is { } port)
                     MeshStart.CheckPort(port, $"'{resource.Name}' (endpoint '{endpoint.Name}')");
+        // Aspire's test builder starts no dashboard, but gives it the port 8080, on which a mesh may be running.
+        if (builder.Services.Any(service => service.ImplementationInstance is DistributedApplicationOptions { DisableDashboard: true }))
+            return;
         foreach (var (variable, port) in MeshPorts.OfDashboard(name => builder.Configuration[name]))
             MeshStart.CheckPort(port, $"the dashboard ({variable})");
     }
