@@ -68,6 +68,8 @@ public sealed class CompanySignInTests(Browser browser, TestProvider provider) :
         var visited = new ConcurrentQueue<IResponse>();
         page.Response += (_, response) => visited.Enqueue(response);
         await SignInAsync(page, "ann");
+        // The question box also shows while the page still trades its link.
+        await Eventually.HoldsAsync(() => visited.Any(response => response.Ok && response.Url.Contains("/console/session")), "it is traded");
         await Expect(Question(page)).ToBeVisibleAsync();
         var back = visited.Single(response => response.Url.Contains(CodeFlow.ReturnPath));
         using var again = await router.Client.PostAsJsonAsync("/console/session", new { link = back.Headers["location"].Split('=')[1] });

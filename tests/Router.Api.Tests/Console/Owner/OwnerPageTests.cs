@@ -101,7 +101,10 @@ public sealed class OwnerPageTests(Browser browser, ServedMesh mesh) : ConsoleTe
         await Button(page, "Open to this network").ClickAsync();
         await Expect(page.Locator("#lan-state")).ToContainTextAsync("mesh join");
         using var folder = new TemporaryFolder();
+        await Eventually.AnswersAsync(mesh.TakesKnocksAsync, "the gateway has heard of the switch", ServedMesh.Limit);
         await using var sam = mesh.Join("sam", folder.Path);
+        await Eventually.HoldsAsync(
+            () => sam.Lines.Any(line => line.Contains("The digits are")), "sam knocks", ServedMesh.Limit, () => string.Join('\n', sam.Lines));
         await page.GetByLabel("Untrusted: sam").ClickAsync();
         await Button(page, "Revoke sam").ClickAsync();
         await Button(page, "Revoke").ClickAsync();

@@ -1,3 +1,4 @@
+using System.Net;
 using Mesh.Platform.Keys;
 using Mesh.Testing;
 using Mesh.Testing.Hub;
@@ -41,6 +42,14 @@ public sealed class ServedMesh : IAsyncLifetime, IDisposable
 
     public async Task<Uri> LinkAsync() =>
         new((await RunAsync("open", "--print")).Split('\n').Single(line => line.StartsWith("http", StringComparison.Ordinal)));
+
+    /// <summary>A gateway that is closed to the network refuses a knock before it reads it.</summary>
+    public async Task<bool> TakesKnocksAsync()
+    {
+        using var client = new HttpClient(new HttpClientHandler { ServerCertificateCustomValidationCallback = (_, _, _, _) => true });
+        using var answer = await client.PostAsync($"https://127.0.0.1:{_ports[2]}/knocks", null);
+        return answer.StatusCode == HttpStatusCode.BadRequest;
+    }
 
     public ChildProcess Join(string name, string data) => new("dotnet",
         [Tool, "join", $"127.0.0.1:{_ports[2]}", "--name", name, "--models", Checkout.Model("code")], data, [new("Mesh__Data", data)], false);
