@@ -31,9 +31,16 @@ public static class Defaults
     /// <summary>Maps <c>/health</c> (every check), <c>/alive</c> (the process answers) and <c>/metrics</c> (for Prometheus).</summary>
     public static WebApplication MapDefaultEndpoints(this WebApplication app)
     {
-        app.MapHealth();
+        var policies = app.Services.GetService<DefaultPolicies>() ?? DefaultPolicies.Anonymous;
+        app.MapHealth(policies.Health);
         if (app.Services.GetService<MeterProvider>() is not null)
-            app.MapPrometheusScrapingEndpoint(Telemetry.MetricsPath).AllowAnonymous();
+            policies.Metrics(app.MapPrometheusScrapingEndpoint(Telemetry.MetricsPath));
         return app;
     }
+}
+
+/// <summary>Who may call the default endpoints. A service with policies of its own registers one.</summary>
+public sealed record DefaultPolicies(Action<IEndpointConventionBuilder> Health, Action<IEndpointConventionBuilder> Metrics)
+{
+    internal static readonly DefaultPolicies Anonymous = new(health => health.AllowAnonymous(), metrics => metrics.AllowAnonymous());
 }

@@ -17,10 +17,10 @@ internal static class Health
     public static void AddHealth(this IHostApplicationBuilder builder) =>
         builder.Services.AddHealthChecks().AddCheck("self", () => HealthCheckResult.Healthy(), [LiveTag]);
 
-    public static void MapHealth(this WebApplication app)
+    public static void MapHealth(this WebApplication app, Action<IEndpointConventionBuilder> setPolicy)
     {
-        app.MapHealthChecks(ReadyPath, new HealthCheckOptions { ResponseWriter = WriteAsync }).AllowAnonymous();
-        app.MapHealthChecks(AlivePath, new HealthCheckOptions { Predicate = check => check.Tags.Contains(LiveTag), ResponseWriter = WriteAsync }).AllowAnonymous();
+        setPolicy(app.MapHealthChecks(ReadyPath, new HealthCheckOptions { ResponseWriter = WriteAsync }));
+        setPolicy(app.MapHealthChecks(AlivePath, new HealthCheckOptions { Predicate = check => check.Tags.Contains(LiveTag), ResponseWriter = WriteAsync }));
     }
 
     /// <summary>The status, and each check with what it has to say: enough to see from outside which part is missing.</summary>

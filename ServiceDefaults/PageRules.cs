@@ -38,26 +38,15 @@ public sealed partial class PageRules(string server, IReadOnlyList<string> origi
     public (string Code, string Message)? RefusalOf(HttpRequest request)
     {
         if (_localNamesOnly && !ForeignPages.IsLocalName(request.Host))
-            return (ForeignHost, $"Without API keys, this {server} accepts only the host names localhost, 127.0.0.1 and [::1]. Set 'AllowedHosts' to allow other names.");
+            return (ForeignHost, $"Without an API key, this {server} accepts only the host names localhost, 127.0.0.1 and [::1]. Set 'AllowedHosts' to allow other names.");
         var origin = request.Headers.Origin.ToString();
-        if (!ForeignPages.AreBehind(request, _allowed) || IsOwnBehindProxy(request, origin))
+        if (!ForeignPages.AreBehind(request, _allowed))
             return null;
         var advice = OriginName.Normalize(origin) is { } name
             ? $"To allow this one, set Mesh__Router__AllowedOrigins__{origins.Count}={name}"
             : "A page without an origin of its own, such as a file or a sandboxed frame, cannot be allowed.";
         return (ForeignOrigin, $"Cross-origin requests to this {server} are not allowed. {advice}");
     }
-
-    /// <summary>
-    /// A proxy may change the Host, which then hides DNS rebinding too. So only origins count that cannot be rebound: HTTPS, addresses and this machine's names.
-    /// Browsers send <c>Sec-Fetch-Site</c> to no others, and no page can set it. A foreign page needs a preflight to set <c>X-Forwarded-Host</c>, and that fails.
-    /// </summary>
-    private static bool IsOwnBehindProxy(HttpRequest request, string origin) =>
-        Uri.TryCreate(origin, UriKind.Absolute, out var uri)
-        && (uri.Scheme == "https" || uri.Scheme == "http" && (uri.HostNameType is UriHostNameType.IPv4 or UriHostNameType.IPv6 || IsLocalhost(uri.Host)))
-        && (request.Headers["Sec-Fetch-Site"] == "same-origin" || ForwardedHostOf(request) is { } host && OriginName.Normalize($"{uri.Scheme}://{host}") == origin);
-
-    private static bool IsLocalhost(string name) => name == "localhost" || name.EndsWith(".localhost", StringComparison.Ordinal);
 
     [GeneratedRegex(@"^([A-Za-z0-9._-]+|\[[0-9A-Fa-f:.]+\])(:[0-9]{1,5})?\z")]
     private static partial Regex Host();

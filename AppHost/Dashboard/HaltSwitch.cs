@@ -77,15 +77,13 @@ internal sealed class HaltSwitch(RouterAccess access, TimeProvider time)
         }
     }
 
-    private async Task<string> SignAsync(string text, string member, CancellationToken cancellationToken) => (await access.CallAsync(
-        router => router.PostAsync<Signed>("/mesh/owner/signatures", JsonContent.Create(new { text, member }), cancellationToken),
-        cancellationToken)).Note;
+    private async Task<string> SignAsync(string text, string member, CancellationToken cancellationToken) =>
+        (await access.Router.PostAsync<Signed>("/mesh/owner/signatures", JsonContent.Create(new { text, member }), cancellationToken)).Note;
 
     private Task<Delivery> SendAsync(string path, string note, CancellationToken cancellationToken) =>
-        access.CallAsync(router => router.PostAsync<Delivery>(path, new StringContent(note), cancellationToken), cancellationToken);
+        access.Router.PostAsync<Delivery>(path, new StringContent(note), cancellationToken);
 
-    private Task<T> GetAsync<T>(string path, CancellationToken cancellationToken) =>
-        access.CallAsync(router => router.GetAsync<T>(path, cancellationToken), cancellationToken);
+    private Task<T> GetAsync<T>(string path, CancellationToken cancellationToken) => access.Router.GetAsync<T>(path, cancellationToken);
 
     private sealed record Signed(string Note);
 

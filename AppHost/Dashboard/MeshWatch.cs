@@ -13,11 +13,10 @@ internal sealed class MeshWatch(
 {
     private const int CallsPerPoll = 3;
 
-    /// <summary>Under a rate limit, the polls count against other local callers. They take this share of it.</summary>
+    /// <summary>Under a rate limit, the polls take this share of it, and leave the rest to commands.</summary>
     private const double LimitShare = 0.1;
 
-    /// <summary>The router counts wrong keys, so a refused one is tried seldom.</summary>
-    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(2), LockedPollInterval = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(2);
 
     private bool _isSettled;
     private string[] _proposals = [];
@@ -46,16 +45,9 @@ internal sealed class MeshWatch(
         try
         {
             if (row.Current?.Snapshot.State?.Text == KnownResourceStates.Running)
-                await access.CallAsync(router => ReadAsync(router, cancellationToken), cancellationToken);
+                await ReadAsync(access.Router, cancellationToken);
             else
                 await ShowUnknownAsync(ModelState.Waiting);
-        }
-        catch (RouterException fault) when (fault.Status == HttpStatusCode.Unauthorized)
-        {
-            _isSettled = false;
-            await row.ShowAsync(MeshState.Locked, []);
-            await models.ShowInsteadAsync(ModelState.Unavailable("Needs an API key", fault.Message));
-            return access.HasKey && !access.MayGetOwner ? LockedPollInterval : PollInterval;
         }
         catch (RouterException fault) when (fault.Status == HttpStatusCode.TooManyRequests)
         {
@@ -66,7 +58,7 @@ internal sealed class MeshWatch(
         {
             await ShowUnknownAsync(ModelState.Unavailable("Unreachable", fault.Message));
         }
-        var allowed = access.RequestsPerMinute is { } limit ? TimeSpan.FromMinutes(CallsPerPoll / (LimitShare * limit)) : TimeSpan.Zero;
+        var allowed = access.Router.RequestsPerMinute is { } limit ? TimeSpan.FromMinutes(CallsPerPoll / (LimitShare * limit)) : TimeSpan.Zero;
         return allowed > PollInterval ? allowed : PollInterval;
     }
 

@@ -33,19 +33,15 @@ internal static class RouterCommands
             Description = "Ends the halt.",
             IconName = "PlayCircle",
             Arguments = [Text(Reason, "Reason", "Why it is safe to resume")],
-            UpdateState = EnabledIf(state => state is MeshState.Halted or MeshState.Locked),
+            UpdateState = EnabledIf(state => state is MeshState.Halted),
         });
 
     private static async Task<string> PullAsync(IServiceProvider services, string model, CancellationToken cancellationToken)
     {
-        var access = services.GetRequiredService<RouterAccess>();
-        await access.CallAsync(async router =>
-        {
-            await router.WaitForLeaseAsync(cancellationToken);
-            // The model's own row shows the progress.
-            await router.PullAsync(model, updates: true, _ => Task.CompletedTask, cancellationToken);
-            return true;
-        }, cancellationToken);
+        var router = services.GetRequiredService<RouterAccess>().Router;
+        await router.WaitForLeaseAsync(cancellationToken);
+        // The model's own row shows the progress.
+        await router.PullAsync(model, updates: true, _ => Task.CompletedTask, cancellationToken);
         return $"{model} can answer.";
     }
 

@@ -7,7 +7,6 @@ internal enum MeshState
     Unknown,
 
     /// <summary>The router asks for an API key, and AppHost has none.</summary>
-    Locked,
 
     /// <summary>Governance is off, or has no genesis yet.</summary>
     Ungoverned,

@@ -6,17 +6,19 @@ using Microsoft.Extensions.Options;
 
 namespace Governance.Workflows.Nodes;
 
-/// <summary>Governance's own API key, for routers that ask for one: that of <see cref="ServiceOptions.ApiKeyFile"/>. In development, where nobody gave one, it makes its own in the mesh's file of keys.</summary>
+/// <summary>Governance's own API key, for routers that ask for one: that of <see cref="ServiceOptions.ApiKeyFile"/>. In a locked development mesh, it makes its own in the file of keys. Else it has a token in the data folder.</summary>
 internal sealed partial class RouterKey
 {
     /// <summary>Of the key that it makes itself.</summary>
-    public const string Name = "mesh-governance";
+    public const string Name = LocalTokens.Governance;
     private readonly OwnApiKey? _key;
+    private readonly string? _token;
     private readonly ILogger<RouterKey> _log;
 
     public RouterKey(IOptions<ServiceOptions> options, IOptions<GovernanceOptions> governance, IConfiguration configuration, ILogger<RouterKey> log)
     {
         _log = log;
+        _token = LocalTokens.Read(GovernanceOptions.DataFolder(configuration), Name);
         _key = options.Value.ApiKeyFile is { Length: > 0 } given ? new(Name, given, null)
             : governance.Value.Development && configuration["Mesh:ApiKeysFile"] is { Length: > 0 } keys ? new(Name, Path.Combine(GovernanceOptions.DataFolder(configuration), "governance", "api-key"), keys)
             : null;
@@ -30,7 +32,7 @@ internal sealed partial class RouterKey
             try
             {
                 if (_key?.Read(out var made) is not { } key)
-                    return null;
+                    return _token is null ? null : new("Bearer", _token);
                 if (made)
                     LogMade(Name, _key.FilePath);
                 return new("Bearer", key);

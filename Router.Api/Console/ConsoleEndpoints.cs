@@ -4,6 +4,7 @@ using System.Text;
 using Microsoft.Net.Http.Headers;
 using Router.Api.Http;
 using Router.Api.Http.Security;
+using ServiceDefaults;
 
 namespace Router.Api.Console;
 
@@ -56,7 +57,7 @@ internal static class ConsoleEndpoints
         if (DoorRequests.MachineOf(context) is not null)
             return Send(context, DoorPage);
         var page = context.RequestServices.GetService<ICompanySignIn>() is { HasConsole: true } ? CompanyPage
-            : context.RequestServices.GetRequiredService<ApiKeys>().Required || NetworkListener.Accepted(context) ? KeyPage
+            : context.RequestServices.GetRequiredService<ApiKeys>().Required || NetworkListener.Accepted(context) || context.Request.IsForwarded() ? KeyPage
             : Assets[Page];
         var prefix = context.Request.PathBase;
         return Send(context, prefix.HasValue ? PageOf(page.ReadText().Replace("=\"./", $"=\"{prefix.ToUriComponent()}/")) : page);

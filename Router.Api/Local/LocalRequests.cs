@@ -12,26 +12,31 @@ namespace Router.Api.Local;
 internal sealed class LocalRequests(RequestDelegate next, IOwnMachine machine, ModelDirectory models)
 {
     private const int MaxNames = 20;
-
-    private static readonly PathString[] OnlyAtHome = ["/mesh/labels", "/mesh/feedback", "/mesh/learning", "/mesh/memories", "/mesh/me", "/mesh/chats"];
-    private static readonly PathString[] ForOwner = ["/mesh/experts", "/mesh/status", "/mesh/requests", "/mesh/why", "/api/pull"];
+    private const string WithoutKey = "Ask without one to use this machine's own models.";
 
     private readonly byte[] _key = Encoding.UTF8.GetBytes($"Bearer {machine.Token}");
 
     public async Task InvokeAsync(HttpContext context)
     {
         var door = context.Features.Get<OwnDoorRequest>();
-        var (path, isAlone) = (context.Request.Path, door is { IsAlone: true });
+        var isAlone = door is { IsAlone: true };
         if (door is not null)
             DoorRequests.AdmitOwn(context, machine.Node.Name);
-        else if (!CryptographicOperations.FixedTimeEquals(_key, Encoding.UTF8.GetBytes(context.Request.Headers.Authorization.ToString()))
-            || !Array.Exists(ForOwner, path.StartsWithSegments))
+        else if (CryptographicOperations.FixedTimeEquals(_key, Encoding.UTF8.GetBytes(context.Request.Headers.Authorization.ToString()))
+            && context.RouteIs(RouteTraits.MachineCommand))
+            context.User = new(MeshIdentity.Owner());
+        else
             throw HttpErrors.Unauthorized("This port is not for programs. Use the address that `mesh join` has printed.", Authentication.WrongKey);
         // The page has the user's stored chats.
-        if (isAlone && !machine.MayAnswerAlone && path != "/" && !path.StartsWithSegments("/console"))
+        var isPage = context.AccessOf() == Access.Anybody && context.GetEndpoint()?.Metadata.GetMetadata<HttpMethodMetadata>() is not null;
+        if (isAlone && !machine.MayAnswerAlone && !isPage)
             throw Unreachable("Its policy does not let machines answer alone. A vote can allow that: mesh propose alone on");
-        if (Array.Exists(OnlyAtHome, path.StartsWithSegments))
+        if (context.RouteIs(RouteTraits.OnlyAtHome))
             throw Unreachable("Only its home has memories, ratings and labels.");
+        // Its limits would not hold here.
+        if (DoorCaller.KeyOf(context.Request) is not null && context.AccessOf() != Access.Anybody)
+            throw isAlone ? Unreachable($"Only its home can check an API key. {WithoutKey}")
+                : new HttpException(StatusCodes.Status403Forbidden, $"Only this machine can answer that, and it cannot check an API key. {WithoutKey}", "key_not_checked");
         try
         {
             await next(context);

@@ -10,9 +10,10 @@ namespace SelfPrompt.Agent.Client;
 internal sealed partial class AgentKeys
 {
     /// <summary>What the key that opens the router's API is called there, where this agent made it.</summary>
-    public const string ApiKeyName = "mesh-selfprompt";
+    public const string ApiKeyName = LocalTokens.Agent;
 
     private readonly OwnApiKey? _apiKey;
+    private readonly string? _token;
     private readonly bool _isMounted;
     private readonly ILogger<AgentKeys> _log;
 
@@ -21,6 +22,7 @@ internal sealed partial class AgentKeys
         var (self, people) = (options.Value, governance.Value);
         _log = log;
         Member = self.Member;
+        _token = LocalTokens.Read(GovernanceOptions.DataFolder(configuration), ApiKeyName);
         KeyFile = self.KeyFile is { Length: > 0 } file ? file : Path.Combine(people.MemberKeysPath(configuration), self.Member + ".key");
         // A development mesh runs on a person's computer, where no container keeps other users out.
         _isMounted = self.KeyFile is { Length: > 0 } && !people.Development;
@@ -40,7 +42,7 @@ internal sealed partial class AgentKeys
     /// <exception cref="IOException">It is not there, or others may read it.</exception>
     public SigningKey Load() => SigningKey.Load(KeyFile, _isMounted);
 
-    /// <summary>Null: the router is asked without one.</summary>
+    /// <summary>Its key, or else its token from the data folder. Null: the router is asked without one.</summary>
     public string? ApiKey
     {
         get
@@ -48,7 +50,7 @@ internal sealed partial class AgentKeys
             try
             {
                 if (_apiKey?.Read(out var made) is not { } key)
-                    return null;
+                    return _token;
                 if (made)
                     LogMade(_apiKey.Name, _apiKey.FilePath);
                 return key;

@@ -1,13 +1,12 @@
 using Mesh.Contracts.Requests;
 using Mesh.Governance.Http.Doors;
-using ServiceDefaults;
 using Yarp.ReverseProxy.Forwarder;
 
 namespace Mesh.Door;
 
 /// <summary>Decides who answers a request at a machine's door: the home, or the router that comes next in the pipeline.</summary>
 /// <param name="machine">Null: nothing comes next.</param>
-internal sealed class DoorMiddleware(DoorForwarder gateways, PageRules pages, TimeProvider time, IDoorMachine? machine) : IDisposable
+internal sealed class DoorMiddleware(DoorForwarder gateways, DoorCallers callers, TimeProvider time, IDoorMachine? machine) : IDisposable
 {
     private readonly HomeWatch _home = new(gateways.Failover, time, machine);
     private readonly DoorMemory _memory = new();
@@ -18,7 +17,7 @@ internal sealed class DoorMiddleware(DoorForwarder gateways, PageRules pages, Ti
     /// <summary>Before the first request.</summary>
     public void Carry(IAloneRecords records) => _courier = new(records, gateways, _home, _closed.Token);
 
-    public Task InvokeAsync(HttpContext context, RequestDelegate next) => pages.RefusalOf(context.Request) is var (code, message)
+    public Task InvokeAsync(HttpContext context, RequestDelegate next) => callers.Mark(context) is var (code, message)
         ? DoorErrors.SendAsync(context, StatusCodes.Status403Forbidden, code, message)
         : AnswerAsync(context, next);
 

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Mesh.Governance.Http.Doors;
+using Mesh.Platform.Network;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using ServiceDefaults;
@@ -21,6 +22,9 @@ public sealed class DoorServer(IConfiguration settings, Func<IHttpForwarder, Doo
     /// <summary>Those that no host has taken yet.</summary>
     private readonly Dictionary<EndPoint, Socket> _sockets = [];
     private int _port;
+
+    /// <summary>Proves the account that joined, where the system cannot tell it.</summary>
+    public string? Token { get; set; }
 
     /// <summary>Takes the port before there is a host. Connections wait until one has started.</summary>
     public bool TryListen(int port)
@@ -58,7 +62,7 @@ public sealed class DoorServer(IConfiguration settings, Func<IHttpForwarder, Doo
             end => _sockets.Remove(end, out var socket) ? socket : SocketTransportOptions.CreateDefaultBoundListenSocket(end));
         builder.Services.AddHostFiltering(filter => filter.AllowedHosts = hosts is { Length: > 0 } ? hosts : ["*"]).AddCors(pages.AddPolicy);
         builder.Services.AddHttpForwarder().AddSingleton<IStartupFilter>(this).AddSingleton(services =>
-            new DoorMiddleware(forwarder(services.GetRequiredService<IHttpForwarder>()), pages, time, services.GetService<IDoorMachine>()));
+            new DoorMiddleware(forwarder(services.GetRequiredService<IHttpForwarder>()), new(pages, new LocalAccounts(), Token), time, services.GetService<IDoorMachine>()));
     }
 
     /// <summary>Runs the door with nothing behind it.</summary>

@@ -26,12 +26,15 @@ internal sealed class KeptRequest(HttpContext context, RequestDelegate router, I
 
     public bool IsOnlyHere => _model is not null && machine.IsOnlyHere(_model);
 
-    public bool CanBeAnswered => Body.IsWhole && machine.CanAnswer(_model);
+    /// <summary>Only the home can check an API key.</summary>
+    private bool HasKey => DoorCaller.KeyOf(context.Request) is not null;
+
+    public bool CanBeAnswered => Body.IsWhole && !HasKey && machine.CanAnswer(_model);
 
     /// <summary>Whether the home has no replica for it, while this machine has one that rests.</summary>
     /// <param name="code">Of the home's error.</param>
     public bool IsLeftToThisMachine(string? code) =>
-        code is ApiErrors.NoneReady or "model_not_found" && Body.IsWhole && machine.WithholdsFromMesh(_model);
+        code is ApiErrors.NoneReady or "model_not_found" && Body.IsWhole && !HasKey && machine.WithholdsFromMesh(_model);
 
     /// <exception cref="IOException">The body is malformed or incomplete.</exception>
     public async Task KeepAsync()

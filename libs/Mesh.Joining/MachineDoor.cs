@@ -4,6 +4,8 @@ using Mesh.Governance.Http.Doors;
 using Mesh.Governance.Http.Joining;
 using Mesh.Joining.Dialling;
 using Mesh.Joining.Local;
+using Mesh.Platform.Files;
+using Mesh.Platform.Keys;
 using Mesh.Platform.Network;
 using Mesh.Platform.Paths;
 using Yarp.ReverseProxy.Forwarder;
@@ -93,6 +95,11 @@ internal sealed class MachineDoor(JoinOptions options, MachineFolder folder, Tls
         foreach (var port in ports.Choices.Where(server.TryListen))
         {
             _server = server;
+            server.Token = BestEffort.Try(() =>
+            {
+                LocalTokens.Renew(folder.Folder, LocalTokens.Owner);
+                return LocalTokens.Read(folder.Folder, LocalTokens.Owner);
+            });
             var address = $"http://127.0.0.1:{port}";
             _published = DoorAddress.Publish(folder.Folder, address);
             if (port != ports.Usual)

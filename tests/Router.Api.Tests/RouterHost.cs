@@ -8,6 +8,7 @@ using Mesh.Governance.Http;
 using Mesh.Governance.Members;
 using Mesh.Inference;
 using Mesh.Inference.Experts;
+using Mesh.Platform.Network;
 using Mesh.Pools;
 using Mesh.Pools.Experts;
 using Mesh.Swarm;
@@ -119,7 +120,8 @@ internal sealed partial class RouterHost : IAsyncDisposable
         ScriptedWorkers experts, ScriptedLoop scripted, TokenLoopFactory loops, Action<WebApplicationBuilder>? configure, string[] settings, Action<WebApplication>? map = null)
     {
         var app = Build(experts, loops, ["--urls=http://127.0.0.1:0", .. settings], configure);
-        map?.Invoke(app);
+        if (map is not null)
+            TestRoutes.Map(app, map);
         await app.StartAsync();
         var host = new RouterHost(app, ClientOf(new(app.Urls.First())), experts, scripted);
         await host.ApplyAsync();
@@ -173,6 +175,8 @@ internal sealed partial class RouterHost : IAsyncDisposable
         builder.Services.AddKeyedSingleton<IStateStore, FakeMemoryStore>(IStateStore.Memories);
         if (SharedDatabase.IsSet(builder.Configuration))
             builder.Services.AddKeyedSingleton<IStateStore, MemoryLearningStore>(IStateStore.Access);
+        if (!OperatingSystem.IsLinux())
+            builder.Services.AddSingleton<LocalAccounts, LoopbackAsOwner>();
         builder.AddRouterApi();
         builder.Services.AddSingleton<IMeshNode>(new FakeNode());
         if (builder.Configuration.GetValue<DateTimeOffset?>(StoppedDate.SettingName) is { } date)

@@ -39,12 +39,4 @@ internal static class GovernanceServices
         services.AddHostedService<HaltRelay>();
         services.TryAddSingleton<IArtifactSource, GovernanceArtifacts>();
     }
-
-    public static void MapGovernance(this WebApplication app)
-    {
-        app.MapMeshNode();
-        app.MapChecks();
-        app.MapForwarding();
-        app.MapOwner();
-    }
 }

@@ -17,7 +17,7 @@ internal static class KeyEndpoints
 
     public static void MapOwnerKeys(this IEndpointRouteBuilder app)
     {
-        var routes = app.MapGroup("").AddEndpointFilter(OwnerSessions.RequireAsync).AddEndpointFilter(ExplainAsync);
+        var routes = app.MapGroup("").AddEndpointFilter(ExplainAsync);
         routes.MapGet(Path, ListAsync).Describe(Tag, "Lists the names, roles and limits of the API keys. Needs the owner's session.", 403, 409);
         routes.MapPost(Path, AddAsync).Accepts<AddKeyRequest>("application/json")
             .Describe(Tag, "Creates an API key and returns it once. Needs the owner's session.", 403, 409);
@@ -32,7 +32,11 @@ internal static class KeyEndpoints
     private static async Task<KeyList> ListAsync(HttpContext context, ApiKeys keys, IMeshNode node, IUserJoins users, TimeProvider time)
     {
         var all = await StoreOf(context).ListAsync(context.RequestAborted);
-        return new([.. all.Select(one => ViewOf(one.Key, one.IsShared))], keys.Store.FilePath, keys.Required ? "everywhere" : keys.AreInUse ? "network" : "nowhere");
+        // The smallest budget of a user's keys holds for all of them.
+        var budgets = all.ToLookup(one => users.PresentId(one.Key.UserId), one => one.Key.Limits.TokensPerDay);
+        return new(
+            [.. all.Select(one => ViewOf(one.Key.WithBudget(budgets[users.PresentId(one.Key.UserId)].Min()), one.IsShared))],
+            keys.Store.FilePath, keys.Required ? "everywhere" : keys.AreInUse ? "network" : "nowhere");
 
         KeyView ViewOf(ApiKey key, bool isShared) => new(
             key.Name, ApiKeyFile.NameOf(key.Role ?? ApiKeyRole.Admin), IsRevoked(node, key.Name), key.Limits.Models, key.Limits.TokensPerDay,
@@ -52,7 +56,7 @@ internal static class KeyEndpoints
             throw Conflict("too_many_keys", $"There are already {MaxKeys} keys. Revoke one first.");
         var owner = user is null ? null : Field("user", () => KeyOwner.Find(all, user));
         if (owner?.LimitsFor(role) is { } theirs)
-            limits = limits with { Models = limits.Models ?? theirs.Models, TokensPerDay = limits.TokensPerDay ?? theirs.TokensPerDay };
+            limits = new(limits.Models ?? theirs.Models, limits.TokensPerDay ?? theirs.TokensPerDay, limits.Expires ?? theirs.Expires);
         return WithLink(context, name, await store.AddAsync(name, role, limits, owner?.Id, context.RequestAborted));
     }
 
@@ -69,14 +73,23 @@ internal static class KeyEndpoints
         return new(name, key, link, QrCode.Picture(link));
     }
 
-    private static async Task<IResult> SetLimitsAsync(HttpContext context, TimeProvider time, string? name)
+    private static async Task<IResult> SetLimitsAsync(HttpContext context, IUserJoins users, TimeProvider time, string? name)
     {
         // A misspelt field would lift its limit.
         var limits = await RequestBody.ReadAsync(context, body =>
             body.PropertyNames(16).FirstOrDefault(field => field is not ("models" or "tokens_per_day" or "expires")) is { } unknown
                 ? throw ApiErrors.Invalid(unknown, "The only limits are 'models', 'tokens_per_day' and 'expires'.", "unknown_parameter")
                 : ReadLimits(body, time));
-        return await StoreOf(context).SetLimitsAsync(name ?? "", limits, context.RequestAborted) ? Results.NoContent() : throw NoSuchKey();
+        var store = StoreOf(context);
+        if (!await store.SetLimitsAsync(name ?? "", limits, context.RequestAborted))
+            throw NoSuchKey();
+        // The store knows nothing of joins, and a smaller budget of a joined user would still hold.
+        var all = (await store.ListAsync(context.RequestAborted)).ConvertAll(one => one.Key);
+        if (all.Find(key => key.Name == name) is { IsAdmin: false } changed)
+            foreach (var key in all.Where(key => key.UserId != changed.UserId && users.PresentId(key.UserId) == users.PresentId(changed.UserId)))
+                if (key.WithBudget(limits.TokensPerDay).Limits is var shared && shared.TokensPerDay != key.Limits.TokensPerDay)
+                    await store.SetLimitsAsync(key.Name, shared, context.RequestAborted);
+        return Results.NoContent();
     }
 
     private static async Task<IResult> RevokeAsync(HttpContext context, ApiKeys keys, string? name)
@@ -87,7 +100,7 @@ internal static class KeyEndpoints
         return await store.RevokeAsync(name ?? "", context.RequestAborted) ? Results.NoContent() : throw NoSuchKey();
     }
 
-    private static IKeyStore StoreOf(HttpContext context) => context.RequestServices.GetRequiredService<ApiKeys>() is var keys
+    internal static IKeyStore StoreOf(HttpContext context) => context.RequestServices.GetRequiredService<ApiKeys>() is var keys
         && context.RequestServices.GetService<SharedKeys>() is { } shared ? new SharedKeyStore(keys.Store, shared) : new FileKeyStore(keys);
 
     private static KeyLimits ReadLimits(in JsonFields body, TimeProvider time)
@@ -113,7 +126,7 @@ internal static class KeyEndpoints
 
     private static ApiException NoSuchKey() => ApiErrors.NotFound("There is no key with that name.", "name", "key_not_found");
 
-    private static async ValueTask<object?> ExplainAsync(EndpointFilterInvocationContext context, EndpointFilterDelegate next)
+    internal static async ValueTask<object?> ExplainAsync(EndpointFilterInvocationContext context, EndpointFilterDelegate next)
     {
         try
         {

@@ -30,8 +30,12 @@ internal sealed class FileKeyStore(ApiKeys keys) : IKeyStore
     public Task<List<(ApiKey Key, bool IsShared)>> ListAsync(CancellationToken cancellationToken) =>
         Task.FromResult(keys.Store.List().Select(key => (key, false)).ToList());
 
-    public Task<string> AddAsync(string name, ApiKeyRole role, KeyLimits limits, string? user, CancellationToken cancellationToken) =>
-        Apply(keys.Store.Add(name, role, limits, user));
+    public Task<string> AddAsync(string name, ApiKeyRole role, KeyLimits limits, string? user, CancellationToken cancellationToken)
+    {
+        // People scan an invitation at the same time, and the file refuses a second writer.
+        lock (keys)
+            return Apply(keys.Store.Add(name, role, limits, user));
+    }
 
     public Task<bool> SetLimitsAsync(string name, KeyLimits limits, CancellationToken cancellationToken) =>
         keys.Store.SetLimits(name, _ => limits) ? Apply(true) : Task.FromResult(false);

@@ -31,9 +31,9 @@ internal static class SessionEndpoints
         app.MapGet(OwnerSessions.Path, Tell).Describe(Tag, "Says whether the mesh has an owner, and whether that is the caller.");
         app.MapPost(OwnerSessions.SessionPath, SignInAsync).Accepts<SignInRequest>("application/json")
             .Describe(Tag, "Trades a link of `mesh open` for a session, once. Only the console on localhost may ask.", 403);
-        app.MapDelete(OwnerSessions.SessionPath, SignOutAsync).AddEndpointFilter(OwnerSessions.RequireAsync)
+        app.MapDelete(OwnerSessions.SessionPath, SignOutAsync).For(Access.OwnerSession)
             .Produces(StatusCodes.Status204NoContent).Describe(Tag, "Ends the owner's session.", 403);
-        app.MapPost($"{OwnerSessions.Path}/signatures", SignAsync).AddEndpointFilter(OwnerSessions.RequireAsync)
+        app.MapPost($"{OwnerSessions.Path}/signatures", SignAsync).For(Access.OwnerSession)
             .Accepts<SignatureRequest>("application/json").Describe(Tag, "Signs an act as a development member. Needs the owner's session.", 403);
     }
 

@@ -22,8 +22,8 @@ internal static class ObservationEndpoint
         [FromServices] SharedAccess? allAccess, [FromServices] ISharedRatings? allRatings, CancellationToken cancellationToken)
     {
         var feedback = await (allRatings is null
-            ? FeedbackTail.ReadAsync(ratings.FilePath, unsure.KeepsTexts, cancellationToken)
-            : FeedbackTail.ReadAsync(allRatings, unsure.KeepsTexts, cancellationToken));
+            ? FeedbackTail.ReadAsync(ratings.FilePath, unsure.KeepsTextsOf, cancellationToken)
+            : FeedbackTail.ReadAsync(allRatings, unsure.KeepsTextsOf, cancellationToken));
         // Other routers have counted before this one started.
         var (from, counts) = await log.ReadCountsAsync(allAccess is null ? period.From : period.Now - period.Length, cancellationToken);
         if (allAccess is not null && counts is [])

@@ -89,6 +89,8 @@ internal sealed class RequestRecorder(
     private Recording Create(HttpContext? context)
     {
         var (id, door) = context is null ? default : ((string?)context.Response.Headers["x-request-id"], DoorRequests.MachineOf(context));
+        // A key means its own user, at a door too.
+        door = door is not null && MeshIdentity.Of(context!)?.Kind == CredentialKind.Key ? null : door;
         var (own, home) = (Carried<OwnDoorRequest>(context), Carried<HomeAttempt>(context));
         var doorId = home?.Id ?? (door is null ? null : (string?)context!.Request.Headers[HomeAttempt.Header]);
         id = home?.RequestId ?? id;

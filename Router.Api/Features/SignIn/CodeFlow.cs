@@ -2,6 +2,7 @@ using System.Security.Claims;
 using Mesh.Contracts.Requests;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Authentication.OpenIdConnect;
+using Microsoft.AspNetCore.DataProtection;
 using Microsoft.IdentityModel.Protocols;
 using Microsoft.IdentityModel.Protocols.OpenIdConnect;
 using Router.Api.Http;
@@ -22,7 +23,9 @@ internal sealed class CodeFlow(OidcOptions options, OidcProvider provider, IStat
     public async Task<string> BeginAsync(HttpContext context, Uri console, bool asksAccount)
     {
         var back = new Uri(console.AbsoluteUri.TrimEnd('/') + ReturnPath);
-        var flow = await OptionsAsync(await provider.GetAsync(context.RequestAborted), context.RequestAborted);
+        var metadata = await provider.GetAsync(context.RequestAborted);
+        await using var keys = await SharedKeyRing.OpenAsync(store, time, context.RequestAborted);
+        var flow = OptionsOf(metadata, keys);
         SetCookies(flow, back);
         flow.Events.OnRedirectToIdentityProvider = redirect => Task.FromResult(redirect.ProtocolMessage.RedirectUri = back.AbsoluteUri);
         await (await Handlers.StartAsync(flow, context)).ChallengeAsync(
@@ -37,7 +40,9 @@ internal sealed class CodeFlow(OidcOptions options, OidcProvider provider, IStat
     public async Task<ClaimsPrincipal> FinishAsync(HttpContext context)
     {
         // The provider may sign with a key that is new.
-        var flow = await OptionsAsync(await provider.RefreshAsync(context.RequestAborted), context.RequestAborted);
+        var metadata = await provider.RefreshAsync(context.RequestAborted);
+        await using var keys = await SharedKeyRing.OpenAsync(store, time, context.RequestAborted);
+        var flow = OptionsOf(metadata, keys);
         ClaimsPrincipal? claims = null;
         Exception? failure = null;
         flow.Events.OnMessageReceived = message =>
@@ -62,7 +67,7 @@ internal sealed class CodeFlow(OidcOptions options, OidcProvider provider, IStat
         return claims ?? throw Refusal(failure);
     }
 
-    private async Task<OpenIdConnectOptions> OptionsAsync(OpenIdConnectConfiguration metadata, CancellationToken cancellationToken)
+    private OpenIdConnectOptions OptionsOf(OpenIdConnectConfiguration metadata, IServiceProvider keys)
     {
         var flow = new OpenIdConnectOptions
         {
@@ -84,7 +89,7 @@ internal sealed class CodeFlow(OidcOptions options, OidcProvider provider, IStat
         // Some providers give a claim such as `groups` only for the scope of that name.
         foreach (var scope in metadata.ScopesSupported.Intersect(["email", options.Claim]))
             flow.Scope.Add(scope);
-        new OpenIdConnectPostConfigureOptions(await StateProtector.ReadAsync(store, time, cancellationToken)).PostConfigure(Handlers.Scheme, flow);
+        new OpenIdConnectPostConfigureOptions(keys.GetDataProtectionProvider()).PostConfigure(Handlers.Scheme, flow);
         return flow;
     }
 

@@ -8,8 +8,8 @@ using Microsoft.Extensions.Options;
 namespace Router.Api.Features.SignIn;
 
 /// <summary>
-/// ASP.NET's handlers, each for one request. <c>AddAuthentication</c> would run them before the router has read a proxy's prefix,
-/// and write keys to a disk that routers do not share. They get no log, because at its lowest levels they write tokens to it.
+/// ASP.NET's handlers, each for one request, since their options hold what was just read from the provider and the store.
+/// They get no log, because at its lowest levels they write tokens to it.
 /// </summary>
 internal static class Handlers
 {

@@ -3,6 +3,7 @@ using Router.Api.Http.Json;
 using Router.Api.Http.Security;
 using Router.Api.Settings;
 using Router.Api.State;
+using ServiceDefaults;
 
 namespace Router.Api.Features.SignIn;
 
@@ -18,9 +19,9 @@ internal static class SignInEndpoints
             Add(builder.Services, OidcOptions.Read(builder.Configuration));
     }
 
-    public static void MapSignIn(this WebApplication app)
+    public static void MapSignIn(this IEndpointRouteBuilder app)
     {
-        if (app.Services.GetService<ICompanySignIn>() is { HasConsole: true })
+        if (app.ServiceProvider.GetService<ICompanySignIn>() is { HasConsole: true })
             Map(app.MapGroup("").ExcludeFromDescription().AddEndpointFilter((invocation, next) =>
             {
                 invocation.HttpContext.Response.Headers.CacheControl = "no-store";
@@ -81,7 +82,7 @@ internal static class SignInEndpoints
     private static async Task<IResult> SignOutAsync(HttpContext context, ConsoleSessions sessions)
     {
         // Only a session that exists, or anybody could fill the store.
-        if (Authentication.CredentialOf(context) is { } secret && ConsoleSessions.IsSession(secret))
+        if (Credentials.Of(context.Request) is { } secret && ConsoleSessions.IsSession(secret))
         {
             await sessions.FindAsync(secret, context.RequestAborted);
             await sessions.EndAsync(secret, context.RequestAborted);

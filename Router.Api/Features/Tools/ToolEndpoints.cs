@@ -4,6 +4,7 @@ using Router.Api.Features.Tools.Calls;
 using Router.Api.Features.Tools.Grants;
 using Router.Api.Http;
 using Router.Api.Http.OpenApi;
+using Router.Api.Http.Security;
 using Router.Api.State;
 
 namespace Router.Api.Features.Tools;
@@ -48,7 +49,8 @@ internal static class ToolEndpoints
     {
         public bool HasServer(HttpContext context, string name) => servers.Names.Contains(name) && access.MayUse(context, name);
 
-        public bool HasSearch(HttpContext context) => servers.Search is { } search && (search.Server is null || HasServer(context, search.Server));
+        public bool HasSearch(HttpContext context) =>
+            !Caller.Of(context).IsGuest && servers.Search is { } search && (search.Server is null || HasServer(context, search.Server));
     }
 }
 

@@ -14,11 +14,13 @@ internal static class MeEndpoint
         var caller = Caller.Of(context);
         context.Response.Headers.CacheControl = "no-store";
         var name = Caller.IsOfSignIn(caller.Id) ? Authentication.KeyName(context) : caller.Name;
-        return new(caller.Id, caller.Ids, name ?? UserIds.LocalName, Authentication.IsAdmin(context) ? "admin" : "user", Authentication.KeyName(context));
+        var role = Authentication.KeyOf(context) is { Role: ApiKeyRole.Invitation } ? "invitation"
+            : caller.IsGuest ? "guest" : Authentication.IsAdmin(context) ? "admin" : "user";
+        return new(caller.Id, caller.Ids, name ?? UserIds.LocalName, role, Authentication.KeyName(context));
     }
 }
 
 /// <param name="Ids">With those of the users who were joined to this one.</param>
-/// <param name="Role"><c>user</c> or <c>admin</c>.</param>
-/// <param name="Credential">The name of the key, machine or sign-in. Null where none is needed.</param>
+/// <param name="Role"><c>admin</c>, <c>user</c>, <c>guest</c> or <c>invitation</c>.</param>
+/// <param name="Credential">The name of the key, machine, sign-in or guest. Null for the owner.</param>
 internal sealed record MeView(string Id, IReadOnlyList<string> Ids, string Name, string Role, string? Credential);

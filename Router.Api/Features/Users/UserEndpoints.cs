@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Text.Json;
+using Mesh.Contracts.Requests;
 using Microsoft.AspNetCore.Http.Json;
 using Microsoft.Extensions.Options;
 using Router.Api.Http;
@@ -90,6 +91,8 @@ internal static partial class UserEndpoints
         var into = await RequestBody.ReadAsync(context, body => body.RequiredText("into", 256));
         var all = await users.ReadAsync(context.RequestAborted);
         var (from, to) = (UserList.Find(all, user, "user"), UserList.Find(all, into, "into"));
+        if (Caller.IsOfGuest(from.Id) || Caller.IsOfGuest(to.Id))
+            throw ApiErrors.Invalid(null, "A guest cannot be joined. Give that person a key: mesh api-keys add NAME --user USER", "guest_not_joinable");
         LogAct(log, Caller.Of(context).Id, "join", from.Id, $" to '{to.Id}'");
         await directory.JoinAsync(from.Id, to.Id, context.RequestAborted);
         var ids = directory.Joins.Find(to.Id) ?? [to.Id];

@@ -27,6 +27,7 @@ internal sealed class UserList(UserDirectory directory, UserMiddleware budgets, 
         HashSet<string> ids = [.. credentials.Select(same => same.Key)];
         foreach (var store in stores)
             ids.UnionWith((await store.ListOwnersAsync(cancellationToken)).Where(UserIds.IsId).Select(joins.PresentId));
+        ids.ExceptWith(LocalTokens.Services.Select(Caller.IdOfService));
         return [.. ids.Select(id => new UserView(id, NameOf(id), joins.Find(id) ?? [id], [.. credentials[id]], budgets.BudgetOf(id)))
             .OrderBy(user => user.Name, StringComparer.OrdinalIgnoreCase).ThenBy(user => user.Id, StringComparer.Ordinal)];
 
@@ -55,7 +56,7 @@ internal sealed class UserList(UserDirectory directory, UserMiddleware budgets, 
         // The owner's session is this user too.
         if (!keys.Required || node.Genesis is { IsDevelopment: true })
             yield return (UserIds.Local, new("local", UserIds.LocalName));
-        foreach (var key in keys.AreInUse ? keys.List() : keys.Store.List())
+        foreach (var key in keys.List().Where(key => key.Role != ApiKeyRole.Invitation))
             yield return (key.UserId, new("key", key.Name));
         foreach (var machine in node.Configuration?.Machines?.Where(machine => machine.HasDoor) ?? [])
             yield return (Caller.IdOfMachine(machine.Name, machine.Key), new(machine.Own ? "machine" : "untrusted machine", machine.Name));

@@ -11,10 +11,10 @@ internal sealed class UserMiddleware(UserDirectory directory, UserMoves moves, A
     public async Task InvokeAsync(HttpContext context, RequestDelegate next)
     {
         // A probe or a halt must not wait for a store.
-        if (RateLimits.IsOfUser(context.Request.Path))
+        if (RateLimits.IsOfUser(context) && MeshIdentity.Of(context) is { } identity)
         {
             await directory.FollowAsync(context.RequestAborted);
-            Resolve(context);
+            Resolve(context, identity);
         }
         await next(context);
     }
@@ -29,20 +29,21 @@ internal sealed class UserMiddleware(UserDirectory directory, UserMoves moves, A
         return known.Budgets.GetValueOrDefault(user);
     }
 
-    private void Resolve(HttpContext context)
+    private void Resolve(HttpContext context, MeshIdentity identity)
     {
-        var (caller, key) = (Caller.Of(context), Authentication.KeyOf(context));
-        // A key that was made for such a user has its own name.
-        if (key is not null && Caller.IsOfSignIn(caller.Id) && !keys.List().Any(one => one.Hash == key.Hash))
-            directory.NoteSignIn(caller.Id, key.Name);
+        var (caller, key) = (identity.Caller, identity.Key);
+        if (identity.Kind == CredentialKind.SignIn)
+            directory.NoteSignIn(caller.Id, key!.Name);
         if (directory.Joins.Find(caller.Id) is { } ids)
         {
             if (caller.Id != ids[0])
                 moves.Finish(caller.Id, ids[0]);
-            context.Items[typeof(Caller)] = caller = keys.CallerOf(ids) with { IsUntrustedMachine = caller.IsUntrustedMachine };
+            caller = keys.CallerOf(ids) with { IsUntrustedMachine = caller.IsUntrustedMachine };
         }
         if (key is { IsAdmin: false } && BudgetOf(caller.Id) is { } budget && budget != key.Limits.TokensPerDay)
-            context.Items[typeof(Authentication)] = key with { Limits = key.Limits with { TokensPerDay = budget } };
+            key = key.WithBudget(budget);
+        if (!ReferenceEquals(caller, identity.Caller) || !ReferenceEquals(key, identity.Key))
+            context.User = new(new MeshIdentity(identity.Kind, caller, key));
     }
 
     private sealed record Known(IReadOnlyList<ApiKey> Keys, Joins Joins, Dictionary<string, long?> Budgets);

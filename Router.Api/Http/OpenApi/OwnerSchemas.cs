@@ -39,6 +39,8 @@ public sealed record NewKey(
     string Name, [property: Description("It cannot be read again.")] string Key, [property: Description("Signs a browser in with the key.")] string Link,
     [property: Description("The link's QR code, as the `data:` address of a picture.")] string QrCode);
 
+public sealed record InvitedKey(string Name, [property: Description("It cannot be read again.")] string Key);
+
 public sealed record KeyView(
     string Name, string Role, [property: Description("A vote has revoked this name.")] bool Revoked,
     [property: Description("Null: all.")] IReadOnlyList<string>? Models, long? TokensPerDay, DateTime? Expires, bool Expired,
@@ -47,4 +49,4 @@ public sealed record KeyView(
 
 public sealed record KeyList(
     IReadOnlyList<KeyView> Data, string File,
-    [property: AllowedValues("everywhere", "network", "nowhere"), Description("Where the router asks for a key.")] string Required);
+    [property: AllowedValues("everywhere", "network", "nowhere"), Description("Where the router asks for a key. A key that is shown counts everywhere.")] string Required);

@@ -18,13 +18,13 @@ internal sealed partial class ApiKeys
     public const string FileSetting = "Mesh:ApiKeysFile";
     private static readonly TimeSpan Recheck = TimeSpan.FromSeconds(1);
 
-    private readonly string? _file;
+    private readonly string _file;
     private readonly bool _needsKey;
     private readonly IMeshNode _node;
     private readonly TimeProvider _time;
     private readonly ILogger<ApiKeys> _log;
     private readonly SharedKeys? _shared;
-    private volatile Snapshot _snapshot = new([], default, 0);
+    private volatile Snapshot _snapshot = new([], default, null);
     private volatile Listed? _listed;
 
     /// <exception cref="SettingException">The file cannot be read, is malformed or holds no key.</exception>
@@ -34,14 +34,15 @@ internal sealed partial class ApiKeys
         _shared = shared;
         var (isNamed, hasSignIn) = (!string.IsNullOrWhiteSpace(configuration[FileSetting]), OidcOptions.IsSet(configuration));
         (Required, _needsKey) = (isNamed || hasSignIn, isNamed && !hasSignIn);
-        (_file, _node, _time, _log) = (isNamed ? configuration[FileSetting] : network?.KeysFile, node, time, log);
-        Store = new(_file ?? Path.Combine(GovernanceOptions.DataFolder(configuration), "api-keys"));
-        _file ??= hasSignIn ? Store.FilePath : null;
+        (AreInUse, _node, _time, _log) = (Required || network is not null, node, time, log);
+        _file = (isNamed ? configuration[FileSetting] : network?.KeysFile) ?? Path.Combine(GovernanceOptions.DataFolder(configuration), "api-keys");
+        Store = new(_file);
+        // A mesh for this computer alone reads the file when it first needs it, and starts also if that is damaged.
         if (!AreInUse)
             return;
         try
         {
-            _snapshot = Load(_file!);
+            _snapshot = Load(_file);
         }
         catch (Exception fault) when (fault is IOException or InvalidDataException or UnauthorizedAccessException)
         {
@@ -56,9 +57,8 @@ internal sealed partial class ApiKeys
     public bool Required { get; }
 
     /// <summary>True when at least the callers on the network must.</summary>
-    public bool AreInUse => _file is not null;
+    public bool AreInUse { get; }
 
-    /// <summary>The file in use, or else the one that <c>--host</c> would use.</summary>
     public ApiKeyFile Store { get; }
 
     /// <summary>The <see cref="FirstKeys"/> of this router's folder.</summary>
@@ -76,7 +76,8 @@ internal sealed partial class ApiKeys
         if (key.Length is 0 or > 512)
             return null;
         var hash = ApiKeyFile.HashOf(key);
-        var known = Current().Keys.GetValueOrDefault(hash);
+        // A key that was made a moment ago works at once.
+        var known = Current().Keys.GetValueOrDefault(hash) ?? (ApiKeyFile.IsKey(key) ? Current(isUrgent: true).Keys.GetValueOrDefault(hash) : null);
         known = _shared is null ? known : _shared.Find(hash, known);
         return known is not null && _node.Configuration?.Security?.IsRevoked(known.Name) != true ? known : null;
     }
@@ -93,25 +94,25 @@ internal sealed partial class ApiKeys
     /// <summary>The same list until a key changes.</summary>
     public IReadOnlyList<ApiKey> List()
     {
-        var (inFile, stored) = (_file is null ? _snapshot.Keys : Current().Keys, _shared?.Stored);
+        var (inFile, stored) = (Current().Keys, _shared?.Stored);
         if (_listed is not { } listed || listed.InFile != inFile || !ReferenceEquals(listed.Stored, stored))
             _listed = listed = new(inFile, stored, [.. stored?.ApplyTo(inFile.Values) ?? inFile.Values]);
         return listed.Keys;
     }
 
-    private Snapshot Current()
+    private Snapshot Current(bool isUrgent = false)
     {
         var snapshot = _snapshot;
-        if (_time.GetElapsedTime(snapshot.ReadAt) < Recheck)
+        if (snapshot.ReadAt is { } readAt && _time.GetElapsedTime(readAt) < Recheck && (!isUrgent || snapshot.HasFailed))
             return snapshot;
         try
         {
-            snapshot = FileVersion.Of(_file!) == snapshot.Version ? snapshot with { ReadAt = _time.GetTimestamp() } : Load(_file!);
+            snapshot = FileVersion.Of(_file) == snapshot.Version ? snapshot with { ReadAt = _time.GetTimestamp() } : Load(_file);
         }
         catch (Exception e) when (e is IOException or InvalidDataException or UnauthorizedAccessException)
         {
-            LogUnreadable(e, _file!);
-            snapshot = new([], default, _time.GetTimestamp());
+            LogUnreadable(e, _file);
+            snapshot = new([], default, _time.GetTimestamp(), HasFailed: true);
         }
         return _snapshot = snapshot;
     }
@@ -126,7 +127,7 @@ internal sealed partial class ApiKeys
             : throw new InvalidDataException($"{file} contains no keys. Create one with: keys add NAME --file {file}");
     }
 
-    private sealed record Snapshot(Dictionary<string, ApiKey> Keys, FileVersion Version, long ReadAt);
+    private sealed record Snapshot(Dictionary<string, ApiKey> Keys, FileVersion Version, long? ReadAt, bool HasFailed = false);
 
     private sealed record Listed(Dictionary<string, ApiKey> InFile, StoredKeys? Stored, ApiKey[] Keys);
 

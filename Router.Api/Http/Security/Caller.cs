@@ -1,3 +1,4 @@
+using System.Globalization;
 using Mesh.Contracts.Labels;
 using Mesh.Governance.Http;
 using Mesh.Platform.Keys;
@@ -9,9 +10,9 @@ namespace Router.Api.Http.Security;
 /// <param name="IsUntrustedMachine">The request came through the door of an untrusted machine.</param>
 internal sealed record Caller(string Id, bool IsUntrustedMachine = false)
 {
-    private const string SignIn = "sign-in ";
+    private const string SignIn = "sign-in ", Guest = "guest ";
 
-    private static readonly Caller Anybody = new(UserIds.Local);
+    private static readonly Caller Unknown = OfGuest(null);
 
     /// <summary>With the ids of the users who were joined to this one.</summary>
     public IReadOnlyList<string> Ids { get; init; } = [Id];
@@ -25,21 +26,25 @@ internal sealed record Caller(string Id, bool IsUntrustedMachine = false)
     /// <inheritdoc cref="Name"/>
     public string? Fingerprint => Id[(Id.LastIndexOf(':') + 1)..] is { Length: > 0 } fingerprint ? fingerprint : null;
 
+    /// <summary>A guest may ask, and has no memories, chats or tools.</summary>
+    public bool IsGuest => IsOfGuest(Id);
+
     /// <param name="fingerprint">Null: only the name was stored.</param>
     public bool Owns(string? name, string? fingerprint) => IdOf(name, fingerprint) is { } id ? Ids.Contains(id) : OldNames.Contains(name);
 
-    public static Caller Of(HttpContext context)
-    {
-        if (context.Items[typeof(Caller)] is Caller known)
-            return known;
-        return context.Items[typeof(Authentication)] is ApiKey key ? new(key.UserId) : Anybody;
-    }
+    public static Caller Of(HttpContext context) => MeshIdentity.Of(context)?.Caller ?? Unknown;
 
-    public static void SetMachine(HttpContext context, IMeshNode node, string name, string key) =>
-        context.Items[typeof(Caller)] = new Caller(IdOfMachine(name, key), node.Configuration?.FindMachine(name) is not { Own: true })
-        {
-            OldNames = [DoorRequests.CallerNameOf(name)],
-        };
+    public static Caller OfMachine(IMeshNode node, string name, string key) =>
+        new(IdOfMachine(name, key), node.Configuration?.FindMachine(name) is not { Own: true }) { OldNames = [DoorRequests.CallerNameOf(name)] };
+
+    /// <param name="account">Null: the system cannot tell.</param>
+    /// <param name="machine">The user of the machine that has the account. Null: this computer has it.</param>
+    public static Caller OfGuest(uint? account, Caller? machine = null) => new(
+        UserIds.Of($"{Guest}{account?.ToString(CultureInfo.InvariantCulture) ?? "account"}{(machine is null ? "" : $" of {machine.Name}")}", $"{Guest}{machine?.Id}"),
+        machine?.IsUntrustedMachine ?? false);
+
+    /// <summary>All who ask with an invitation, and have not traded it for a key.</summary>
+    public static Caller OfInvited(ApiKey invitation) => new(UserIds.Of($"{Guest}of {invitation.Name}", invitation.Hash));
 
     public static string NameOf(string id) => id[..id.LastIndexOf(':')];
 
@@ -52,6 +57,10 @@ internal sealed record Caller(string Id, bool IsUntrustedMachine = false)
     /// <summary>Of a company's sign-in. It has nothing that the provider may change, such as a mail address. No key's name has a space.</summary>
     public static string IdOfSignIn(string issuer, string subject) =>
         UserIds.Of(SignIn + ValueHash.Of($"{issuer}\n{subject}")[..12], $"{issuer}\n{subject}");
+
+    public static string IdOfService(string name) => UserIds.Of(name, "service");
+
+    public static bool IsOfGuest(string id) => id.StartsWith(Guest, StringComparison.Ordinal);
 
     public static bool IsOfSignIn(string id) => id.StartsWith(SignIn, StringComparison.Ordinal);
 }

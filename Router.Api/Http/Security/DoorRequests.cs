@@ -13,17 +13,12 @@ internal sealed class DoorRequests(RequestDelegate next, IMeshNode node, TimePro
 
     private static readonly object Mark = new();
 
-    /// <summary>Admins' endpoints among these are refused as for a user's key.</summary>
-    private static readonly PathString[] Allowed =
-    [
-        "/v1", "/api", .. RateLimits.LlamaPaths.Select(path => new PathString(path)), "/health", "/alive", "/console", "/openapi",
-        "/mesh/status", "/mesh/pool", "/mesh/experts", "/mesh/suggestions", "/mesh/select", "/mesh/aggregate", "/mesh/labels", "/mesh/feedback", "/mesh/learning", "/mesh/memories",
-        "/mesh/answers", "/mesh/tools",
-        "/mesh/requests", "/mesh/usage", "/mesh/why", "/mesh/me", "/mesh/chats",
-    ];
-
     /// <summary>Null: the request did not come through a door.</summary>
     public static string? MachineOf(HttpContext context) => context.Items[typeof(DoorRequests)] as string;
+
+    /// <summary>The machine's own user, who need not be the caller.</summary>
+    /// <inheritdoc cref="MachineOf"/>
+    public static Caller? UserOf(HttpContext context) => context.Items[typeof(Caller)] as Caller;
 
     /// <summary>No key's name has a space, not even in a file that was written by hand.</summary>
     public static string CallerNameOf(string machine) => $"machine {machine}";
@@ -39,14 +34,14 @@ internal sealed class DoorRequests(RequestDelegate next, IMeshNode node, TimePro
         return next(context);
     }
 
-    /// <summary>After the routing, so it checks the path that chose the endpoint.</summary>
+    /// <summary>After the routing, so it knows the endpoint.</summary>
     public Task InvokeAsync(HttpContext context) => context.Items.ContainsKey(Mark) ? AdmitAsync(context) : next(context);
 
     /// <summary>For a local router, which needs no proof from its own machine's door.</summary>
     public static void AdmitOwn(HttpContext context, string machine)
     {
-        CheckPath(context);
-        context.Items[typeof(DoorRequests)] = machine;
+        CheckRoute(context);
+        (context.Items[typeof(DoorRequests)], context.Items[typeof(Caller)]) = (machine, new Caller(Caller.IdOfMachine(machine, "")));
     }
 
     /// <summary>Tells the door that this router leaves out what the marks cover.</summary>
@@ -68,11 +63,10 @@ internal sealed class DoorRequests(RequestDelegate next, IMeshNode node, TimePro
     public static ReadOnlySpan<byte> ErrorCodePrefix(HttpContext context) =>
         MachineOf(context) is not null && context.Request.Headers.ContainsKey(DoorErrors.StreamHeader) ? DoorErrors.CodePrefix : [];
 
-    private static void CheckPath(HttpContext context)
+    private static void CheckRoute(HttpContext context)
     {
-        var path = context.Request.Path;
-        if (context.GetEndpoint() is not null && path != "/" && !Array.Exists(Allowed, path.StartsWithSegments))
-            throw Forbidden("not_through_door", $"A machine's door does not serve {path}. Use the address of the mesh's router.");
+        if (context.GetEndpoint() is RouteEndpoint && !context.RouteIs(RouteTraits.Doors))
+            throw Forbidden("not_through_door", $"A machine's door does not serve {context.Request.Path}. Use the address of the mesh's router.");
     }
 
     private async Task AdmitAsync(HttpContext context)
@@ -81,11 +75,10 @@ internal sealed class DoorRequests(RequestDelegate next, IMeshNode node, TimePro
             throw NetworkListener.NotServed();
         var (name, key) = DoorProof.Verify(context.Request.Headers[DoorProof.Header].ToString(), node.Configuration, time.GetUtcNow())
             ?? throw Forbidden("invalid_door_proof", "No gateway of this mesh has signed this request, or its clock is more than 5 minutes off.");
-        CheckPath(context);
+        CheckRoute(context);
         if (node.Configuration!.FindMachine(name) is null)
             await WaitForAsync(name, context.RequestAborted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        context.Items[typeof(DoorRequests)] = name;
-        Caller.SetMachine(context, node, name, key);
+        (context.Items[typeof(DoorRequests)], context.Items[typeof(Caller)]) = (name, Caller.OfMachine(node, name, key));
         if (await new DoorAccess(node, name, key).ServeAsync(context, next) is var (code, message))
             throw Forbidden(code, message);
     }

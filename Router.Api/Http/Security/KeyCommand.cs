@@ -61,7 +61,7 @@ internal static class KeyCommand
                     var owner = user is null ? null : KeyOwner.Find(keys.List(), user);
                     var key = keys.Add(name, RoleOf(role!), Limit(owner?.LimitsFor(RoleOf(role!)) ?? KeyLimits.None), owner?.Id);
                     error.WriteLine($"Created the key '{name}'. It is shown only once; its hash is in {keys.FilePath}. "
-                        + $"To require keys, start the router with Mesh__ApiKeysFile={keys.FilePath}");
+                        + $"To require a key from everybody, start the router with Mesh__ApiKeysFile={keys.FilePath}");
                     return Show(key);
                 case ["replace", var name]:
                     if (keys.Replace(name) is not { } secret)
@@ -72,7 +72,9 @@ internal static class KeyCommand
                     output.WriteLine(Usage);
                     return 0;
                 case ["list"]:
-                    foreach (var known in keys.List())
+                    var all = keys.List();
+                    var budgets = all.ToLookup(one => one.UserId, one => one.Limits.TokensPerDay);
+                    foreach (var known in all.Select(one => one.WithBudget(budgets[one.UserId].Min())))
                         output.WriteLine($"{known.Name}  {known.Hash[..12]}  {Describe(known)}{Describe(known.Limits, now)}{UserOf(known)}");
                     return 0;
                 case ["role", var name, var next]:
@@ -84,7 +86,10 @@ internal static class KeyCommand
                     if (!keys.Revoke(name))
                         return Missing(name);
                     error.WriteLine($"Revoked the key '{name}'.");
-                    foreach (var id in before.Select(one => one.UserId).Except([UserIds.Local, .. keys.List().Select(one => one.UserId)]))
+                    if (before.Any(one => one.Name == name && one.Role == ApiKeyRole.Invitation))
+                        error.WriteLine($"Those who have accepted this invitation keep their own keys, whose names start with '{name}-'.");
+                    foreach (var id in before.Where(one => one.Role != ApiKeyRole.Invitation).Select(one => one.UserId)
+                        .Except([UserIds.Local, .. keys.List().Select(one => one.UserId)]))
                         error.WriteLine($"Its user's memories and chats stay, but a new key does not get them by its name. "
                             + $"To give them to one: mesh api-keys add NAME --user \"{id}\"{Environment.NewLine}To delete them: mesh users delete \"{id}\"");
                     return 0;

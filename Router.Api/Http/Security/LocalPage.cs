@@ -6,8 +6,6 @@ namespace Router.Api.Http.Security;
 /// <summary>The router's own page, in a browser on the router's computer or behind a forwarded port.</summary>
 internal static class LocalPage
 {
-    private static readonly string[] ProxyHeaders = ["Forwarded", "X-Forwarded-", "X-Original-", "X-Real-IP", "Via"];
-
     /// <summary>
     /// Doors and proxies also connect from loopback. Pages of other origins do not count, even if they may use the API.
     /// Any local program can pass for the page, so this proves no identity.
@@ -17,8 +15,6 @@ internal static class LocalPage
         var (request, origin) = (context.Request, context.Request.Headers.Origin);
         return DoorRequests.MachineOf(context) is null && !NetworkListener.Accepted(context)
             && context.Connection.RemoteIpAddress is { } address && IPAddress.IsLoopback(address) && ForeignPages.IsLocalName(request.Host)
-            && !request.Headers.Keys.Any(name => ProxyHeaders.Any(start => name.StartsWith(start, StringComparison.OrdinalIgnoreCase)))
-            && !HttpProtocol.IsHttp10(request.Protocol)   // nginx without any settings
-            && (origin.Count == 0 ? HttpMethods.IsGet(request.Method) : origin == $"{request.Scheme}://{request.Host}");
+            && !request.IsForwarded() && (origin.Count == 0 ? HttpMethods.IsGet(request.Method) : origin == $"{request.Scheme}://{request.Host}");
     }
 }

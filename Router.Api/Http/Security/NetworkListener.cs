@@ -17,22 +17,14 @@ internal sealed partial class NetworkListener(NetworkEndpoint endpoint, ILogger<
     /// <summary>Well below the server's limit, so that the network cannot lock out the owner.</summary>
     private const int MaxConnections = 1024;
 
-    /// <summary>Not those of Dapr, other nodes, doors or gRPC.</summary>
-    private static readonly PathString[] Routes =
-    [
-        "/v1", "/api", .. RateLimits.LlamaPaths.Select(path => new PathString(path)), "/health", "/alive", "/metrics",
-        "/console", "/openapi", "/mesh", "/governance", "/ledger", "/selfprompt",
-    ];
-
     private int _connections;
 
     public static bool Accepted(HttpContext context) => context.Features.Get<NetworkListener>() is not null;
 
-    /// <summary>After the routing, so it checks the path that chose the endpoint.</summary>
+    /// <summary>After the routing.</summary>
     public static void CheckRoute(HttpContext context)
     {
-        var path = context.Request.Path;
-        if (context.GetEndpoint() is not null && path != "/" && !Array.Exists(Routes, path.StartsWithSegments))
+        if (Accepted(context) && context.RouteIs(RouteTraits.NotOnNetwork))
             throw NotServed();
     }
 

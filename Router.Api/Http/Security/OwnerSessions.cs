@@ -2,7 +2,9 @@ using Mesh.Governance.Http;
 using Mesh.Governance.Http.Hosting;
 using Mesh.Ledger.Signing;
 using Mesh.Platform.Keys;
+using Mesh.Platform.Network;
 using Router.Api.State;
+using ServiceDefaults;
 
 namespace Router.Api.Http.Security;
 
@@ -12,7 +14,8 @@ namespace Router.Api.Http.Security;
 /// </summary>
 /// <param name="shared">Where several routers keep the sessions. A link works only at the router in whose folder it was made.</param>
 internal sealed class OwnerSessions(
-    IConfiguration settings, IMeshNode node, TimeProvider time, [FromKeyedServices(IStateStore.Access)] IStateStore? shared = null)
+    IConfiguration settings, IMeshNode node, LocalAccounts accounts, TimeProvider time,
+    [FromKeyedServices(IStateStore.Access)] IStateStore? shared = null)
 {
     /// <summary>In a request, the session's secret. In its response, whether that was accepted.</summary>
     public const string Header = "x-mesh-owner";
@@ -24,14 +27,6 @@ internal sealed class OwnerSessions(
     private readonly Lock _gate = new();
 
     public static bool IsOwner(HttpContext context) => context.Items.ContainsKey(typeof(OwnerSessions));
-
-    /// <summary>The local page signs in before it has any key.</summary>
-    public static bool IsSignIn(HttpContext context) => context.Request.Path.Value is Path or SessionPath && LocalPage.Sent(context);
-
-    /// <summary>A filter for the owner's endpoints. Not even an admin's API key opens them.</summary>
-    public static ValueTask<object?> RequireAsync(EndpointFilterInvocationContext context, EndpointFilterDelegate next) =>
-        IsOwner(context.HttpContext) ? next(context)
-            : throw Forbidden("owner_required", "Only the owner of a development mesh may do this. Run `mesh open` on the mesh's computer.");
 
     /// <returns>Null: this mesh has no owner.</returns>
     public SigningKey? LoadAdmin() => node.Genesis is { IsDevelopment: true } ? DevelopmentAdmin.LoadKey(settings, node.Configuration) : null;
@@ -57,6 +52,9 @@ internal sealed class OwnerSessions(
     {
         if (!LocalPage.Sent(context))
             throw Forbidden("not_local", "This link works only at localhost, without a proxy. From elsewhere, forward the port with SSH.");
+        // Root can read the data folder anyway, and forwards the ports of virtual machines.
+        if (OwnerSecrets.AccountOf(link) is { } account && accounts.Of(context.Connection) is not (null or 0) and var caller && caller != account)
+            throw Forbidden("invalid_link", "This link is for another account of this computer. `mesh open --print` makes one for any browser.");
         using var admin = LoadAdmin();
         lock (_gate)
         {

@@ -6,24 +6,15 @@ using Router.Api.Settings;
 
 namespace Router.Api.Http.Security;
 
-/// <summary>So many requests a minute for each user, or for each address where no keys are in use: as people govern it, else as the router is set.</summary>
+/// <summary>So many requests a minute for each user: as people govern it, else as the router is set.</summary>
 internal sealed class RateLimits(IOptions<RouterOptions> options, IMeshNode node, TimeProvider time, SharedCounts? shared = null)
 {
-    /// <summary>llama-server's routes, which have no common prefix.</summary>
-    public static readonly string[] LlamaPaths =
-    [
-        "/completion", "/completions", "/infill", "/embedding", "/embeddings", "/tokenize", "/detokenize", "/apply-template", "/props", "/slots",
-    ];
-
-    private static readonly PathString[] Areas =
-        ["/v1", "/api", "/mesh", "/governance", "/ledger", "/selfprompt", "/worldcompute.v1.MeshLlmService", .. LlamaPaths.Select(path => new PathString(path))];
-
     private readonly MinuteCounts _counts = shared?.Requests ?? new(time);
 
     /// <summary>Answers one too many with 429.</summary>
     public Task InvokeAsync(HttpContext context, RequestDelegate next)
     {
-        if (!IsLimited(context.Request.Path) || PerMinute(context) is not (> 0 and var limit))
+        if (!IsOfUser(context) || context.RouteIs(RouteTraits.Unlimited) || PerMinute(context) is not (> 0 and var limit))
             return next(context);
         // Another limit is another count: it holds from the next request on.
         var refusal = _counts.TryAdd($"{limit} {CounterOf(context)}", limit, out var left, out var reset);
@@ -41,15 +32,14 @@ internal sealed class RateLimits(IOptions<RouterOptions> options, IMeshNode node
         : security.RateLimitOf(Authentication.KeyName(context) is var key && security.RateLimits.Any(limit => limit.Name == key) ? key : Caller.Of(context).Name);
 
     /// <summary>Probes, halts and the nodes' own calls are nobody's.</summary>
-    public static bool IsOfUser(PathString path) => Areas.Any(area => path.StartsWithSegments(area)) && !IsOfHalt(path);
-
-    /// <summary>Syncing chats has a limit of its own.</summary>
-    private static bool IsLimited(PathString path) => IsOfUser(path) && !path.StartsWithSegments("/mesh/chats");
+    public static bool IsOfUser(HttpContext context) => context.AccessOf() >= Access.SignIn && !IsOfHalt(context.Request.Path);
 
     /// <summary>A halt is never one too many, and neither is what ends it.</summary>
     public static bool IsOfHalt(PathString path) =>
         path.StartsWithSegments("/governance/halt") || path.StartsWithSegments("/governance/resume") || path.StartsWithSegments("/worldcompute.v1.MeshLlmService/HaltMesh");
 
+    /// <summary>A machine could name any number of guests, so they count together.</summary>
     private static string CounterOf(HttpContext context) =>
-        Authentication.KeyOf(context) is null ? "address " + context.Connection.RemoteIpAddress : "user " + Caller.Of(context).Id;
+        MeshIdentity.Of(context)?.Kind == CredentialKind.Guest && DoorRequests.MachineOf(context) is { } machine ? $"guests of {machine}"
+        : "user " + Caller.Of(context).Id;
 }

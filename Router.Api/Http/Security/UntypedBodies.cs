@@ -8,7 +8,10 @@ namespace Router.Api.Http.Security;
 /// </summary>
 internal static class UntypedBodies
 {
-    private static readonly PathString[] Areas = ["/v1", "/api", .. RateLimits.LlamaPaths.Select(path => new PathString(path))];
+    private static readonly PathString[] Areas =
+    [
+        "/v1", "/api", "/completion", "/completions", "/infill", "/embedding", "/embeddings", "/tokenize", "/detokenize", "/apply-template", "/props", "/slots",
+    ];
 
     /// <summary>Before the routing.</summary>
     public static Task ReadAsJsonAsync(HttpContext context, RequestDelegate next)

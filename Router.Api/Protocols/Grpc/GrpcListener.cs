@@ -26,5 +26,5 @@ internal static class GrpcListener
         });
     }
 
-    public static void MapGrpc(this WebApplication app) => app.MapGrpcService<MeshLlm>();
+    public static void MapGrpc(this IEndpointRouteBuilder app) => app.MapGrpcService<MeshLlm>();
 }

@@ -21,7 +21,7 @@ internal sealed class MeshLlm(ExpertDirectory experts, IMeshNode node, MeshHalt 
 {
     private const string HaltNote = "mesh-halt-bin";
 
-    [AdminOnly]
+    [Access(Access.Admins)]
     public override async Task<RegisterExpertResponse> RegisterExpert(RegisterExpertRequest request, ServerCallContext context)
     {
         if (!ExpertId.TryParse(request.ExpertId, out var id))
@@ -56,7 +56,7 @@ internal sealed class MeshLlm(ExpertDirectory experts, IMeshNode node, MeshHalt 
         return Task.FromResult(answer);
     }
 
-    [AdminOnly]
+    [Access(Access.Admins)]
     public override async Task<SubmitSelfTaskResponse> SubmitSelfTask(SubmitSelfTaskRequest request, ServerCallContext context)
     {
         var question = request.Question.Length > 0 ? QuestionOf(request) : null;

@@ -37,7 +37,7 @@ internal static class OllamaEndpoints
             .Describe<OllamaEmbeddingRequest, OllamaEmbeddingResponse, OllamaError>(Tag, "Returns the embedding of one text. The older form of /api/embed.");
         app.MapPost("/api/show", (HttpContext context, OllamaModels models) => models.ShowAsync(context))
             .Describe<OllamaModelRequest, OllamaShowResponse, OllamaError>(Tag, "Returns a model's template, details and capabilities without loading it.");
-        app.MapPost("/api/pull", (HttpContext context, OllamaPull pull) => pull.PullAsync(context))
+        app.MapPost("/api/pull", (HttpContext context, OllamaPull pull) => pull.PullAsync(context)).WithMetadata(RouteTraits.MachineCommand)
             .Describe<OllamaPullRequest, OllamaProgress, OllamaError>(Tag, "Adds or updates a model of the hub, with an admin's key.");
         app.MapDelete("/api/delete", (HttpContext context, OllamaDelete delete) => delete.DeleteAsync(context))
             .ForAdmins().Describe<OllamaModelRequest, OllamaProgress, OllamaError>(Tag, "Removes a model and deletes its download.");

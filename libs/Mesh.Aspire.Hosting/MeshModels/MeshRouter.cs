@@ -5,8 +5,11 @@ namespace Aspire.Hosting.MeshModels;
 /// <param name="ApiKey">Null: the router asks for none.</param>
 public sealed record MeshRouter(EndpointReference Endpoint, ParameterResource? ApiKey = null)
 {
-    /// <summary>OpenAI's clients refuse to start without a key. A router without keys ignores it.</summary>
+    /// <summary>OpenAI's clients refuse to start without a key. It counts as none.</summary>
     private const string NoKey = "unused";
+
+    /// <summary>Where a mesh on this computer puts AppHost's own credential when it starts.</summary>
+    internal string? TokenFile { get; set; }
 
     /// <summary><c>Endpoint=http://HOST:PORT/v1;Key=KEY</c>, as Aspire's OpenAI client reads it.</summary>
     public ReferenceExpression ConnectionString => ReferenceExpression.Create($"Endpoint={Api};Key={Key}");

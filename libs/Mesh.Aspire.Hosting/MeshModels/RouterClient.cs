@@ -85,6 +85,8 @@ internal sealed class RouterClient(MeshRouter router, TimeProvider time, Action<
             using var request = new HttpRequestMessage(method, await router.Endpoint.GetValueAsync(deadline.Token) + path) { Content = body };
             if (router.ApiKey is { } key)
                 request.Headers.TryAddWithoutValidation("x-api-key", (await key.GetValueAsync(deadline.Token))?.Trim());
+            else if (File.Exists(router.TokenFile))
+                request.Headers.TryAddWithoutValidation("x-api-key", await File.ReadAllTextAsync(router.TokenFile, deadline.Token));
             prepare?.Invoke(request);
             using var response = await Http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, deadline.Token);
             RequestsPerMinute = response.Headers.TryGetValues("x-ratelimit-limit-requests", out var limits)

@@ -45,6 +45,7 @@ internal static class LocalMesh
         var variables = context.EnvironmentVariables;
         foreach (var (variable, folder) in Folders)
             variables[variable] = Path.Combine(FolderOf(mesh, context.ExecutionContext.Services), "data", folder);
+        mesh.Router.TokenFile = Path.Combine((string)variables["Mesh__Data"], "tokens", "mesh-apphost");
         variables["AllowedHosts"] = AllowedHosts;
         // The API may not name a file. Downloads are pulled instead, because one wrong entry here would end the whole mesh.
         if (mesh.Models.Select(model => model.FilePath).Where(File.Exists).Distinct().ToArray() is [_, ..] files)

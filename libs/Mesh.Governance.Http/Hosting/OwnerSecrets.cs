@@ -19,6 +19,7 @@ public sealed class OwnerSecrets
     public static readonly TimeSpan LinkLifetime = TimeSpan.FromMinutes(5), SessionLifetime = TimeSpan.FromDays(7);
 
     private const int MaxFileBytes = 1024;
+    private const string AccountMark = "-for-";
 
     private readonly string _folder, _header;
     private readonly TimeSpan _lifetime;
@@ -31,21 +32,26 @@ public sealed class OwnerSecrets
 
     public static OwnerSecrets Sessions(string data, TimeProvider time) => new(data, "session", SessionLifetime, time);
 
+    /// <summary>The only account of the computer that may use a link. Null: any.</summary>
+    public static uint? AccountOf(string secret) =>
+        secret.Split(AccountMark) is [_, var account] && uint.TryParse(account, CultureInfo.InvariantCulture, out var number) ? number : null;
+
+    /// <param name="account">See <see cref="AccountOf"/>. It is part of the secret, so nobody can change it.</param>
     /// <returns>A secret of 256 random bits, which is stored nowhere.</returns>
     /// <exception cref="IOException">The data folder cannot be written.</exception>
-    public string Add(SigningKey admin)
+    public string Add(SigningKey admin, uint? account = null)
     {
         foreach (var old in Directory.CreateDirectory(_folder).GetFiles().OrderByDescending(file => file.LastWriteTimeUtc).Skip(MaxCount - 1))
             old.Delete();
-        var (secret, note) = Create(admin);
+        var (secret, note) = Create(admin, account);
         DurableFile.Write(FileOf(secret), Encoding.UTF8.GetBytes(note));
         return secret;
     }
 
     /// <summary>A secret and the signed note that proves it, for a caller with another store.</summary>
-    public (string Secret, string Note) Create(SigningKey admin)
+    public (string Secret, string Note) Create(SigningKey admin, uint? account = null)
     {
-        var secret = $"mesh-owner-{RandomNumberGenerator.GetHexString(64, lowercase: true)}";
+        var secret = $"mesh-owner-{RandomNumberGenerator.GetHexString(64, lowercase: true)}{(account is null ? "" : $"{AccountMark}{account}")}";
         var text = $"{_header}\n{ApiKeyFile.HashOf(secret)}\n{(_time.GetUtcNow() + _lifetime).ToUnixTimeSeconds()}\n";
         return (secret, SignedNote.Sign(text, admin).ToString());
     }

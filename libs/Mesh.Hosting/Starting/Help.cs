@@ -53,7 +53,7 @@ public static class Help
           Mesh__Deterministic   true: a request gets the same tokens under any load, but more slowly. Default: false.
           Mesh__Verbose         true: the same as --verbose.
           Mesh__Lan             true: the same as --lan. Default: as last time if machines are paired, else as the console's switch.
-          Mesh__ApiKeysFile     Require an API key from this file. To add one: {Keys} add NAME
+          Mesh__ApiKeysFile     Lock the mesh with the API keys in this file. To add one: {Keys} add NAME
           Mesh__Gateway__Address          Address at which other machines can join (mesh invite). Default: none.
           Mesh__Gateway__Port             First of the two ports at that address. Default: 8443.
           Mesh__Governance__Enabled       false: run without governance. Default: true.

@@ -67,6 +67,9 @@ public sealed class MeshSettings
         set => _values["Mesh__Models"] = value;
     }
 
+    /// <summary>The file of API keys of a locked mesh. Null: it is not locked.</summary>
+    public string? KeysFile => _values.GetValueOrDefault("Mesh__ApiKeysFile") is { } file && !string.IsNullOrWhiteSpace(file) ? file : null;
+
     /// <summary>The trained gate; null or empty: none.</summary>
     public string? GateFile => _values.GetValueOrDefault(GateKey);
 

@@ -4,6 +4,7 @@ using System.Security.Cryptography;
 using Mesh.Hub;
 using Mesh.Hub.Names;
 using Mesh.Platform.Catalog;
+using Mesh.Platform.Keys;
 using Mesh.Platform.Network;
 using Mesh.Platform.Paths;
 using Mesh.Platform.Processes;
@@ -23,6 +24,7 @@ public static class MeshStart
         if (VisualCpp.Lack is { } lack)
             throw new StartException(lack);
         RestoredFolder.Apply(configuration, root, Console.Out);
+        MeshLock.Apply(configuration, root, Console.Out);
         var mesh = MeshSettings.Read(configuration, root);
         await BranchPresets.ApplyAsync(mesh, Path.Combine(root, "models"), Environment.GetEnvironmentVariable, Console.Out, time);
         var keepsNames = string.Equals(configuration["Mesh:KeepModelNames"], "true", StringComparison.OrdinalIgnoreCase);
@@ -57,7 +59,9 @@ public static class MeshStart
             Console.WriteLine($"This mesh's data is in '{mesh.Data}', where an earlier version put it. To keep it in '{typed}', stop the mesh and move the folder.");
         configuration[PathSettings.Data] = mesh.Data;
         var folder = DataFolder.Hold(mesh.Data);
+        MeshLock.Remember(mesh, configuration);
         LastStart.Write(mesh.Data, configuration);
+        LocalTokens.Renew(mesh.Data, mesh.KeysFile is null ? [.. LocalTokens.Services, LocalTokens.Owner] : LocalTokens.Services);
         if (mesh.Data == Installation.Data)
             Console.WriteLine($"Everything is kept in {mesh.Data}.");
         if (ReplacedHome.IsMarked(mesh.Data))

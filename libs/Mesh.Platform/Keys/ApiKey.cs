@@ -6,7 +6,7 @@ public sealed record ApiKey(string Name, string Hash, ApiKeyRole? Role)
 {
     private const string UserWord = "user=";
 
-    public bool IsAdmin => Role is not ApiKeyRole.User;
+    public bool IsAdmin => Role is null or ApiKeyRole.Admin;
 
     public KeyLimits Limits { get; init; } = KeyLimits.None;
 
@@ -31,7 +31,7 @@ public sealed record ApiKey(string Name, string Hash, ApiKeyRole? Role)
         if (user is not null && !UserIds.IsId(user))
             throw new ArgumentException("'user' must be an id that `mesh users list` shows.");
         var limits = KeyLimits.Parse(parts.Skip(3).SkipLast(user is null ? 0 : 1));
-        return new(name, hash.ToLowerInvariant(), limits.NeedsUserRole ? ApiKeyRole.User : role) { Limits = limits, User = user };
+        return new(name, hash.ToLowerInvariant(), limits.NeedsUserRole && role == ApiKeyRole.Admin ? ApiKeyRole.User : role) { Limits = limits, User = user };
     }
 
     /// <summary>The same key of the same user, with another secret.</summary>
@@ -40,8 +40,10 @@ public sealed record ApiKey(string Name, string Hash, ApiKeyRole? Role)
         : throw new ArgumentException($"The key '{Name}' has no role yet. Give it one first: mesh api-keys role {Name} user");
 
     /// <summary>A budget is the user's. So this key takes that of another one of theirs, unless it is an admin's.</summary>
-    public ApiKey WithBudgetOf(ApiKey other) =>
-        IsAdmin || other.IsAdmin || UserId != other.UserId ? this : this with { Limits = Limits with { TokensPerDay = other.Limits.TokensPerDay } };
+    public ApiKey WithBudgetOf(ApiKey other) => other.IsAdmin || UserId != other.UserId ? this : WithBudget(other.Limits.TokensPerDay);
+
+    /// <summary>An admin's key has none.</summary>
+    public ApiKey WithBudget(long? tokensPerDay) => IsAdmin ? this : this with { Limits = Limits with { TokensPerDay = tokensPerDay } };
 
     /// <summary>Limits and the user are further words. Earlier releases refuse such a line, so they never misread the key.</summary>
     /// <exception cref="ArgumentException">An admin's key has a list of models or a budget.</exception>

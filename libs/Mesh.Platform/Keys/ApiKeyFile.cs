@@ -23,6 +23,9 @@ public sealed class ApiKeyFile(string path)
 
     public static string HashOf(string key) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(key)));
 
+    /// <summary>Whether it is meant as a key of a mesh, known or not. Other text may be a client's placeholder.</summary>
+    public static bool IsKey(string text) => text.StartsWith(Prefix, StringComparison.Ordinal);
+
     /// <summary>Whether a key that is made here can have this name: 1 to 64 of letters, digits, '.', '_', '-' and '@'.</summary>
     public static bool IsName(string name) => name.Length is > 0 and <= MostNameCharacters && name.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-' or '@');
 
@@ -115,9 +118,10 @@ public sealed class ApiKeyFile(string path)
         Change(name, key => key with { Limits = change(key.Limits) }, sharesBudget: true);
 
     /// <summary>As files and commands have it.</summary>
-    public static string NameOf(ApiKeyRole role) => role == ApiKeyRole.Admin ? "admin" : "user";
+    public static string NameOf(ApiKeyRole role) => role switch { ApiKeyRole.Admin => "admin", ApiKeyRole.Invitation => "invitation", _ => "user" };
 
-    public static ApiKeyRole? RoleOf(string name) => name switch { "admin" => ApiKeyRole.Admin, "user" => ApiKeyRole.User, _ => null };
+    public static ApiKeyRole? RoleOf(string name) =>
+        name switch { "admin" => ApiKeyRole.Admin, "user" => ApiKeyRole.User, "invitation" => ApiKeyRole.Invitation, _ => null };
 
     /// <summary>Names are shown, logged and proposed: a key in the place of one would be too.</summary>
     private void RefuseKey(string name)

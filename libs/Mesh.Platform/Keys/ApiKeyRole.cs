@@ -8,4 +8,7 @@ public enum ApiKeyRole
 
     /// <summary>Also: changing experts, what the router observed of its callers and their keys, and beginning runs of the agent.</summary>
     Admin,
+
+    /// <summary>Asking as a guest, and getting the key of a new user.</summary>
+    Invitation,
 }

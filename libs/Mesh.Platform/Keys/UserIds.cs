@@ -5,7 +5,7 @@ namespace Mesh.Platform.Keys;
 /// <summary>A user's id is a name, a colon, and 32 hex digits from their first credential. So it is as random as that, and no later one can take it.</summary>
 public static class UserIds
 {
-    /// <summary>All who ask a router without a key: the programs on its computer.</summary>
+    /// <summary>The owner: the account that runs the mesh, when it shows no key.</summary>
     public const string Local = "anybody:";
 
     /// <summary>What people call <see cref="Local"/>.</summary>

@@ -41,7 +41,7 @@ internal static class NamedSettings
     /// <summary>Names are separated by spaces.</summary>
     public static IReadOnlyList<(string Names, string Text)> Variables { get; } =
     [
-        ("MESH_URL MESH_API_KEY MESH_KEYS", "For `mesh`: router address, API key, folder of members' keys. AppHost's dashboard uses that API key too."),
+        ("MESH_URL MESH_API_KEY MESH_KEYS", "For `mesh`: router address, API key, folder of members' keys."),
         ("MESH_PASSPHRASE", "For `mesh backup` and `mesh restore`."),
         ("MESH_LAN_INTERFACE", "The only network interface on which a mesh is announced or looked for."),
         ("MESH_KEY_*", "[Keys of other servers](servers.md#keys)."),

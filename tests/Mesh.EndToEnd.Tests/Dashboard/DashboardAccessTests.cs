@@ -55,8 +55,8 @@ public sealed class DashboardAccessTests : IAsyncLifetime
     }
 
     [Fact]
-    public Task Without_governance_AppHost_takes_the_key_of_the_command_line_and_offers_no_halt() =>
-        RunAsync(["--Mesh:Governance:Enabled=false", $"--MESH_API_KEY={_key}"], async (rows, router) =>
+    public Task Without_governance_AppHost_needs_no_key_and_offers_no_halt() =>
+        RunAsync(["--Mesh:Governance:Enabled=false"], async (rows, router) =>
         {
             await rows.ShowsAsync("model-arithmetic", "Running");
             Assert.DoesNotContain(rows.Router.Commands, command => command.Name is "halt" or "resume");
@@ -66,14 +66,11 @@ public sealed class DashboardAccessTests : IAsyncLifetime
         });
 
     [Fact]
-    public Task Outside_development_AppHost_names_the_key_and_the_commands_that_it_takes() =>
+    public Task Outside_development_AppHost_needs_no_key_and_names_the_commands_that_members_sign() =>
         RunAsync(["--Mesh:Governance:Development=false"], async (rows, _) =>
         {
-            await rows.ShowsAsync("models", "Needs an API key");
-            Assert.Contains("MESH_API_KEY", rows.PropertyOf("models", "Reason"));
-            await rows.FailsAsync("pull", Sums, "MESH_API_KEY");
+            await rows.ShowsAsync("model-arithmetic", "Running");
             await rows.FailsAsync("halt", "a test", "mesh halt --as MEMBER");
-            await rows.FailsAsync("resume", "a test", "mesh resume --as MEMBER");
             Assert.False(Directory.Exists(Path.Combine(Data, "sign-ins")));
         });
 

@@ -75,10 +75,13 @@ public sealed class StoredDataOfFormat20 : IDisposable
         await desk.UpgradeAsync();
 
         var asked = hub.Requests.Count;
-        Assert.Equal(phone, await (await desk.ServeAsync(serve)).SaysAsync(@"#key=(\S+)"));
+        Assert.NotEqual(phone, await (await desk.ServeAsync(serve)).SaysAsync(@"#key=(\S+)"));
         await home.AnswersAsync(Pulled, "^200");
         Assert.Contains("= 42", await home.ChatAsync(Pulled));
         Assert.Equal(asked, hub.Requests.Count);
+        home.Http.DefaultRequestHeaders.Add("x-api-key", phone);
+        Assert.Matches("^200 .*\"name\":\"phone\",\"role\":\"user\"", await home.AskAsync("/mesh/me"));
+        home.Http.DefaultRequestHeaders.Remove("x-api-key");
         Assert.StartsWith("403", await home.AskAsync("/mesh/owner/keys"));
         home.Http.DefaultRequestHeaders.Add("x-mesh-owner", session);
         Assert.Matches("^200 .*\"phone\"", await home.AskAsync("/mesh/owner/keys"));

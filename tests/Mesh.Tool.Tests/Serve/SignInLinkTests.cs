@@ -24,7 +24,7 @@ public sealed class SignInLinkTests : IDisposable
     {
         var (first, link) = (Publish(), Saved);
         Assert.StartsWith("http://[2001:db8::1]:8080/#key=sk-mesh-", link);
-        Assert.Equal([new("phone", ApiKeyFile.HashOf(link.Split('=')[1]), ApiKeyRole.User)], Keys.List());
+        Assert.Equal([new("phone", ApiKeyFile.HashOf(link.Split('=')[1]), ApiKeyRole.Invitation)], Keys.List());
         Assert.Equal(first.Lines, Publish().Lines);
         Keys.Revoke("phone");
         Publish();
@@ -37,6 +37,16 @@ public sealed class SignInLinkTests : IDisposable
         Keys.Add("phone");
         Assert.Contains("revoke phone-2`", string.Concat(Publish().Lines));
         Assert.Equal(2, Keys.List().Count);
+    }
+
+    [Fact]
+    public void The_shared_key_of_format_39_stays_with_its_user_and_the_link_gets_an_invitation()
+    {
+        var shared = new OwnApiKey("phone", Path.Combine(_data.Path, "phone-key"), Keys.FilePath).Read(out _);
+        var before = Keys.List()[0];
+        Publish();
+        Assert.DoesNotContain(shared, Saved);
+        Assert.Equal([before, new("phone-2", ApiKeyFile.HashOf(Saved.Split('=')[1]), ApiKeyRole.Invitation)], Keys.List());
     }
 
     [Fact]

@@ -1,6 +1,8 @@
 using System.CommandLine;
 using System.Text.Json;
 using Mesh.Governance.Http.Hosting;
+using Mesh.Platform.Keys;
+using Mesh.Platform.Network;
 using Mesh.Tool.Client;
 using Mesh.Tool.Keys;
 using Mesh.Tool.Pulling;
@@ -23,10 +25,16 @@ internal static class OpenVerb
             using var mesh = await access.OpenOrStartAsync(null, cancellationToken);
             var obstacle = await access.ExplainAsync(() => WhyNoOwnerAsync(mesh, terminal.Clock, cancellationToken), cancellationToken);
             var url = mesh.Router.Url;
-            var link = obstacle is null ? $"{url.AbsoluteUri}#owner={AddLink(mesh.Data!, terminal)}" : url.AbsoluteUri;
+            var account = new LocalAccounts().Own;
+            var token = obstacle is not null && account is null ? MeshOptions.OwnerToken(options.Data(arguments), url) : null;
+            // Other accounts can see a browser's arguments.
+            var link = obstacle is null ? $"{url.AbsoluteUri}#owner={AddLink(mesh.Data!, arguments.GetValue(print) ? null : account, terminal)}"
+                : token is null ? url.AbsoluteUri : SignInLinks.Of(url.AbsoluteUri, token);
             terminal.Print(link);
             if (obstacle is null)
                 terminal.Say($"This link signs a browser in as the owner. It works once, within {OwnerSecrets.LinkLifetime.Minutes} minutes.");
+            else if (token is not null)
+                terminal.Say($"This link tells the page that the browser is yours, until the next start. {obstacle}");
             else
                 terminal.Say($"This link only opens the page. {obstacle}");
             if (!arguments.GetValue(print) && !await WebBrowser.OpenAsync(link, terminal, cancellationToken))
@@ -61,13 +69,13 @@ internal static class OpenVerb
         throw new ToolException(ExitCode.TimedOut, "The mesh has not created its members yet. See its log, and try again.");
     }
 
-    private static string AddLink(string data, Terminal terminal)
+    private static string AddLink(string data, uint? account, Terminal terminal)
     {
         var keys = terminal.Variable("MESH_KEYS") ?? Path.Combine(data, "governance", "members");
         using var admin = MemberKeys.Read(Path.Combine(keys, $"{DevelopmentAdmin.Name}.key"));
         try
         {
-            return OwnerSecrets.Links(data, terminal.Clock).Add(admin);
+            return OwnerSecrets.Links(data, terminal.Clock).Add(admin, account);
         }
         catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
         {

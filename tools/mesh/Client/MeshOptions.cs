@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Mesh.Governance.Http.Genesis;
 using Mesh.Platform.Files;
+using Mesh.Platform.Keys;
 using Mesh.Platform.Paths;
 
 namespace Mesh.Tool.Client;
@@ -61,8 +62,23 @@ internal sealed class MeshOptions
     public string Keys(ParseResult arguments) => Path.GetFullPath(_terminal.Variable("MESH_KEYS") ?? Path.Combine(Data(arguments), "governance", "members"));
 
     /// <param name="url">Another address than the options name.</param>
-    public GovernanceClient Open(ParseResult arguments, string? url = null) =>
-        new(UrlOf(url ?? arguments.GetValue(_url) ?? _terminal.Variable("MESH_URL") ?? RouterAddress.Read(Data(arguments)) ?? DefaultUrl), ApiKey(arguments), _terminal);
+    public GovernanceClient Open(ParseResult arguments, string? url = null)
+    {
+        var address = UrlOf(url ?? arguments.GetValue(_url) ?? _terminal.Variable("MESH_URL") ?? RouterAddress.Read(Data(arguments)) ?? DefaultUrl);
+        return new(address, ApiKey(arguments) is { Length: > 0 } key ? key : OwnerToken(Data(arguments), address), _terminal);
+    }
+
+    /// <summary>Proves the account where the system cannot tell it. It goes only to the running router or door of that folder.</summary>
+    /// <returns>Null: the address is another's, or the mesh is locked.</returns>
+    public static string? OwnerToken(string data, Uri address)
+    {
+        var folder = RunningMesh.IsOn(data) && IsAt(RouterAddress.Read(data)) ? data
+            : DoorAddress.FolderOf(data) is { } machine && IsAt(DoorAddress.Last(machine)) ? machine : null;
+        return folder is null ? null : LocalTokens.Read(folder, LocalTokens.Owner);
+
+        // Another account could listen on that port of ::1, which is the first meaning of localhost.
+        bool IsAt(string? own) => Uri.TryCreate(own, UriKind.Absolute, out var url) && (url.Scheme, url.Authority) == (address.Scheme, address.Authority);
+    }
 
     /// <summary>Where <c>--api-key</c> may be the name of a key: that is no key to show.</summary>
     public Predicate<ParseResult> IsNamed { get; set; } = _ => false;

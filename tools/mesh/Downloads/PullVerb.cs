@@ -2,6 +2,7 @@ using System.CommandLine;
 using Mesh.Hub;
 using Mesh.Hub.Cache;
 using Mesh.Hub.Presets;
+using Mesh.Platform.Keys;
 using Mesh.Platform.Paths;
 using Mesh.Tool.Client;
 using Mesh.Tool.Pulling;
@@ -75,6 +76,7 @@ internal static class PullVerb
 
     private static MeshModels? OpenRunningMesh(Terminal terminal) =>
         MeshOptions.RunningDataOf(terminal.Variable, null) is var data && RunningMesh.IsOn(data) && RouterAddress.Read(data) is { } url
-            ? new(new(MeshOptions.UrlOf(url), terminal.Variable("MESH_API_KEY"), terminal) { Service = Problem.Router }, data, terminal)
+            ? new(new(MeshOptions.UrlOf(url), terminal.Variable("MESH_API_KEY") ?? LocalTokens.Read(data, LocalTokens.Owner), terminal)
+                { Service = Problem.Router }, data, terminal)
             : null;
 }

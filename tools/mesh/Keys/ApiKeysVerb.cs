@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Mesh.Hosting.Starting;
 using Mesh.Platform.Keys;
 using Mesh.Platform.Paths;
 using Mesh.Tool.Client;
@@ -30,7 +31,25 @@ internal static class ApiKeysVerb
             Of(terminal, new("role", "Change a key's role.", "mesh api-keys role ann user") { Name(), new Argument<string>("role") { Description = Roles } }),
             Of(terminal, new("replace", "Give a lost key a new secret. Its memories, chats and limits stay.", "mesh api-keys replace anns-phone") { Name() }),
             Of(terminal, new("revoke", "Revoke a key. A running router sees that within a second.", "mesh api-keys revoke ann") { Name() }),
+            Unlock(terminal),
         };
+    }
+
+    private static Verb Unlock(Terminal terminal)
+    {
+        var verb = new Verb("unlock", "Stop asking this computer for a key, from the next start on. The keys stay.", "mesh api-keys unlock");
+        verb.Does(terminal, (_, _) =>
+        {
+            var data = MeshOptions.DataOf(terminal, null);
+            if (MeshLock.Read(data) is not { } file)
+                throw new ToolException(ExitCode.Refused, $"The mesh in {data} is not locked.");
+            MeshLock.Lift(data);
+            terminal.Say($"Restart the mesh without Mesh__ApiKeysFile and Mesh__Oidc__Authority. Your account then needs no key, and other accounts are guests.");
+            if (Path.Combine(data, "api-keys") is var usual && usual != file)
+                terminal.Say($"It then takes the keys in {usual}. To keep those in {file} working, copy that file there.");
+            return Task.FromResult(ExitCode.Ok);
+        });
+        return verb;
     }
 
     private static Argument<string> Name() => new("name") { Description = "Key name." };
@@ -46,12 +65,17 @@ internal static class ApiKeysVerb
     {
         Array.ForEach(options, verb.Options.Add);
         var link = verb.Name is "add" or "replace" ? new KeyLink(verb, terminal) : null;
-        var file = new Option<string?>("--file") { Description = "File of keys. Default: Mesh__ApiKeysFile, else api-keys in the data folder.", HelpName = "file" };
+        var file = new Option<string?>("--file")
+        {
+            Description = "File of keys. Default: Mesh__ApiKeysFile, else that of a locked mesh, else api-keys in the data folder.",
+            HelpName = "file",
+        };
         verb.Options.Add(file);
         verb.Does(terminal, (arguments, _) =>
         {
             var data = MeshOptions.DataOf(terminal, null);
-            var path = (arguments.GetValue(file) ?? terminal.Variable("Mesh__ApiKeysFile")) is { Length: > 0 } named ? named : Path.Combine(data, "api-keys");
+            var path = (arguments.GetValue(file) ?? terminal.Variable("Mesh__ApiKeysFile")) is { Length: > 0 } named ? named
+                : MeshLock.Read(data) ?? Path.Combine(data, "api-keys");
             var given = options.SelectMany(IEnumerable<string> (option) => arguments.GetValue(option) is { } value ? [option.Name, value] : []);
             string[] names = [.. verb.Arguments.Select(word => arguments.GetValue((Argument<string>)word)!)];
             var isOfStart = verb.Name == "replace" && IsOfStart(names[0], path, data);

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using System.Text.Json;
+using Mesh.Platform.Keys;
 using Mesh.Platform.Paths;
 using Mesh.Tool.Client;
 using Mesh.Tool.Pulling;
@@ -22,10 +23,10 @@ internal static class QuickList
     {
         try
         {
-            var key = variable("MESH_API_KEY");
-            if (variable("MESH_URL") is { Length: > 0 } || key?.Any(char.IsControl) == true || PortOf(MeshOptions.RunningDataOf(variable, null)) is not { } port)
+            var (key, data) = (variable("MESH_API_KEY"), MeshOptions.RunningDataOf(variable, null));
+            if (variable("MESH_URL") is { Length: > 0 } || key?.Any(char.IsControl) == true || PortOf(data) is not { } port)
                 return false;
-            var answer = Get(port, key);
+            var answer = Get(port, key is { Length: > 0 } ? key : LocalTokens.Read(data, LocalTokens.Owner));
             if (!answer.StartsWith("HTTP/1.1 200 "u8))
                 return false;
             var list = JsonElement.Parse(answer[answer.IndexOf("\r\n\r\n"u8)..]);
@@ -46,7 +47,7 @@ internal static class QuickList
         RunningMesh.IsOn(data) && RouterAddress.Read(data) is { } address && address.StartsWith(Loopback, StringComparison.Ordinal)
         && ushort.TryParse(address.AsSpan(Loopback.Length), out var port) ? port : null;
 
-    /// <summary>With HTTP/1.0 the body has no chunks, and ends with the connection. One that is cut off is no JSON.</summary>
+    /// <summary>With HTTP/1.0 the body has no chunks, and ends with the connection. One that is cut off is no JSON. It needs a credential, as a proxy would.</summary>
     private static ReadOnlySpan<byte> Get(int port, string? key)
     {
         using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { SendTimeout = TimeoutMs, ReceiveTimeout = TimeoutMs };

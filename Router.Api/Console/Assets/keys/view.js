@@ -19,8 +19,8 @@ const path = "/mesh/owner/keys", every = 5000;
 const services = ["mesh-governance", "mesh-selfprompt"];   // they would make a revoked key again
 const uses = {
   everywhere: "Every program needs a key.",
-  network: "Programs on other devices need a key. Those on the mesh's computer need none.",
-  nowhere: "This mesh serves only its own computer, and does not check keys yet.",
+  network: "Programs on other devices need a key. On the mesh's computer, your account needs none, and other accounts are guests.",
+  nowhere: "This mesh serves only its own computer. Your account needs no key there, and other accounts without one are guests.",
 };
 const name = element("input", { maxLength: 64, required: true, autocomplete: "off", spellcheck: false, placeholder: "laptop" });
 const role = element("select", {}, new Option("user: asks", "user"), new Option("admin: also changes models", "admin"));
@@ -93,7 +93,8 @@ function rowOf({ name }) {
 }
 
 function describe(row, key, used) {
-  const facts = [key.role, key.revoked && "revoked by a vote", services.includes(key.name) && "used by the mesh itself"].filter(Boolean).join(" · ");
+  const facts = [key.role === "invitation" ? "invitation: each person who opens its link gets a key" : key.role,
+    key.revoked && "revoked by a vote", services.includes(key.name) && "used by the mesh itself"].filter(Boolean).join(" · ");
   fill(row.firstChild, [key, used], () => [element("strong", { textContent: key.name }), hint(facts), ...limitLines(key, used)]);
 }
 

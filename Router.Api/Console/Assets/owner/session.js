@@ -2,6 +2,7 @@
 // The document gets the event "owner" when any of this changes, and the body has the attribute data-owner while the session lasts.
 
 import { urlOf } from "../page/address.js";
+import { dropKey } from "../page/key.js";
 import { forget, read, watch, write } from "../page/store.js";
 
 const name = "owner", header = "x-mesh-owner", mark = "#owner=", timeout = 30_000;
@@ -11,6 +12,9 @@ const stored = () => !isDoor && /^[\w-]{1,512}$/.test(read(name) ?? "") ? read(n
 let secret = stored(), known = { development: false, members: [], notice: "" };
 
 export const isOwner = () => known.members.length > 0;
+
+/** Whether this browser has a session's secret, which the router may not have confirmed yet. */
+export const hasSession = () => secret !== "";
 
 /** Whether `mesh open` would sign a browser in. */
 export const isDevelopment = () => known.development;
@@ -66,6 +70,7 @@ async function takeLink() {
   try {
     ({ secret } = await ask("POST", "/session", { link }));
     write(name, secret);
+    dropKey();   // it would go on meaning its own user
     askOwner();   // not awaited, since it waits for this
   } catch (error) {
     tell({ notice: error.status === 401 ? "This link works only at localhost, without a proxy." : error.message });

@@ -1,25 +1,25 @@
 // The credential: an API key, or the session of a company's sign-in. It stays in this browser, or only in this tab.
-// The document gets the event "key" when a link or another tab changes it.
+// The document gets the event "key" when `mesh open` or another tab changes it, and "link" when a sign-in link is opened.
 
 import { subPath } from "./address.js";
 import { forget, read, watch, write } from "./store.js";
 
-const tabName = `key${subPath}`, browserName = "sign-in", signOutName = "signed-out", mark = "#key=";
-const isDoor = "door" in document.body.dataset;   // the same port may have been a mesh of its own before
+const place = "door" in document.body.dataset ? "door-" : "";   // the same port may have been a mesh of its own before
+const tabName = `${place}key${subPath}`, browserName = `${place}sign-in`, signOutName = "signed-out", mark = "#key=";
 
 /** What a header can carry, and a router would read. */
 export const isKey = value => typeof value === "string" && /^[!-~]{1,16384}$/.test(value);
 
 const remembered = () => [read(browserName)].find(isKey) ?? "";
 
-let ofTab = "", ofBrowser = remembered();
+let ofTab = "", ofBrowser = remembered(), linked = "";
 try {
   ofTab = [sessionStorage.getItem(tabName)].find(isKey) ?? "";
 } catch {
   // Without storage the key lasts as long as the page.
 }
 
-export const getKey = () => isDoor ? "" : ofTab || ofBrowser;
+export const getKey = () => ofTab || ofBrowser;
 
 export const isRemembered = () => !ofTab;
 
@@ -37,6 +37,22 @@ export function forgetKey() {
   location.reload();
 }
 
+/** Forgets the credential, so that the page serves the owner. */
+export function dropKey() {
+  if (!getKey()) return;
+  setKey("", false);
+  tell();
+}
+
+export const hasLink = () => linked !== "";
+
+/** The key of the link that was opened last, once. It is not this browser's yet. */
+export function takeLinked() {
+  const key = linked;
+  linked = "";
+  return key;
+}
+
 /** The key in what somebody pasted, which may be a whole sign-in link. */
 export const keyIn = text => text.split(mark).at(-1).trim();
 
@@ -52,17 +68,17 @@ function keepInTab(value) {
 
 const tell = () => document.dispatchEvent(new Event("key"));
 
-function takeLink() {
+function readLink() {
   if (!location.hash.startsWith(mark)) return;
   const key = keyIn(location.hash);
   history.replaceState(null, "", location.href.split("#")[0]);
-  if (isDoor || !isKey(key)) return;
-  setKey(key, true);
-  tell();
+  if (!isKey(key)) return;
+  linked = key;
+  document.dispatchEvent(new Event("link"));
 }
 
-takeLink();
-addEventListener("hashchange", takeLink);
+readLink();
+addEventListener("hashchange", readLink);
 watch(browserName, () => {
   const before = getKey();
   ofBrowser = remembered();

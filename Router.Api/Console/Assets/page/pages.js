@@ -18,11 +18,14 @@ export const isDoor = "door" in document.body.dataset;
 const parts = () => location.hash.slice(1).split("/");
 
 /** Before the router has said who it is, a page that needs a sign-in shows nothing, and any other is an admin's. */
-export const isAdmin = () => !isDoor && currentUser()?.role !== "user";
+export const isAdmin = () => !isDoor && (currentUser()?.role ?? "admin") === "admin";
 
-const hasTab = name => isAdmin() || forUsers.includes(name) || granted.includes(name);
+/** Another account of the computer, without a key. It can only chat. */
+export const isGuest = () => currentUser()?.role === "guest";
 
-export const page = () => names.find(name => name === parts()[0] && (hasTab(name) || (!isDoor && linked.includes(name)))) ?? "chat";
+const hasTab = name => isGuest() ? name === "chat" : isAdmin() || forUsers.includes(name) || granted.includes(name);
+
+export const page = () => names.find(name => name === parts()[0] && (hasTab(name) || (!isDoor && !isGuest() && linked.includes(name)))) ?? "chat";
 
 /** Gives a user the tabs of the pages on which their signing key lets them act. */
 export function grant(pages) {
@@ -61,6 +64,7 @@ const rights = () => `${currentUser()?.role} ${granted}`;
 function show() {
   document.body.dataset.page = page();
   document.body.toggleAttribute("data-user", !isAdmin());
+  document.body.toggleAttribute("data-guest", isGuest());
   drawn = rights();
   for (const name of names) {
     $(name).hidden = name !== page();

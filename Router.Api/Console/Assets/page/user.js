@@ -1,9 +1,9 @@
 // Who uses this page. It serves one user: when another one signs in, it loads anew, so nothing of the first stays on it.
 // The document gets the event "user" when any of this changes.
 
-import { ownerHeaders } from "../owner/session.js";
+import { hasSession, ownerHeaders } from "../owner/session.js";
 import { urlOf } from "./address.js";
-import { getKey, isRemembered } from "./key.js";
+import { getKey, hasLink, isRemembered } from "./key.js";
 import { forget, read, write } from "./store.js";
 
 const name = "user", slow = 3000, timeout = 30_000, retry = 5000;   // ms
@@ -11,7 +11,7 @@ const isDoor = "door" in document.body.dataset, isAsked = "signIn" in document.b
 const anybody = { id: "anybody:", ids: ["anybody:"], name: "anybody", role: isDoor ? "user" : "admin", credential: null };
 
 let shown = null, onKnown;
-let accepted = isAsked || isDoor ? null : "";   // the key that requests carry; null makes them wait
+let accepted = isAsked || isDoor || getKey() || hasLink() ? null : "";   // the key that requests carry; null makes them wait
 let refusal = null, refusedKey = null, shownKey = null, begun = 0, again;
 
 /**
@@ -22,6 +22,9 @@ export const user = new Promise(done => onKnown = done);
 
 /** The user with their present role; null while `user` is pending. */
 export const currentUser = () => shown;
+
+/** Whether somebody has used this browser, so that a link would change its user. */
+export const isInUse = () => Boolean(getKey() || hasSession() || shown || read(name));
 
 /** Why the page asks for a sign-in: { reason }, which is empty if there was no credential. Null while it does not. */
 export const signedOut = () => refusal;
@@ -58,7 +61,7 @@ export async function check(key) {
 }
 
 /** Asks the router again, after a credential has changed. */
-async function askUser() {
+export async function askUser() {
   const mine = ++begun, key = getKey() === refusedKey ? "" : getKey();
   clearTimeout(again);
   if (key !== accepted) accepted = null;
@@ -89,7 +92,7 @@ function takeLast(key, reason) {
   const { of, ...last } = read(name, storage()) ?? {};
   if (shown && key === shownKey) show(shown, key);
   else if (of === markOf(key) && typeof last.id === "string") show(last, key);
-  else if (!isAsked) show(anybody, key);
+  else if (!isAsked && !key) show(anybody, key);
   else tell({ reason: key ? reason : "" });
 }
 
@@ -126,11 +129,11 @@ function tell(why) {
 const storage = () => isRemembered() ? "localStorage" : "sessionStorage";
 
 /** Tells credentials apart without being one. A page over plain HTTP has no WebCrypto. */
-const markOf = key => isDoor ? "door" : [...key].reduce((hash, letter) => Math.imul(hash ^ letter.charCodeAt(0), 16777619), 2166136261);
+const markOf = key => isDoor && !key ? "door" : [...key].reduce((hash, letter) => Math.imul(hash ^ letter.charCodeAt(0), 16777619), 2166136261);
 
 document.addEventListener("key", () => {
   refusedKey = null;
   askUser();
 });
 document.addEventListener("owner", askUser);
-askUser();
+if (!hasLink() || isInUse()) askUser();   // else signin/link.js goes on

@@ -16,8 +16,9 @@ function draw() {
   const { credential, role } = currentUser() ?? {};
   $("account").hidden = !credential && !isOwner();
   $("sign-out").hidden = !getKey() && !isOwner();   // a door, or a proxy that adds the key
-  set($("account-name"), credential ?? "Owner");
-  set($("account-note"), isOwner() ? "This browser can manage the mesh." : `Signed in as ${role === "admin" ? "an admin" : "a user"}.`);
+  set($("account-name"), role === "guest" ? "Guest" : credential ?? "Owner");
+  set($("account-note"), role === "guest" ? "You can chat. For memories, tools and synced chats, open a sign-in link, or run “mesh open” if the mesh is yours."
+    : isOwner() && !credential ? "This browser can manage the mesh." : `Signed in as ${role === "admin" ? "an admin" : "a user"}.`);
 }
 
 async function leave() {

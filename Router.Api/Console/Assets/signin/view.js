@@ -4,8 +4,8 @@ import { $, set } from "../page/dom.js";
 import { isKey, keyIn, setKey } from "../page/key.js";
 import { check, currentUser, onSignedIn, signedOut } from "../page/user.js";
 import { startCompany } from "./company.js";
+import { redeem, startLinks, wrongKey } from "./link.js";
 
-const wrongKey = "Incorrect API key";   // the router cannot tell a revoked key from one that never was
 let told = "";
 
 export function startSignIn() {
@@ -15,6 +15,7 @@ export function startSignIn() {
   });
   $("sign-in-local").hidden = !["localhost", "127.0.0.1", "[::1]"].includes(location.hostname);
   startCompany(signIn, fail);
+  startLinks(fail);
   document.addEventListener("user", draw);
   draw();
 }
@@ -38,11 +39,11 @@ function fail(reason) {
 }
 
 /** The key is kept only once the router has accepted it. */
-async function signIn(key, remember) {
-  if (!isKey(key)) return fail("This is neither a key nor a sign-in link.");
+async function signIn(given, remember) {
+  if (!isKey(given)) return fail("This is neither a key nor a sign-in link.");
   fail("");
   $("sign-in-now").disabled = true;
-  const { found, reason } = await check(key);
+  const offered = await check(given), { key, found, reason } = offered.found ? await redeem(given, offered.found) : offered;
   $("sign-in-now").disabled = false;
   if (!found) {
     $("sign-in-key").select();

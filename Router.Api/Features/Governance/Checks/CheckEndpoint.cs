@@ -6,9 +6,11 @@ using Mesh.Governance.Configurations;
 using Mesh.Governance.Http;
 using Mesh.Governance.Members;
 using Mesh.Governance.Operations;
+using Mesh.Platform.Keys;
 using Router.Api.Features.Governance.Forwarding;
 using Router.Api.Features.Governance.Routing;
 using Router.Api.Http;
+using Router.Api.Http.Security;
 using Router.Api.Http.Sending;
 
 namespace Router.Api.Features.Governance.Checks;
@@ -27,6 +29,7 @@ internal static class CheckEndpoint
         HttpContext context, ChangeCheck checks, PoolGovernance governance, IMeshNode node, NodeSleep sleep, TimeProvider time)
     {
         var asked = Verify(await ForwardingEndpoints.ReadNoteAsync(context), node.Configuration, time.GetUtcNow().ToUnixTimeSeconds());
+        context.User = new(MeshIdentity.OfService(LocalTokens.Governance));
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
         var progress = "The checks are about to start.";
         var running = RunAsync();

@@ -28,11 +28,13 @@ internal static class ForwardingEndpoints
         // An answer tells of everybody's requests.
         Map("selfprompt/questions", MeshApp.SelfPrompt, Reading).ForAdmins();
         Map("governance/notifications", MeshApp.Governance, Acting).ForAdmins();
-        app.MapPost("/governance/halt", HaltAsync).ExcludeFromDescription();
 
         RouteHandlerBuilder Map(string area, MeshApp to, string[] methods) =>
             app.MapMethods($"/{area}/{{**path}}", methods, (HttpContext context, AppForwarder apps) => apps.SendAsync(context, to)).ExcludeFromDescription();
     }
+
+    /// <summary>A member has signed it, so it needs no user's key.</summary>
+    public static void MapHalts(this IEndpointRouteBuilder app) => app.MapPost("/governance/halt", HaltAsync).ExcludeFromDescription();
 
     private static async Task HaltAsync(HttpContext context, IMeshNode node, NodeCalls nodes, AppForwarder apps)
     {

@@ -30,7 +30,7 @@ internal static class OwnerEndpoints
             owner.MapPost(path, (HttpContext context, IMeshNode node, AppForwarder apps) => SendAsync<T>(context, node, apps, path));
     }
 
-    internal static bool IsOwner(HttpContext context) => Authentication.IsAdmin(context) && LocalPage.Sent(context);
+    internal static bool IsOwner(HttpContext context) => (Authentication.IsAdmin(context) || OwnerSessions.IsOwner(context)) && LocalPage.Sent(context);
 
     private static SigningKey? KeyFor(HttpContext context, IMeshNode node) =>
         IsOwner(context) ? DevelopmentAdmin.LoadKey(context.RequestServices.GetRequiredService<IConfiguration>(), node.Configuration) : null;

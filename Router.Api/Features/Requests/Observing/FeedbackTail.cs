@@ -1,7 +1,9 @@
 using System.Text;
 using System.Text.Json;
 using Mesh.Contracts.Observations;
+using Router.Api.Features.Learning.Storage;
 using Router.Api.Http;
+using Router.Api.Http.Security;
 
 namespace Router.Api.Features.Requests.Observing;
 
@@ -11,8 +13,8 @@ internal static class FeedbackTail
     private const int MostBytes = 1 << 20;
 
     /// <summary>Newest first, at most <see cref="RouterObservations.MostFeedback"/>; what is no line of feedback, as one that was begun before a crash, is read past.</summary>
-    /// <param name="withTexts">Else votes alone.</param>
-    public static async Task<IReadOnlyList<ObservedFeedback>> ReadAsync(string path, bool withTexts, CancellationToken cancellationToken)
+    /// <param name="withTexts">Gets a user's id. Of the others, only the votes are shown.</param>
+    public static async Task<IReadOnlyList<ObservedFeedback>> ReadAsync(string path, Predicate<string?> withTexts, CancellationToken cancellationToken)
     {
         byte[] bytes;
         var isWhole = true;
@@ -40,22 +42,26 @@ internal static class FeedbackTail
         return lines;
     }
 
-    public static async Task<IReadOnlyList<ObservedFeedback>> ReadAsync(ISharedRatings ratings, bool withTexts, CancellationToken cancellationToken) =>
+    public static async Task<IReadOnlyList<ObservedFeedback>> ReadAsync(
+        ISharedRatings ratings, Predicate<string?> withTexts, CancellationToken cancellationToken) =>
     [
         .. (await ratings.ReadNewestAsync(RouterObservations.MostFeedback, MostBytes, cancellationToken))
             .Select(line => Parse(Encoding.UTF8.GetBytes(line), withTexts)).OfType<ObservedFeedback>(),
     ];
 
-    private static ObservedFeedback? Parse(ReadOnlyMemory<byte> line, bool withTexts)
+    private static ObservedFeedback? Parse(ReadOnlyMemory<byte> line, Predicate<string?> withTexts)
     {
         try
         {
             using var document = JsonDocument.Parse(line);
             var root = document.RootElement;
-            withTexts &= !root.TryGetProperty(OwnMachines.Field, out _);
+            var user = Caller.IdOf(Field("key"), Field(FeedbackStore.KeyFingerprint));
+            var showsTexts = withTexts(user) && !root.TryGetProperty(OwnMachines.Field, out _);
             return new(root.GetProperty("completion_id").GetString()!, root.GetProperty("at").GetDateTimeOffset(), root.GetProperty("vote").GetString() == "up", Text("prompt"), Text("answer"), Text("comment"));
 
-            string? Text(string name) => withTexts ? ObservedText.Cut(root.GetProperty(name).GetString()) : null;
+            string? Text(string name) => showsTexts ? ObservedText.Cut(root.GetProperty(name).GetString()) : null;
+
+            string? Field(string name) => root.TryGetProperty(name, out var value) ? value.GetString() : null;
         }
         catch (Exception fault) when (fault is JsonException or KeyNotFoundException or InvalidOperationException or FormatException)
         {

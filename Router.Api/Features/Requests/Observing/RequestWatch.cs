@@ -14,8 +14,8 @@ internal sealed class RequestWatch(RequestDelegate next, RecentAccess access)
         await next(context);
         var source = context.Connection.RemoteIpAddress?.ToString() ?? "";
         var key = Authentication.KeyName(context);
-        // A page that follows the records would look like heavy use of its key.
-        if (key is not null)
+        // A page that follows the records would look like heavy use of its key. So would the mesh's own services.
+        if (key is not null && MeshIdentity.Of(context)!.Kind != CredentialKind.Service)
             access.OnKey(key, context.Response.StatusCode, source, BackgroundRequests.IsMarked(context) || ReadsRecords(context));
         if (ErrorBody.SentTo(context) is { } error && KindOf(error) is { } kind)
             access.OnRefused(kind, key, source, context.Request.Path.Value ?? "");

@@ -1,4 +1,5 @@
 using Mesh.Contracts.Observations;
+using Mesh.Platform.Keys;
 using Mesh.Templates;
 using Microsoft.Extensions.Options;
 using Router.Api.Http.Security;
@@ -11,8 +12,11 @@ internal sealed class UnsureAnswers(ObservedPeriod period, IOptions<RouterOption
 {
     private readonly List<ObservedAnswer> _answers = [];
 
-    /// <summary>Whether prompts and answers may be shown: people who need no key are one and the same.</summary>
+    /// <summary>Whether prompts and answers may be shown: by default only in a mesh for one computer.</summary>
     public bool KeepsTexts { get; } = options.Value.ObserveTexts ?? !keys.AreInUse;
+
+    /// <summary>The agent puts such texts into proposals, which others read. So by default only the owner's are shown.</summary>
+    public bool KeepsTextsOf(string? user) => KeepsTexts && (options.Value.ObserveTexts == true || user == UserIds.Local);
 
     /// <param name="answer">Its first tokens.</param>
     public void Add(

@@ -7,9 +7,9 @@ namespace Router.Api.Features.Tools.Grants;
 
 /// <summary>
 /// Decides who may use an MCP server: the owner, and those to whom the newest configuration grants it. Without governance there are no grants.
-/// It reads only items and headers, which the context of a detached answer has too.
+/// It reads only the identity and headers, which the context of a detached answer has too.
 /// </summary>
-internal sealed class ToolAccess(IMeshNode node, ApiKeys keys)
+internal sealed class ToolAccess(IMeshNode node)
 {
     public bool MayUse(HttpContext context, string server)
     {
@@ -19,18 +19,14 @@ internal sealed class ToolAccess(IMeshNode node, ApiKeys keys)
         if (IsOwner(context))
             return true;
         var caller = Caller.Of(context);
-        return Authentication.KeyOf(context) is not null && ToolGrants.In(node.Configuration).Any(grant => grant.Server == server
+        return !caller.IsGuest && ToolGrants.In(node.Configuration).Any(grant => grant.Server == server
             && (grant.User == ToolGrants.Everybody ? !caller.IsUntrustedMachine : caller.Ids.Contains(grant.User)));
     }
 
-    /// <summary>The credential decides, so a join to the owner's user gives their grants, but not their role.</summary>
-    private bool IsOwner(HttpContext context)
-    {
-        if (DoorRequests.MachineOf(context) is not null)
-            return false;
-        if (OwnerSessions.IsOwner(context))
-            return true;
-        // A company's provider names its own admins. A key from before there were roles counts as an admin's, but everybody got such a key.
-        return Authentication.KeyOf(context) is { } key ? key.Role == ApiKeyRole.Admin && !context.Items.ContainsKey(typeof(ICompanySignIn)) : !keys.Required;
-    }
+    /// <summary>
+    /// The credential decides, so a join to the owner's user gives their grants, but not their role. A company's provider names its own admins.
+    /// A key from before there were roles counts as an admin's, but everybody got such a key.
+    /// </summary>
+    private static bool IsOwner(HttpContext context) =>
+        MeshIdentity.Of(context) is { Kind: CredentialKind.Owner } or { Kind: CredentialKind.Key, Key.Role: ApiKeyRole.Admin };
 }

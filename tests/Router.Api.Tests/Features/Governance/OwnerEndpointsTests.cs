@@ -11,7 +11,8 @@ public sealed class OwnerEndpointsTests
     private static readonly Dictionary<string, Action<HttpContext>> Others = new()
     {
         ["a door"] = context => context.Items[typeof(DoorRequests)] = "sam",
-        ["a user's key"] = context => context.Items[typeof(Authentication)] = new ApiKey("ann", "", ApiKeyRole.User),
+        ["a guest"] = context => context.User = new(MeshIdentity.Keyless(CredentialKind.Guest, Caller.OfGuest(1001))),
+        ["a user's key"] = context => context.User = new(new MeshIdentity(CredentialKind.Key, new("ann:1"), new("ann", "", ApiKeyRole.User))),
         ["the network"] = context => context.Connection.RemoteIpAddress = IPAddress.Parse("192.0.2.7"),
         ["a proxy"] = context => context.Request.Headers["x-forwarded-for"] = "192.0.2.7",
         ["a bare nginx"] = context => context.Request.Protocol = "HTTP/1.0",
@@ -27,6 +28,7 @@ public sealed class OwnerEndpointsTests
     {
         var context = new DefaultHttpContext
         {
+            User = new(MeshIdentity.Owner()),
             Connection = { RemoteIpAddress = IPAddress.Loopback },
             Request = { Method = "POST", Scheme = "http", Host = new("localhost:8080"), Headers = { Origin = "http://localhost:8080" } },
         };

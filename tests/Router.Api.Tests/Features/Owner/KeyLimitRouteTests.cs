@@ -23,6 +23,28 @@ public sealed class KeyLimitRouteTests(OwnedRouter owned) : IClassFixture<OwnedR
         Assert.Equal(200, await owned.StatusAsync("GET /v1/models/beta", null, key));
     }
 
+    [Fact]
+    public async Task Each_key_of_a_user_shows_and_sets_the_budget_that_holds_also_after_a_join()
+    {
+        var session = owned.NewSession();
+        await owned.SendAsync(Add, new { name = "cleo", tokens_per_day = 90_000, expires = "2999-01-01" }, session);
+        await owned.SendAsync(Add, new { name = "cleos-phone", user = "cleo", tokens_per_day = 70 }, session);
+        await owned.SendAsync(Add, new { name = "dan", tokens_per_day = 20 }, session);
+        Assert.Equal([70, 70, 20], await BudgetsAsync());
+        Assert.Single(owned.Keys.List().Where(key => key.Name.StartsWith("cleo", StringComparison.Ordinal)).DistinctBy(key => key.Limits.Expires));
+        Assert.Equal(200, await owned.StatusAsync("POST /mesh/users/dan/join", new { into = "cleo" }, session));
+        Assert.Equal([20, 20, 20], await BudgetsAsync());
+        Assert.Equal(204, await owned.StatusAsync("PUT /mesh/owner/keys/limits?name=cleo", new { tokens_per_day = 500 }, session));
+        Assert.Equal([500, 500, 500], await BudgetsAsync());
+
+        async Task<List<int>> BudgetsAsync() =>
+        [
+            .. from key in (await owned.SendAsync("GET /mesh/owner/keys", null, session)).Body.GetProperty("data").EnumerateArray()
+               where $"{key.GetProperty("name")}" is "cleo" or "cleos-phone" or "dan"
+               select key.GetProperty("tokens_per_day").GetInt32(),
+        ];
+    }
+
     [Theory, InlineData("'models': []"), InlineData("'models': ['']"), InlineData("'tokens_per_day': 0"), InlineData("'expires': '2001-01-01'")]
     [InlineData("'role': 'admin', 'tokens_per_day': 9")]
     public async Task A_wrong_limit_makes_no_key(string fields)

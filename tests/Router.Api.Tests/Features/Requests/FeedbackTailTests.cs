@@ -14,9 +14,9 @@ public sealed class FeedbackTailTests : IDisposable
     [Fact]
     public async Task The_newest_lines_come_first_and_no_more_than_so_many()
     {
-        Assert.Empty(await FeedbackTail.ReadAsync(File, withTexts: true, default));
+        Assert.Empty(await FeedbackTail.ReadAsync(File, _ => true, default));
         await System.IO.File.WriteAllLinesAsync(File, Enumerable.Range(0, 500).Select(i => Line($"c{i}")));
-        var lines = await FeedbackTail.ReadAsync(File, withTexts: true, default);
+        var lines = await FeedbackTail.ReadAsync(File, _ => true, default);
         Assert.Equal(Enumerable.Range(0, RouterObservations.MostFeedback).Select(i => $"c{499 - i}"), lines.Select(l => l.Completion));
     }
 
@@ -25,17 +25,17 @@ public sealed class FeedbackTailTests : IDisposable
     {
         var hostile = "\u0000\u202e</script>\"}" + new string('!', 10_000);
         await System.IO.File.WriteAllTextAsync(File, $"{Line("first", hostile)}\n\n[]\n{{\"vote\":1}}\nnoise\n{Line("second")}\n{Line("half")[..30]}");
-        var lines = await FeedbackTail.ReadAsync(File, withTexts: true, default);
+        var lines = await FeedbackTail.ReadAsync(File, _ => true, default);
         Assert.Equal(["second", "first"], lines.Select(l => l.Completion));
         Assert.Equal(hostile[..RouterObservations.MostText], lines[1].Comment);
-        Assert.All(await FeedbackTail.ReadAsync(File, withTexts: false, default), l => Assert.Equal((null, null, null), (l.Prompt, l.Answer, l.Comment)));
+        Assert.All(await FeedbackTail.ReadAsync(File, _ => false, default), l => Assert.Equal((null, null, null), (l.Prompt, l.Answer, l.Comment)));
     }
 
     [Fact]
     public async Task Of_a_long_file_only_its_end_is_read()
     {
         await System.IO.File.WriteAllLinesAsync(File, Enumerable.Range(0, 30).Select(i => Line($"c{i}", new string('x', 100_000))));
-        var lines = await FeedbackTail.ReadAsync(File, withTexts: true, default);
+        var lines = await FeedbackTail.ReadAsync(File, _ => true, default);
         Assert.InRange(lines.Count, 5, 10);
         Assert.Equal("c29", lines[0].Completion);
     }

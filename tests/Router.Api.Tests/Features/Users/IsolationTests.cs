@@ -115,7 +115,7 @@ public sealed class IsolationTests : IDisposable
                         using var request = new HttpRequestMessage(new(method), path + query);
                         request.Content = body is null ? null : new StringContent(body, Encoding.UTF8, "application/json");
                         using var response = await _client.SendAsync(request);
-                        Assert.True(route.Metadata.GetMetadata<AdminOnlyAttribute>() is null || (int)response.StatusCode is 403 or 415, $"{method} {path}");
+                        Assert.True(route.Metadata.GetMetadata<AccessAttribute>()!.Access < Access.Admins || (int)response.StatusCode is 403 or 415, $"{method} {path}");
                         Assert.NotEqual(StatusCodes.Status429TooManyRequests, (int)response.StatusCode);
                         answers.Add((Uri.UnescapeDataString($"{method} {path}{query} {body}"), $"{response.Headers}{await response.Content.ReadAsStringAsync()}"));
                     }

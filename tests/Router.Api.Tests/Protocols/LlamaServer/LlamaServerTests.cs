@@ -1,7 +1,6 @@
 using System.Text.Json;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
-using Router.Api.Http.Security;
 using Router.Api.Protocols.LlamaServer;
 
 namespace Router.Api.Tests.Protocols.LlamaServer;
@@ -88,13 +87,19 @@ public sealed class LlamaServerTests
         Assert.Equal(props.GetProperty("total_slots").GetInt32(), JsonDocument.Parse(await router.Client.GetStringAsync("/slots")).RootElement.GetArrayLength());
     }
 
-    /// <summary>Limits of requests name the areas in which they hold.</summary>
     [Fact]
     public async Task Every_route_is_limited()
     {
-        await using var router = await RouterHost.StartAsync();
+        await using var router = await RouterHost.StartAsync(settings: "--Mesh:Router:RequestsPerMinute=1");
+        (await router.Client.GetAsync("/v1/models")).Dispose();
         var routes = router.Services.GetRequiredService<EndpointDataSource>().Endpoints.OfType<RouteEndpoint>();
-        Assert.Equal(RateLimits.LlamaPaths.Order(), routes.Where(r => r.Metadata.GetMetadata<LlamaErrors>() is not null).Select(r => r.RoutePattern.RawText).Order());
+        var statuses = await Task.WhenAll(routes.Where(route => route.Metadata.GetMetadata<LlamaErrors>() is not null).Select(async route =>
+        {
+            var method = route.Metadata.GetRequiredMetadata<HttpMethodMetadata>().HttpMethods[0];
+            using var response = await router.Client.SendAsync(new(new(method), route.RoutePattern.RawText));
+            return (int)response.StatusCode;
+        }));
+        Assert.Equal(Enumerable.Repeat(429, 10), statuses);
     }
 
     [Fact]

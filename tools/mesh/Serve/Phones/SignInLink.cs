@@ -8,7 +8,7 @@ using QrCode = global::Router.Api.Http.QrCode;
 
 namespace Mesh.Tool.Serve.Phones;
 
-/// <summary>The link that signs a phone in. Its key is in the fragment, which a browser sends to no server.</summary>
+/// <summary>The link that makes each phone a user. Its key is an invitation, and is in the fragment, which a browser sends to no server.</summary>
 /// <param name="Lines">What to print under the router's address.</param>
 /// <param name="Code">The lines of the QR code. None where the output is a log.</param>
 internal sealed record SignInLink(IReadOnlyList<string> Lines, IReadOnlyList<string> Code)
@@ -33,9 +33,8 @@ internal sealed record SignInLink(IReadOnlyList<string> Lines, IReadOnlyList<str
             [
                 NetworkLine(addresses),
                 $"  Phone:     {(isLogged ? $"the sign-in link and its QR code are in {file}" : link)}",
-                $"Anyone with the link is signed in as {(key.IsAdmin ? "an admin" : "a user")}. "
-                    + $"`mesh api-keys revoke {key.Name}{elsewhere}` ends that.",
-                $"All who use this link are one user. `mesh api-keys add NAME{elsewhere}` makes a link for another person.",
+                $"Everyone who opens the link becomes a user of their own. `mesh api-keys revoke {key.Name}{elsewhere}` ends the link.",
+                $"For a phone with your own chats and memories, run `mesh api-keys add my-phone --user local{elsewhere}`.",
                 .. Warnings(endpoint.Certificate, names[0]),
             ], isLogged ? [] : code);
         }
@@ -53,7 +52,7 @@ internal sealed record SignInLink(IReadOnlyList<string> Lines, IReadOnlyList<str
     /// <summary>The hash of the key that the link of a start has. Null: there is none.</summary>
     public static string? HashOfKey(string data) => BestEffort.Try(() => ApiKeyFile.HashOf(File.ReadAllText(Path.Combine(data, KeyFile)).Trim()));
 
-    /// <summary>After that key was replaced. Else the next start would make another user.</summary>
+    /// <summary>After that key was replaced. Else the next start would make another invitation.</summary>
     public static void Renew(string data, string secret)
     {
         DurableFile.Write(Path.Combine(data, KeyFile), Encoding.UTF8.GetBytes($"{secret}\n"));
@@ -87,7 +86,10 @@ internal sealed record SignInLink(IReadOnlyList<string> Lines, IReadOnlyList<str
         var taken = keys.List().Select(key => key.Name).ToHashSet();
         for (var number = 2; taken.Contains(name); number++)
             name = $"phone-{number}";
-        var secret = new OwnApiKey(name, Path.Combine(data, KeyFile), keysFile).Read(out _);
+        // A key with another role stays that of the phones that have it.
+        if (HashOfKey(data) is { } hash && keys.List().Any(key => key.Hash == hash && key.Role != ApiKeyRole.Invitation))
+            File.Delete(Path.Combine(data, KeyFile));
+        var secret = new OwnApiKey(name, Path.Combine(data, KeyFile), keysFile, ApiKeyRole.Invitation).Read(out _);
         return (secret, keys.List().Last(key => key.Hash == ApiKeyFile.HashOf(secret)));
     }
 
