@@ -36,7 +36,7 @@ public sealed record RouterOptions
     /// <summary>Period that <c>GET /mesh/observations</c> covers. 1 min to 1 day.</summary>
     public TimeSpan ObservationWindow { get; init; } = TimeSpan.FromHours(1);
 
-    /// <summary>Include prompts, answers and comments in observations. Default: only the owner's, and none with `--host` or a lock.</summary>
+    /// <summary>Include prompts, answers and comments in observations. Default: only the owner's, and none once there are API keys.</summary>
     public bool? ObserveTexts { get; init; }
 
     /// <summary>Maximum request size, without images. 1 KiB to 64 MiB. Default: 4 MiB; 16 MiB for embeddings, reranking and Ollama's routes.</summary>

@@ -6,23 +6,28 @@ using Router.Api.Http.Security;
 
 namespace Router.Api.Tests;
 
-/// <summary>Gives the routes that a test adds to a router the policy of those for asking. The router's own are in groups, and keep theirs.</summary>
+/// <summary>Gives the routes that a test adds to a router the policy of those for asking.</summary>
 internal sealed class TestRoutes(EndpointDataSource mapped) : EndpointDataSource
 {
-    public override IReadOnlyList<Endpoint> Endpoints =>
-    [
-        .. mapped.Endpoints.Cast<RouteEndpoint>().Select(route => route.Metadata.GetMetadata<AccessAttribute>() is not null ? route : new(
-            route.RequestDelegate!, route.RoutePattern, route.Order, new([.. route.Metadata, new AccessAttribute(Access.Guests), RouteTraits.Doors]), route.DisplayName)),
-    ];
+    /// <summary>The one path that gets none.</summary>
+    public const string WithoutPolicy = "/forgotten";
+
+    public override IReadOnlyList<Endpoint> Endpoints => [.. mapped.Endpoints.Cast<RouteEndpoint>().Select(WithPolicy)];
 
     public static void Map(WebApplication app, Action<WebApplication> map)
     {
         map(app);
         var sources = ((IEndpointRouteBuilder)app).DataSources;
-        var ungrouped = sources.Single(source => source.GetType().Name == "RouteEndpointDataSource");
-        sources.Remove(ungrouped);
-        sources.Add(new TestRoutes(ungrouped));
+        foreach (var source in sources.ToArray())
+        {
+            sources.Remove(source);
+            sources.Add(new TestRoutes(source));
+        }
     }
 
     public override IChangeToken GetChangeToken() => mapped.GetChangeToken();
+
+    private static RouteEndpoint WithPolicy(RouteEndpoint route) =>
+        route.Metadata.GetMetadata<AccessAttribute>() is not null || route.RoutePattern.RawText == WithoutPolicy ? route : new(
+            route.RequestDelegate!, route.RoutePattern, route.Order, new([.. route.Metadata, new AccessAttribute(Access.Guests), RouteTraits.Doors]), route.DisplayName);
 }

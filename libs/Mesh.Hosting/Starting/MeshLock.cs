@@ -60,6 +60,9 @@ public static class MeshLock
     /// <summary>The caller holds the data folder, and has not yet noted this start's settings.</summary>
     internal static void Remember(MeshSettings mesh, IConfiguration configuration)
     {
+        // A company's sign-in implies the file. A backup takes it from this start's settings, and so restores a locked mesh.
+        if (mesh.KeysFile is not null)
+            configuration[Setting] = mesh.KeysFile;
         // The router refuses a mistyped path, which must not replace the right one.
         var file = File.Exists(mesh.KeysFile) || configuration[SignInSetting] is { Length: > 0 } ? mesh.KeysFile : Read(mesh.Data);
         if (file is null && mesh.KeysFile is null)

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Mesh.Governance.Members;
+using Mesh.Platform.Keys;
 using Mesh.Testing;
 using Microsoft.Playwright;
 using Router.Api.Tests.Console.Governance;
@@ -21,9 +22,10 @@ public sealed class SubPathTests(Browser browser) : GovernanceTest(browser)
         await nginx.ListeningAsync();
         if (!location.Contains("X-Forwarded-Prefix", StringComparison.Ordinal))
             Forget("404");   // Chromium preloads styles and scripts before the page has added the slash, and then loads them again
-        var page = await OpenAsync(height: 900, address: new(nginx.Address, prefix));   // without its last slash
+        var key = new ApiKeyFile(Path.Combine(Data, "api-keys")).Add("lead", ApiKeyRole.Admin);
+        var page = await OpenAsync(height: 900, address: new(nginx.Address, $"{prefix}#key={key}"));   // without its last slash
         var home = $"{nginx.Address.GetLeftPart(UriPartial.Authority)}{prefix}/";
-        Assert.Equal(home, page.Url);
+        await Expect(page).ToHaveURLAsync(home);
         var asked = new ConcurrentQueue<string>();
         page.Request += (_, request) => asked.Enqueue(request.Url);
         Assert.True(await page.EvaluateAsync<bool>("() => [...document.querySelectorAll('link[rel=stylesheet]')].every(link => link.sheet.cssRules.length > 0)"));
@@ -46,7 +48,8 @@ public sealed class SubPathTests(Browser browser) : GovernanceTest(browser)
         Assert.All(stored, name => Assert.StartsWith($"mesh{prefix}/", name));
         await Button(page, "Settings").ClickAsync();
         var document = await page.GetByRole(AriaRole.Link, new() { Name = "OpenAPI" }).EvaluateAsync<string>("link => link.href");
-        var server = await page.EvaluateAsync<string>("async url => new URL((await (await fetch(url)).json()).servers[0].url, url).href", document);
+        var server = await page.EvaluateAsync<string>(
+            "async ([url, key]) => new URL((await (await fetch(url, { headers: { 'x-api-key': key } })).json()).servers[0].url, url).href", new[] { document, key });
         Assert.Equal(home.TrimEnd('/'), server.TrimEnd('/'));
         await page.Context.CloseAsync();   // before nginx, which it would go on asking
     }

@@ -78,15 +78,17 @@ public sealed class DoorAccessTests
     }
 
     [Fact]
-    public async Task The_meshs_own_headers_pass_and_credentials_do_not()
+    public async Task The_meshs_own_headers_pass_and_foreign_credentials_do_not()
     {
+        using var keys = new TemporaryKeys();
         await using var router = await RouterHost.StartAsync(null, null, app => app.MapGet("/v1/echo", (HttpContext context) =>
         {
             context.Response.Headers["x-any"] = "a, b";
             return string.Join(' ', context.Request.Headers.Where(header => header.Value == "given").Select(header => header.Key));
-        }));
+        }), $"--Mesh:ApiKeysFile={keys.File}");
         await using var line = await DoorLine.StartAsync(router);
-        foreach (var name in "x-mesh-via x-mesh-door Authorization x-api-key api-key Cookie dapr-api-token dapr-app-id Forwarded X-Forwarded-Prefix X-Forwarded-Host".Split(' '))
+        line.Client.DefaultRequestHeaders.Add("api-key", keys.Key);
+        foreach (var name in "x-mesh-via x-mesh-door x-mesh-caller Authorization x-api-key Cookie dapr-api-token dapr-app-id Forwarded X-Forwarded-Prefix X-Forwarded-Host".Split(' '))
             line.Client.DefaultRequestHeaders.TryAddWithoutValidation(name, "given");
         using var response = await line.Client.GetAsync("/v1/echo");
         Assert.Equal("x-mesh-via", await response.Content.ReadAsStringAsync());

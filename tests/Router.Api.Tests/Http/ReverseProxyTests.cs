@@ -6,8 +6,12 @@ using Microsoft.AspNetCore.Http;
 
 namespace Router.Api.Tests.Http;
 
-public sealed partial class ReverseProxyTests
+public sealed partial class ReverseProxyTests : IDisposable
 {
+    private readonly TemporaryKeys _keys = new();
+
+    public void Dispose() => _keys.Dispose();
+
     [Theory]
     [InlineData(null, "/", "/llm/", "/llm/"), InlineData(null, "//", "/llm/", "/llm/"), InlineData("/llm", "/", "/llm", "/llm/"), InlineData("llm/", "/llm", "/llm", "/llm/")]
     [InlineData("/user/a@b/my%20mesh", "/user/a@b/my%20mesh/", "/user/a@b/my%20mesh/", "/user/a@b/my%20mesh/")]
@@ -33,7 +37,7 @@ public sealed partial class ReverseProxyTests
     [Fact]
     public async Task A_prefix_that_is_no_plain_path_is_ignored()
     {
-        await using var router = await RouterHost.SharedAsync();
+        await using var router = await StartAsync(null);
         router.Client.DefaultRequestHeaders.Accept.ParseAdd("text/html");
         var plain = await router.Client.GetStringAsync("/");
         string[] prefixes = ["/", "//example.org", "https://example.org", "/a\"><b", "/a/../b", "/%2e%2e", "/%2Fa", "/\\a", "/a?b", "/a,/b", "/a%0A", "/" + new string('a', 256)];
@@ -48,8 +52,8 @@ public sealed partial class ReverseProxyTests
     [Fact]
     public async Task A_prefix_opens_nothing_that_needs_a_key()
     {
-        using var keys = new TemporaryKeys();
-        await using var router = await StartAsync("/console/x", $"--Mesh:ApiKeysFile={keys.File}");
+        await using var router = await StartAsync("/console/x");
+        router.Client.DefaultRequestHeaders.Remove("x-api-key");
         await RouterHost.ErrorAsync(await router.Client.GetAsync("/console/x/v1/models"), 401);
         router.Client.DefaultRequestHeaders.Accept.ParseAdd("text/html");
         Assert.Contains("Mesh console", await router.Client.GetStringAsync("/console/x/"));
@@ -66,7 +70,7 @@ public sealed partial class ReverseProxyTests
     [Fact]
     public async Task Addresses_in_answers_are_those_of_the_proxy()
     {
-        await using var router = await RouterHost.StartAsync(null, null, app => app.MapPost("/made", () => Results.Accepted("/selfprompt/runs/1")));
+        await using var router = await StartAsync(null, app => app.MapPost("/made", () => Results.Accepted("/selfprompt/runs/1")));
         foreach (var (name, value) in new[] { ("Prefix", "/llm"), ("Proto", "https"), ("Host", "example.org, inner:81") })
             router.Client.DefaultRequestHeaders.Add($"X-Forwarded-{name}", value);
         var error = await RouterHost.ErrorAsync(await router.Client.GetAsync("/nothing"), 404);
@@ -84,9 +88,10 @@ public sealed partial class ReverseProxyTests
         Assert.Equal(router.Address, page.RequestMessage?.RequestUri);
     }
 
-    private static async Task<RouterHost> StartAsync(string? prefix, params string[] settings)
+    private async Task<RouterHost> StartAsync(string? prefix, Action<WebApplication>? map = null)
     {
-        var router = await RouterHost.StartAsync(settings: settings);
+        var router = await RouterHost.StartAsync(null, null, map ?? (_ => { }), $"--Mesh:ApiKeysFile={_keys.File}");
+        router.Client.DefaultRequestHeaders.Add("x-api-key", _keys.Key);
         if (prefix is not null)
             router.Client.DefaultRequestHeaders.Add("X-Forwarded-Prefix", prefix);
         return router;

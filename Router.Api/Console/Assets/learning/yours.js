@@ -4,7 +4,6 @@ import { releaseThumbs } from "../chat/feedback.js";
 import { call, get } from "../page/client.js";
 import { $, element } from "../page/dom.js";
 import { count } from "../page/format.js";
-import { currentUser } from "../page/user.js";
 import { ask, failureLine, hint, section } from "./parts.js";
 
 const route = "/mesh/learning/feedback";
@@ -17,9 +16,7 @@ export function yoursSection(lookAgain) {
     element("div", { className: "row" }, button("Download", download), button("Delete…", () => askToForget(lookAgain))), failure);
 }
 
-const whose = () => currentUser()?.credential ? "from you" : "without an API key, by you or anybody else";
-
-export const showYours = ({ yours }) => { $("yours").textContent = `${count(yours, "rating")} came ${whose()}.`; };
+export const showYours = ({ yours }) => { $("yours").textContent = `${count(yours, "rating")} came from you.`; };
 
 /** A plain link would not carry the API key. */
 async function download() {
@@ -47,7 +44,7 @@ async function askToForget(lookAgain) {
   const dialog = element("dialog", { className: "danger", "aria-labelledby": "forget-title", onclose: () => dialog.remove() }, element("form", { method: "dialog", onsubmit },
     element("h2", { id: "forget-title", textContent: "Delete your feedback?" }),
     element("p",
-      { textContent: `This removes ${count(yours, "rating")} that came ${whose()}. It also removes what was learned from them, and the texts that this router stored.` }),
+      { textContent: `This removes ${count(yours, "rating")} that came from you. It also removes what was learned from them, and the texts that this router stored.` }),
     hint("It cannot be undone."), failure,
     element("div", { className: "row" }, element("button", { type: "button", textContent: "Cancel", onclick: () => dialog.close() }), now)));
   document.body.append(dialog);

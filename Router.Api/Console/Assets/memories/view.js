@@ -24,7 +24,7 @@ let begun = 0;
 export function startMemories() {
   $("memories").append(element("h2", { className: "hidden", textContent: "Memories" }),
     section("add-memory", "Add a memory",
-      hint("The mesh uses a memory when you ask something similar. Each user has their own, and requests without a key share theirs."),
+      hint("The mesh uses a memory when you ask something similar. Each user has their own."),
       memoryForm(showNewest)),
     section("memories", "Your memories",
       element("div", { className: "filters", role: "search", ariaLabel: "Memories" }, element("label", {}, "Find a memory", search)),

@@ -12,10 +12,10 @@ internal sealed class UnsureAnswers(ObservedPeriod period, IOptions<RouterOption
 {
     private readonly List<ObservedAnswer> _answers = [];
 
-    /// <summary>Whether prompts and answers may be shown: by default only in a mesh for one computer.</summary>
-    public bool KeepsTexts { get; } = options.Value.ObserveTexts ?? !keys.AreInUse;
+    /// <summary>Whether prompts and answers may be shown: the agent puts them into proposals, which all who have a key can read.</summary>
+    public bool KeepsTexts => options.Value.ObserveTexts ?? (!keys.AreInUse && keys.List() is []);
 
-    /// <summary>The agent puts such texts into proposals, which others read. So by default only the owner's are shown.</summary>
+    /// <summary>Guests and machines ask without a key, so by default only the owner's texts are shown.</summary>
     public bool KeepsTextsOf(string? user) => KeepsTexts && (options.Value.ObserveTexts == true || user == UserIds.Local);
 
     /// <param name="answer">Its first tokens.</param>
@@ -48,7 +48,7 @@ internal sealed class UnsureAnswers(ObservedPeriod period, IOptions<RouterOption
         lock (_answers)
         {
             Expire();
-            return [.. _answers.OrderBy(one => one.LogProbability).Take(RouterObservations.MostAnswers)];
+            return !KeepsTexts ? [] : [.. _answers.OrderBy(one => one.LogProbability).Take(RouterObservations.MostAnswers)];
         }
     }
 

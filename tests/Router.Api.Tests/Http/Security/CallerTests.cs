@@ -2,11 +2,14 @@ using System.Net;
 using System.Net.Http.Json;
 using System.Text.Json.Nodes;
 using Mesh.Governance.Http.Doors;
+using Mesh.Governance.Http.Hosting;
 using Mesh.Platform.Keys;
 using Mesh.Platform.Network;
 using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
+using Router.Api.Features.Requests.Observing;
 using Router.Api.Tests.Doors;
+using Router.Api.Tests.Features.Owner;
 
 namespace Router.Api.Tests.Http.Security;
 
@@ -79,6 +82,34 @@ public sealed class CallerTests : IDisposable
         }
         using var joined = await router.Client.PostAsJsonAsync("/mesh/users/guest 1001/join", new { into = "local" });
         Assert.Equal("guest_not_joinable", await DoorAccessTests.CodeAsync(Task.FromResult(joined), 400));
+    }
+
+    [SkippableFact]
+    public async Task Only_the_owners_texts_are_observed_and_only_while_nobody_has_a_key()
+    {
+        await using var router = await StartAsync();
+        using var guest = OtherAccount.ClientOf(router.Address);
+        foreach (var (client, text, store) in new[] { (router.Client, "of the owner", true), (router.Client, "not stored", false), (guest, "of a guest", true) })
+            (await client.PostAsJsonAsync("/v1/responses", new { model = "mesh", input = text, store })).EnsureSuccessStatusCode().Dispose();
+        var unsure = router.Services.GetRequiredService<UnsureAnswers>();
+        Assert.Contains("of the owner", Assert.Single(unsure.Read()).Prompt);
+        Assert.Equal("ann user", await WhoAsync(guest, $"x-api-key: {Keys.Add("ann")}"));
+        Assert.Empty(unsure.Read());
+    }
+
+    [SkippableFact]
+    public async Task The_link_that_a_browser_gets_as_an_argument_works_only_for_its_account()
+    {
+        using var mesh = new OwnedRouter();
+        await mesh.InitializeAsync();
+        await using var router = mesh.Router;
+        var link = OwnerSecrets.Links(mesh.Data, TimeProvider.System).Add(mesh.Ada, 1001);
+        foreach (var (account, shown, status) in new[] { (1002u, link, 403), (1002u, link.Replace("-1001", "-1002"), 403), (1001u, link, 200) })
+        {
+            using var browser = OtherAccount.ClientOf(router.Address, account);
+            browser.DefaultRequestHeaders.Add("Origin", router.Address.GetLeftPart(UriPartial.Authority));
+            Assert.Equal(status, (int)(await browser.PostAsJsonAsync("/mesh/owner/session", new { link = shown })).StatusCode);
+        }
     }
 
     [Fact]

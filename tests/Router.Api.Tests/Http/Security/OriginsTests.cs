@@ -45,11 +45,11 @@ public sealed class OriginsTests
         (await Assert.ThrowsAsync<OptionsValidationException>(() => RouterHost.StartAsync(settings: $"--Mesh:Router:AllowedOrigins:0={origin}"))).Message);
 
     [Theory]
-    [InlineData(200, "Origin: https://example.org", "Sec-Fetch-Site: same-origin"), InlineData(200, "Origin: http://localhost:81", "Sec-Fetch-Site: same-origin")]
-    [InlineData(200, "Origin: https://example.org", "X-Forwarded-Host: example.org:443"), InlineData(200, "Origin: http://192.0.2.1:81", "X-Forwarded-Host: 192.0.2.1:81")]
-    [InlineData(403, "Origin: https://other.example.org", "Sec-Fetch-Site: same-site"), InlineData(403, "Origin: https://other.example", "X-Forwarded-Host: example.org")]
-    [InlineData(403, "Origin: http://rebound.example", "X-Forwarded-Host: rebound.example"), InlineData(403, "Origin: null", "Sec-Fetch-Site: same-origin")]
-    public async Task Behind_a_proxy_that_changes_the_host_only_the_own_page_may_write(int status, params string[] headers)
+    [InlineData(401, "Origin: https://example.org", "Sec-Fetch-Site: same-origin"), InlineData(401, "Origin: http://localhost:81", "Sec-Fetch-Site: same-origin")]
+    [InlineData(401, "Origin: https://example.org", "X-Forwarded-Host: example.org:443"), InlineData(401, "Origin: http://192.0.2.1:81", "X-Forwarded-Host: 192.0.2.1:81")]
+    [InlineData(403, "Origin: https://other.example.org", "Sec-Fetch-Site: same-site"), InlineData(401, "Origin: https://other.example", "X-Forwarded-Host: example.org")]
+    [InlineData(401, "Origin: http://rebound.example", "X-Forwarded-Host: rebound.example"), InlineData(401, "Origin: null", "Sec-Fetch-Site: same-origin")]
+    public async Task Behind_a_proxy_that_changes_the_host_no_page_may_write_without_a_key(int status, params string[] headers)
     {
         await using var router = await RouterHost.StartAsync();
         using var answer = await SendAsync(router, HttpMethod.Post, headers);

@@ -45,8 +45,8 @@ public sealed class RoutePolicyTests : IDisposable
         await using var plain = await RouterHost.SharedAsync();
         Assert.DoesNotContain(RoutesOf(plain), route =>
             route.Metadata.GetMetadata<AccessAttribute>() is null || route.Metadata.GetMetadata<IAllowAnonymous>() is not null);
-        await using var router = await RouterHost.StartAsync(null, null, (WebApplication app) => app.MapGroup("").MapGet("/forgotten", () => "secret"));
-        Assert.Equal("no_policy", await DoorAccessTests.CodeAsync(router.Client.GetAsync("/forgotten")));
+        await using var router = await RouterHost.StartAsync(null, null, (WebApplication app) => app.MapGet(TestRoutes.WithoutPolicy, () => "secret"));
+        Assert.Equal("no_policy", await DoorAccessTests.CodeAsync(router.Client.GetAsync(TestRoutes.WithoutPolicy)));
     }
 
     [SkippableFact, Trait("Suite", "CI")]
