@@ -203,7 +203,7 @@ public sealed record ProjectorCard(string Id, string Type, long MemoryBytes)
 }
 
 /// <summary>The file of a model's weights.</summary>
-/// <param name="Id">Hex digits that change with the file's path, size or date. Experts of one worker that agree in it share one copy of the weights.</param>
+/// <param name="Id">Hex digits that change when the file is written or replaced. Experts of one worker that agree in it share one copy of the weights.</param>
 /// <param name="Bytes">Of all its parts.</param>
 /// <param name="Architecture">As llama.cpp names it, such as <c>qwen3</c>.</param>
 /// <param name="Quantization">Such as <c>Q4_K_M</c>; empty where it is not known.</param>

@@ -51,7 +51,7 @@ public sealed class StageFile
         }
     }
 
-    /// <summary>32 hex digits that change with the layers, and with the path, size or date of the model's files.</summary>
+    /// <summary>32 hex digits that change with the layers, and with the stamp of the model's files.</summary>
     public string Id { get; }
 
     public long Length { get; }

@@ -6,7 +6,7 @@ using Mesh.Platform.Files;
 namespace Mesh.Platform.Catalog;
 
 /// <summary>Tells a model's file from one that has taken its place.</summary>
-/// <param name="Id">Hex digits that change with the real path, size or date of any part.</param>
+/// <param name="Id">Hex digits that change with the <see cref="FileVersion"/> of any part.</param>
 public readonly record struct FileStamp(string Id, DateTimeOffset Modified)
 {
     /// <summary>A missing file has a stamp too.</summary>

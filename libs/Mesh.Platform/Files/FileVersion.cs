@@ -1,5 +1,3 @@
-using System.Runtime.InteropServices;
-
 namespace Mesh.Platform.Files;
 
 /// <summary>
@@ -8,16 +6,14 @@ namespace Mesh.Platform.Files;
 /// </summary>
 /// <param name="RealPath">With every link followed, also those of its folders.</param>
 /// <param name="Length">-1 for a folder, and for what is missing.</param>
-/// <param name="Changed">A date that the system sets itself, in ticks. 0 where it is unknown, or the same as <paramref name="Modified"/>.</param>
-public readonly partial record struct FileVersion(string RealPath, long Length, DateTime Modified, long Changed)
+/// <param name="Status">
+/// Empty where it is unknown, or the system itself has set <paramref name="Modified"/> at the last change. That is always so on file systems
+/// without a change time, such as FAT, whose inodes differ with every mount.
+/// </param>
+public readonly record struct FileVersion(string RealPath, long Length, DateTime Modified, FileStatus Status)
 {
-    private const int WorkingFolder = -100, BothDates = 0xC0;
-
-    /// <summary>
-    /// Stored beside <see cref="RealPath"/> with what was computed from a model's file. It leaves <see cref="Changed"/> out,
-    /// because a new owner or hard link would make gigabytes load, hash or download again.
-    /// </summary>
-    public string Facts => $"{Length} {Modified.Ticks}";
+    /// <summary>Stored beside <see cref="RealPath"/> with what was computed from a model's file. It stays the same across restarts.</summary>
+    public string Facts => Status == default ? $"{Length} {Modified.Ticks}" : $"{Length} {Modified.Ticks} {Status.Changed} {Status.Inode}";
 
     /// <summary>What is missing or out of reach has a version too.</summary>
     public static FileVersion Of(string path)
@@ -25,44 +21,12 @@ public readonly partial record struct FileVersion(string RealPath, long Length, 
         try
         {
             var file = new FileInfo(Links.RealPath(Path.GetFullPath(path)));
-            return new(file.FullName, file.Exists ? file.Length : -1, file.LastWriteTimeUtc, ChangeOf(file));
+            var (modified, status) = (file.LastWriteTimeUtc, FileStatus.Of(file.FullName));
+            return new(file.FullName, file.Exists ? file.Length : -1, modified, status.Changed == modified.Ticks ? default : status);
         }
         catch (Exception fault) when (fault is IOException or UnauthorizedAccessException or ArgumentException)
         {
-            return new(path, -1, DateTime.FromFileTimeUtc(0), 0);
+            return new(path, -1, DateTime.FromFileTimeUtc(0), default);
         }
-    }
-
-    /// <summary>Linux dates every write and rename. Elsewhere .NET shows only when the file was created.</summary>
-    private static long ChangeOf(FileInfo file)
-    {
-        if (!OperatingSystem.IsLinux())
-            return file.CreationTimeUtc == file.LastWriteTimeUtc ? 0 : file.CreationTimeUtc.Ticks;
-        try
-        {
-            return Statx(WorkingFolder, file.FullName, 0, BothDates, out var status) == 0 && (status.Mask & BothDates) == BothDates
-                && status.Changed != status.Modified ? status.Changed.Ticks : 0;
-        }
-        catch (EntryPointNotFoundException)
-        {
-            return 0;
-        }
-    }
-
-    /// <summary>Unlike that of <c>stat</c>, its result has one layout on all processors.</summary>
-    [LibraryImport("libc", EntryPoint = "statx", StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int Statx(int folder, string path, int flags, uint mask, out Status status);
-
-    [StructLayout(LayoutKind.Explicit, Size = 256)]
-    private struct Status
-    {
-        [FieldOffset(0)] public uint Mask;
-        [FieldOffset(96)] public Moment Changed;
-        [FieldOffset(112)] public Moment Modified;
-    }
-
-    private readonly record struct Moment(long Seconds, uint Nanoseconds)
-    {
-        public long Ticks => Seconds * TimeSpan.TicksPerSecond + Nanoseconds / TimeSpan.NanosecondsPerTick;
     }
 }

@@ -5,7 +5,7 @@ using Mesh.Platform.Files;
 
 namespace Mesh.Runner.Experts;
 
-/// <summary>SHA-256 of model files. Each is read once, in the background, as long as its real path, size and date stay the same.</summary>
+/// <summary>SHA-256 of model files. Each is read once, in the background, as long as its <see cref="FileVersion"/> stays the same.</summary>
 /// <param name="folder">Keeps the hashes for the next start; null: they are not kept.</param>
 public sealed class FileHashes(string? folder)
 {

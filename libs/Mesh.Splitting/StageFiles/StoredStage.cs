@@ -7,7 +7,7 @@ using static Mesh.Platform.Files.BestEffort;
 namespace Mesh.Splitting.StageFiles;
 
 /// <summary>
-/// A stage's file on disk, whole or in part. Its index lists the pieces that were written, and is locked by whoever writes. Its seal has the size and date that
+/// A stage's file on disk, whole or in part. Its index lists the pieces that were written, and is locked by whoever writes. Its seal has the stamp that
 /// it had when it was last checked. A loaded stage keeps the file open, so that no worker deletes it.
 /// </summary>
 public sealed record StoredStage(string Path, ExpertId Expert, LayerRange Layers)

@@ -43,6 +43,19 @@ public sealed class ModelIdentitiesTests : IDisposable
     }
 
     [Fact]
+    public async Task A_kept_hash_is_not_used_for_a_file_of_the_same_size_and_date_that_was_moved_over_it()
+    {
+        var (path, next, kept) = (Write("a.gguf", "weights"), Write("next", "another"), Path.Combine(_folder, "hashes"));
+        Array.ForEach([path, next], file => File.SetLastWriteTimeUtc(file, DateTime.UnixEpoch));
+        var (running, wanted) = (new FileHashes(kept), await new FileHashes(null).OfAsync(next));
+        Assert.NotEqual(wanted, await running.OfAsync(path));
+
+        File.Move(next, path, overwrite: true);
+
+        Assert.Equal((wanted, wanted), (await new FileHashes(kept).OfAsync(path), await running.OfAsync(path)));
+    }
+
+    [Fact]
     public async Task A_file_of_the_same_size_and_date_behind_a_swapped_folder_gets_its_own_hash()
     {
         using var volume = new SecretVolume();

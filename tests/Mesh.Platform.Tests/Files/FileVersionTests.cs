@@ -30,26 +30,35 @@ public sealed class FileVersionTests : IDisposable
         Assert.NotEqual(stamp.Id, FileStamp.Of(path).Id);
     }
 
-    [Fact]
-    public async Task A_file_that_is_overwritten_and_gets_its_date_back_has_another_version_on_Linux()
+    [Theory, InlineData("a.gguf", "a.gguf"), InlineData("a.gguf", "next"), InlineData("link.gguf", "a.gguf"), InlineData("link.gguf", "next")]
+    public async Task A_file_that_is_overwritten_or_replaced_with_the_same_size_and_date_has_another_version_and_stamp(string name, string written)
     {
-        var path = _folder.Write("a", "one");
-        var first = FileVersion.Of(path);
+        var (file, path) = (WriteOld("a.gguf", "one"), Path.Combine(_folder.Path, name));
+        File.CreateSymbolicLink(Path.Combine(_folder.Path, "link.gguf"), file);
+        var (version, stamp, then) = (FileVersion.Of(path), FileStamp.Of(path), File.GetLastWriteTimeUtc(_folder.Write("clock", "x")));
         // The system's clock for files moves in steps of some milliseconds.
-        await Eventually.HoldsAsync(() => File.GetLastWriteTimeUtc(_folder.Write("clock", "x")) > first.Modified);
-        File.SetLastWriteTimeUtc(_folder.Write("a", "two"), first.Modified);
-        Assert.True(first != FileVersion.Of(path) || !OperatingSystem.IsLinux());
+        await Eventually.HoldsAsync(() => File.GetLastWriteTimeUtc(_folder.Write("clock", "x")) > then);
+        Assert.Equal(("one", version, stamp), (File.ReadAllText(path), FileVersion.Of(path), FileStamp.Of(path)));
+
+        if (WriteOld(written, "two") is var next && next != file)
+            File.Move(next, file, overwrite: true);
+
+        Assert.NotEqual(version.Facts, FileVersion.Of(path).Facts);
+        Assert.NotEqual(stamp.Id, FileStamp.Of(path).Id);
     }
 
     [Fact]
-    public async Task A_model_keeps_its_stamp_when_only_its_permissions_change()
+    public void A_folder_that_is_moved_into_place_changes_the_stamp_of_a_file_that_was_dated_at_the_same_moment()
     {
-        var path = _folder.Write("a.gguf", "one");
-        var stamp = FileStamp.Of(path);
-        await Eventually.HoldsAsync(() => File.GetLastWriteTimeUtc(_folder.Write("clock", "x")) > stamp.Modified);
-        File.SetAttributes(path, FileAttributes.ReadOnly);
-        File.SetAttributes(path, FileAttributes.Normal);
-        Assert.Equal(stamp, FileStamp.Of(path));
+        var (now, next) = (Directory.CreateDirectory(Path.Combine(_folder.Path, "now")), Directory.CreateDirectory(Path.Combine(_folder.Path, "next")));
+        string[] files = [_folder.Write("now/a.gguf", "one"), _folder.Write("next/a.gguf", "two")];
+        Array.ForEach(files, file => File.SetLastWriteTimeUtc(file, DateTime.UnixEpoch));
+        var stamp = FileStamp.Of(files[0]);
+
+        now.Delete(recursive: true);
+        next.MoveTo(now.FullName);
+
+        Assert.True(stamp != FileStamp.Of(files[0]) || !OperatingSystem.IsLinux());
     }
 
     [Fact]
@@ -85,5 +94,12 @@ public sealed class FileVersionTests : IDisposable
         _volume.Update(("keys", $"ann {ApiKeyFile.HashOf("a")} user\n"));
         Assert.True(new ApiKeyFile(_volume.PathOf("keys")).Revoke("ann"));
         Assert.Empty(new ApiKeyFile(Path.Combine(_volume.Data, "keys")).List());
+    }
+
+    private string WriteOld(string name, string text)
+    {
+        var path = _folder.Write(name, text);
+        File.SetLastWriteTimeUtc(path, DateTime.UnixEpoch);
+        return path;
     }
 }
