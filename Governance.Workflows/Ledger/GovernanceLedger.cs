@@ -150,7 +150,7 @@ internal sealed class GovernanceLedger(IOptions<ServiceOptions> options, TimePro
         Appended appended;
         try
         {
-            appended = await Log.AppendAsync(draft with { Lamport = Sent() }, cancellationToken);
+            appended = await Log.AppendAsync(draft with { Lamport = Sent() }, view => view.State.RequireAppendable(draft), cancellationToken);
         }
         catch (Exception fault) when (fault is TimeoutException or ObjectDisposedException)
         {

@@ -22,7 +22,7 @@ public sealed record InvitationView(string Machine, string Member, long Expires,
 /// <param name="Address">Where machines dial it.</param>
 public sealed record GatewayView(string Name, string Address);
 
-/// <param name="Invitations">Those that have not expired.</param>
+/// <param name="Invitations">Those that are open, or were used and have not expired.</param>
 /// <param name="Authority">Fingerprint of the certificate authority.</param>
 /// <param name="Upgrade">The nodes and listed machines that read an older format than governance does.</param>
 public sealed record MachineRecords(
@@ -46,7 +46,8 @@ internal static class MachineEndpoints
         group.MapPost("machines/invitations", InviteAsync).AcceptsNote().WithSummary("Creates a single-use invitation for a machine. Requires the role admin.").Refuses();
         group.MapPost("machines", JoinAsync).AcceptsNote()
             .WithSummary("Adds a machine or updates its experts. Signed by the machine, and the first time also with the invitation's key.").Refuses();
-        group.MapPost("machines/revocations", RevokeAsync).AcceptsNote().WithSummary("Revokes a machine. Requires the role admin or oncall.").Refuses();
+        group.MapPost("machines/revocations", RevokeAsync).AcceptsNote()
+            .WithSummary("Revokes a machine and the invitations of its name. Requires the role admin or oncall.").Refuses();
         group.MapPost("certificates", CertifyAsync).AcceptsNote().WithSummary("Issues a one-day certificate to the node or machine that signed the request.").Refuses();
         group.MapPost("gateways", Report).AcceptsNote().WithSummary("Records a gateway's address and machines. Returns the addresses of all gateways.").Refuses();
     }
@@ -63,7 +64,8 @@ internal static class MachineEndpoints
             .Select(m => new MachineView(m.Name, m.Own, m.Experts, gateways.Of(m.Name), formats.Of(m.Name))).ToArray();
         return TypedResults.Ok(new MachineRecords(
             listed,
-            [.. state.Invitations.Values.Where(i => i.Act.Expires > now && (name is null || i.Act.Machine == name) && (names is null || i.UsedBy is null))
+            [.. state.Invitations.Values.Where(i => name is null || i.Act.Machine == name)
+                .Where(i => state.IsOpen(i, now * 1000) || (names is null && i.UsedBy is not null && i.Act.Expires > now))
                 .OrderBy(i => i.Act.Expires)
                 .Select(i => new InvitationView(i.Act.Machine, i.Act.Member, i.Act.Expires, i.Act.Own, i.UsedBy is not null))],
             [.. gateways.Known.Select(g => new GatewayView(g.Gateway, g.LanAddress ?? g.Address))], office.Authority.Fingerprint,

@@ -54,7 +54,7 @@ public sealed record MachineRequest(string Mesh, string Machine, string Key, IRe
     }
 }
 
-/// <summary>A member puts a machine out, at once.</summary>
+/// <summary>A member puts a machine out, at once, and withdraws all invitations of its name. There need not be a machine yet.</summary>
 /// <param name="Created">Unix time in seconds.</param>
 public sealed record MachineRevocation(string Mesh, string Member, string Machine, string Reason, long Created, string Nonce) : IAct<MachineRevocation>
 {

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text.Json;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Checks;
 using Mesh.Governance.Configurations;
@@ -180,6 +181,18 @@ public sealed record GovernanceState
     /// <summary>Whether the machine is untrusted, and its invitation lets it ask the mesh.</summary>
     public bool MayAsk(MachineRequest request) =>
         Governed.FindMachine(request.Machine)?.MayAsk ?? (request.Invitation is { } hash && Invitations.GetValueOrDefault(hash)?.Act is { MayAsk: true, Own: false });
+
+    /// <summary>Whether a machine can join by this invitation at a time (unix ms).</summary>
+    public bool IsOpen(InvitationState invitation, long time) =>
+        invitation is { UsedBy: null, IsRevoked: false } && time < invitation.Act.Expires * 1000 && Governed.FindMachine(invitation.Act.Machine) is null;
+
+    /// <summary>The rules for new entries that <see cref="Reduce"/> cannot have, because a ledger from before format 43 may break them.</summary>
+    /// <exception cref="ActRefusedException">The entry breaks one.</exception>
+    public void RequireAppendable(EntryDraft draft)
+    {
+        if (draft.Type == EntryTypes.Machine)
+            MachineEntries.RequireNotRevoked(this, draft.Body.Deserialize(GovernanceJson.Default.MachineBody)!);
+    }
 
     /// <summary>The state with one more entry.</summary>
     /// <exception cref="ActRefusedException">The entry breaks a rule.</exception>

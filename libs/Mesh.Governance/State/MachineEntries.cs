@@ -9,7 +9,8 @@ namespace Mesh.Governance.State;
 
 /// <summary>An invitation that can be used, or was and has not expired.</summary>
 /// <param name="UsedBy">The key of the machine that joined by it.</param>
-public sealed record InvitationState(string Hash, Invitation Act, string? UsedBy = null);
+/// <param name="IsRevoked">Its name was revoked while it was unused.</param>
+public sealed record InvitationState(string Hash, Invitation Act, string? UsedBy = null, bool IsRevoked = false);
 
 /// <summary>Which machines of others belong to the mesh. A member with a role invites and puts out; no votes are needed, as a machine alone changes no rule and little weight.</summary>
 internal static class MachineEntries
@@ -42,6 +43,14 @@ internal static class MachineEntries
         Require(body.Own == isOwn, ActCode.Conflict, "The entry and the invitation disagree on whether the machine is one of the mesh's own.");
         Require(body.MayAsk == mayAsk, ActCode.Conflict, "The entry and the invitation disagree on whether the machine may ask.");
         return after;
+    }
+
+    /// <summary>A machine that is in the mesh needs no invitation, whichever it names.</summary>
+    public static void RequireNotRevoked(GovernanceState state, MachineBody body)
+    {
+        if (body.Stage == Stage.Joined && SignedAct.Parse<MachineRequest>(body.Note).Act is { Invitation: { } hash } act)
+            Require(state.Invitations.GetValueOrDefault(hash) is not { IsRevoked: true } || state.Governed.FindMachine(act.Machine)?.Key == act.Key,
+                ActCode.Conflict, "This invitation was withdrawn. Ask for another one.");
     }
 
     /// <summary>In formats 3 and 4 a machine's act made a version of the configuration, with all machines in it.</summary>
@@ -93,8 +102,14 @@ internal static class MachineEntries
         var member = signed.SignedBy(act.Member, now);
         Require(member.Has(Role.Admin) || member.Has(Role.Oncall), ActCode.WrongRole, $"'{member.Name}' may not revoke a machine: that requires the role admin or oncall.");
         SignedAct.CheckNotAhead<MachineRevocation>(act.Created, entry.Time / 1000.0);
-        Require(now.FindMachine(act.Machine) is not null, ActCode.NotFound, $"There is no machine '{act.Machine}'.");
-        return state with { Configuration = now.With(MachineRoster.Of(now.Machines).Without(act.Machine)) };
+        var unused = state.Invitations.Values.Where(i => i.Act.Machine == act.Machine && i.UsedBy is null).ToList();
+        Require(now.FindMachine(act.Machine) is not null || unused.Exists(i => state.IsOpen(i, entry.Time)), ActCode.NotFound,
+            $"There is no machine '{act.Machine}', and no open invitation of that name.");
+        return state with
+        {
+            Configuration = now.With(MachineRoster.Of(now.Machines).Without(act.Machine)),
+            Invitations = state.Invitations.SetItems(unused.Select(i => KeyValuePair.Create(i.Hash, i with { IsRevoked = true }))),
+        };
     }
 
     private static InvitationState Invited(GovernanceState state, SignedAct<MachineRequest> signed, long time)

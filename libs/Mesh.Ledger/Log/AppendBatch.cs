@@ -25,6 +25,9 @@ internal sealed class AppendBatch<TState>(LedgerReplica<TState> replica, Func<TS
 
     public bool IsEmpty => _byId.Count == 0;
 
+    /// <summary>With the drafts that were added.</summary>
+    public TState State => _state;
+
     /// <summary>Adds a draft whose id the log does not have.</summary>
     /// <exception cref="EntryRefusedException">The rules refuse it.</exception>
     /// <exception cref="FormatException">It has no form of an entry.</exception>

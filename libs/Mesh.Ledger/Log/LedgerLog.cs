@@ -59,11 +59,15 @@ public sealed class LedgerLog<TState> : IAsyncDisposable
     /// <exception cref="EntryRefusedException">The rules refuse it.</exception>
     /// <exception cref="FormatException">It has no form of an entry.</exception>
     /// <exception cref="TimeoutException">The store did not take it in time. It may be there or not: ask again with the same id.</exception>
-    public async Task<Appended> AppendAsync(EntryDraft draft, CancellationToken stop)
+    public Task<Appended> AppendAsync(EntryDraft draft, CancellationToken stop) => AppendAsync(draft, null, stop);
+
+    /// <inheritdoc cref="AppendAsync(EntryDraft, CancellationToken)"/>
+    /// <param name="precondition">Gets the state just before the entry, and throws to refuse it. It is for a rule that earlier entries may break.</param>
+    public async Task<Appended> AppendAsync(EntryDraft draft, Action<TState>? precondition, CancellationToken stop)
     {
         if (!LedgerEntry.IsId(draft.Id))
             throw new FormatException($"An id must have 1 to {LedgerEntry.MostIdCharacters} characters without spaces and control characters.");
-        var waiting = new Waiting(draft, stop);
+        var waiting = new Waiting(draft, precondition, stop);
         try
         {
             await _waiting.Writer.WriteAsync(waiting, stop);
@@ -209,6 +213,7 @@ public sealed class LedgerLog<TState> : IAsyncDisposable
     {
         try
         {
+            waiting.Precondition?.Invoke(attempt.State);
             var appended = attempt.Add(waiting.Draft);
             return () => waiting.Outcome.TrySetResult(appended);
         }
@@ -224,7 +229,7 @@ public sealed class LedgerLog<TState> : IAsyncDisposable
         return () => waiting.Outcome.TrySetResult(found);
     }
 
-    private sealed record Waiting(EntryDraft Draft, CancellationToken Stop)
+    private sealed record Waiting(EntryDraft Draft, Action<TState>? Precondition, CancellationToken Stop)
     {
         public TaskCompletionSource<Appended> Outcome { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 

@@ -116,12 +116,15 @@ internal sealed class MachineLab : IAsyncDisposable, ILogger<GovernedNode>
     public Task<LedgerLog<LedgerView>> ReadLedgerAsync(string node = "governance") =>
         LedgerLog<LedgerView>.OpenAsync(_store, new(_log, node), LedgerView.Empty, LedgerView.Reduce, Time, default);
 
-    public async Task JoinAsync(string name)
+    /// <returns>The request that uses the invitation.</returns>
+    public async Task<string> InviteAsync(string name)
     {
         var (invitation, request) = Notes(_genesis.Mesh, _ada, name, Now);
         await Office.InviteAsync(invitation, default);
-        await Office.JoinAsync(request, default);
+        return request;
     }
+
+    public async Task JoinAsync(string name) => await Office.JoinAsync(await InviteAsync(name), default);
 
     public Task RevokeAsync(string name) => Office.RevokeAsync(Revocation(_genesis.Mesh, _ada, name, Now), default);
 

@@ -46,6 +46,8 @@ internal static class MachinesVerb
                 terminal.Say($"'{invitation.Machine}' is invited by {invitation.Member}, for another {Durations.Until(invitation.Expires, terminal.Now)}.");
             if (open.Count > MaxInvitations)
                 terminal.Say($"{open.Count} invitations are open. --json lists them all.");
+            if (open.Count > 0)
+                terminal.Say($"`mesh revoke NAME` withdraws an invitation.");
             return ExitCode.Ok;
         });
         return command;

@@ -7,7 +7,7 @@ import { countdown } from "../governance/time.js";
 import { hostOf } from "../map/hosts.js";
 import { $, element, set } from "../page/dom.js";
 import { bytes, count, percent, speed } from "../page/format.js";
-import { askToRevoke } from "./revoke.js";
+import { askToRevoke, askToWithdraw } from "./revoke.js";
 
 const facts = { hardware: "Hardware", speed: "Speed", load: "Sessions", share: "Share", gave: "Gave", took: "Took" };
 const mostModels = 4, mostInvitations = 20;
@@ -95,7 +95,10 @@ export function showInvitations(invitations) {
   fill($("invitations"), [listed, valid.length], () => valid.length === 0 ? [] : [
     element("h4", { textContent: "Invited" }),
     element("ul", {}, ...listed.map(({ machine, member, expires, own }) =>
-      element("li", {}, element("strong", { textContent: machine }), ` by ${member}, ${whose(own)} · `, countdown(expires)))),
+      element("li", {}, element("strong", { textContent: machine }), ` by ${member}, ${whose(own)} · `, countdown(expires), " ",
+        element("button", {
+          type: "button", className: "small", textContent: "Withdraw", ariaLabel: `Withdraw the invitation of ${machine}`, onclick: () => askToWithdraw(machine),
+        })))),
     valid.length > listed.length && element("p", { className: "hint", textContent: `And ${(valid.length - listed.length).toLocaleString("en")} more.` }),
   ]);
 }

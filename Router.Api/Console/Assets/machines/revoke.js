@@ -1,4 +1,4 @@
-// Puts a machine out: a question with a reason first.
+// Puts a machine out, or withdraws its invitations: a question with a reason first.
 
 import { attempt } from "../governance/act.js";
 import { revocationText } from "../governance/acts.js";
@@ -15,15 +15,27 @@ let look = async () => {};
 /** `lookAgain` shows at once who is left. */
 export const startRevoke = lookAgain => { look = lookAgain; };
 
-export function askToRevoke(machine) {
+export const askToRevoke = machine => ask(machine, {
+  verb: "Revoke", title: `Revoke ${machine}?`, done: `${machine} was revoked.`,
+  effects: [
+    "Its experts stop answering immediately, and its earlier invitations end. It must pair again to come back.",
+    "It finds its memories again only if it keeps its data folder, and does not run “mesh leave”."],
+});
+
+/** The ledger has one act for both, which ends all that a name has. */
+export const askToWithdraw = machine => ask(machine, {
+  verb: "Withdraw", title: `Withdraw the invitation of ${machine}?`, done: `The invitation of ${machine} was withdrawn.`,
+  effects: ["All tokens for this name stop working. If a machine has just joined with one, it is revoked. You can invite it again."],
+});
+
+function ask(machine, { verb, title, effects, done }) {
   const reason = element("textarea", { rows: 2, maxLength: 2000, required: !isOwner(), placeholder: isOwner() ? "Optional" : "" });
   const instead = element("p", { className: "instead" });
   const failure = element("p", { className: "bad", role: "alert" });
-  const now = element("button", { className: "danger", textContent: "Revoke" });
+  const now = element("button", { className: "danger", textContent: verb });
   const form = element("form", { method: "dialog" },
-    element("h2", { id: "revoke-title", textContent: `Revoke ${machine}?` }),
-    element("p", { textContent: "Its experts stop answering immediately. It must pair again to come back." }),
-    element("p", { textContent: "It finds its memories again only if it keeps its data folder, and does not run “mesh leave”." }),
+    element("h2", { id: "revoke-title", textContent: title }),
+    ...effects.map(textContent => element("p", { textContent })),
     element("label", {}, "Reason, for the ledger ", reason), instead, failure,
     element("div", { className: "row" }, element("button", { type: "button", textContent: "Cancel", onclick: () => dialog.close() }), now));
   const dialog = element("dialog", { className: "danger", "aria-labelledby": "revoke-title" }, form);
@@ -38,7 +50,7 @@ export function askToRevoke(machine) {
   form.addEventListener("input", draw);
   form.addEventListener("submit", event => {
     event.preventDefault();
-    if (!now.hidden) attempt(now, failure, () => revoke(machine, reason.value.trim() || defaultReason, dialog), look);
+    if (!now.hidden) attempt(now, failure, () => revoke(machine, reason.value.trim() || defaultReason, dialog, done), look);
   });
   document.addEventListener("governance", draw);
   dialog.addEventListener("close", () => {
@@ -50,9 +62,9 @@ export function askToRevoke(machine) {
   dialog.showModal();
 }
 
-async function revoke(machine, reason, dialog) {
+async function revoke(machine, reason, dialog, done) {
   await send("/governance/machines/revocations", await signed(revocationText(state.configuration.mesh, member().name, machine, reason)));
   dialog.close();
   $("machines-title").focus();   // its row is about to go, and the button with it
-  return `${machine} was revoked.`;
+  return done;
 }

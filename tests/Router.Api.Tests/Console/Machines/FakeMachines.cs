@@ -73,6 +73,7 @@ internal sealed class FakeMachines(FakeGovernance governance)
         app.MapPost("/governance/machines/revocations", (HttpRequest request) => TakeAsync<MachineRevocation>(request, r => r.Member, [Role.Admin, Role.Oncall], signed =>
         {
             Revocations = [.. Revocations, signed];
+            Invitations = [.. Invitations.Where(invitation => invitation.Act.Machine != signed.Act.Machine)];
             Joined = [.. Joined.Where(m => m.Name != signed.Act.Machine)];
         })).WithOrder(-1).ExcludeFromDescription();
     }

@@ -192,6 +192,21 @@ public sealed class MachinePageTests : GovernanceTest
     }
 
     [SkippableFact]
+    public async Task An_invitation_is_withdrawn()
+    {
+        var page = await ShowAsync(await VisitAsync("ada", Role.Admin));
+        await page.GetByLabel("Machine name").FillAsync("sam");
+        await Button(page, "Invite").ClickAsync();
+        await page.GetByRole(AriaRole.Button, new() { Name = "Withdraw the invitation of sam" }).ClickAsync();
+        var dialog = page.GetByRole(AriaRole.Dialog, new() { Name = "Withdraw the invitation of sam?" });
+        await dialog.GetByLabel("Reason").FillAsync("The token leaked.");
+        await dialog.GetByRole(AriaRole.Button, new() { Name = "Withdraw" }).ClickAsync();
+        await Expect(page.Locator("#invitations")).ToBeEmptyAsync();
+        var act = Assert.Single(_machines.Revocations).Act;
+        Assert.Equal(("ada", "sam", "The token leaked."), (act.Member, act.Machine, act.Reason));
+    }
+
+    [SkippableFact]
     public async Task An_untrusted_machine_can_be_invited_to_ask()
     {
         var page = await ShowAsync(await VisitAsync("ada", Role.Admin));
