@@ -9,17 +9,20 @@ namespace Mesh.Chat;
 public static class Truncation
 {
     /// <summary>A step is this share of the room that system messages and tools leave.</summary>
-    private const int StepsPerRoom = 3;
+    private const int StepsPerRoom = 4;
 
     /// <summary>Mistral's templates take only ids of nine characters.</summary>
     private const string SampleId = "call00001";
 
     /// <summary>The longest prompt of at most <paramref name="room"/> tokens. If there is none, the whole one, so that a refusal names its length.</summary>
-    public static int[] Encode(int room, ITokenizer tokenizer, IReadOnlyList<ChatTurn> turns, AnswerForm form, ChatEnd end = ChatEnd.NewAnswer)
+    /// <param name="limit">A whole conversation of so many tokens stays, even if they are more than <paramref name="room"/>.</param>
+    /// <returns>With the number of turns that it leaves out.</returns>
+    public static (int[] Tokens, int Dropped) Encode(
+        int limit, int room, ITokenizer tokenizer, IReadOnlyList<ChatTurn> turns, AnswerForm form, ChatEnd end = ChatEnd.NewAnswer)
     {
-        var prompt = ChatPrompt.Encode(tokenizer, turns, form, end);
-        if (prompt.Length <= room)
-            return prompt;
+        var (prompt, dropped) = (ChatPrompt.Encode(tokenizer, turns, form, end), 0);
+        if (prompt.Length <= limit)
+            return (prompt, 0);
         // What the template adds can be more than a short turn's own text.
         var turnMarkup = MarkupOf(tokenizer, new("assistant", "x"), new("user", "x")) / 2;
         var callMarkup = !turns.Any(turn => turn.Calls.Count > 0) ? 0
@@ -31,19 +34,23 @@ public static class Truncation
         for (var (low, high) = (0, cuts.Count - 1); low <= high;)
         {
             var middle = (low + high) / 2;
-            var shorter = ChatPrompt.Encode(tokenizer, cuts[middle](), form, end);
+            var kept = cuts[middle]();
+            var shorter = ChatPrompt.Encode(tokenizer, kept, form, end);
             if (shorter.Length > room)
                 low = middle + 1;
             else
-                (prompt, high) = (shorter, middle - 1);
+                (prompt, dropped, high) = (shorter, turns.Count - kept.Count, middle - 1);
         }
-        return prompt;
+        return (prompt, dropped);
 
         int Count(string text) => tokenizer.Encode(text).Length;
     }
 
-    /// <summary>The tokens for a prompt. The answer gets the room that was asked for, up to half the window, or a quarter of it.</summary>
-    public static int RoomIn(int window, int? maxTokens) => window - Math.Min(maxTokens ?? window / 4, window / 2);
+    /// <summary>The most tokens of a conversation that fits. Most answers end long before their limit, so it need only leave a sixteenth of the window.</summary>
+    public static int LimitIn(int window, int? maxTokens) => window - Math.Min(maxTokens ?? window, window / 16);
+
+    /// <summary>The tokens for a prompt that must be shortened. The answer gets the room that was asked for, up to half the window, or an eighth of it.</summary>
+    public static int RoomIn(int window, int? maxTokens) => window - Math.Min(maxTokens ?? window / 8, window / 2);
 
     /// <summary>The shorter forms of a conversation, the longest first. Each is made when it is called.</summary>
     /// <param name="room">The tokens that the tools leave for the turns.</param>

@@ -81,7 +81,7 @@ public sealed class ServerClient(Uri url, Func<string?> key, Func<string> mesh, 
             request = request with { Continues = false, Messages = [.. request.Messages.SkipLast(1)] };
         // An answer of calls has no text that a schema could apply to.
         request = request with { Model = model.Listed.Name, Schema = request.MustCall ? null : request.Schema };
-        var answer = await Truncation.OpenAsync(program, request, model, cancellationToken);
+        var answer = await program.OpenAsync(request, model, cancellationToken);
         answer.Parser.Check += new IgnoredFields(request, program.Refuse).Check;
         return answer;
     }

@@ -5,36 +5,20 @@ using Mesh.Servers.Wire;
 
 namespace Mesh.Servers;
 
-/// <summary>Shortens what is too long, if the client allows that. Only the server can count tokens, so it is asked again.</summary>
+/// <summary>Cuts texts to embed that are too long, if the client allows that. Only the server can count tokens, so it is asked again.</summary>
 internal static class Truncation
 {
-    /// <summary>A router shortens a conversation first, unless it is of an earlier release or the context's length is not listed.</summary>
-    public static async Task<OpenAnswer> OpenAsync(ServerProgram program, ServerRequest request, KnownModel model, CancellationToken cancellationToken)
-    {
-        while (true)
-            try
-            {
-                return await program.OpenAsync(request, model, cancellationToken);
-            }
-            catch (ApiException fault) when (fault.Code == Faults.TooLong && request.Truncates && WithoutOldest(request.Messages) is { } rest)
-            {
-                request = request with { Messages = rest };
-            }
-    }
-
     public static async Task<ServerVectors> EmbedAsync(ServerProgram program, ServerTexts request, CancellationToken cancellationToken)
     {
         try
         {
-            return await program.EmbedAsync(request, cancellationToken);
+            // A server that may cut does not tell whether it has.
+            return await program.EmbedAsync(request with { Truncates = false }, cancellationToken);
         }
-        catch (ApiException fault) when (fault.Code == Faults.TooLong && request is { Truncates: true, Texts: [{ Length: > 2 } text] })
+        catch (ApiException fault) when (fault.Code == Faults.TooLong && request.Truncates)
         {
-            var length = Math.Max(2, (int)(0.95 * text.Length * (fault.Overflow is { Tokens: > 0 } overflow ? (double)overflow.Limit / overflow.Tokens : 0.8)));
-            return await EmbedAsync(program, request with { Texts = [text[..(char.IsLowSurrogate(text[length]) ? length - 1 : length)]] }, cancellationToken);
-        }
-        catch (ApiException fault) when (fault.Code == Faults.TooLong && request is { Truncates: true, Texts.Count: > 1 })
-        {
+            if (request.Texts.Count == 1)
+                return await EmbedStartAsync(program, request, cancellationToken) with { Truncated = 1 };
             // The error does not say which text it means.
             var parts = new List<ServerVectors>();
             foreach (var text in request.Texts)
@@ -43,10 +27,16 @@ internal static class Truncation
         }
     }
 
-    /// <summary>Drops the oldest quarter of the turns, and keeps the system's messages. Null if only one turn is left.</summary>
-    private static ServerMessage[]? WithoutOldest(IReadOnlyList<ServerMessage> messages)
+    private static async Task<ServerVectors> EmbedStartAsync(ServerProgram program, ServerTexts request, CancellationToken cancellationToken)
     {
-        int[] turns = [.. Enumerable.Range(0, messages.Count).Where(i => messages[i].Role == "user")];
-        return turns.Length < 2 ? null : [.. messages.Where((message, i) => message.Role == "system" || i >= turns[Math.Max(1, turns.Length / 4)])];
+        try
+        {
+            return await program.EmbedAsync(request, cancellationToken);
+        }
+        catch (ApiException fault) when (fault.Code == Faults.TooLong && request.Texts is [{ Length: > 2 } text])
+        {
+            var length = Math.Max(2, (int)(0.95 * text.Length * (fault.Overflow is { Tokens: > 0 } overflow ? (double)overflow.Limit / overflow.Tokens : 0.8)));
+            return await EmbedStartAsync(program, request with { Texts = [text[..(char.IsLowSurrogate(text[length]) ? length - 1 : length)]] }, cancellationToken);
+        }
     }
 }

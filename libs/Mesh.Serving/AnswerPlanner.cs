@@ -57,15 +57,20 @@ internal sealed class AnswerPlanner(ModelDirectory models, IRoutingFilter[] filt
                 await model.LoadAsync(0, 0, cancellationToken);
                 return new(new(request, forServers, maxTokens, handedOver?.Id), model);
             }
-            var prompts = PromptWriter.Write(request, model);
+            var prompts = PromptWriter.Write(request, model, out var loss);
             meter?.OnPrompt(prompts.Sum(prompt => prompt.Length), maxTokens);
             Check(request, model, prompts);
+            // The token loop cuts these.
+            if (Options(request, model).SlideAnchor is not null && ContextWindow.Of(model.Cards) is > 0 and var window)
+                loss = loss.Max(new(0, prompts.Count(prompt => prompt.Length > window)));
+            if (loss != default && sink is not null)
+                await sink.WriteAsync(new AnswerEvent.Shortened(loss), cancellationToken);
             if (model.NeedsDraw)
                 model.Draw(prompts.MaxBy(p => p.Length)!, settings.Sampling.Seed, Options(request, model), await FavouritesAsync(request, model.Pool, cancellationToken));
             if (request.Begun is { } begun)
                 Continuations.CheckPlanned(new(new(request, model, prompts, maxTokens), model), begun.Origin);
             var overflow = await AwaitModelAsync(LoadAsync(request, model, prompts, maxTokens, cancellationToken), sink, cancellationToken);
-            return new(new(request, model, prompts, maxTokens, handedOver?.Id), model) { Overflow = overflow, ImageReaders = readers };
+            return new(new(request, model, prompts, maxTokens, handedOver?.Id) { Loss = loss }, model) { Overflow = overflow, ImageReaders = readers };
         }
         catch
         {

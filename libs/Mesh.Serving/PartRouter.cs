@@ -68,6 +68,7 @@ internal sealed partial class PartRouter(AnswerRun whole, AnswerPlanner planner,
             using var lease = isFirst ? null : OwnLeaseOf(run);
             if (!isFirst)
                 await RouteAsync(run, cancellationToken);
+            choice.Loss = choice.Loss.Max(run.Plan.Loss);
             var left = First.Plan.MaxTokens - choice.TokenCount;
             var maxTokens = left - following * Math.Min(ReservedTokens, left / (following + 1));
             IChoiceObserver[] observers = [.. shared, .. writer.Observe(run.Observers[_shared.Length..])];
@@ -94,7 +95,7 @@ internal sealed partial class PartRouter(AnswerRun whole, AnswerPlanner planner,
         if (answers.Count > 0 && PromptWriter.Write(request, model)[0].Length + ReservedTokens > ContextWindow.Of(model.Cards))
             request = RequestOf(answers.Count, []);
         var run = part.Experts is { } experts ? await HandOverAsync(request, experts, sink, cancellationToken) : null;
-        run ??= new(new(request, model, PromptWriter.Write(request, model), whole.Plan.MaxTokens, whole.Plan.Id), model);
+        run ??= new(new(request, model, PromptWriter.Write(request, model, out var loss), whole.Plan.MaxTokens, whole.Plan.Id) { Loss = loss }, model);
         (run.Part, run.Observers, run.Spread) = (part, _shared, whole.Spread);
         return run;
     }

@@ -34,7 +34,7 @@ public sealed class TruncationTests
     {
         ChatTurn[] turns = [new("user", string.Concat(Enumerable.Repeat("Do this and that. ", 200))), .. Loop(2)];
 
-        Assert.Equal(ChatPrompt.Encode(TinyModel.Tokenizer, turns, default), Truncation.Encode(Room, TinyModel.Tokenizer, turns, default));
+        Assert.Equal(ChatPrompt.Encode(TinyModel.Tokenizer, turns, default), Encode(Room, turns));
     }
 
     [Fact]
@@ -43,7 +43,7 @@ public sealed class TruncationTests
         var last = new ChatTurn("user", string.Concat(Enumerable.Repeat("Do this and that. ", 40)));
         var alone = ChatPrompt.Encode(TinyModel.Tokenizer, [last], default);
 
-        Assert.Equal(alone, Truncation.Encode(alone.Length, TinyModel.Tokenizer, [.. Talk(31), last], default));
+        Assert.Equal(alone, Encode(alone.Length, [.. Talk(31), last]));
     }
 
     [Theory]
@@ -53,7 +53,7 @@ public sealed class TruncationTests
     {
         var prompts = Enumerable.Range(40, 30)
             .Select(ChatTurn[] (count) => isLoop ? [new("user", "Find the port."), .. Loop(count)] : [.. Talk(count + 40), new("user", "Go on.")])
-            .Select(turns => Truncation.Encode(2 * Room, TinyModel.Tokenizer, turns, default)).ToArray();
+            .Select(turns => Encode(2 * Room, turns)).ToArray();
 
         Assert.All(prompts, prompt => Assert.InRange(prompt.Length, Room, 2 * Room));
         Assert.InRange(prompts.Zip(prompts[1..]).Count(pair => pair.First.AsSpan().CommonPrefixLength(pair.Second) > pair.Second.Length / 2), 21, 29);
@@ -64,13 +64,29 @@ public sealed class TruncationTests
     {
         int[] tokens = [.. Enumerable.Range(0, 100)];
 
-        Assert.Equal([0, 30, 30], new[] { 90, 91, 100 }.Select(count => Truncation.Newest(90, tokens[..count])[0]));
+        Assert.Equal([0, 22, 22], new[] { 90, 91, 100 }.Select(count => Truncation.Newest(90, tokens[..count])[0]));
         Assert.Empty(Truncation.Newest(-1, tokens));
     }
 
+    [Fact]
+    public void A_conversation_stays_whole_up_to_its_limit_and_then_tells_how_many_turns_went()
+    {
+        ChatTurn[] turns = [.. Talk(30), new("user", "Last.")];
+        var whole = ChatPrompt.Encode(TinyModel.Tokenizer, turns, default).Length;
+
+        var (tokens, dropped) = Truncation.Encode(whole, whole - 9, TinyModel.Tokenizer, turns, default);
+        Assert.Equal((whole, 0), (tokens.Length, dropped));
+
+        (tokens, dropped) = Truncation.Encode(whole - 1, whole - 9, TinyModel.Tokenizer, turns, default);
+        Assert.InRange(dropped, 2, 18);
+        Assert.Equal(ChatPrompt.Encode(TinyModel.Tokenizer, turns[dropped..], default), tokens);
+    }
+
+    private static int[] Encode(int room, ChatTurn[] turns) => Truncation.Encode(room, room, TinyModel.Tokenizer, turns, default).Tokens;
+
     private static string Text(ChatTurn[] turns)
     {
-        var prompt = Truncation.Encode(Room, TinyModel.Tokenizer, turns, default);
+        var prompt = Encode(Room, turns);
         Assert.InRange(prompt.Length, 1, Room);
         return TinyModel.Tokenizer.Decode(prompt);
     }

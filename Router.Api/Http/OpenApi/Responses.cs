@@ -30,7 +30,7 @@ public abstract record CompletionHead
     [JsonPropertyName("mesh")] public AnswerMesh? Mesh { get; init; }
 }
 
-/// <summary>Where <c>mesh.labels</c> asks for it, and with memories, a consensus, a race, a fallback or the mesh's own tools.</summary>
+/// <summary>Where <c>mesh.labels</c> asks for it, and with memories, a consensus, a race, a fallback, a shortened prompt or the mesh's own tools.</summary>
 public sealed record AnswerMesh([property: JsonPropertyName("label")] string Label, [property: JsonPropertyName("override")] AnswerOverride? Override = null)
 {
     [JsonPropertyName("memories")] public IReadOnlyList<UsedMemory>? Memories { get; init; }
@@ -39,6 +39,8 @@ public sealed record AnswerMesh([property: JsonPropertyName("label")] string Lab
     [JsonPropertyName("fallback")] public FallbackReport? Fallback { get; init; }
     [JsonPropertyName("calls")] public IReadOnlyList<JsonElement>? Calls { get; init; }
     [JsonPropertyName("context_tokens")] public int? ContextTokens { get; init; }
+    [JsonPropertyName("dropped_messages")] public int? DroppedMessages { get; init; }
+    [JsonPropertyName("truncated_inputs")] public int? TruncatedInputs { get; init; }
     [JsonPropertyName("tool_warnings")] public IReadOnlyList<string>? ToolWarnings { get; init; }
 }
 

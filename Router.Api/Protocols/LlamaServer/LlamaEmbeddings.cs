@@ -18,7 +18,7 @@ internal static class LlamaEmbeddings
         using var model = await models.LeaseAsync(name, needs, RequestCancellation.TokenOf(context));
         model.OnAsked = LiveRequests.Follow(context);
         EmbeddingInputs.Warn(context, model, inputs.Cut);
-        var (vectors, tokens) = await inputs.EmbedAsync(model, isRaw, RequestCancellation.TokenOf(context));
+        var (vectors, tokens) = await inputs.EmbedAsync(model, isRaw, context.Response, RequestCancellation.TokenOf(context));
         DoorUsage.Count(context, tokens);
         await buffers.SendWholeAsync(context, json =>
         {

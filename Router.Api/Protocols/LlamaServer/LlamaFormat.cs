@@ -91,7 +91,7 @@ internal sealed class LlamaFormat(bool listProbabilities, ResponseFields? fields
         WriteSettings(json, completion);
         json.WriteString("prompt"u8, completion.PromptTextOf(choice));
         json.WriteBoolean("has_new_line"u8, _broken.Contains(choice.Index));
-        json.WriteBoolean("truncated"u8, false);
+        json.WriteBoolean("truncated"u8, completion.Loss != default);
         json.WriteString("stop_type"u8, choice.Finish != FinishReason.Stop ? "limit" : choice.StoppedBy.IsEmpty ? "eos" : "word");
         json.WriteString("stopping_word"u8, choice.StoppedBy);
         json.WriteNumber("tokens_cached"u8, completion.PromptTokensOf(choice) + choice.TokenCount);   // what the cache holds now, as in llama-server

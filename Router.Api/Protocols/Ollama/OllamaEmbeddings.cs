@@ -75,10 +75,11 @@ internal sealed class OllamaEmbeddings(ModelDirectory models, AnswerBuffers buff
         if (model.Tokenizer is null && request.Inputs.Texts.Count > 0)
         {
             var askedAt = time.GetTimestamp();
-            var (vectors, tokens) = await model.EmbedAsync(request.Inputs.ForServer() with { IsRaw = mayBeRaw }, cancellationToken);
+            var (vectors, tokens) = await EmbeddingInputs.AskServerAsync(
+                model, request.Inputs.ForServer() with { IsRaw = mayBeRaw }, context.Response, cancellationToken);
             return new(vectors, tokens, askedAt, model.Halted);
         }
-        var texts = Encode(request.Inputs, model);
+        var texts = Encode(request.Inputs, model, context.Response);
         var isRaw = mayBeRaw && model.Card!.Weights is { HasRawEmbeddings: true };
         var longest = texts.Select(text => text.Length).DefaultIfEmpty().Max();
         await model.LoadAsync(longest, longest, cancellationToken);
@@ -86,11 +87,11 @@ internal sealed class OllamaEmbeddings(ModelDirectory models, AnswerBuffers buff
         return new(texts.Length == 0 ? [] : await model.EmbedAsync(texts, isRaw, cancellationToken), texts.Sum(text => text.Length), loadedAt, model.Halted);
     }
 
-    private static int[][] Encode(EmbeddingInputs inputs, ModelLease model)
+    private static int[][] Encode(EmbeddingInputs inputs, ModelLease model, HttpResponse response)
     {
         try
         {
-            return inputs.Encode(model);
+            return inputs.Encode(model, response);
         }
         catch (ApiException error) when (error.Overflow is { } overflow)
         {

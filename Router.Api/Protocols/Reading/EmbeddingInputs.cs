@@ -58,28 +58,43 @@ internal sealed record EmbeddingInputs(string Field, IReadOnlyList<RawText> Text
     };
 
     /// <exception cref="ApiException">Invalid: a text has no tokens or too many, or the answer would be too large.</exception>
-    public int[][] Encode(ModelLease model)
+    public int[][] Encode(ModelLease model, HttpResponse response)
     {
         if (model.Card!.Weights is { Width: > 0 and var width } && Texts.Count > MaxNumbers / width)
             throw ApiErrors.Invalid(Field, $"Invalid '{Field}': this model embeds at most {MaxNumbers / width} texts in one request.", "array_above_max_length");
-        int[][] texts = [.. Texts.Select(text => Encode(text, model))];
+        int[][] whole = [.. Texts.Select(text => Encode(text, model))];
+        var texts = Array.ConvertAll(whole, text => Cut?.Apply(text, model.RequireTokenizer(), model.Card.ContextLength) ?? text);
         Check(model, texts, Field);
+        NameTruncated(response, whole, texts);
         return texts;
     }
 
     /// <summary>A vector for each text, and the number of their tokens.</summary>
     /// <param name="isRaw">By <see cref="ReadIsRaw"/>.</param>
     /// <exception cref="ApiException">The texts are refused, or nobody could embed them.</exception>
-    public async Task<(IReadOnlyList<float[]> Vectors, int Tokens)> EmbedAsync(ModelLease model, bool isRaw, CancellationToken cancellationToken)
+    public async Task<(IReadOnlyList<float[]> Vectors, int Tokens)> EmbedAsync(
+        ModelLease model, bool isRaw, HttpResponse response, CancellationToken cancellationToken)
     {
-        if (model.Tokenizer is not null && Encode(model) is var texts)
+        if (model.Tokenizer is not null && Encode(model, response) is var texts)
             return (await model.EmbedAsync(texts, isRaw, cancellationToken), texts.Sum(text => text.Length));
         if (isRaw)
             throw ApiErrors.Unsupported("embd_normalize", "Unsupported value for 'embd_normalize': a model on another server gives only normalised vectors.");
         var forServer = ForServer();
-        var (vectors, tokens) = await AtServerAsync(model.EmbedAsync(forServer, cancellationToken), forServer.Texts, Field);
+        var (vectors, tokens) = await AtServerAsync(AskServerAsync(model, forServer, response, cancellationToken), forServer.Texts, Field);
         return (vectors, tokens);
     }
+
+    /// <summary>Has another server embed or rank texts, and tells the client how many were cut.</summary>
+    public static async Task<ServerVectors> AskServerAsync(ModelLease model, ServerTexts texts, HttpResponse response, CancellationToken cancellationToken)
+    {
+        var vectors = await model.EmbedAsync(texts, cancellationToken);
+        LossHeaders.Set(response, LossHeaders.TruncatedInputs, vectors.Truncated);
+        return vectors;
+    }
+
+    /// <summary>Tells the client how many texts were cut.</summary>
+    public static void NameTruncated(HttpResponse response, int[][] whole, int[][] read) =>
+        LossHeaders.Set(response, LossHeaders.TruncatedInputs, whole.Zip(read).Count(text => text.Second.Length < text.First.Length));
 
     /// <exception cref="ApiException">Invalid: they have token ids.</exception>
     public ServerTexts ForServer() =>
@@ -92,13 +107,11 @@ internal sealed record EmbeddingInputs(string Field, IReadOnlyList<RawText> Text
     private static TooLongException Naming(ApiException error, string path, string fault) =>
         new(error, $"'{path}' {fault}. Set 'truncate' to true to have it cut.") { Overflow = error.Overflow };
 
-    private int[] Encode(RawText text, ModelLease model)
+    private static int[] Encode(RawText text, ModelLease model)
     {
         var tokens = text.Encode(model.RequireTokenizer());
         // One blank text must not fail a whole batch of documents.
-        if (tokens.Length == 0 && text.Parts.Count > 0)
-            return model.RequireTokenizer().Encode(" ");
-        return Cut?.Apply(tokens, model.RequireTokenizer(), model.Card!.ContextLength) ?? tokens;
+        return tokens.Length == 0 && text.Parts.Count > 0 ? model.RequireTokenizer().Encode(" ") : tokens;
     }
 
     private sealed class TooLongException(ApiException error, string advice)

@@ -58,9 +58,10 @@ internal sealed record TextCut(int MaxTokens = int.MaxValue, bool KeepsEnd = fal
     }
 
     /// <summary>A query and a document as a reranker reads them. The query is cut only where it would take more than half of the room.</summary>
-    public int[] ApplyToPair(string query, string document, ITokenizer tokenizer, int context)
+    /// <param name="pair">Both, whole.</param>
+    public int[] ApplyToPair(int[] pair, string query, string document, ITokenizer tokenizer, int context)
     {
-        var (pair, limit) = (tokenizer.EncodePair(query, document), Math.Min(MaxTokens, context));
+        var limit = Math.Min(MaxTokens, context);
         if (pair.Length <= Math.Min(limit, Math.Min(MaxDocumentTokens, MaxQueryTokens)))
             return pair;
         var (asked, read) = (tokenizer.Encode(query), tokenizer.Encode(document));

@@ -92,7 +92,7 @@ internal abstract class AnswerFormat
     public void WriteMesh(Utf8JsonWriter json, Completion completion)
     {
         // The released schema requires the label, and a client may get a shared memory without asking.
-        var hasNotes = _notes is not null || completion.Fallback is not null;
+        var hasNotes = _notes is not null || completion.Fallback is not null || completion.Loss != default;
         var label = completion.Settings.Labels.IsShown || hasNotes ? _label : null;
         if (label is null && _receipt is null && !hasNotes)
             return;
@@ -104,6 +104,7 @@ internal abstract class AnswerFormat
             json.WritePropertyName("fallback"u8);
             JsonSerializer.Serialize(json, fallback);
         }
+        WriteLoss(json, completion.Loss);
         foreach (var (name, note) in _notes ?? [])
         {
             json.WritePropertyName(name);
@@ -125,6 +126,15 @@ internal abstract class AnswerFormat
         var written = write();
         _notes = all;
         return written;
+    }
+
+    /// <summary>Into the <c>mesh</c> object. A stream may have sent its headers before this is known.</summary>
+    protected static void WriteLoss(Utf8JsonWriter json, PromptLoss loss)
+    {
+        if (loss.DroppedMessages > 0)
+            json.WriteNumber("dropped_messages"u8, loss.DroppedMessages);
+        if (loss.TruncatedInputs > 0)
+            json.WriteNumber("truncated_inputs"u8, loss.TruncatedInputs);
     }
 
     /// <summary>The field as llama-server has it.</summary>

@@ -58,23 +58,36 @@ internal class Reply(HttpContext context, AnswerFormat format, AnswerBuffers buf
                 if (name == MemoryHeaders.Note && !HasSent)
                     MemoryHeaders.NameUsed(context.Response, note);
                 break;
+            case AnswerEvent.Shortened(var loss):
+                NameLoss(loss);
+                break;
             case AnswerEvent.Started(var completion):
                 Completion = completion;
                 if (completion.Tokenizer is null && !HasSent)
                     WarningHeader.Add(context.Response, completion.Settings.NotForServers);
                 NameFallback(completion);
+                NameLoss(completion.Loss);
                 break;
             case AnswerEvent.ToolStep step:
                 format.Tools.Add(step);
                 break;
             case AnswerEvent.Finished(var completion):
                 NameFallback(completion);
+                NameLoss(completion.Loss);
                 return format.CompleteAsync(completion, cancellationToken);
             case AnswerEvent.Receipt(var json):
                 format.OnReceipt(json);
                 break;
         }
         return ValueTask.CompletedTask;
+    }
+
+    protected void NameLoss(PromptLoss loss)
+    {
+        if (HasSent)
+            return;
+        LossHeaders.Set(context.Response, LossHeaders.DroppedMessages, loss.DroppedMessages);
+        LossHeaders.Set(context.Response, LossHeaders.TruncatedInputs, loss.TruncatedInputs);
     }
 
     private void NameFallback(Completion completion)

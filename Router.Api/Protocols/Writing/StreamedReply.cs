@@ -152,6 +152,8 @@ internal sealed partial class StreamedReply(
 
     private void Begin()
     {
+        if (!HasSent && _isOpen is not null)
+            NameLoss(Completion.Loss);
         if (_wire!.Events.IsEmpty)
             Format.Accept(_wire.Events);
         if (_hasBegun || _isOpen is null)

@@ -46,4 +46,8 @@ public sealed record ServerTexts(string Model, IReadOnlyList<string> Texts)
 
 /// <param name="Vectors">One for each text, in order. They have the same length, and only finite numbers.</param>
 /// <param name="Tokens">Of all texts; 0 if the server does not tell.</param>
-public sealed record ServerVectors(IReadOnlyList<float[]> Vectors, int Tokens);
+public sealed record ServerVectors(IReadOnlyList<float[]> Vectors, int Tokens)
+{
+    /// <summary>How many of the texts were cut.</summary>
+    public int Truncated { get; init; }
+}

@@ -23,7 +23,7 @@ public sealed record ServerRequest(string Model, int? MaxTokens)
     /// <summary>The last message is the assistant's, and the answer goes on from its last character without repeating it.</summary>
     public bool Continues { get; init; }
 
-    /// <summary>The oldest messages may be left out if the conversation is too long. Otherwise it is refused.</summary>
+    /// <summary>The client accepts a shortened conversation. The router shortens it, so this only admits a server that cannot refuse a long one.</summary>
     public bool Truncates { get; init; }
 
     /// <summary>A text to continue, without a chat template.</summary>

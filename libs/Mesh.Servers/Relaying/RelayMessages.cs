@@ -23,6 +23,9 @@ internal sealed record RelayCall(ServerRequest? Answer = null, ServerTexts? Embe
 /// <param name="Tokens">Ends the reply to a call that embeds, counts or unloads.</param>
 internal sealed record RelayLine(ServerEvent? Event = null, float[]? Vector = null, int? Tokens = null, RelayFault? Fault = null)
 {
+    /// <summary>Beside <see cref="Tokens"/>, see <see cref="ServerVectors.Truncated"/>.</summary>
+    public int Truncated { get; init; }
+
     /// <summary>Throws the line's fault, if it has one.</summary>
     public static RelayLine Read(ReadOnlySpan<byte> json) => JsonSerializer.Deserialize<RelayLine>(json, RelayJson.Replies) switch
     {

@@ -31,7 +31,7 @@ public sealed class RelayedServer(Func<HttpContent, CancellationToken, Task<Http
     public async Task<ServerVectors> EmbedAsync(ServerTexts request, CancellationToken cancellationToken)
     {
         var reply = await TimedCalls.RunAsync(ServerLimits.FirstPieceTimeout, time, token => CallAsync(new(Embed: request), request.Texts.Count, token), cancellationToken);
-        return VectorCheck.Of(request, reply.Vectors, reply.Tokens);
+        return VectorCheck.Of(request, reply.Vectors, reply.Tokens) with { Truncated = Math.Clamp(reply.Truncated, 0, request.Texts.Count) };
     }
 
     public Task UnloadAsync(string model, CancellationToken cancellationToken) =>
@@ -48,7 +48,7 @@ public sealed class RelayedServer(Func<HttpContent, CancellationToken, Task<Http
             {
                 var line = RelayLine.Read(json.Span);
                 if (line.Tokens is { } tokens)
-                    return new(vectors, tokens);
+                    return new(vectors, tokens) { Truncated = line.Truncated };
                 vectors.Add(line.Vector is { Length: <= ServerLimits.MaxDimensions } vector && vectors.Count < maxVectors ? vector : throw Faults.Invalid("invalid vectors"));
             }
         }

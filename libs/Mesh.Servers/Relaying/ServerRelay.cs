@@ -29,7 +29,7 @@ public static class ServerRelay
                     var reply = await server.EmbedAsync(texts, cancellationToken);
                     foreach (var vector in reply.Vectors)
                         await WriteAsync(new(Vector: vector));
-                    await WriteAsync(new(Tokens: reply.Tokens));
+                    await WriteAsync(new(Tokens: reply.Tokens) { Truncated = reply.Truncated });
                     break;
                 case (null, null, null, { } chat) when IsWhole(chat):
                     await WriteAsync(new(Tokens: await server.CountAsync(chat, cancellationToken) ?? 0));

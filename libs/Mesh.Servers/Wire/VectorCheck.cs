@@ -19,7 +19,7 @@ internal static class VectorCheck
     }
 
     public static ServerVectors Join(ServerTexts request, List<ServerVectors> parts) =>
-        Of(request, [.. parts.SelectMany(part => part.Vectors)], parts.Sum(part => (long)part.Tokens));
+        Of(request, [.. parts.SelectMany(part => part.Vectors)], parts.Sum(part => (long)part.Tokens)) with { Truncated = parts.Sum(part => part.Truncated) };
 
     private static void Normalise(float[] vector)
     {

@@ -16,6 +16,9 @@ public abstract record AnswerEvent
     /// <summary>The request waits for its model, which can take minutes. It comes before <see cref="Started"/>, if at all, and may come again. Writing it must not fail.</summary>
     public sealed record Loading : AnswerEvent;
 
+    /// <summary>An early <see cref="Completion.Loss"/>, because a stream's headers may go out while the request waits for its model or its turn.</summary>
+    public sealed record Shortened(PromptLoss Loss) : AnswerEvent;
+
     /// <summary>The label that the answer will have.</summary>
     public sealed record Labelled(AnswerLabel Label) : AnswerEvent;
 

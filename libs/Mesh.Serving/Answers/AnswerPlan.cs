@@ -66,6 +66,9 @@ public sealed class AnswerPlan
     /// <summary>They are empty only for other servers. Each has <see cref="CompletionSettings.Candidates"/> choices, in order.</summary>
     public ImmutableArray<ImmutableArray<int>> Prompts { get; }
 
+    /// <summary>What <see cref="Prompts"/> leave out.</summary>
+    public PromptLoss Loss { get; internal init; }
+
     /// <summary>The last thing that the user said, or the end of a text; null where there are several prompts.</summary>
     public string? Question { get; }
 

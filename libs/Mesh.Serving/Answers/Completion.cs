@@ -65,6 +65,9 @@ public sealed class Completion
 
     public IReadOnlyList<CompletionChoice> Choices { get; private set; }
 
+    /// <summary>It may grow until the first token, and with each part.</summary>
+    public PromptLoss Loss => Choices.Aggregate(_run.Plan.Loss, (loss, choice) => loss.Max(choice.Loss));
+
     /// <summary>Whether thoughts can come before its text.</summary>
     public bool MayThink => _run.Plan.Reasoning is not null || Tokenizer is null;
 

@@ -36,6 +36,9 @@ public sealed class CompletionChoice(int index, ITokenizer? tokenizer, Completio
 
     internal int ServerPromptTokens { get; set; }
 
+    /// <summary>Of those prompts that the plan does not have: another server's, a later part's, or one in an expert's own markup.</summary>
+    internal PromptLoss Loss { get; set; }
+
     /// <summary>Draft tokens that the experts checked, and those of them that were accepted.</summary>
     public (int Count, int Accepted) Drafts { get; internal set; }
 

@@ -2,14 +2,15 @@ using Mesh.Chat;
 using Mesh.Contracts.Requests;
 using Mesh.Contracts.Servers;
 using Mesh.Pools.Servers;
+using Mesh.Serving.Answers;
 using Mesh.Serving.Requests;
 using Mesh.Templates;
 
 namespace Mesh.Serving.Running;
 
 /// <summary>
-/// Has one server answer a conversation, after the first step of <see cref="Truncation"/> that leaves the answer room. The planner cannot
-/// choose that step: each server has its own context, and none may get a text before the filters have passed it.
+/// Has one server answer a conversation, whole or after the first step of <see cref="Truncation"/> that leaves the answer room. The planner
+/// cannot choose that step: each server has its own context, and none may get a text before the filters have passed it.
 /// </summary>
 internal sealed class ServerChat(AnswerInput.Chat chat, CompletionSettings settings, ServerRequest asked, ServerAttempt attempt)
 {
@@ -24,6 +25,9 @@ internal sealed class ServerChat(AnswerInput.Chat chat, CompletionSettings setti
 
     /// <summary>The response names these memories, so a step that drops one is refused.</summary>
     public AddedTexts? Added { get; init; }
+
+    /// <summary>Is told how many messages the server does not get.</summary>
+    public required CompletionChoice Choice { get; init; }
 
     /// <param name="rest">Adds what another server has already written.</param>
     public async IAsyncEnumerable<ServerEvent> AnswerAsync(Func<ServerRequest, ServerRequest> rest)
@@ -43,6 +47,8 @@ internal sealed class ServerChat(AnswerInput.Chat chat, CompletionSettings setti
             throw ApiErrors.Invalid(chat.Field, "The memories do not fit the model's context.");
         try
         {
+            // Before the server is asked, since a stream's headers may go out while it reads. A server that begins again has its own number.
+            Choice.Loss = (Choice.TokenCount > 0 ? Choice.Loss : default).Max(new(chat.Turns.Count - turns.Count));
             return await _template.OfferAsync(turns, async request =>
             {
                 // An iterator that has thrown or ended holds nothing to dispose.
@@ -61,9 +67,9 @@ internal sealed class ServerChat(AnswerInput.Chat chat, CompletionSettings setti
     /// <summary>Counts the longest first. A server that reads a prompt to count it refuses those at no cost, and caches the last.</summary>
     private async Task<IReadOnlyList<ChatTurn>> ShortenAsync(int window)
     {
-        var room = Truncation.RoomIn(window, settings.MaxTokens);
-        if (await FitsAsync(chat.Turns, room))
+        if (await FitsAsync(chat.Turns, Truncation.LimitIn(window, settings.MaxTokens)))
             return chat.Turns;
+        var room = Truncation.RoomIn(window, settings.MaxTokens);
         var steps = Steps(chat.Turns, room);
         // Halving skips those that are far too long.
         var first = 0;

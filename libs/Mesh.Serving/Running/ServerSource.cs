@@ -28,7 +28,7 @@ internal sealed partial class ServerSource(TimeProvider time, ILogger log) : IAn
             using var attempt = servers.Next(cancellationToken);
             request.Observer.OnAsked(attempt.Peer);
             var reply = run.Plan.Request.Input is AnswerInput.Chat chat
-                ? new ServerChat(chat, run.Plan.Settings, asked, attempt) { Added = run.Plan.Request.Added }
+                ? new ServerChat(chat, run.Plan.Settings, asked, attempt) { Added = run.Plan.Request.Added, Choice = request.Choice }
                     .AnswerAsync(fitted => answer.RestOf(fitted)!)
                 : attempt.Server.AnswerAsync(rest with { Model = attempt.Model }, attempt.Stopped);
             await using var events = reply.GetAsyncEnumerator(attempt.Stopped);

@@ -85,7 +85,7 @@ internal sealed class TokenLoopSource(TimeProvider time, ILogger log) : IAnswerS
             Images = [.. plan.Request.Images.Zip(plan.Request.Input.Images,
                 (file, part) => new PromptImage(file, [.. part.Tokens!], part.MaxTokens))],
             Vocabulary = tokenizer,
-            OwnPrompts = plan.Request.Input is AnswerInput.Chat chat && model.Only is null ? new PromptWriter(chat, settings, model, log) : null,
+            OwnPrompts = plan.Request.Input is AnswerInput.Chat chat && model.Only is null ? new PromptWriter(chat, settings, model, choice, log) : null,
             // Answers to one prompt must differ though they share a seed.
             Sampling = sampling.Seed is { } seed ? sampling with { Seed = unchecked(seed + choice.Index % settings.Candidates) } : sampling,
             MaxTokens = maxTokens,

@@ -55,16 +55,15 @@ public abstract class ServerContract(string program) : IDisposable
     }
 
     [SkippableFact]
-    public async Task A_long_conversation_is_refused_unless_its_oldest_messages_may_go()
+    public async Task A_long_conversation_is_refused_so_that_the_router_knows_what_it_drops()
     {
         var (server, ask) = await OpenAsync("chats");
         var tooLong = ask with { Messages = [new("user", [LongText]), new("assistant", ["Yes."]), .. ask.Messages] };
-        foreach (var request in new[] { tooLong, Ask.Greedy(ask.Model, LongText) with { Truncates = true } })
+        foreach (var request in new[] { tooLong, tooLong with { Truncates = true }, Ask.Greedy(ask.Model, LongText) with { Truncates = true } })
         {
             var refusal = await Assert.ThrowsAsync<ApiException>(() => server.AllAsync(request));
             Assert.Equal(("context_length_exceeded", program == "Ollama" ? null : 1024), (refusal.Code, refusal.Overflow?.Limit));
         }
-        Assert.Contains("Rome", await server.TextAsync(tooLong with { Truncates = true }));
     }
 
     [SkippableFact]
@@ -139,7 +138,10 @@ public abstract class ServerContract(string program) : IDisposable
         Assert.Equal(1, rome.Sum(number => number * number), 3);
         if (program is "Ollama" or "llama-server")
             Assert.Equal("context_length_exceeded", (await Assert.ThrowsAsync<ApiException>(() => server.EmbedAsync(new(ask.Model, [LongText]), default))).Code);
-        Assert.Equal(2, (await server.EmbedAsync(new(ask.Model, ["Rome", LongText]) { Truncates = true }, default)).Vectors.Count);
+        var cut = await server.EmbedAsync(new(ask.Model, ["Rome", LongText]) { Truncates = true }, default);
+        Assert.Equal(2, cut.Vectors.Count);
+        if (program is "Ollama" or "llama-server")
+            Assert.Equal(1, cut.Truncated);
     }
 
     public void Dispose() => Client?.Dispose();

@@ -30,6 +30,14 @@ public sealed class DoorAnswerTests : IAsyncLifetime
             Assert.Contains("Hello", await TextAsync(path, new { model = "mesh", prompt = "Hi", stream = false }));
     }
 
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task The_number_of_dropped_messages_passes_the_door(bool stream)
+    {
+        var messages = JsonElement.Parse(Protocols.PromptLossTests.Talk(61));
+        using var response = await _line.Client.PostAsJsonAsync("/api/chat", new { model = "mesh", messages, stream });
+        Assert.Contains($"\"dropped_messages\":{response.Headers.GetValues("x-mesh-dropped-messages").Single()}", await response.Content.ReadAsStringAsync());
+    }
+
     [Fact]
     public async Task A_stream_is_not_buffered_and_a_client_that_leaves_ends_it()
     {

@@ -1,3 +1,4 @@
+using Mesh.Chat;
 using Mesh.Contracts.Requests;
 using Mesh.Memory.Subjects;
 using Mesh.Tool.Chat;
@@ -8,9 +9,6 @@ namespace Mesh.Tool.Conversations;
 /// <param name="settings">Of every request.</param>
 internal sealed class ChatSession(Terminal terminal, ChatModel model, ChatRequest settings, Conversation conversation, ToolChoice tools, bool showsReasoning)
 {
-    /// <summary>Old turns make room for an answer of this many tokens, or of a quarter of the context if that is less.</summary>
-    private const int AnswerRoom = 2048;
-
     private static readonly TimeSpan LoadingInterval = TimeSpan.FromMilliseconds(500);
 
     private UsedMemory[] _used = [];
@@ -116,10 +114,13 @@ internal sealed class ChatSession(Terminal terminal, ChatModel model, ChatReques
     {
         if (conversation.IsEmpty || await model.ContextLengthAsync(cancellationToken) is not { } context)
             return;
-        var (limit, dropped) = (context - Math.Min(context / 4, settings.MaxTokens ?? AnswerRoom), 0);
+        var (limit, room, dropped) = (Truncation.LimitIn(context, settings.MaxTokens), Truncation.RoomIn(context, settings.MaxTokens), 0);
         // The count leaves out the tools' descriptions, which the last answer's context had.
         if (!tools.IsEmpty && _contextTokens is { } used)
-            limit -= Math.Clamp(used - await model.CountAsync(conversation.Messages, cancellationToken), 0, limit / 2);
+        {
+            var uncounted = Math.Clamp(used - await model.CountAsync(conversation.Messages, cancellationToken), 0, room / 2);
+            (limit, room) = (limit - uncounted, room - uncounted);
+        }
         // A question that is too long by itself will be refused, and must not cost the conversation.
         if (await model.CountAsync(conversation.With(question), cancellationToken) <= limit || await model.CountAsync(conversation.Alone(question), cancellationToken) >= context)
             return;
@@ -129,7 +130,7 @@ internal sealed class ChatSession(Terminal terminal, ChatModel model, ChatReques
             dropped++;
         }
         // More than is needed, so that the next prompts begin alike and come from the cache. The last turn stays if it fits.
-        while (!conversation.IsEmpty && await model.CountAsync(conversation.With(question), cancellationToken) > (conversation.Count > 1 ? limit * 2 / 3 : limit));
+        while (!conversation.IsEmpty && await model.CountAsync(conversation.With(question), cancellationToken) > (conversation.Count > 1 ? room * 3 / 4 : limit));
         Note($"The conversation is too long for the context window of {context} tokens. Dropped the oldest {(dropped == 1 ? "turn" : $"{dropped} turns")}.");
     }
 

@@ -187,6 +187,13 @@ internal sealed class ChatFormat : ChunkFormat
         json.WriteEndArray();
         if (reason != FinishReason.None)
             WriteMesh(json, completion);
+        else if (completion.Loss != default)
+        {
+            // In the first chunk too, since an answer that is stopped has no last one.
+            json.WriteStartObject(Names.Mesh);
+            WriteLoss(json, completion.Loss);
+            json.WriteEndObject();
+        }
         CompletionJson.WriteChunkTail(json, completion);
     }
 }

@@ -30,7 +30,7 @@ internal static class EmbeddingEndpoint
         using var model = await models.LeaseAsync(name, needs, RequestCancellation.TokenOf(context));
         model.OnAsked = LiveRequests.Follow(context);
         EmbeddingInputs.Warn(context, model, inputs.Cut);
-        var (whole, tokens) = await inputs.EmbedAsync(model, isRaw, RequestCancellation.TokenOf(context));
+        var (whole, tokens) = await inputs.EmbedAsync(model, isRaw, context.Response, RequestCancellation.TokenOf(context));
         DoorUsage.Count(context, tokens);
         if (dimensions > whole[0].Length)
             WarningHeader.Add(context.Response, ["dimensions"]);

@@ -54,8 +54,8 @@ internal static class RerankEndpoint
         EmbeddingInputs.Warn(context, model, cut);
         var (scores, tokens) = model.Tokenizer is null
             ? await EmbeddingInputs.AtServerAsync(
-                ScoreAtServerAsync(model, query, documents, raw, cut is not null, RequestCancellation.TokenOf(context)), documents, field)
-            : await ScoreAsync(model, query, documents, field, raw, cut, RequestCancellation.TokenOf(context));
+                ScoreAtServerAsync(model, query, documents, raw, cut is not null, context.Response, RequestCancellation.TokenOf(context)), documents, field)
+            : await ScoreAsync(model, query, documents, field, raw, cut, context.Response, RequestCancellation.TokenOf(context));
         DoorUsage.Count(context, tokens);
         var ranked = scores.Select((score, i) => (Index: i, Score: score)).OrderByDescending(r => r.Score).ThenBy(r => r.Index).Take(most);
         var shown = repeat ? documents : null;
@@ -63,32 +63,37 @@ internal static class RerankEndpoint
     }
 
     private static async Task<(IEnumerable<float> Scores, int Tokens)> ScoreAsync(
-        ModelLease model, string query, string[] documents, string field, bool raw, TextCut? cut, CancellationToken cancellationToken)
+        ModelLease model, string query, string[] documents, string field, bool raw, TextCut? cut, HttpResponse response, CancellationToken cancellationToken)
     {
         var (ranks, length, tokenizer) = (model.Card!.Ranks, model.Card.ContextLength, model.RequireTokenizer());
-        int[][] texts = ranks
-            ? [.. documents.Select(text => cut?.ApplyToPair(query, text, tokenizer, length) ?? tokenizer.EncodePair(query, text))]
-            : [.. documents.Prepend(query).Select(text => tokenizer.Encode(text, addSpecial: true))
-                .Select((text, i) => cut?.Apply(text, tokenizer, length, i == 0 ? cut.MaxQueryTokens : cut.MaxDocumentTokens) ?? text)];
+        int[][] whole = ranks
+            ? [.. documents.Select(text => tokenizer.EncodePair(query, text))]
+            : [.. documents.Prepend(query).Select(text => tokenizer.Encode(text, addSpecial: true))];
+        int[][] texts = cut is null ? whole : [.. whole.Select((text, i) => ranks
+            ? cut.ApplyToPair(text, query, documents[i], tokenizer, length)
+            : cut.Apply(text, tokenizer, length, i == 0 ? cut.MaxQueryTokens : cut.MaxDocumentTokens))];
         if (!ranks)
             model.CheckInputs(texts[..1], "query");
         EmbeddingInputs.Check(model, ranks ? texts : texts[1..], field);
+        EmbeddingInputs.NameTruncated(response, whole, texts);
         var vectors = await model.EmbedAsync(texts, isRaw: false, cancellationToken);
         return (documents.Select((_, i) => ranks ? Relevance(vectors[i], raw) : Score(vectors[0], vectors[i + 1], raw)), texts.Sum(text => text.Length));
     }
 
     /// <summary>The scores of a server's reranker are passed on as they are. Any other model ranks by its embeddings.</summary>
     private static async Task<(IEnumerable<float> Scores, int Tokens)> ScoreAtServerAsync(
-        ModelLease model, string query, string[] documents, bool raw, bool truncates, CancellationToken cancellationToken)
+        ModelLease model, string query, string[] documents, bool raw, bool truncates, HttpResponse response, CancellationToken cancellationToken)
     {
         try
         {
-            var (scores, tokens) = await model.EmbedAsync(new("", documents) { Query = query, Truncates = truncates }, cancellationToken);
+            var (scores, tokens) = await EmbeddingInputs.AskServerAsync(
+                model, new("", documents) { Query = query, Truncates = truncates }, response, cancellationToken);
             return (scores.Select(score => score[0]), tokens);
         }
         catch (ApiException refusal) when (refusal is { Code: ApiErrors.UnsupportedValue } or { Kind: ErrorKind.NotSupported })
         {
-            var (vectors, tokens) = await model.EmbedAsync(new("", [query, .. documents]) { Truncates = truncates }, cancellationToken);
+            var (vectors, tokens) = await EmbeddingInputs.AskServerAsync(
+                model, new("", [query, .. documents]) { Truncates = truncates }, response, cancellationToken);
             return (vectors.Skip(1).Select(vector => Score(vectors[0], vector, raw)), tokens);
         }
     }

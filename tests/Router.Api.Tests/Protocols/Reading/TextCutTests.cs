@@ -44,9 +44,9 @@ public sealed class TextCutTests
         const string Six = "a b c d e f";
         Assert.Equal(bert.Encode("a b", addSpecial: true), new TextCut().Apply(bert.Encode(Six, addSpecial: true), bert, 4));
         Assert.Equal(bert.Encode("e f", addSpecial: true), new TextCut(4, KeepsEnd: true).Apply(bert.Encode(Six, addSpecial: true), bert, 99));
-        Assert.Equal(bert.EncodePair("x", "a b c d"), new TextCut().ApplyToPair("x", Six, bert, 8));
-        Assert.Equal(bert.EncodePair("x", "c d e f"), new TextCut(KeepsEnd: true).ApplyToPair("x", Six, bert, 8));
-        Assert.Equal(bert.EncodePair("a b", "a b c"), new TextCut().ApplyToPair(Six, Six, bert, 8));
-        Assert.Equal(bert.EncodePair(Six, "a b"), new TextCut { MaxDocumentTokens = 2 }.ApplyToPair(Six, Six, bert, 99));
+        Assert.Equal(bert.EncodePair("x", "a b c d"), new TextCut().ApplyToPair(bert.EncodePair("x", Six), "x", Six, bert, 8));
+        Assert.Equal(bert.EncodePair("x", "c d e f"), new TextCut(KeepsEnd: true).ApplyToPair(bert.EncodePair("x", Six), "x", Six, bert, 8));
+        Assert.Equal(bert.EncodePair("a b", "a b c"), new TextCut().ApplyToPair(bert.EncodePair(Six, Six), Six, Six, bert, 8));
+        Assert.Equal(bert.EncodePair(Six, "a b"), new TextCut { MaxDocumentTokens = 2 }.ApplyToPair(bert.EncodePair(Six, Six), Six, Six, bert, 99));
     }
 }

@@ -131,7 +131,7 @@ public sealed class ResponseTests
         var turns = Enumerable.Range(0, 100).Select(i => new { role = i % 2 == 0 ? "user" : "assistant", content = $"This is number {i}." }).Append(new { role = "user", content = "Last." }).ToArray();
         await router.AskAsync(Path, new { model = "mesh", input = turns, instructions = "Be kind.", truncation = "auto" });
         var prompt = ScriptedWorkers.Tokenizer.Decode(router.Loop.Requests[0].Prompt.ToArray());
-        Assert.InRange(router.Loop.Requests[0].Prompt.Length, 200, 384);
+        Assert.InRange(router.Loop.Requests[0].Prompt.Length, 300, 448);
         Assert.Contains("Be kind.", prompt);
         Assert.Contains("number 99.", prompt);
         Assert.Contains("Last.", prompt);
