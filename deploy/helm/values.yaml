@@ -73,7 +73,10 @@ ingress:
   # Empty: no ingress.
   host: ""
   className: ""
+  # The Secret with the host's certificate. A host needs it, or allowHttp.
   tlsSecret: ""
+  # true: an ingress without TLS. Keys and chats cross the network unencrypted, unless something in front of it has TLS.
+  allowHttp: false
   # Answers take minutes, and the router limits bodies itself. Other controllers need their own annotations for that.
   annotations:
     nginx.ingress.kubernetes.io/proxy-read-timeout: "600"

@@ -33,6 +33,9 @@
 {{- if and $v.store.postgres.host (not $v.store.postgres.passwordSecret) }}
 {{- fail "store.postgres.host needs store.postgres.passwordSecret: the name of a Secret with the key `password`." }}
 {{- end }}
+{{- if and $v.ingress.host (not $v.ingress.tlsSecret) (not $v.ingress.allowHttp) }}
+{{- fail "An ingress without TLS sends API keys and chats unencrypted. Name a certificate's Secret in ingress.tlsSecret, or set ingress.allowHttp=true." }}
+{{- end }}
 {{- with $v.oidc }}
 {{- if and (or .authority .audience .clientId .users .admins) (not (and .authority .audience (or .users .admins))) }}
 {{- fail "A company's sign-in needs oidc.authority, oidc.audience, and oidc.users or oidc.admins." }}

@@ -91,6 +91,13 @@ public sealed class ChartTests
             workload => Assert.NotEqual(workload.Value.Text("spec.template.metadata"), after[workload.Key].Text("spec.template.metadata")));
     }
 
+    [SkippableFact]
+    public async Task An_ingress_has_no_TLS_only_if_the_values_ask_for_that()
+    {
+        Assert.Null((await Chart.RenderAsync("ingress: { host: llm.example, allowHttp: true }"))["Ingress/mesh"].At("spec.tls"));
+        Assert.NotNull((await Chart.RenderAsync("ingress: { host: llm.example, tlsSecret: tls }"))["Ingress/mesh"].At("spec.tls"));
+    }
+
     [SkippableTheory, InlineData(""), InlineData(Outside)]
     public async Task Every_claim_outlives_the_release_and_only_Secrets_hold_secrets(string store)
     {
@@ -147,6 +154,8 @@ public sealed class ChartTests
     [InlineData("oidc: { authority: 'https://id.example', audience: mesh }", "oidc.users or oidc.admins")]
     [InlineData("oidc: { authority: 'http://id.example' }", "/oidc/authority")]
     [InlineData("settings: { Mesh__Oidc__ClientSecret: x }", "oidc.existingSecret")]
+    [InlineData("ingress: { host: llm.example }", "ingress.allowHttp=true")]
+    [InlineData("ingress: { host: llm.example, allowHttp: 'false' }", "/ingress/allowHttp")]
     [InlineData("secrets: null", "mesh init --for helm")]
     [InlineData("models: []", "Name a model")]
     [InlineData("models: [/models/own.gguf]", "needs sharedModels.enabled")]
