@@ -7,6 +7,7 @@ using Router.Api.Features.Memory.Recall;
 using Router.Api.Features.Requests.Observing;
 using Router.Api.Features.Requests.Running;
 using Router.Api.Features.Requests.Storage;
+using Router.Api.Features.Tools;
 using Router.Api.Http.Security;
 using Router.Api.State;
 
@@ -34,7 +35,7 @@ internal static class SharedState
         services.AddSingleton<SharedJournal>().AddHostedService(provider =>
         {
             // They follow it from its first entry.
-            foreach (var follower in new[] { typeof(AnswerLabels), typeof(HomeAnswers), typeof(RecentAnswers), typeof(KeptMemories) })
+            foreach (var follower in new[] { typeof(AnswerLabels), typeof(HomeAnswers), typeof(RecentAnswers), typeof(KeptMemories), typeof(ToolData) })
                 provider.GetRequiredService(follower);
             return provider.GetRequiredService<SharedJournal>();
         });

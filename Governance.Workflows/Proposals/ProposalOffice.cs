@@ -7,6 +7,7 @@ using Governance.Workflows.Telemetry;
 using Mesh.Governance;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Http;
+using Mesh.Governance.Operations;
 using Mesh.Governance.State;
 using Mesh.Governance.Tiers;
 using Mesh.Ledger.Artifacts;
@@ -28,6 +29,7 @@ internal sealed class ProposalOffice(
     {
         var act = SignedAct.Parse<Proposal>(note);
         RequireRunning();
+        GrantChanges.RequireServerId(act.Act.Operation);
         await CheckEndpoints.RequireUploadedAsync(act.Act.Operation, artifacts, cancellationToken);
         var format = ledger.State.Proposals.ContainsKey(act.Hash) ? null : NewFormatOf(act.Act);
         var tier = TierTable.Of(act.Act);

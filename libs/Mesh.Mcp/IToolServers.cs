@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Mesh.Contracts.Requests;
+using Mesh.Mcp.Connections;
 
 namespace Mesh.Mcp;
 
@@ -12,17 +13,23 @@ public interface IToolServers
     /// <summary>Null: there is no search.</summary>
     SearchSetup? Search { get; }
 
-    /// <summary>Starts the server if it does not run. The list is cached, and keeps its order.</summary>
-    /// <exception cref="ToolServerException">The server is unknown, or did not answer in time.</exception>
-    Task<IReadOnlyList<ServerTool>> ListAsync(string server, CancellationToken cancellationToken);
+    /// <summary>The <see cref="Setup.ServerEntry.Id"/> of the server that has this name now, or null.</summary>
+    string? IdOf(string server);
+
+    /// <summary>Starts the session if there is none. The list is cached, and keeps its order.</summary>
+    /// <exception cref="ToolServerException">The server is unknown, replaced or busy, or did not answer in time.</exception>
+    Task<IReadOnlyList<ServerTool>> ListAsync(SessionKey session, CancellationToken cancellationToken);
 
     /// <summary>Sends the call once. Every failure is a result with <see cref="ToolResult.IsError"/>. Only the token makes it throw.</summary>
     /// <param name="arguments">A JSON object, as the model wrote it.</param>
-    Task<ToolResult> CallAsync(string server, string tool, string arguments, CancellationToken cancellationToken);
+    Task<ToolResult> CallAsync(SessionKey session, string tool, string arguments, CancellationToken cancellationToken);
 
     /// <summary>Sends the query once. Fails as <see cref="CallAsync"/> does.</summary>
     /// <returns>Up to 20 <see cref="ToolResult.Sources"/>, the best first. The text is empty, unless it failed or no source was found in it.</returns>
-    Task<ToolResult> SearchAsync(string query, CancellationToken cancellationToken);
+    Task<ToolResult> SearchAsync(string user, string query, CancellationToken cancellationToken);
+
+    /// <summary>Ends their sessions at all servers, with the calls that run in them.</summary>
+    Task EndSessionsAsync(IReadOnlyList<string> users, CancellationToken cancellationToken);
 }
 
 /// <param name="Server">The MCP server whose tool searches. Null: SearXNG does.</param>

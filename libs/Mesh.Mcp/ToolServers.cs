@@ -19,19 +19,21 @@ public sealed class ToolServers(LiveSetup setup, bool isCluster, TimeProvider ti
 
     public SearchSetup? Search => setup.Read() is { Search: not null } now ? new(now.SearchTool?.Server) : null;
 
-    public async Task<IReadOnlyList<ServerTool>> ListAsync(string server, CancellationToken cancellationToken)
+    public string? IdOf(string server) => setup.Read().Servers.GetValueOrDefault(server)?.Id;
+
+    public async Task<IReadOnlyList<ServerTool>> ListAsync(SessionKey session, CancellationToken cancellationToken)
     {
-        var entry = EntryOf(server);
-        var tools = await UseAsync(server, entry, connection => connection.ListAsync(cancellationToken), cancellationToken);
+        var entry = EntryOf(session);
+        var tools = await UseAsync(session, entry, connection => connection.ListAsync(cancellationToken), cancellationToken);
         return [.. tools.Select(tool => new ServerTool(tool.Name, tool.Description ?? "", tool.InputSchema, entry.Allows(tool.Name)))];
     }
 
-    public async Task<ToolResult> CallAsync(string server, string tool, string arguments, CancellationToken cancellationToken)
+    public async Task<ToolResult> CallAsync(SessionKey session, string tool, string arguments, CancellationToken cancellationToken)
     {
         try
         {
             return SearchSources.Parse(string.IsNullOrWhiteSpace(arguments) ? "{}" : arguments) is JsonObject parsed
-                ? await CallAsync(server, tool, parsed, isSearch: false, cancellationToken)
+                ? await CallAsync(session, tool, parsed, isSearch: false, cancellationToken)
                 : new("The arguments must be a JSON object.", IsError: true);
         }
         catch (ToolServerException fault)
@@ -40,7 +42,7 @@ public sealed class ToolServers(LiveSetup setup, bool isCluster, TimeProvider ti
         }
     }
 
-    public async Task<ToolResult> SearchAsync(string query, CancellationToken cancellationToken)
+    public async Task<ToolResult> SearchAsync(string user, string query, CancellationToken cancellationToken)
     {
         var now = setup.Read();
         query = ResultText.Cut(query, MaxQueryLength);
@@ -48,9 +50,10 @@ public sealed class ToolServers(LiveSetup setup, bool isCluster, TimeProvider ti
         {
             if (now.SearchTool is var (server, name))
             {
-                var tool = (await ListAsync(server, cancellationToken)).FirstOrDefault(tool => tool.Name == name);
+                var session = new SessionKey(server, IdOf(server) ?? "", user);
+                var tool = (await ListAsync(session, cancellationToken)).FirstOrDefault(tool => tool.Name == name);
                 return tool is not null && QueryNameOf(tool.Schema) is { } argument
-                    ? await CallAsync(server, name, new() { [argument] = query }, isSearch: true, cancellationToken)
+                    ? await CallAsync(session, name, new() { [argument] = query }, isSearch: true, cancellationToken)
                     : new($"The MCP server '{server}' has no tool '{name}' that takes a query.", IsError: true);
             }
             return now.Search is null ? new("No search is set up.", IsError: true)
@@ -61,6 +64,9 @@ public sealed class ToolServers(LiveSetup setup, bool isCluster, TimeProvider ti
             return new($"The search failed. {fault.Message}", IsError: true);
         }
     }
+
+    public Task EndSessionsAsync(IReadOnlyList<string> users, CancellationToken cancellationToken) =>
+        _pool.EndAsync(users).WaitAsync(cancellationToken);
 
     public ValueTask DisposeAsync() => _pool.DisposeAsync();
 
@@ -74,36 +80,40 @@ public sealed class ToolServers(LiveSetup setup, bool isCluster, TimeProvider ti
         return QueryNames.FirstOrDefault(properties.ContainsKey) ?? names.FirstOrDefault(name => $"{(properties[name] as JsonObject)?["type"]}" == "string");
     }
 
-    private Task<ToolResult> CallAsync(string server, string tool, JsonObject arguments, bool isSearch, CancellationToken cancellationToken) =>
-        UseAsync<ToolResult>(server, EntryOf(server), async connection =>
+    private Task<ToolResult> CallAsync(SessionKey session, string tool, JsonObject arguments, bool isSearch, CancellationToken cancellationToken) =>
+        UseAsync<ToolResult>(session, EntryOf(session), async connection =>
         {
             var result = await connection.CallAsync(tool, arguments, cancellationToken);
+            var state = isSearch ? ToolSession.Continued : _pool.NoteCall(connection);
             if (result["isError"]?.GetValueKind() == JsonValueKind.True)
-                return new(ResultText.Bounded(connection.Entry.Hide(ResultText.Of(result))), IsError: true);
+                return new(ResultText.Bounded(connection.Entry.Hide(ResultText.Of(result))), IsError: true) { Session = state };
             return isSearch && SearchSources.OfTool(result) is { Length: > 0 } sources
-                ? new("") { Sources = sources } : new(ResultText.Bounded(ResultText.Of(result)));
+                ? new("") { Sources = sources } : new(ResultText.Bounded(ResultText.Of(result))) { Session = state };
         }, cancellationToken);
 
-    private ServerEntry EntryOf(string server) => setup.Read().Servers.GetValueOrDefault(server) switch
+    private ServerEntry EntryOf(SessionKey session) => setup.Read().Servers.GetValueOrDefault(session.Server) switch
     {
-        null => throw new ToolServerException($"There is no MCP server '{server}'.{(setup.IsDamaged ? $" {SetupFile.Name} is damaged: see `mesh mcp list`." : "")}"),
+        null => throw new ToolServerException(
+            $"There is no MCP server '{session.Server}'.{(setup.IsDamaged ? $" {SetupFile.Name} is damaged: see `mesh mcp list`." : "")}"),
         { Url: null } when isCluster => throw new ToolServerException(
-            $"The MCP server '{server}' is a command. A cluster takes only HTTP servers, because a program beside a router could read its keys."),
-        var entry => entry,
+            $"The MCP server '{session.Server}' is a command. A cluster takes only HTTP servers, because a program beside a router could read its keys."),
+        var entry => entry.Id == session.ServerId ? entry
+            : throw new ToolServerException($"Another MCP server has taken the name '{session.Server}'. It was not asked."),
     };
 
     /// <summary>A server's bytes can make the SDK throw anything. The cause stays behind, because it can quote a secret.</summary>
-    private async Task<T> UseAsync<T>(string server, ServerEntry entry, Func<Connection, Task<T>> use, CancellationToken cancellationToken)
+    private async Task<T> UseAsync<T>(SessionKey session, ServerEntry entry, Func<Connection, Task<T>> use, CancellationToken cancellationToken)
     {
         try
         {
             cancellationToken.ThrowIfCancellationRequested();
-            return await _pool.UseAsync(server, entry, use);
+            return await _pool.UseAsync(session, entry, use);
         }
         catch (Exception fault)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            throw new ToolServerException($"The MCP server '{server}' failed. {ResultText.Cut(entry.Hide(fault.Message), MaxReasonLength)}");
+            var reason = ResultText.Cut(entry.Hide(fault.Message), MaxReasonLength);
+            throw new ToolServerException($"The MCP server '{session.Server}' {(fault is NoRoomException ? "is busy" : "failed")}. {reason}");
         }
     }
 }

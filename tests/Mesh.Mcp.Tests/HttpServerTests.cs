@@ -40,6 +40,36 @@ public sealed class HttpServerTests : IAsyncLifetime
         Assert.Equal((1, 2), (_server.CountOf("initialize"), _server.CountOf("tools/list")));
     }
 
+    [Fact]
+    public async Task Each_user_has_their_own_session_and_cookies_and_learns_when_the_server_has_lost_them()
+    {
+        var sessions = 0;
+        _server.Add("cookie", call => call.Headers["Cookie"]).Intercept = (context, message) =>
+        {
+            if ($"{message?["method"]}" == "initialize")
+                context.Response.Cookies.Append("visit", $"{++sessions}");
+            return Task.FromResult(false);
+        };
+
+        Assert.Equal(("visit=1", ToolSession.New), await AskAsync("ann"));
+        Assert.Equal(("visit=2", ToolSession.New), await AskAsync("bob"));
+        Assert.Equal(("visit=1", ToolSession.Continued), await AskAsync("ann"));
+        _server.ForgetSessions();
+        Assert.Equal(("visit=3", ToolSession.Replaced), await AskAsync("bob"));
+
+        async Task<(string, ToolSession)> AskAsync(string user) => await _rig.CallAsAsync(user, "cookie") is var result ? (result.Text, result.Session) : default;
+    }
+
+    [Fact]
+    public async Task A_call_for_a_server_does_not_reach_the_one_that_took_its_name()
+    {
+        var session = _rig.SessionOf(Rig.User);
+        _rig.Set(new() { Url = $"{_server.Url}/other" });
+
+        Assert.Contains("has taken the name", (await _rig.Servers.CallAsync(session, "echo", "{}", default)).Text);
+        Assert.Empty(_server.Messages);
+    }
+
     [Theory, InlineData("[]"), InlineData("{\"a\":"), InlineData("null"), InlineData("{\"a\":1,\"a\":2}"), InlineData("{\"\\ud800\":1}")]
     public async Task Malformed_arguments_are_not_sent(string arguments)
     {

@@ -1,4 +1,5 @@
 using Mesh.Contracts.Requests;
+using Mesh.Mcp.Connections;
 using Mesh.Mcp.Setup;
 using Mesh.Testing;
 using Microsoft.Extensions.Time.Testing;
@@ -8,7 +9,7 @@ namespace Mesh.Mcp.Tests;
 /// <summary>The servers of a data folder, with one called "it".</summary>
 internal sealed class Rig : IAsyncDisposable
 {
-    public const string Name = "it";
+    public const string Name = "it", User = "ann";
     private readonly TemporaryFolder _folder = new();
 
     /// <param name="time">Default: <see cref="Clock"/>, which stands still.</param>
@@ -34,10 +35,14 @@ internal sealed class Rig : IAsyncDisposable
 
     public void Set(ServerEntry entry) => File.Change(setup => setup.Servers[Name] = entry);
 
-    public Task<IReadOnlyList<ServerTool>> ListAsync() => Servers.ListAsync(Name, default);
+    public SessionKey SessionOf(string user, string server = Name) => new(server, Servers.IdOf(server) ?? "", user);
+
+    public Task<IReadOnlyList<ServerTool>> ListAsync() => Servers.ListAsync(SessionOf(User), default);
+
+    public Task<ToolResult> CallAsAsync(string user, string tool) => Servers.CallAsync(SessionOf(user), tool, "{}", default);
 
     public Task<ToolResult> CallAsync(string tool, string arguments = "{}", CancellationToken cancellationToken = default) =>
-        Servers.CallAsync(Name, tool, arguments, cancellationToken);
+        Servers.CallAsync(SessionOf(User), tool, arguments, cancellationToken);
 
     /// <summary>Moves the clock on until the task has ended.</summary>
     public async Task<T> OutwaitAsync<T>(Task<T> task)

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text.Json.Nodes;
+using Mesh.Contracts.Requests;
 using Mesh.Mcp.Connections;
 using Mesh.Mcp.Setup;
 using Mesh.Testing;
@@ -29,7 +30,7 @@ public sealed class StdioServerTests
     }
 
     [SkippableFact]
-    public async Task Callers_share_one_process_until_its_entry_changes()
+    public async Task A_users_calls_share_one_process_until_its_entry_changes()
     {
         await using var rig = new Rig(Server());
         var first = Assert.Single((await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => IdAsync(rig)))).Distinct());
@@ -42,6 +43,48 @@ public sealed class StdioServerTests
         rig.Set(Server("other"));
         Assert.NotEqual(first, await IdAsync(rig));
         await EndsAsync(first);
+    }
+
+    [SkippableFact, Trait("Suite", "Full")]
+    public async Task Each_user_has_a_process_and_the_longest_idle_one_makes_room_and_its_user_is_told()
+    {
+        await using var rig = new Rig(Server());
+        var results = new List<ToolResult>();
+        for (var i = 0; i <= ConnectionPool.MaxProcessesPerServer; i++)
+            results.Add(await rig.CallAsAsync($"user{i}", "pid"));
+        Assert.Equal(results.Count, results.DistinctBy(result => result.Text).Count());
+        Assert.All(results, result => Assert.Equal(ToolSession.New, result.Session));
+        await EndsAsync(int.Parse(results[0].Text));
+
+        Assert.Equal(results[1] with { Session = ToolSession.Continued }, await rig.CallAsAsync("user1", "pid"));
+        var back = await rig.CallAsAsync("user0", "pid");
+        Assert.Equal(ToolSession.Replaced, back.Session);
+        Assert.DoesNotContain(back.Text, results.Select(result => result.Text));
+        Assert.Equal(results[1].Text, (await rig.CallAsAsync("user1", "pid")).Text);
+    }
+
+    [SkippableFact, Trait("Suite", "Full")]
+    public async Task Where_every_process_is_busy_a_further_user_is_refused_without_a_wait()
+    {
+        await using var rig = new Rig(Server("mute"));
+        Task[] busy = [.. Enumerable.Range(0, ConnectionPool.MaxProcessesPerServer).Select(i => rig.CallAsAsync($"user{i}", "pid"))];
+
+        var refused = await rig.CallAsync("pid");
+
+        Assert.Equal(("The MCP server 'it' is busy. All 8 of its sessions are in use. Try again soon.", true), (refused.Text, refused.IsError));
+        Assert.DoesNotContain(busy, call => call.IsCompleted);
+    }
+
+    [SkippableFact]
+    public async Task Ending_a_users_sessions_stops_only_their_process_and_forgets_them()
+    {
+        await using var rig = new Rig(Server());
+        var (ann, bob) = (await IdAsync(rig), (await rig.CallAsAsync("bob", "pid")).Text);
+
+        await rig.Servers.EndSessionsAsync([Rig.User], default);
+
+        await EndsAsync(ann);
+        Assert.Equal((ToolSession.New, bob), ((await rig.CallAsync("pid")).Session, (await rig.CallAsAsync("bob", "pid")).Text));
     }
 
     [SkippableTheory, InlineData("removed"), InlineData("idle"), InlineData("disposed")]
@@ -66,7 +109,9 @@ public sealed class StdioServerTests
         var result = await (tool == "freeze" ? rig.OutwaitAsync(call) : call);
         Assert.True(result.IsError);
         Assert.Contains(reason, result.Text);
-        Assert.NotEqual(first, await IdAsync(rig));
+        var next = await rig.CallAsync("pid");
+        Assert.NotEqual(first, int.Parse(next.Text));
+        Assert.Equal(ToolSession.Replaced, next.Session);
         await EndsAsync(first);
     }
 

@@ -1,7 +1,9 @@
 using Mesh.Contracts.Requests;
 using Mesh.Mcp;
+using Mesh.Mcp.Connections;
 using Router.Api.Features.Tools.Calls;
 using Router.Api.Features.Tools.Grants;
+using Router.Api.Features.Tools.Servers;
 using Router.Api.Http;
 using Router.Api.Http.OpenApi;
 using Router.Api.State;
@@ -13,9 +15,10 @@ internal static class ToolEndpoints
 {
     public static void AddTools(this IServiceCollection services)
     {
-        services.AddSingleton<ToolAccess>().AddSingleton<IToolOffer, ToolOffer>();
+        services.AddSingleton<ToolAccess>().AddSingleton<ToolOffer>().AddSingleton<IToolOffer>(provider => provider.GetRequiredService<ToolOffer>());
+        services.AddSingleton<FirstServers>().AddHostedService(provider => provider.GetRequiredService<FirstServers>());
         services.AddSingleton(provider => new CallStore(CallStore.Tables.Open(provider), provider.GetRequiredService<TimeProvider>()));
-        services.AddSingleton<IUserData>(provider => provider.GetRequiredService<CallStore>());
+        services.AddSingleton<ToolData>().AddSingleton<IUserData>(provider => provider.GetRequiredService<ToolData>());
     }
 
     public static void MapTools(this IEndpointRouteBuilder app)
@@ -25,16 +28,19 @@ internal static class ToolEndpoints
             StatusCodes.Status404NotFound, StatusCodes.Status503ServiceUnavailable);
     }
 
-    private static ToolServerList List(HttpContext context, IToolServers servers, IToolOffer offer) =>
-        new([.. servers.Names.Where(name => offer.HasServer(context, name)).Select(name => new ToolServerName(name))], offer.HasSearch(context));
+    private static ToolServerList List(HttpContext context, IToolServers servers, ToolOffer offer) => new(
+        [
+            .. servers.Names.Select(name => offer.SessionOf(context, name)).OfType<SessionKey>()
+                .Select(session => new ToolServerName(session.Server, session.ServerId, offer.IdsOf(session).Contains(null))),
+        ], offer.HasSearch(context));
 
-    private static async Task<ToolServerView> ShowAsync(HttpContext context, string name, IToolServers servers, IToolOffer offer)
+    private static async Task<ToolServerView> ShowAsync(HttpContext context, string name, IToolServers servers, ToolOffer offer)
     {
-        if (!offer.HasServer(context, name))
+        if (offer.SessionOf(context, name) is not { } session)
             throw ApiErrors.NotFound("This tool server is not set up, or not granted to you.", "name", "tool_server_not_found");
         try
         {
-            var tools = await servers.ListAsync(name, context.RequestAborted);
+            var tools = await servers.ListAsync(session, context.RequestAborted);
             return new(name, [.. tools.Select(tool => new ToolView(tool.Name, tool.Description, tool.IsAllowed))]);
         }
         catch (ToolServerException fault)
@@ -42,19 +48,13 @@ internal static class ToolEndpoints
             throw new ApiException(ErrorKind.Unavailable, fault.Message, code: "tool_server_failed");
         }
     }
-
-    /// <summary>A search by an MCP tool uses that server's credentials, so it needs that server's grant.</summary>
-    private sealed class ToolOffer(IToolServers servers, ToolAccess access) : IToolOffer
-    {
-        public bool HasServer(HttpContext context, string name) => servers.Names.Contains(name) && access.MayUse(context, name);
-
-        public bool HasSearch(HttpContext context) => servers.Search is { } search && (search.Server is null || HasServer(context, search.Server));
-    }
 }
 
 internal sealed record ToolServerList(IReadOnlyList<ToolServerName> Servers, bool Search);
 
-internal sealed record ToolServerName(string Name);
+/// <param name="Id">Tells it from other servers that have had its name.</param>
+/// <param name="Legacy">Grants and approvals that were stored with only its name hold for it.</param>
+internal sealed record ToolServerName(string Name, string Id, bool Legacy);
 
 internal sealed record ToolServerView(string Name, IReadOnlyList<ToolView> Tools);
 

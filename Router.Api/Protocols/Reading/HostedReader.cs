@@ -86,7 +86,7 @@ internal sealed class HostedReader(HttpContext context)
             : Texts(tool, "allowed_tools", ToolSet.MaxTools);
         if (named?.Where(one => IsSame(one, tool)).Select(one => one.Text("name", Tool.MaxName)).ToList() is { } forced && !forced.Contains(null))
             tools = [.. forced.OfType<string>().Where(name => tools?.Contains(name) != false)];
-        var server = new ServerChoice(LabelOf(tool)!, tools);
+        var server = new ServerChoice(LabelOf(tool)!, tools) { Id = tool.Text("server_id", MaxLabel) };
         if (!tool.TryGet("require_approval", out var approval) || approval.ValueKind != JsonValueKind.Object)
             return server with { Asks = tool.OneOf("require_approval", ("always", true), ("never", false)) };
         var asks = new Dictionary<string, bool>();

@@ -8,6 +8,20 @@ public sealed record ToolResult(string Text, bool IsError = false)
 
     /// <summary>Of a search.</summary>
     public IReadOnlyList<SearchSource> Sources { get; init; } = [];
+
+    public ToolSession Session { get; init; }
+}
+
+/// <summary>Whether a call ran in the same session at its MCP server as the user's call before it.</summary>
+public enum ToolSession
+{
+    Continued,
+
+    /// <summary>This router knows of no earlier call.</summary>
+    New,
+
+    /// <summary>The earlier session has ended, and its state is lost.</summary>
+    Replaced,
 }
 
 /// <summary>One result of a search.</summary>

@@ -18,8 +18,8 @@ public sealed record FieldChange(string Path, JsonElement? Before, JsonElement? 
         var yes = JsonElement.Parse("true");
         changes.AddRange(MemoryChanges.Added(before, after).Select(hash => new FieldChange($"shared_memories.{hash}", null, yes)));
         changes.AddRange(MemoryChanges.Added(after, before).Select(hash => new FieldChange($"shared_memories.{hash}", yes, null)));
-        changes.AddRange(GrantChanges.Added(before, after).Select(grant => new FieldChange($"grants.{grant.Server}.{grant.User}", null, yes)));
-        changes.AddRange(GrantChanges.Added(after, before).Select(grant => new FieldChange($"grants.{grant.Server}.{grant.User}", yes, null)));
+        changes.AddRange(GrantChanges.Added(before, after).Select(grant => new FieldChange($"grants.{grant.Key}.{grant.User}", null, yes)));
+        changes.AddRange(GrantChanges.Added(after, before).Select(grant => new FieldChange($"grants.{grant.Key}.{grant.User}", yes, null)));
         if (before.AllowsAlone != after.AllowsAlone)
             changes.Add(new("alone", before.AllowsAlone is { } was ? JsonSerializer.SerializeToElement(was) : null,
                 JsonSerializer.SerializeToElement(after.AllowsAlone)));

@@ -8,7 +8,7 @@ public static class GrantChanges
 {
     public const int MaxGrants = 256;
 
-    private const int MaxServerName = 32, ShownDigits = 8;
+    private const int MaxServerName = 32, ServerIdDigits = 16, ShownDigits = 8;
 
     /// <summary>An operation that arrives as JSON may hold null.</summary>
     public static bool IsUser(string? user) => user == ToolGrants.Everybody || (user is not null && UserIds.IsId(user));
@@ -28,6 +28,11 @@ public static class GrantChanges
         return operation is GrantTools ? $"Let {users} use the MCP server {operation.Server}" : $"Take the MCP server {operation.Server} from {users}";
     }
 
+    /// <summary>For new proposals. The ledger's older ones have no id, and must still be replayed.</summary>
+    /// <exception cref="Acts.ActRefusedException">It grants a server by its name alone.</exception>
+    public static void RequireServerId(Operation operation) => Change.Require(operation is not GrantTools { ServerId: null },
+        "A grant needs 'server_id', the id that GET /mesh/tools shows. `mesh mcp grant` of this release adds it.");
+
     internal static MeshConfiguration Apply(GrantOperation operation, MeshConfiguration before)
     {
         var (server, users) = (operation.Server, operation.Users);
@@ -36,9 +41,13 @@ public static class GrantChanges
         Change.Require(users.Count is > 0 and <= MaxGrants, $"A proposal must name 1 to {MaxGrants} users.");
         Change.Require(users.All(IsUser), $"A user must be an id from `mesh users list`, or '{ToolGrants.Everybody}' for every user.");
         Change.Require(users.Distinct().Count() == users.Count, "A user is named twice.");
-        var (named, now) = (users.Select(user => new ToolGrant(server, user)), ToolGrants.In(before).ToHashSet());
-        ToolGrant[] after = [.. operation is GrantTools ? now.Union(named) : now.Except(named)];
-        Change.Require(after.Length != now.Count, operation is GrantTools ? "These users already have this grant." : "None of these users has this grant.");
+        var (id, now) = ((operation as GrantTools)?.ServerId, ToolGrants.In(before).ToHashSet());
+        Change.Require(id is null || (id.Length == ServerIdDigits && id.All(char.IsAsciiHexDigitLower)),
+            $"A server's id must be the {ServerIdDigits} hex digits that GET /mesh/tools shows.");
+        // A new grant takes the place of the user's grant for an earlier server of that name.
+        var others = now.Where(grant => grant.Server != server || !users.Contains(grant.User));
+        ToolGrant[] after = [.. others, .. operation is GrantTools ? users.Select(user => new ToolGrant(server, user, id)) : []];
+        Change.Require(!now.SetEquals(after), operation is GrantTools ? "These users already have this grant." : "None of these users has this grant.");
         Change.Require(after.Length <= MaxGrants || operation is RevokeTools, $"A mesh can have at most {MaxGrants} grants. Revoke some, or grant to every user.");
         return ToolGrants.With(before, after);
     }
@@ -47,6 +56,7 @@ public static class GrantChanges
 
     internal static string EffectOf(GrantOperation operation, MeshConfiguration after) =>
         operation is GrantTools ? "They can call all its tools, with the credentials that it holds"
-        : ToolGrants.In(after).Contains(new(operation.Server, ToolGrants.Everybody)) ? "They can still use it, because it is granted to every user"
+        : ToolGrants.In(after).Any(grant => grant.Server == operation.Server && grant.User == ToolGrants.Everybody)
+            ? "They can still use it, because it is granted to every user"
         : "Their next call is refused";
 }

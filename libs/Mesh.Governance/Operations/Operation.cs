@@ -238,8 +238,10 @@ public sealed record UnshareMemories(IReadOnlyList<string> Hashes) : Operation;
 /// <param name="Users">Their ids, or <see cref="ToolGrants.Everybody"/>.</param>
 public abstract record GrantOperation(string Server, IReadOnlyList<string> Users) : Operation;
 
-public sealed record GrantTools(string Server, IReadOnlyList<string> Users) : GrantOperation(Server, Users);
+/// <param name="ServerId">See <see cref="ToolGrant"/>. Format 42.</param>
+public sealed record GrantTools(string Server, IReadOnlyList<string> Users, string? ServerId = null) : GrantOperation(Server, Users);
 
+/// <summary>It covers every server that has had the name.</summary>
 public sealed record RevokeTools(string Server, IReadOnlyList<string> Users) : GrantOperation(Server, Users);
 
 /// <summary>Adds a set of checks, on which later changes are tried. Format 27.</summary>

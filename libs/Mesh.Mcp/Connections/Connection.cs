@@ -28,10 +28,11 @@ internal sealed class Connection : IAsyncDisposable
     private volatile bool _hasFailed;
     private int _listVersion;
 
-    public Connection(ServerEntry entry, TimeProvider time)
+    /// <param name="room">It starts when this has ended.</param>
+    public Connection(ServerEntry entry, Task room, TimeProvider time)
     {
         (Entry, _time) = (entry, time);
-        _client = Task.Run(StartAsync);
+        _client = Task.Run(() => StartAsync(room));
     }
 
     public ServerEntry Entry { get; }
@@ -77,11 +78,12 @@ internal sealed class Connection : IAsyncDisposable
         _http?.Dispose();
     }
 
-    private async Task<McpClient> StartAsync()
+    private async Task<McpClient> StartAsync(Task room)
     {
         using var deadline = new Deadline(Timeout, _time, _closed.Token);
         try
         {
+            await room.WaitAsync(deadline.Token);
             try
             {
                 return await ConnectAsync(new HandshakeTransport(Open()), deadline.Token);

@@ -44,11 +44,11 @@ internal sealed class OriginHandler(Uri origin, ReadBudget budget) : DelegatingH
         }
     }
 
-    /// <summary>An address can hold a key, which must not reach a trace.</summary>
+    /// <summary>An address can hold a key, which must not reach a trace. Each session has its own handler, and so its own cookies.</summary>
     private static SocketsHttpHandler Untraced()
     {
         var handler = HttpHandlers.Proxied();
-        handler.ActivityHeadersPropagator = null;
+        (handler.ActivityHeadersPropagator, handler.UseCookies) = (null, true);
         return handler;
     }
 }

@@ -10,6 +10,9 @@ public sealed class LiveSetup(ToolSetup settings, SetupFile? file, Action<string
     private FileVersion? _version;
     private ToolSetup _setup = new();
 
+    /// <summary>Null: there are only the settings.</summary>
+    public SetupFile? File => file;
+
     /// <summary>Whether the last reading of the file failed.</summary>
     public bool IsDamaged { get; private set; }
 

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using System.Text.RegularExpressions;
 
 namespace Mesh.Mcp.Setup;
@@ -28,6 +29,20 @@ public sealed record ServerEntry
     /// <summary>The tools that need no approval.</summary>
     public string[]? Allow { get; init; }
 
+    /// <summary>The <see cref="Id"/> for which <see cref="Allow"/> was given. Null: it was written by hand or before format 42.</summary>
+    public string? AllowFor { get; init; }
+
+    /// <summary>Random for each server that a command adds, so that a removed one never comes back with its grants. Format 42.</summary>
+    public string? Salt { get; init; }
+
+    /// <summary>What grants and approvals name it by. It changes with everything but its secrets and its allowed tools.</summary>
+    [JsonIgnore]
+    public string Id => ServerId.Of(this);
+
+    /// <summary>None, if the entry has been pointed elsewhere since they were allowed.</summary>
+    [JsonIgnore]
+    public string[] Allowed => AllowFor is null || AllowFor == Id ? Allow ?? [] : [];
+
     private IEnumerable<string> Values => (Env?.Values.AsEnumerable() ?? []).Concat(Headers?.Values.AsEnumerable() ?? []);
 
     public static bool IsName(string name) =>
@@ -38,11 +53,12 @@ public sealed record ServerEntry
     public static bool IsOfMesh(string variable) =>
         Regex.IsMatch(variable, "^(Mesh(__|:)|MESH_(API_KEY|KEY|LAUNCH_KEY|PASSPHRASE|RUNNER_|NOTIFY_)|(DAPR|APP)_API_TOKEN$)", RegexOptions.IgnoreCase);
 
-    public bool Allows(string tool) => Allow is not null && (Allow.Contains(tool) || Allow.Contains(AllTools));
+    public bool Allows(string tool) => Allowed.Any(allowed => allowed == tool || allowed == AllTools);
 
     /// <summary>Whether a server that runs as <paramref name="other"/> says may go on.</summary>
     public bool StartsLike(ServerEntry other) =>
-        ReferenceEquals(this, other) || JsonSerializer.Serialize(this with { Allow = null }) == JsonSerializer.Serialize(other with { Allow = null });
+        ReferenceEquals(this, other) || JsonSerializer.Serialize(this with { Allow = null, AllowFor = null })
+            == JsonSerializer.Serialize(other with { Allow = null, AllowFor = null });
 
     /// <returns>What is wrong, without any value; null if nothing is.</returns>
     public string? Fault() =>

@@ -5,7 +5,7 @@ using Mesh.Platform.Files;
 
 namespace Mesh.Mcp.Setup;
 
-/// <summary><c>mcp.json</c> in a data folder. Only <c>mesh mcp</c> writes it, and only its owner can read it.</summary>
+/// <summary><c>mcp.json</c> in a data folder. No API changes it, and only its owner can read it.</summary>
 public sealed class SetupFile(string data)
 {
     public const string Name = "mcp.json";
@@ -42,6 +42,7 @@ public sealed class SetupFile(string data)
         }
     }
 
+    /// <summary>It also ties allowed tools to their server, where they are not yet.</summary>
     /// <inheritdoc cref="Read"/>
     public void Change(Action<ToolSetup> change)
     {
@@ -50,9 +51,21 @@ public sealed class SetupFile(string data)
         using var held = FileLock.TakeWatched($"{Path}.lock") ?? throw new IOException($"Another command is changing {Path}. Try again.");
         var setup = Read();
         change(setup);
-        var bytes = JsonSerializer.SerializeToUtf8Bytes(setup, Json);
-        if ((setup.Faults().FirstOrDefault() ?? (bytes.Length > TextFile.MostBytes ? $"{Path} would be too large." : null)) is { } fault)
+        if (setup.Faults().FirstOrDefault() is { } fault)
             throw new InvalidDataException(fault);
-        DurableFile.Write(Path, bytes);
+        foreach (var (name, entry) in setup.Servers.Where(server => IsUntied(server.Value)).ToList())
+            setup.Servers[name] = entry with { AllowFor = entry.Id };
+        var bytes = JsonSerializer.SerializeToUtf8Bytes(setup, Json);
+        DurableFile.Write(Path, bytes.Length <= TextFile.MostBytes ? bytes : throw new InvalidDataException($"{Path} would be too large."));
     }
+
+    /// <summary>For allowed tools that were written by hand or before format 42. A file without any stays untouched.</summary>
+    /// <inheritdoc cref="Read"/>
+    public void TieAllowedTools()
+    {
+        if (Read().Servers.Values.Any(IsUntied))
+            Change(_ => { });
+    }
+
+    private static bool IsUntied(ServerEntry entry) => entry is { Allow: [_, ..], AllowFor: null };
 }

@@ -33,6 +33,9 @@ public sealed record HostedRequest(IReadOnlyList<ServerChoice> Servers, SearchCh
 /// <param name="Tools">Null: all that it has.</param>
 public sealed record ServerChoice(string Name, IReadOnlyList<string>? Tools)
 {
+    /// <summary>Of the server that the user means. If another one has the name now, every call needs approval.</summary>
+    public string? Id { get; init; }
+
     /// <summary>What the user has said of all its tools: true asks before each call, and false does not. Null: the owner's choice holds.</summary>
     public bool? Asks { get; init; }
 

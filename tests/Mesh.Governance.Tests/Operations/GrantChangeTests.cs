@@ -41,6 +41,23 @@ public sealed class GrantChangeTests
         Assert.Equal([new("B", Ann), new("B", Bob), new("a", Ann), new("a", Bob), new("b", Ann), new ToolGrant("b", Bob)], ToolGrants.In(replayed));
     }
 
+    [Fact]
+    public void A_grant_names_one_server_beside_those_of_format_37_and_a_revocation_covers_all_of_the_name()
+    {
+        const string First = "0123456789abcdef", Second = "fedcba9876543210";
+        var old = new GrantTools("files", [Ann, Bob]);
+        Assert.DoesNotContain("server_id", JsonSerializer.Serialize(old, GovernanceJson.Default.Operation));
+        Assert.Contains("server_id", Assert.Throws<ActRefusedException>(() => GrantChanges.RequireServerId(old)).Message);
+        _ledger.Apply(Ada, old);
+        _ledger.Apply(Ada, new GrantTools("files", [Ann, "*"], First));
+        _ledger.Apply(Ada, new GrantTools("files", [Ann], Second));
+
+        var replayed = _ledger.Entries.Aggregate(GovernanceState.Empty, (state, entry) => state.Reduce(entry)).Configuration!;
+        Assert.Equal([new("files", Bob), new("files", "*", First), new ToolGrant("files", Ann, Second)], ToolGrants.In(replayed));
+        _ledger.Apply(Ada, new RevokeTools("files", [Ann, Bob, "*"]));
+        Assert.Empty(ToolGrants.In(Now));
+    }
+
     [Theory, InlineData("1"), InlineData("""{"files":"*"}"""), InlineData("""{"files":[null,1]}""")]
     public void An_extension_of_another_shape_grants_nothing(string json) => Assert.Empty(
         ToolGrants.In(Configuration with { Extensions = new Dictionary<string, JsonElement> { [ToolGrants.Extension] = JsonElement.Parse(json) } }));
@@ -68,6 +85,7 @@ public sealed class GrantChangeTests
     {
         _ledger.Apply(Ada, new GrantTools("files", [.. Enumerable.Range(1, GrantChanges.MaxGrants - 1).Select(i => UserIds.Of("u", $"{i}")), Ann]));
         Refused("server's name", new GrantTools("https://files.example", [Ann]));
+        Refused("server's id", new GrantTools("files", [Ann], "a@b"));
         Refused("1 to 256 users", new GrantTools("files", []));
         Refused("must be an id", new GrantTools("files", ["ann"]));
         Refused("must be an id", new GrantTools("files", [null!]));

@@ -11,6 +11,10 @@ public sealed class GrantVerbTests : ServedTests
     private static readonly string Ann = UserIds.Of("ann", "1"), OldAnn = UserIds.Of("ann", "2"), Laptop = UserIds.Of("machine laptop", "3"),
         Kim = UserIds.Of("sign-in 0123456789ab", "4");
 
+    private const string FilesId = "0123456789abcdef";
+
+    private static readonly IResult Servers = Results.Json(new { servers = new[] { new { name = "files", id = FilesId } } });
+
     private static readonly IResult Users = Results.Json(new
     {
         data = new[] { User("ann", [Ann, Laptop], "ann", "laptop"), User("ann", [OldAnn]), User("kim@corp.example", [Kim], "kim@corp.example") },
@@ -27,7 +31,15 @@ public sealed class GrantVerbTests : ServedTests
         Assert.Contains(words, (await RunAsync($"approve {proposal} --as bob")).Error);
         Assert.Equal("[]", (await RunAsync("mcp grants --json")).Line);
         await PassAsync(proposal);
-        Assert.Matches("(?s)files +ann .*files +kim@corp.example", (await RunAsync("mcp grants")).Output);
+        Assert.Matches("(?s)files +ann .*valid.*files +kim@corp.example", (await RunAsync("mcp grants")).Output);
+    }
+
+    [Fact]
+    public async Task A_grant_can_name_the_servers_id_and_is_listed_as_ended_under_another()
+    {
+        await PassAsync((await RunAsync("mcp grant files@fedcba9876543210 ann --as ada")).Line);
+        Assert.Equal([new ToolGrant("files", Ann, "fedcba9876543210")], ToolGrants.In(Mesh.State.Configuration));
+        Assert.Contains("its server was replaced", (await RunAsync("mcp grants")).Output);
     }
 
     [Fact]
@@ -46,7 +58,8 @@ public sealed class GrantVerbTests : ServedTests
     [InlineData("grant files --as ada", "either users or --everybody")]
     [InlineData("grant files ann --everybody --as ada", "either users or --everybody")]
     [InlineData("grant files nobody --as ada", "no user 'nobody'")]
-    [InlineData("grant files/read ann --as ada", "server's name")]
+    [InlineData("grant later ann --as ada", "no server 'later'")]
+    [InlineData($"grant files/read@{FilesId} ann --as ada", "server's name")]
     [InlineData("grant files ann --as eve", "requires the role admin")]
     [InlineData("revoke files ann --as ada", "granted to nobody")]
     public async Task A_mistake_proposes_nothing(string line, string cause)
@@ -59,11 +72,13 @@ public sealed class GrantVerbTests : ServedTests
     public async Task The_owner_of_a_development_mesh_also_casts_the_votes()
     {
         await using var server = await GovernanceServer.StartAsync(await GovernedMesh.BeginDevelopmentAsync("dev", isGoverned: false));
-        server.Meanwhile = server.Mesh.CarryOnAsync;
+        (server.Meanwhile, server.Instead) = (server.Mesh.CarryOnAsync, Answer);
         var ran = await new CommandLine(server.Url, server.Mesh.Data).RunAsync("mcp", "grant", "files", "--everybody");
         Assert.True(ran.Code == ExitCode.Ok, ran.Error);
-        Assert.Equal([new ToolGrant("files", "*")], ToolGrants.In(server.Mesh.State.Configuration));
+        Assert.Equal([new ToolGrant("files", "*", FilesId)], ToolGrants.In(server.Mesh.State.Configuration));
     }
+
+    private static IResult? Answer(HttpRequest request) => request.Path == "/mesh/users" ? Users : request.Path == "/mesh/tools" ? Servers : null;
 
     private static object User(string name, string[] ids, params string[] credentials) =>
         new { id = ids[0], name, ids, credentials = credentials.Select(one => new { name = one }) };
@@ -78,7 +93,7 @@ public sealed class GrantVerbTests : ServedTests
 
     private Task<Ran> RunAsync(string line)
     {
-        Server.Instead = request => request.Path == "/mesh/users" ? Users : null;
+        Server.Instead = Answer;
         return Cli.RunAsync(line.Split(' '));
     }
 }

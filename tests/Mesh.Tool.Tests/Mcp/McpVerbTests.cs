@@ -30,8 +30,39 @@ public sealed class McpVerbTests : IDisposable
         Assert.Matches("files +stdio +npx +A, TOKEN +read\\s+wiki +http +https://example.org +Authorization +-\\s+Search: wiki/find", await OkAsync("list"));
         Assert.Equal("read", $"{JsonNode.Parse(await OkAsync("list", "--json"))!["servers"]![0]!["allowed"]![0]}");
         Assert.Equal(ExitCode.Refused, (await RunAsync("add", "files", "--", "other")).Code);
-        Assert.Contains("grants stay", await OkAsync("remove", "wiki"));
+        Assert.Contains("No later server gets its grants", await OkAsync("remove", "wiki"));
         Assert.Equal(("files", null), (Setup.Servers.Keys.Single(), Setup.Search));
+    }
+
+    [Fact]
+    public async Task A_server_keeps_its_id_with_a_new_secret_and_never_gets_it_back_after_a_removal()
+    {
+        string[] add = ["add", "wiki", "https://example.org/mcp", "-H"];
+        await OkAsync([.. add, "Authorization: old", "--allow", "read"]);
+        var ids = new HashSet<string> { Setup.Servers["wiki"].Id };
+
+        Assert.Equal(ExitCode.Refused, (await RunAsync([.. add, "X-Tenant: other"])).Code);
+        await OkAsync([.. add, $"Authorization: {Secret}"]);
+        var rotated = Setup.Servers["wiki"];
+        Assert.Equal((ids.Single(), Secret, true), (rotated.Id, rotated.Headers!["Authorization"], rotated.Allows("read")));
+
+        var file = _folder.Write("other.json", """{"mcpServers":{"wiki":{"url":"https://example.org/mcp"}}}""");
+        foreach (var words in (string[][])[[.. add, "Authorization: old"], ["import", file], ["import", file]])
+        {
+            await OkAsync("remove", "wiki");
+            await OkAsync(words);
+            Assert.True(ids.Add(Setup.Servers["wiki"].Id));
+        }
+    }
+
+    [Fact]
+    public async Task Allowing_a_tool_of_an_edited_server_does_not_bring_back_the_earlier_ones()
+    {
+        await OkAsync("add", "wiki", "https://example.org/mcp", "--allow", "*");
+        var path = new SetupFile(_folder.Path).Path;
+        File.WriteAllText(path, File.ReadAllText(path).Replace("example.org", "example.com"));
+        await OkAsync("allow", "wiki", "read");
+        Assert.Equal(["read"], Setup.Servers["wiki"].Allowed);
     }
 
     [Fact]

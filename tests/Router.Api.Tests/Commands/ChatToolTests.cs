@@ -2,6 +2,7 @@ using Mesh.Contracts.Experts;
 using Mesh.Governance.Configurations;
 using Mesh.Governance.Operations;
 using Mesh.Ledger.Signing;
+using Mesh.Mcp;
 using Mesh.Platform.Keys;
 using Mesh.Testing;
 using Mesh.Testing.Tools;
@@ -9,6 +10,7 @@ using Mesh.Tool;
 using Mesh.Tool.Tests.Governance;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Router.Api.Tests.Commands;
 
@@ -121,7 +123,8 @@ public sealed class ChatToolTests(ChatToolTests.ToolRouter mesh) : IClassFixture
         var (node, user) = (mesh.Router.Node, mesh.Keys.List().Single(key => key.Name == "ann").UserId);
         var line = $"Hi --tools files --api-key {mesh.UserKey}";
         Assert.Contains("mesh mcp grant", (await ChatAsync(null, line)).Error);
-        node.Configuration = Change.Of(new GrantTools("files", [user]), ToolRouter.Governed).After;
+        var id = mesh.Router.Services.GetRequiredService<IToolServers>().IdOf("files");
+        node.Configuration = Change.Of(new GrantTools("files", [user], id), ToolRouter.Governed).After;
         Assert.Equal("Done.\n", (await ChatAsync(null, line, Call(Read), "Done.")).Output);
         Assert.Equal(["read"], Called);
         node.Configuration = Change.Of(new RevokeTools("files", [user]), node.Configuration).After;

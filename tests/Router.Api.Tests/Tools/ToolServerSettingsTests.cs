@@ -1,5 +1,6 @@
 using Mesh.Contracts.Settings;
 using Mesh.Mcp;
+using Mesh.Mcp.Connections;
 using Mesh.Mcp.Setup;
 using Mesh.Testing;
 using Mesh.Testing.Tools;
@@ -24,8 +25,8 @@ public sealed class ToolServerSettingsTests : IDisposable
             $"Mesh:Tools:Servers:wiki:Url={server.Url}", "Mesh:Tools:Servers:wiki:Headers:X-Key=k\n", "Mesh:Tools:Servers:wiki:Allow:0=read", "Mesh:Tools:Search=");
         var servers = services.GetRequiredService<IToolServers>();
         Assert.Null(servers.Search);
-        Assert.Equal([true, false], (await servers.ListAsync("wiki", default)).Select(tool => tool.IsAllowed));
-        Assert.Equal("k", (await servers.CallAsync("wiki", "read", "{}", default)).Text);
+        Assert.Equal([true, false], (await servers.ListAsync(SessionOf(servers, "wiki"), default)).Select(tool => tool.IsAllowed));
+        Assert.Equal("k", (await servers.CallAsync(SessionOf(servers, "wiki"), "read", "{}", default)).Text);
     }
 
     [Theory]
@@ -45,7 +46,7 @@ public sealed class ToolServerSettingsTests : IDisposable
         await using var services = Build(setting);
         var servers = services.GetRequiredService<IToolServers>();
         new SetupFile(_data.Path).Change(setup => setup.Servers["files"] = new() { Command = "no-such-program" });
-        Assert.Contains("only HTTP", (await Assert.ThrowsAsync<ToolServerException>(() => servers.ListAsync("files", default))).Message);
+        Assert.Contains("only HTTP", (await Assert.ThrowsAsync<ToolServerException>(() => servers.ListAsync(SessionOf(servers, "files"), default))).Message);
     }
 
     [Fact]
@@ -58,6 +59,8 @@ public sealed class ToolServerSettingsTests : IDisposable
         Assert.Empty(services.GetRequiredService<IToolServers>().Names);
         Assert.Null(services.GetRequiredService<IToolServers>().Search);
     }
+
+    private static SessionKey SessionOf(IToolServers servers, string name) => new(name, servers.IdOf(name)!, "ann");
 
     private ServiceProvider Build(params string[] settings) => Builder(settings).Services.BuildServiceProvider();
 

@@ -28,7 +28,7 @@ internal sealed record ChatRequest(string Model, double? Temperature = null, int
 }
 
 /// <param name="AllowedTools">Null: all.</param>
-internal sealed record McpTool(string ServerLabel, string[]? AllowedTools, JsonNode? RequireApproval, string Type = "mcp");
+internal sealed record McpTool(string ServerLabel, string[]? AllowedTools, JsonNode? RequireApproval, string? ServerId, string Type = "mcp");
 
 internal sealed record RequestMesh(Dictionary<string, bool> Approvals);
 
@@ -53,7 +53,10 @@ internal sealed record ToolCall(
 
 internal sealed record ToolSource(string Url, string? Title = null);
 
-internal sealed record ToolOffer(Named[] Servers, bool Search = false);
+internal sealed record ToolOffer(OfferedServer[] Servers, bool Search = false);
+
+/// <param name="Legacy">Grants that have only its name hold for it.</param>
+internal sealed record OfferedServer(string Name, string? Id = null, bool Legacy = false);
 
 internal sealed record ServerTools(Named[] Tools);
 

@@ -11,6 +11,9 @@ internal sealed class ToolChoice(GovernanceClient router)
 
     /// <summary>Here and in the choice, no tool means all of the server's.</summary>
     private readonly HashSet<(string Server, string? Tool)> _allowed = [];
+
+    /// <summary>By name, as they were when chosen. What the user has allowed does not pass to a server that takes the name.</summary>
+    private readonly Dictionary<string, string?> _ids = [];
     private (string Server, string? Tool)[] _chosen = [];
 
     public bool Searches { get; private set; }
@@ -31,7 +34,8 @@ internal sealed class ToolChoice(GovernanceClient router)
             .. lists.SelectMany(list => list.Split([',', ' '], StringSplitOptions.RemoveEmptyEntries)).Distinct()
                 .Select(name => name.Split('/', 2)).Select(parts => (parts[0], parts.ElementAtOrDefault(1))),
         ];
-        var servers = chosen is [] ? [] : await ServersAsync(cancellationToken);
+        var offered = chosen is [] ? [] : (await OfferAsync(cancellationToken)).Servers;
+        string[] servers = [.. offered.Select(one => one.Name)];
         foreach (var same in chosen.GroupBy(one => one.Server, one => one.Tool))
         {
             if (!servers.Contains(same.Key))
@@ -42,6 +46,11 @@ internal sealed class ToolChoice(GovernanceClient router)
                 throw ToolException.Usage($"The server '{same.Key}' has no tool '{unknown}'. Tools: {string.Join(", ", tools)}.");
         }
         _chosen = chosen;
+        foreach (var server in offered.Where(one => _ids.GetValueOrDefault(one.Name) != one.Id))
+        {
+            _allowed.RemoveWhere(one => one.Server == server.Name);
+            _ids[server.Name] = server.Id;
+        }
     }
 
     /// <exception cref="ToolException">There is no search.</exception>
@@ -65,7 +74,7 @@ internal sealed class ToolChoice(GovernanceClient router)
         _allowed.Contains((server, null)) ? "never"
         : _allowed.Where(one => one.Server == server).Select(one => JsonValue.Create(one.Tool)).ToArray() is [_, ..] names
             ? new JsonObject { ["never"] = new JsonObject { ["tool_names"] = new JsonArray(names) } }
-        : (JsonNode?)null);
+        : (JsonNode?)null, _ids.GetValueOrDefault(server));
 
     private async Task<ToolOffer> OfferAsync(CancellationToken cancellationToken) => router.Read(
         router.Json(await router.FindBytesAsync("mesh/tools", cancellationToken)

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Security.Cryptography;
 using Mesh.Mcp.Setup;
 
 namespace Mesh.Tool.Mcp;
@@ -6,7 +7,7 @@ namespace Mesh.Tool.Mcp;
 /// <summary><c>mesh mcp add</c>, with the words of <c>claude mcp add</c>.</summary>
 internal static class AddVerb
 {
-    public const string OfGrants = "Only the owner may use a new server, unless its name has earlier grants. `mesh mcp grants` shows them.";
+    public const string OfGrants = "Only the owner may use a new server, until `mesh mcp grant` lets others.";
 
     public static Command Create(Terminal terminal)
     {
@@ -36,13 +37,29 @@ internal static class AddVerb
             };
             if (ToolSetup.FaultOf(server, entry) is { } fault)
                 throw ToolException.Usage($"The server was not added. {fault}");
-            return setup.Servers.TryAdd(server, entry) ? $"Added {server}. `mesh mcp list {server}` starts it and shows its tools.\n{OfGrants}"
+            return TryAdd(setup, server, entry) ? $"Added {server}. `mesh mcp list {server}` starts it and shows its tools.\n{OfGrants}"
+                : TryRotate(setup, server, entry) ? $"Changed the secrets of {server}. It keeps its grants and its allowed tools."
                 : throw ToolException.Refused($"There is a server {server} already. Choose another name, or run `mesh mcp remove {server}`.");
         });
     }
 
+    /// <returns>False: the name is taken.</returns>
+    public static bool TryAdd(ToolSetup setup, string name, ServerEntry entry) =>
+        setup.Servers.TryAdd(name, entry with { Salt = RandomNumberGenerator.GetHexString(32, lowercase: true) });
+
     public static ServerEntry CommandOf(string command, string[] arguments, string folder, Terminal terminal) =>
         new() { Command = command, Args = arguments, Cwd = folder, Path = terminal.Variable("PATH") };
+
+    /// <returns>False: they differ in more than their secrets, or in nothing.</returns>
+    private static bool TryRotate(ToolSetup setup, string name, ServerEntry given)
+    {
+        var old = setup.Servers[name];
+        var rotated = given with { Salt = old.Salt, Path = old.Path, Allow = [.. old.Allowed.Union(given.Allow ?? [])] };
+        if (rotated.Id != old.Id || rotated.StartsLike(old))
+            return false;
+        setup.Servers[name] = rotated;
+        return true;
+    }
 
     private static Dictionary<string, string>? Pairs(string[]? words, char separator, Func<string, string> withoutValue) => words is null or [] ? null
         : words.Reverse().Select(word => word.Split(separator, 2, separator == ':' ? StringSplitOptions.TrimEntries : StringSplitOptions.None))

@@ -18,18 +18,19 @@ internal static class GrantVerb
         "Grant it to every user, also to later ones.", "They need these tools.", async (context, server, named) =>
         {
             var users = named.All(UserIds.IsId) ? [] : await Grantees.ReadAsync(context.Client, context.Cancellation);
-            // No refusal, because a member's API key may not see it.
-            if (await context.Client.FindBytesAsync("mesh/tools", context.Cancellation) is { } offer
-                && context.Client.Read(context.Client.Json(offer), ChatWire.Default.ToolOffer).Servers.All(one => one.Name != server))
-                terminal.Say($"[yellow]The router shows you no server '{server}'. Check the name: a grant also holds for a server that is added later.[/]");
-            return new GrantTools(server, named is [] ? [ToolGrants.Everybody] : [.. named.Select(name => IdOf(users, name)).Distinct()]);
+            // A member's API key may not see the server.
+            var parts = server.Split('@', 2);
+            var id = parts.ElementAtOrDefault(1) ?? Array.Find(await ServersAsync(context.Client, context.Cancellation), one => one.Name == server)?.Id
+                ?? throw new ToolException(ExitCode.Refused, $"The router shows you no server '{server}'. Add it first. If it is there, "
+                    + $"use an admin's API key, or name it as {server}@ID with the id that GET /mesh/tools shows to such a key.");
+            return new GrantTools(parts[0], named is [] ? [ToolGrants.Everybody] : [.. named.Select(name => IdOf(users, name)).Distinct()], id);
         });
 
     public static Command Revoke(Terminal terminal) => Proposes(
         new("revoke", "Take a server from users. In a mesh with its own members, this proposes it.", "mesh mcp revoke files ann"), terminal,
         "Revoke all grants of this server.", "They should not have these tools.", async (context, server, named) =>
         {
-            string[] granted = [.. ToolGrants.In(context.Configuration).Where(grant => grant.Server == server).Select(grant => grant.User)];
+            string[] granted = [.. ToolGrants.In(context.Configuration).Where(grant => grant.Server == server).Select(grant => grant.User).Distinct()];
             if (granted is [])
                 throw new ToolException(ExitCode.Refused, "That server is granted to nobody. `mesh mcp grants` shows the grants.");
             var users = named is [] ? [] : await Grantees.TryReadAsync(context.Client, context.Cancellation);
@@ -46,20 +47,32 @@ internal static class GrantVerb
             await RequireGovernanceAsync(client, cancellationToken);
             ToolGrant[] grants = [.. ToolGrants.In(await client.ConfigurationAsync(cancellationToken))];
             if (mesh.IsJson(arguments))
-                terminal.Print(new JsonArray([.. grants.Select(grant => new JsonObject { ["server"] = grant.Server, ["user"] = grant.User })]).ToJsonString());
+                terminal.Print(new JsonArray([.. grants.Select(JsonOf)]).ToJsonString());
             else if (grants is [])
                 terminal.Say($"There are no grants, so only the owner may use the servers.");
             else
-                Print(terminal, grants, await Grantees.TryReadAsync(client, cancellationToken));
+                Print(terminal, grants, await Grantees.TryReadAsync(client, cancellationToken), await ServersAsync(client, cancellationToken));
             return ExitCode.Ok;
         });
         return verb;
     }
 
-    private static void Print(Terminal terminal, ToolGrant[] grants, Grantee[] users)
+    private static JsonObject JsonOf(ToolGrant grant) => new() { ["server"] = grant.Server, ["user"] = grant.User, ["server_id"] = grant.ServerId };
+
+    /// <summary>Those that the caller may use.</summary>
+    private static async Task<OfferedServer[]> ServersAsync(GovernanceClient client, CancellationToken cancellationToken) =>
+        await client.FindBytesAsync("mesh/tools", cancellationToken) is { } offer ? client.Read(client.Json(offer), ChatWire.Default.ToolOffer).Servers : [];
+
+    private static void Print(Terminal terminal, ToolGrant[] grants, Grantee[] users, OfferedServer[] servers)
     {
-        var rows = grants.Select(grant => new[] { grant.Server, NameOf(grant.User), grant.User }.Select(Plain.Of).ToArray());
-        Columns.Print([["SERVER", "USER", "ID"], .. rows], terminal.Print);
+        var rows = grants.Select(grant => new[] { grant.Server, NameOf(grant.User), grant.User, StateOf(grant) }.Select(Plain.Of).ToArray());
+        Columns.Print([["SERVER", "USER", "ID", "STATE"], .. rows], terminal.Print);
+
+        string StateOf(ToolGrant grant) => Array.Find(servers, one => one.Name == grant.Server) switch
+        {
+            null => "its server is removed, or hidden from you",
+            var server => (grant.ServerId is null ? server.Legacy : grant.ServerId == server.Id) ? "valid" : "ended: its server was replaced",
+        };
 
         string NameOf(string id) => id == ToolGrants.Everybody ? "every user" : Array.Find(users, user => user.Ids.Contains(id))?.Name ?? UserIds.NameOf(id);
     }

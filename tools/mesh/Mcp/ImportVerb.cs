@@ -35,7 +35,7 @@ internal sealed class ImportVerb(string path, Terminal terminal)
             {
                 var server = node as JsonObject ?? throw new FormatException("It is not a JSON object.");
                 var entry = EntryOf(server);
-                if ((ToolSetup.FaultOf(name, entry) ?? (setup.Servers.TryAdd(name, entry) ? null : "There is a server of this name already.")) is { } fault)
+                if ((ToolSetup.FaultOf(name, entry) ?? (AddVerb.TryAdd(setup, name, entry) ? null : "There is a server of this name already.")) is { } fault)
                     throw new FormatException(fault);
                 lines.Add($"Added {name}{(name == given ? "" : $" (was '{Plain.Of(given)}')")}: {Plain.Of(ListVerb.TargetOf(entry))}");
                 if (Array.Find(Approvals, server.ContainsKey) is { } field)

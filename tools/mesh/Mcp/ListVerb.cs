@@ -1,7 +1,9 @@
 using System.CommandLine;
 using System.Text.Json;
 using Mesh.Mcp;
+using Mesh.Mcp.Connections;
 using Mesh.Mcp.Setup;
+using Mesh.Platform.Keys;
 
 namespace Mesh.Tool.Mcp;
 
@@ -37,11 +39,12 @@ internal static class ListVerb
         var servers = setup.Servers.Select(server => new
         {
             name = server.Key,
+            id = server.Value.Id,
             type = server.Value.Url is null ? "stdio" : "http",
             target = TargetOf(server.Value),
             env = server.Value.Env?.Keys.ToArray() ?? [],
             headers = server.Value.Headers?.Keys.ToArray() ?? [],
-            allowed = server.Value.Allow ?? [],
+            allowed = server.Value.Allowed,
         }).ToArray();
         if (isJson)
         {
@@ -72,11 +75,11 @@ internal static class ListVerb
 
     private static async Task<IReadOnlyList<ServerTool>> ToolsAsync(ToolSetup setup, string name, TimeProvider time, CancellationToken cancellationToken)
     {
-        McpVerb.Find(setup, name);
+        var session = new SessionKey(name, McpVerb.Find(setup, name).Id, UserIds.Local);
         await using var servers = new ToolServers(new(setup, null, _ => { }), isCluster: false, time);
         try
         {
-            return await servers.ListAsync(name, cancellationToken);
+            return await servers.ListAsync(session, cancellationToken);
         }
         catch (ToolServerException fault)
         {

@@ -59,8 +59,7 @@ internal static class McpVerb
             setup.Servers.Remove(server);
             var searched = setup.SearchTool?.Server == server;
             setup.Search = searched ? null : setup.Search;
-            return $"Removed {server}.{(searched ? " Search is off." : "")}\n"
-                + $"Any grants stay, and would apply to a new server of this name. `mesh mcp revoke {server} --everybody` ends them.";
+            return $"Removed {server}.{(searched ? " Search is off." : "")} No later server gets its grants.";
         });
     }
 
@@ -73,13 +72,13 @@ internal static class McpVerb
         {
             var (server, named) = (arguments.GetValue(name)!, arguments.GetValue(tools)!);
             var entry = Find(setup, server);
-            var (before, isAll) = (entry.Allow ?? [], named.Contains(ServerEntry.AllTools));
+            var (before, isAll) = (entry.Allowed, named.Contains(ServerEntry.AllTools));
             if (!isAllowed && !isAll && before.Contains(ServerEntry.AllTools))
                 throw ToolException.Refused($"All tools of {server} are allowed. Run `mesh mcp ask {server} '*'`, then allow some.");
             if (!isAllowed && !isAll && named.Except(before).FirstOrDefault() is { } other)
                 throw ToolException.Refused($"'{other}' is not among the allowed tools of {server}. `mesh mcp list` shows them.");
             string[] after = isAllowed ? [.. before.Union(named)] : isAll ? [] : [.. before.Except(named)];
-            setup.Servers[server] = entry with { Allow = after };
+            setup.Servers[server] = entry with { Allow = after, AllowFor = null };
             return after is [] ? $"Every tool of {server} needs approval." : $"These tools of {server} need no approval: {string.Join(", ", after)}";
         });
     }

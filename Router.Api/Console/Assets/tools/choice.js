@@ -33,12 +33,22 @@ export function withTools(choice, server, tools) {
   return { search: choice?.search ?? false, servers: servers.filter(({ tools }) => tools.length > 0).sort((a, b) => a.name < b.name ? -1 : 1) };
 }
 
-/** The tools of a server that this user always allows in this browser. No chat holds them, so none can bring them. */
-export const alwaysOf = server => readOwn("always").filter(entry => entry.server === server).map(({ tool }) => tool);
+let offered = [];
+
+/** @param servers as GET /mesh/tools lists them */
+export const setOffered = servers => { offered = servers; };
+
+const offeredAs = server => offered.find(({ name }) => name === server);
+
+/** The tools of a server that this user always allows in this browser. No chat holds them, and no later server of the name gets them. */
+export function alwaysOf(server) {
+  const now = offeredAs(server);
+  return readOwn("always").filter(entry => entry.server === server && (entry.id ? entry.id === now?.id : now?.legacy)).map(({ tool }) => tool);
+}
 
 export function setAlways(server, tool, isAllowed) {
   const others = readOwn("always").filter(entry => entry.server !== server || entry.tool !== tool);
-  writeOwn("always", [...others, ...isAllowed ? [{ server, tool }] : []].slice(-maxAlways));
+  writeOwn("always", [...others, ...isAllowed ? [{ server, id: offeredAs(server)?.id, tool }] : []].slice(-maxAlways));
 }
 
 /** Adds a choice to a request. The router must also know the tools of the waiting calls, which may no longer be picked. */
@@ -48,7 +58,8 @@ export function addTools(request, choice, waiting) {
   for (const { name, tools } of choice?.servers ?? []) {
     const always = alwaysOf(name).filter(tool => tools.includes(tool));
     const approval = always.length > 0 ? { never: { tool_names: always } } : undefined;
-    (request.tools ??= []).push({ type: "mcp", server_label: name, allowed_tools: tools, require_approval: approval });
+    const id = approval && offeredAs(name).id;   // the server may have been replaced since the page asked
+    (request.tools ??= []).push({ type: "mcp", server_label: name, server_id: id, allowed_tools: tools, require_approval: approval });
   }
   if (choice?.search) request.web_search_options = {};
   if (waiting.length > 0) request.mesh.approvals = Object.fromEntries(waiting.map(({ id, isAllowed }) => [id, isAllowed === true]));

@@ -4,7 +4,7 @@ import { conversation, on } from "../chat/session.js";
 import { call } from "../page/client.js";
 import { $, element, set } from "../page/dom.js";
 import { count } from "../page/format.js";
-import { alwaysOf, choiceOf, choose, setAlways, toolsOf, withTools } from "./choice.js";
+import { alwaysOf, choiceOf, choose, setAlways, setOffered, toolsOf, withTools } from "./choice.js";
 import { visible } from "./visible.js";
 
 const timeout = 120_000;   // ms; a server may have to start first
@@ -31,6 +31,7 @@ async function refresh() {
   hasFailed = false;
   try {
     offered = await ask("/mesh/tools");
+    setOffered(offered.servers);
   } catch (error) {
     hasFailed = !(error.status < 500);   // an older router has no tools
   }

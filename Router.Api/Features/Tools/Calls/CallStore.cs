@@ -12,10 +12,10 @@ namespace Router.Api.Features.Tools.Calls;
 /// Keeps a call from running twice, across routers and restarts. A call is marked before it runs. An approval needs its call's row,
 /// so a row that is gone can only refuse a call. Safe for concurrent use. Calls throw <see cref="StateStoreException"/>.
 /// </summary>
-internal sealed class CallStore(ISqlStore store, TimeProvider time) : IUserData, IDisposable
+internal sealed class CallStore(ISqlStore store, TimeProvider time) : IDisposable
 {
-    /// <summary>It is in no backup: a restored row could let a call run again.</summary>
-    public static readonly SqlTables Tables = new("nodes/calls.db", "tool calls", CallSchema.Tables);
+    /// <summary>A backup and a restore run <see cref="CallSchema.ForgetApprovals"/> on it.</summary>
+    public static readonly SqlTables Tables = new(RouterFiles.Calls, "tool calls", CallSchema.Tables);
 
     public static readonly TimeSpan WaitingLife = TimeSpan.FromDays(7), ResultLife = TimeSpan.FromDays(1);
 
@@ -27,14 +27,12 @@ internal sealed class CallStore(ISqlStore store, TimeProvider time) : IUserData,
     /// <summary>A call that has no result after this time was lost with its router.</summary>
     private static readonly TimeSpan MaxRunning = TimeSpan.FromSeconds(150), Poll = TimeSpan.FromMilliseconds(250);
 
-    public string Name => "tool_calls";
-
     private long Now => time.GetUtcNow().UtcTicks;
 
     private bool IsEmpty => store is SqliteFile { Exists: false };
 
-    public Task AddWaitingAsync(Caller caller, HostedCall call, CancellationToken cancellationToken) =>
-        AddAsync(caller, call.Id, DigestOf(call), WaitingLife, cancellationToken);
+    public Task AddWaitingAsync(Caller caller, HostedCall call, string serverId, CancellationToken cancellationToken) =>
+        AddAsync(caller, call.Id, DigestOf(call, serverId), WaitingLife, cancellationToken);
 
     /// <param name="request">A hash of what was asked.</param>
     public Task MarkAsync(Caller caller, string request, CancellationToken cancellationToken) => AddAsync(caller, request, "", RequestLife, cancellationToken);
@@ -43,13 +41,15 @@ internal sealed class CallStore(ISqlStore store, TimeProvider time) : IUserData,
         sql => sql.Number($"SELECT COUNT(*) FROM tool_calls WHERE owner IN ({caller.Ids}) AND id = {request} AND expires > {Now}") > 0, cancellationToken);
 
     /// <summary>Takes the one right to run an approved call. Where another request has it, this waits for that one's result.</summary>
+    /// <param name="serverIds">Those by which the row can name the server that would get the call.</param>
     /// <returns>Null: the caller must run it, and then call <see cref="EndAsync"/>.</returns>
     /// <exception cref="ApiException">400: this user was not asked to approve this call, or too long ago.</exception>
-    public async Task<ToolResult?> ClaimAsync(Caller caller, HostedCall call, CancellationToken cancellationToken)
+    public async Task<ToolResult?> ClaimAsync(Caller caller, HostedCall call, IReadOnlyList<string?> serverIds, CancellationToken cancellationToken)
     {
+        string[] digests = [.. serverIds.Select(id => DigestOf(call, id))];
         while (true)
         {
-            FormattableString row = $"owner IN ({caller.Ids}) AND id = {call.Id} AND digest = {DigestOf(call)} AND expires > {Now}";
+            FormattableString row = $"owner IN ({caller.Ids}) AND id = {call.Id} AND digest IN ({digests}) AND expires > {Now}";
             if (!IsEmpty && await store.RunAsync(sql => sql.Query(
                 $"UPDATE tool_calls SET began = {Now}, expires = {Now + ResultLife.Ticks} WHERE {row} AND began IS NULL RETURNING 1", _ => 0),
                 cancellationToken) is [_, ..])
@@ -57,8 +57,9 @@ internal sealed class CallStore(ISqlStore store, TimeProvider time) : IUserData,
             var found = IsEmpty ? [] : await store.RunAsync(sql => sql.Query($"SELECT began, failed, output FROM tool_calls WHERE {row}",
                 one => (Began: one.GetInt64(0), Result: one.IsDBNull(2) ? null : new ToolResult(one.GetString(2), one.GetBoolean(1)))), cancellationToken);
             if (found is not [var (began, result), ..])
-                throw ApiErrors.Invalid(null, $"The call of {call.Name} did not run. The mesh has not asked you to approve it with these arguments, "
-                    + "or that was too long ago. Ask your question again.", "approval_not_found");
+                throw ApiErrors.Invalid(null, $"The call of {call.Name} was not run now, because it does not wait for your approval with these arguments. "
+                    + "A call stops waiting after a week, when its server is replaced, and when the mesh is restored from a backup. "
+                    + "If you approved it before, it may have run then. Check that before you ask your question again.", "approval_not_found");
             if (result is not null || Now - began > MaxRunning.Ticks)
                 return result ?? new("This call was started before, and its result is lost. It was not run again.", IsError: true);
             await Task.Delay(Poll, time, cancellationToken);
@@ -86,7 +87,8 @@ internal sealed class CallStore(ISqlStore store, TimeProvider time) : IUserData,
 
     public void Dispose() => (store as IDisposable)?.Dispose();
 
-    private static string DigestOf(HostedCall call) => ValueHash.Of($"{call.Name}\n{call.Arguments}");
+    private static string DigestOf(HostedCall call, string? serverId) =>
+        ValueHash.Of($"{call.Name}{(serverId is null ? "" : $"@{serverId}")}\n{call.Arguments}");
 
     private Task<int> AddAsync(Caller caller, string id, string digest, TimeSpan life, CancellationToken cancellationToken) => store.RunAsync(sql =>
     {

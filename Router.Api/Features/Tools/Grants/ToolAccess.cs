@@ -11,7 +11,8 @@ namespace Router.Api.Features.Tools.Grants;
 /// </summary>
 internal sealed class ToolAccess(IMeshNode node, ApiKeys keys)
 {
-    public bool MayUse(HttpContext context, string server)
+    /// <param name="ids">Those by which a grant can name the server.</param>
+    public bool MayUse(HttpContext context, string server, IReadOnlyList<string?> ids)
     {
         // Another mesh asks for its own users, whatever key it shows.
         if (context.Request.Headers.ContainsKey(MeshVia.Header))
@@ -20,6 +21,7 @@ internal sealed class ToolAccess(IMeshNode node, ApiKeys keys)
             return true;
         var caller = Caller.Of(context);
         return Authentication.KeyOf(context) is not null && ToolGrants.In(node.Configuration).Any(grant => grant.Server == server
+            && ids.Contains(grant.ServerId)
             && (grant.User == ToolGrants.Everybody ? !caller.IsUntrustedMachine : caller.Ids.Contains(grant.User)));
     }
 

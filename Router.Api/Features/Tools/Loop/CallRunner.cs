@@ -6,8 +6,9 @@ using Mesh.Mcp;
 using Mesh.Pools.Metering;
 using Mesh.Serving.Answers;
 using Mesh.Serving.Hosted;
+using Mesh.Templates;
 using Router.Api.Features.Tools.Calls;
-using Router.Api.Http;
+using Router.Api.Features.Tools.Grants;
 using Router.Api.Http.Security;
 
 namespace Router.Api.Features.Tools.Loop;
@@ -15,15 +16,18 @@ namespace Router.Api.Features.Tools.Loop;
 /// <summary>Runs the calls of one request, each at most once and within the request's limits.</summary>
 /// <param name="fingerprint">The same for each attempt of the request.</param>
 internal sealed class CallRunner(
-    HttpContext context, HostedRequest request, string fingerprint, ContextRoom room, IAnswerSink sink, IRequestMeter? meter,
-    IToolServers servers, IToolOffer offer, CallStore store, TimeProvider time)
+    HttpContext context, HostedRequest request, string fingerprint, ToolMenu menu, ContextRoom room, IAnswerSink sink, IRequestMeter? meter,
+    IToolServers servers, ToolOffer offer, CallStore store, TimeProvider time)
 {
     public const int MaxCalls = 32;
+
+    public const string NewSession = "[This call ran in a new session. What earlier calls had opened or set at this server is gone.]";
 
     /// <summary>No call begins after the request has spent so long in tools. Each call has a deadline of its own.</summary>
     public static readonly TimeSpan MaxTime = TimeSpan.FromMinutes(5);
 
     private readonly Caller _caller = Caller.Of(context);
+    private readonly HashSet<string?> _calledBefore = [];
     private TimeSpan _spent;
     private int _calls, _searches;
 
@@ -35,6 +39,14 @@ internal sealed class CallRunner(
 
     public bool IsSpent => _calls >= Math.Min(MaxCalls, request.MaxCalls) || _spent >= MaxTime;
 
+    /// <summary>The conversation also tells of sessions that ended with a restart, or that are at another router.</summary>
+    public void NoteEarlierCalls(IReadOnlyList<ChatTurn> turns)
+    {
+        var answered = turns.Where(turn => turn.Content != HostedCall.Refusal).Select(turn => turn.CallId).ToHashSet();
+        _calledBefore.UnionWith(turns.SelectMany(turn => turn.Calls).Where(call => answered.Contains(call.Id))
+            .Select(call => menu.Sessions.Keys.FirstOrDefault(server => call.Name.StartsWith($"{server}__", StringComparison.Ordinal))));
+    }
+
     /// <summary>Runs a call that the model has just made, or asks for its approval. The client is told of each change.</summary>
     /// <inheritdoc cref="ContextRoom.Fits"/>
     public async Task<HostedCall> RunAsync(HostedCall call, int sharers, CancellationToken cancellationToken)
@@ -45,7 +57,7 @@ internal sealed class CallRunner(
             return await TellAsync(call.Fail(fault), cancellationToken);
         if (call.Status == CallStatus.Waiting)
         {
-            await store.AddWaitingAsync(_caller, call, cancellationToken);
+            await store.AddWaitingAsync(_caller, call, menu.Sessions[call.Server!].ServerId, cancellationToken);
             return await TellAsync(call, cancellationToken);
         }
         await TellAsync(call, cancellationToken);
@@ -60,16 +72,18 @@ internal sealed class CallRunner(
     public async Task<HostedCall> AnswerAsync(HostedCall call, int sharers, CancellationToken cancellationToken) => await TellAsync(
         !request.Approvals.GetValueOrDefault(call.Id) ? call with { Status = CallStatus.Denied, Output = HostedCall.Refusal }
         : FaultOf(call) is { } fault ? call.Fail(fault)
-        : Ended(call, await store.ClaimAsync(_caller, call, cancellationToken) ?? await SendApprovedAsync(call, cancellationToken), sharers),
+        : Ended(call, await store.ClaimAsync(_caller, call, IdsOf(call), cancellationToken) ?? await SendApprovedAsync(call, cancellationToken), sharers),
         cancellationToken);
+
+    private string?[] IdsOf(HostedCall call) => call.Server is null ? [null] : offer.IdsOf(menu.Sessions[call.Server]);
 
     private string? FaultOf(HostedCall call) => call switch
     {
         { IsSearch: true } when !offer.HasSearch(context) => "The search is not available.",
         { IsSearch: true } => call.Query.Length is > 0 and <= SearchChoice.MaxQuery ? null
             : $"The query must have 1 to {SearchChoice.MaxQuery} characters.",
-        // A grant may have been revoked since the request began.
-        _ when call.Server is null || !offer.HasServer(context, call.Server) => $"The tool {call.Name} is not available.",
+        // A grant may have been revoked since the request began, or the server replaced.
+        _ when call.Server is null || offer.SessionOf(context, call.Server) != menu.Sessions[call.Server] => $"The tool {call.Name} is not available.",
         _ => CallArguments.AreWhole(Encoding.UTF8.GetBytes(call.Arguments)) ? null : "The arguments are not a JSON object.",
     };
 
@@ -94,10 +108,13 @@ internal sealed class CallRunner(
         using var phase = meter.Measure(RequestPhase.Tools);
         _searches += call.IsSearch ? 1 : 0;
         var result = await (call.IsSearch
-            ? servers.SearchAsync(call.Query, cancellationToken)
-            : servers.CallAsync(call.Server!, call.Tool, call.Arguments, cancellationToken));
+            ? servers.SearchAsync(_caller.Id, call.Query, cancellationToken)
+            : servers.CallAsync(menu.Sessions[call.Server!], call.Tool, call.Arguments, cancellationToken));
         _spent += time.GetElapsedTime(began);
-        return result;
+        if (result.Session != ToolSession.Replaced && !(result.Session == ToolSession.New && _calledBefore.Contains(call.Server)))
+            return result;
+        menu.Warnings.Add($"Your session at the tool server '{call.Server}' had ended, so the state of earlier calls is gone.");
+        return result with { Text = $"{NewSession}\n{result.Text}" };
     }
 
     private HostedCall Ended(HostedCall call, ToolResult result, int sharers)

@@ -10,6 +10,7 @@ using Mesh.Serving.Answers;
 using Mesh.Serving.Requests;
 using Mesh.Templates;
 using Router.Api.Features.Tools.Calls;
+using Router.Api.Features.Tools.Grants;
 using Router.Api.Http;
 using Router.Api.Http.Security;
 using Router.Api.State;
@@ -55,10 +56,13 @@ internal sealed class ToolLoop(
         if (MayBeRepeated(context.Request) && await store.IsMarkedAsync(Caller.Of(context), fingerprint, cancellationToken))
             throw Final("An earlier attempt of this request has run a tool, so it is not repeated.");
         var room = await WaitAsync(ContextRoom.OfAsync(request, models, cancellationToken), RequestPhase.Load);
-        var menu = await WaitAsync(ToolMenu.OfAsync(request.Hosted!, request.Settings.Form.Tools?.Tools ?? [], servers, cancellationToken), RequestPhase.Tools);
+        var offer = services.GetRequiredService<ToolOffer>();
+        var menu = await WaitAsync(ToolMenu.OfAsync(
+            request.Hosted!, request.Settings.Form.Tools?.Tools ?? [], servers, name => offer.SessionOf(context, name), cancellationToken), RequestPhase.Tools);
         foreach (var list in menu.Lists)
             await sink.WriteAsync(list, cancellationToken);
-        var calls = new CallRunner(context, request.Hosted!, fingerprint, room, sink, meter, servers, services.GetRequiredService<IToolOffer>(), store, time);
+        var calls = new CallRunner(context, request.Hosted!, fingerprint, menu, room, sink, meter, servers, offer, store, time);
+        calls.NoteEarlierCalls(((AnswerInput.Chat)request.Input).Turns);
         try
         {
             await new ToolRounds(request, menu, room, calls, sink, next).RunAsync(cancellationToken);

@@ -2,6 +2,7 @@ using System.Text.Json;
 using Mesh.Chat.Tools;
 using Mesh.Contracts.Requests;
 using Mesh.Mcp;
+using Mesh.Mcp.Connections;
 using Mesh.Serving.Answers;
 using Mesh.Serving.Hosted;
 
@@ -16,6 +17,9 @@ internal sealed class ToolMenu
 
     private readonly Dictionary<string, (string Server, string Tool, bool NeedsApproval)> _served = [];
 
+    /// <summary>By name, at the servers whose tools were listed. A call goes to no server that takes such a name later.</summary>
+    public Dictionary<string, SessionKey> Sessions { get; } = [];
+
     public List<Tool> Tools { get; } = [];
 
     public List<AnswerEvent.Listed> Lists { get; } = [];
@@ -23,7 +27,9 @@ internal sealed class ToolMenu
     public List<string> Warnings { get; } = [];
 
     /// <param name="others">The client's tools, which keep their names.</param>
-    public static async Task<ToolMenu> OfAsync(HostedRequest request, IReadOnlyList<Tool> others, IToolServers servers, CancellationToken cancellationToken)
+    /// <param name="sessionOf">Null for a server that the caller may not use.</param>
+    public static async Task<ToolMenu> OfAsync(
+        HostedRequest request, IReadOnlyList<Tool> others, IToolServers servers, Func<string, SessionKey?> sessionOf, CancellationToken cancellationToken)
     {
         var menu = new ToolMenu();
         menu.Warnings.AddRange(request.Warnings);
@@ -40,9 +46,12 @@ internal sealed class ToolMenu
 
         async Task<(ServerChoice, IReadOnlyList<ServerTool>, string?)> ListAsync(ServerChoice server)
         {
+            if (sessionOf(server.Name) is not { } session)
+                return (server, [], "It is no longer set up, or no longer granted to you.");
+            menu.Sessions[server.Name] = session;
             try
             {
-                return (server, await servers.ListAsync(server.Name, cancellationToken), null);
+                return (server, await servers.ListAsync(session, cancellationToken), null);
             }
             catch (ToolServerException fault)
             {
@@ -61,10 +70,11 @@ internal sealed class ToolMenu
     private bool TryAdd(ServerChoice server, ServerTool tool, IReadOnlyList<Tool> others)
     {
         var name = Tool.NameIn(server.Name, tool.Name);
+        var isReplaced = server.Id is not null && server.Id != Sessions[server.Name].ServerId;
         try
         {
             return TryAdd(Describe(Tool.CheckName(name, "name"), tool.Description, tool.Schema), others)
-                && _served.TryAdd(name, (server.Name, tool.Name, server.NeedsApproval(tool.Name, tool.IsAllowed)));
+                && _served.TryAdd(name, (server.Name, tool.Name, isReplaced || server.NeedsApproval(tool.Name, tool.IsAllowed)));
         }
         catch (ApiException fault)
         {

@@ -15,20 +15,25 @@ internal static partial class ToolServerServices
 
     public static void AddToolServers(this WebApplicationBuilder builder)
     {
-        builder.Services.AddSingleton<IToolServers>(Create);
+        builder.Services.AddSingleton(SetupOf).AddSingleton<IToolServers>(Create);
         if (builder.Configuration.GetSection(Section).Exists())
             Read(builder.Configuration);
     }
 
-    private static ToolServers Create(IServiceProvider provider)
+    private static LiveSetup SetupOf(IServiceProvider provider)
     {
         var (settings, log) = (provider.GetRequiredService<IConfiguration>(), provider.GetRequiredService<ILogger<ToolServers>>());
-        var setup = provider.GetService<IOwnMachine>() is null
+        return provider.GetService<IOwnMachine>() is null
             ? new LiveSetup(Read(settings), new(GovernanceOptions.DataFolder(settings)), fault => LogUnusable(log, fault))
             : new LiveSetup(new(), null, _ => { });
+    }
+
+    private static ToolServers Create(IServiceProvider provider)
+    {
+        var settings = provider.GetRequiredService<IConfiguration>();
         // Only a router in a container of its own gets its models from the workers.
         var isCluster = SharedDatabase.IsSet(settings) || settings["Mesh:Fleet:KeyFile"] is { Length: > 0 } || ModelName.IsOfWorkers(settings["Mesh:Models"]);
-        return new(setup, isCluster, provider.GetRequiredService<TimeProvider>());
+        return new(provider.GetRequiredService<LiveSetup>(), isCluster, provider.GetRequiredService<TimeProvider>());
     }
 
     /// <exception cref="SettingException">One is wrong.</exception>

@@ -76,6 +76,25 @@ public sealed class ApprovalPageTests(Browser browser) : ToolPageTest(browser)
     }
 
     [SkippableFact]
+    public async Task Always_does_not_hold_for_a_server_that_takes_the_name()
+    {
+        Script(Call("write", "a"), "One.", Call("write", "b"));
+        var page = await OpenWithAsync("write");
+        await AskAsync(page, "Hi");
+        await Button(page, "Always allow").ClickAsync();
+        await AnsweredAsync(page, "One.");
+
+        await page.RouteAsync("**/mesh/tools", route => route.FulfillAsync(new() { Json = new { servers = new[] { new { name = "files", id = "other" } } } }));
+        await page.ReloadAsync();
+        await OpenServerAsync(page);
+        await Expect(page.Locator("#tool-servers summary")).ToHaveTextAsync("files 1 tool picked");
+        await Button(page, "Done").ClickAsync();
+        await AskAsync(page, "Again");
+        await StatesAsync(page, "Done", "Needs your approval");
+        Assert.Equal(["write a"], Ran);
+    }
+
+    [SkippableFact]
     public async Task A_new_question_refuses_a_waiting_call()
     {
         Script(Call("write", "a"), "Fine.");

@@ -1,3 +1,4 @@
+using Mesh.Contracts.Labels;
 using Mesh.Contracts.Requests;
 using Mesh.Serving.Hosted;
 using Mesh.Testing;
@@ -12,6 +13,7 @@ namespace Router.Api.Tests.Features.Tools;
 
 public abstract class CallStoreContract
 {
+    private const string Server = "0123456789abcdef";
     private static readonly Caller Ann = new("ann:1"), Bob = new("bob:1");
     private static readonly HostedCall Call = new("call_1", 1, "files__write", "{}");
 
@@ -21,9 +23,9 @@ public abstract class CallStoreContract
     public async Task Of_many_routers_one_runs_an_approved_call_and_the_others_get_its_result()
     {
         CallStore[] routers = [await StoreAsync(), await StoreAsync(), await StoreAsync()];
-        await routers[0].AddWaitingAsync(Ann, Call, default);
+        await routers[0].AddWaitingAsync(Ann, Call, Server, default);
 
-        var claims = routers.Select(store => store.ClaimAsync(Ann, Call, default)).ToList();
+        var claims = routers.Select(store => store.ClaimAsync(Ann, Call, [Server], default)).ToList();
         Assert.Null(await await Task.WhenAny(claims));
         await routers[1].EndAsync(Ann, Call, new("wrote 🌊"));
         await Eventually.HoldsAsync(() =>
@@ -39,28 +41,40 @@ public abstract class CallStoreContract
     public async Task A_call_whose_router_died_does_not_run_again()
     {
         var store = await StoreAsync();
-        await store.AddWaitingAsync(Ann, Call, default);
-        Assert.Null(await store.ClaimAsync(Ann, Call, default));
+        await store.AddWaitingAsync(Ann, Call, Server, default);
+        Assert.Null(await store.ClaimAsync(Ann, Call, [Server], default));
 
         _time.Advance(TimeSpan.FromMinutes(3));
-        Assert.True((await store.ClaimAsync(Ann, Call, default))?.IsError);
+        Assert.True((await store.ClaimAsync(Ann, Call, [Server], default))?.IsError);
 
         _time.Advance(CallStore.ResultLife);
-        await Assert.ThrowsAsync<ApiException>(() => store.ClaimAsync(Ann, Call, default));
+        await Assert.ThrowsAsync<ApiException>(() => store.ClaimAsync(Ann, Call, [Server], default));
     }
 
     [SkippableFact]
-    public async Task An_approval_holds_for_its_user_and_its_arguments_and_for_a_week()
+    public async Task An_approval_holds_for_its_user_its_server_and_its_arguments_and_for_a_week()
     {
         var store = await StoreAsync();
-        await store.AddWaitingAsync(Ann, Call, default);
-        await store.AddWaitingAsync(Ann, Call with { Id = "call_2" }, default);
+        await store.AddWaitingAsync(Ann, Call, Server, default);
+        await store.AddWaitingAsync(Ann, Call with { Id = "call_2" }, Server, default);
 
-        await Assert.ThrowsAsync<ApiException>(() => store.ClaimAsync(Bob, Call, default));
-        await Assert.ThrowsAsync<ApiException>(() => store.ClaimAsync(Ann, Call with { Arguments = """{"all":true}""" }, default));
-        Assert.Null(await store.ClaimAsync(Bob with { Ids = [Bob.Id, Ann.Id] }, Call, default));
+        await Assert.ThrowsAsync<ApiException>(() => store.ClaimAsync(Bob, Call, [Server], default));
+        await Assert.ThrowsAsync<ApiException>(() => store.ClaimAsync(Ann, Call with { Arguments = """{"all":true}""" }, [Server], default));
+        await Assert.ThrowsAsync<ApiException>(() => store.ClaimAsync(Ann, Call, ["another", null], default));
+        Assert.Null(await store.ClaimAsync(Bob with { Ids = [Bob.Id, Ann.Id] }, Call, [Server], default));
         _time.Advance(CallStore.WaitingLife);
-        await Assert.ThrowsAsync<ApiException>(() => store.ClaimAsync(Ann, Call with { Id = "call_2" }, default));
+        await Assert.ThrowsAsync<ApiException>(() => store.ClaimAsync(Ann, Call with { Id = "call_2" }, [Server], default));
+    }
+
+    [SkippableFact]
+    public async Task A_call_that_waits_in_format_39_can_be_approved_only_for_a_server_of_that_time()
+    {
+        var (store, digest) = (await StoreAsync(), ValueHash.Of("files__write\n{}"));
+        await (await OpenAsync()).RunAsync(sql => sql.Query(
+            $"INSERT INTO tool_calls VALUES ({Ann.Id}, {Call.Id}, {digest}, NULL, FALSE, NULL, {long.MaxValue})", _ => 0), default);
+
+        await Assert.ThrowsAsync<ApiException>(() => store.ClaimAsync(Ann, Call, [Server], default));
+        Assert.Null(await store.ClaimAsync(Ann, Call, [Server, null], default));
     }
 
     [SkippableFact]
@@ -79,7 +93,7 @@ public abstract class CallStoreContract
     public async Task Results_are_exported_and_deleted_with_their_user()
     {
         var store = await StoreAsync();
-        await store.AddWaitingAsync(Ann, Call, default);
+        await store.AddWaitingAsync(Ann, Call, Server, default);
         await store.MarkAsync(Bob, "hash", default);
         await store.EndAsync(Ann, Call, new("wrote"));
 

@@ -28,6 +28,7 @@ public sealed partial class ToolMesh : IAsyncLifetime, IDisposable, ITokenLoop
 
     public StandInMcp Server { get; private set; } = null!;
     public StandInSearxng Search { get; private set; } = null!;
+    public string Data => _data.Path;
     public string Admin { get; private set; } = "";
     public string User { get; private set; } = "";
     public ConcurrentQueue<string> Prompts { get; } = [];

@@ -97,7 +97,7 @@ public sealed class IsolationTests : IDisposable
             await LeaveChatAsync();
             _ids["user"] = (string)(await _client.GetFromJsonAsync<JsonNode>("/mesh/me"))!["id"]!;
             var (calls, call) = (router.Services.GetRequiredService<CallStore>(), new HostedCall(_ids["call"] = $"call_{Guid.NewGuid():n}", 1, "tool", "{}"));
-            await calls.AddWaitingAsync(new(_ids["user"]), call, default);
+            await calls.AddWaitingAsync(new(_ids["user"]), call, "server", default);
             await calls.EndAsync(new(_ids["user"]), call, new($"the result of {call.Id}"));
             await Eventually.HoldsAsync(
                 async () => await _client.GetStringAsync("/mesh/requests") is var records && records.Contains(_ids["rated"], StringComparison.Ordinal)

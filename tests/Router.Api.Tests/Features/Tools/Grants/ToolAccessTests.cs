@@ -37,7 +37,7 @@ public sealed class ToolAccessTests(OwnedRouter keyed) : IClassFixture<OwnedRout
     {
         var access = new ToolAccess(_node, (await RouterHost.SharedAsync()).Services.GetRequiredService<ApiKeys>());
         var mesh = new DefaultHttpContext { Request = { Headers = { [MeshVia.Header] = "other" } } };
-        Assert.Equal([true, false, false], new[] { ContextOf("no key"), ContextOf("door"), mesh }.Select(context => access.MayUse(context, "files")));
+        Assert.Equal([true, false, false], new[] { ContextOf("no key"), ContextOf("door"), mesh }.Select(context => access.MayUse(context, "files", [null])));
     }
 
     [Fact]
@@ -68,7 +68,7 @@ public sealed class ToolAccessTests(OwnedRouter keyed) : IClassFixture<OwnedRout
         new() { Items = { [typeof(Authentication)] = key, [typeof(Caller)] = caller, [mark ?? typeof(object)] = "laptop" } };
 
     private bool MayUse(HttpContext context, string server = "files") =>
-        new ToolAccess(_node, keyed.Router.Services.GetRequiredService<ApiKeys>()).MayUse(context, server);
+        new ToolAccess(_node, keyed.Router.Services.GetRequiredService<ApiKeys>()).MayUse(context, server, [null]);
 
     private void Apply(Operation operation) => _node.Configuration = Change.Of(operation, _node.Configuration ?? keyed.Router.Node.Configuration!).After;
 }
