@@ -1,3 +1,4 @@
+using System.IO.Compression;
 using System.Text.Json;
 using Mesh.Governance.Http.Certificates;
 using Mesh.Hosting.Starting;
@@ -11,6 +12,7 @@ using Mesh.Tool.Joined;
 using Mesh.Tool.Tests.Governance;
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.Configuration;
+using CallSchema = global::Router.Api.State.CallSchema;
 
 namespace Mesh.Tool.Tests.Backups;
 
@@ -58,6 +60,36 @@ public sealed class RestoreTests(RestoreTests.Saved saved) : IClassFixture<Resto
         chats.Open();
         using var read = new SqliteCommand("SELECT title FROM chats", chats);
         Assert.Equal("Pancakes", read.ExecuteScalar());
+    }
+
+    [Fact]
+    public void A_backup_has_no_waiting_call_and_no_result_but_the_requests_that_ran_a_tool()
+    {
+        using var zip = OpenBackup();
+        var copy = Path.Combine(_folder.Path, "calls.db");
+        zip.GetEntry(Saved.Calls)!.ExtractToFile(copy);
+        Assert.Equal("request", CallsIn(copy));
+        Assert.DoesNotContain("Paid", File.ReadAllText(copy));
+    }
+
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task No_call_waits_after_the_restore_of_a_backup_that_has_the_whole_file_of_calls(bool isTorn)
+    {
+        var (file, plain) = (Path.Combine(_folder.Path, "released.backup"), new MemoryStream());
+        using (var zip = OpenBackup(plain))
+        {
+            zip.GetEntry(Saved.Calls)!.Delete();
+            BackupArchive.Add(zip, Saved.Calls, isTorn ? Put(_folder.Path, "torn", "half of a database") : Path.Combine(saved.Data, Saved.Calls));
+        }
+        using (var cipher = new BackupCipher(BackupCipher.NewHeader(), Secret))
+        using (var output = File.Create(file))
+            cipher.Encrypt(new MemoryStream(plain.ToArray()), output, default);
+
+        var ran = await new CommandLine("", Data) { Variables = { [Passphrase.Variable] = Secret } }.RunAsync("restore", file);
+
+        Assert.True(ran.Code == ExitCode.Ok, ran.Error);
+        var calls = Path.Combine(Data, Saved.Calls);
+        Assert.Equal(isTorn ? null : "request", File.Exists(calls) ? CallsIn(calls) : null);
     }
 
     [Fact]
@@ -142,6 +174,22 @@ public sealed class RestoreTests(RestoreTests.Saved saved) : IClassFixture<Resto
     private Task<Ran> RestoreAsync(string passphrase, params string[] options) =>
         new CommandLine("", Data) { Variables = { [Passphrase.Variable] = passphrase } }.RunAsync(["restore", saved.Backup, .. options]);
 
+    private ZipArchive OpenBackup(MemoryStream? plain = null)
+    {
+        using var input = File.OpenRead(saved.Backup);
+        using var cipher = new BackupCipher(BackupCipher.ReadHeader(input), Secret);
+        cipher.Decrypt(input, plain ??= new(), default);
+        return new(plain, ZipArchiveMode.Update);
+    }
+
+    private static object? CallsIn(string file)
+    {
+        using var calls = new SqliteConnection($"Data Source={file};Pooling=false");
+        calls.Open();
+        using var read = new SqliteCommand("SELECT group_concat(id) FROM tool_calls", calls);
+        return read.ExecuteScalar();
+    }
+
     private IConfigurationRoot Start(params string[] words)
     {
         var configuration = new ConfigurationBuilder().AddCommandLine([$"--Mesh:Data={Data}", .. words]).Build();
@@ -163,8 +211,11 @@ public sealed class RestoreTests(RestoreTests.Saved saved) : IClassFixture<Resto
         /// <summary>Of a restore under a clock that was far ahead.</summary>
         public const long Number = 1L << 60;
 
+        public const string Calls = "nodes/calls.db";
+
         internal static readonly string[] Kept = ["governance/members/ada.key", "governance/lan-on", "nodes/a/halt.json", "feedback.jsonl", "mcp.json"];
-        internal static readonly string[] LeftOut = ["nodes/a/tls.pem", "joined/joined.json", "models/a.gguf", "anchors/a", "mesh.log"];
+        internal static readonly string[] LeftOut = ["nodes/a/tls.pem", "joined/joined.json", "models/a.gguf", "anchors/a", "mesh.log",
+            "answers/answers.db", "requests/router/requests.db", "sign-ins/sessions/a"];
         private readonly TemporaryFolder _folder = new();
 
         public string Data => Path.Combine(_folder.Path, "old");
@@ -206,6 +257,13 @@ public sealed class RestoreTests(RestoreTests.Saved saved) : IClassFixture<Resto
             chats.Open();
             using var rename = new SqliteCommand("CREATE TABLE chats (title); INSERT INTO chats VALUES ('Pancakes'); BEGIN; UPDATE chats SET title = ''", chats);
             rename.ExecuteNonQuery();
+            using var calls = new SqliteConnection($"Data Source={Path.Combine(Data, Calls)};Pooling=false");
+            calls.Open();
+            using var wait = new SqliteCommand($"""
+                {CallSchema.Tables}; INSERT INTO tool_calls VALUES
+                ('ann', 'waiting', 'a', NULL, FALSE, NULL, 1), ('ann', 'done', 'b', 1, FALSE, 'Paid', 1), ('ann', 'request', '', NULL, FALSE, NULL, 1)
+                """, calls);
+            wait.ExecuteNonQuery();
             var ran = await new CommandLine("", Data).RunAsync([Secret, Secret], ["backup", Backup]);
             Assert.True(ran.Code == ExitCode.Ok, ran.Error);
             Assert.DoesNotContain("harbour", ran.Error + ran.Output);

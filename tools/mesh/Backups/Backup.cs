@@ -91,6 +91,16 @@ internal sealed class Backup(string data, Terminal terminal)
         {
             terminal.Say($"The backup lacks the keys' usage. {fault.Message}");
         }
+        try
+        {
+            CopyTables(RouterFiles.Calls, work);
+            if (_files.TryGetValue(RouterFiles.Calls, out var calls))
+                StateFile.ForgetApprovals(calls);
+        }
+        catch (IOException fault)
+        {
+            terminal.Say($"The backup lacks the list of requests that have just run a tool. {fault.Message}");
+        }
 
         // Files come before the store. Then no witness has signed more than the copied ledger holds.
         foreach (var (name, path) in _files)

@@ -7,6 +7,7 @@ using Mesh.Hosting.Starting;
 using Mesh.Platform.Catalog;
 using Mesh.Platform.Files;
 using Mesh.Platform.Paths;
+using RouterFiles = global::Router.Api.State.RouterFiles;
 
 namespace Mesh.Tool.Backups;
 
@@ -37,6 +38,8 @@ internal sealed class Restore(string data, string[] folders, Terminal terminal)
         using var zip = new ZipArchive(plain, ZipArchiveMode.Read);
         var prepared = work.PathOf("mesh");
         var manifest = BackupArchive.Extract(zip, prepared, cancellationToken);
+        // A backup of release 1.1.0 has the calls that were waiting.
+        StateFile.ForgetApprovals(Path.Combine(prepared, RouterFiles.Calls));
 
         var (number, now) = (Path.Combine(prepared, "governance", HomeNumber.FileName), terminal.Clock.GetUtcNow());
         HomeNumber.Read(number).Next(now > manifest.Created ? now : manifest.Created).Write(number);

@@ -37,10 +37,11 @@ internal static class RestoreVerb
             terminal.Print($"Restored the mesh of {manifest.Created.UtcDateTime:yyyy-MM-dd HH:mm} UTC in {folder}.");
             notes.ForEach(terminal.Print);
             if (File.Exists(Path.Combine(folder, SetupFile.Name)))
-                terminal.Print("Its MCP servers came back, but not their programs. Try each with `mesh mcp list NAME`.");
+                terminal.Print("Its MCP servers came back, but not their programs. Try each with `mesh mcp list NAME`. "
+                    + "Calls that waited for approval may have run since, so they can no longer be approved.");
             if (manifest.OtherSettings.Length > 0)
                 terminal.Print($"Set these again if you need them: {string.Join(", ", manifest.OtherSettings).Replace(":", "__")}.");
-            terminal.Print("Changes after the backup are lost. Repeat later revocations of machines, members and API keys.");
+            terminal.Print("Changes after the backup are lost. Repeat later revocations of machines, members, grants and API keys.");
             terminal.Print($"Stop the old home, and run `mesh serve{(folder == usual ? "" : $" --Mesh:Data=\"{folder}\"")}`. "
                 + "Machines find it on the local network, or with `mesh join ADDRESS`.");
             return ExitCode.Ok;

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Mesh.Pools.Experts;
 using Microsoft.Data.Sqlite;
+using CallSchema = global::Router.Api.State.CallSchema;
 
 namespace Mesh.Tool.Backups;
 
@@ -20,6 +21,26 @@ internal static class StateFile
         source.BackupDatabase(copy);
         return true;
     }));
+
+    /// <summary>For a copy of the router's file of tool calls. One that cannot be changed is deleted, so no call waits in either case.</summary>
+    public static void ForgetApprovals(string path)
+    {
+        if (!File.Exists(path))
+            return;
+        try
+        {
+            Use(path, connection =>
+            {
+                using var command = new SqliteCommand($"{CallSchema.ForgetApprovals}; VACUUM", connection);
+                return command.ExecuteNonQuery();
+            });
+        }
+        catch (IOException)
+        {
+            File.Delete(path);
+        }
+        File.Delete($"{path}-journal");
+    }
 
     public static bool HasLedger(string path) => Read(path, LedgerKey) is not null;
 
