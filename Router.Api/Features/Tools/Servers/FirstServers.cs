@@ -30,7 +30,8 @@ internal sealed partial class FirstServers(
 
     protected override async Task RoundAsync(CancellationToken cancellationToken)
     {
-        if (_noted is not null)
+        // A joined machine has no servers.
+        if (_noted is not null || setup.File is not { } file)
             return;
         var servers = setup.Read().Servers;
         if (setup.IsDamaged)
@@ -40,7 +41,7 @@ internal sealed partial class FirstServers(
         _noted = shared is not null ? await ShareAsync(shared, present, cancellationToken) : ReadOrNote(present);
         try
         {
-            setup.File?.TieAllowedTools();
+            file.TieAllowedTools();
         }
         catch (Exception fault) when (fault is IOException or UnauthorizedAccessException or InvalidDataException)
         {
