@@ -59,7 +59,7 @@ public sealed class ToolAccessTests(OwnedRouter keyed) : IClassFixture<OwnedRout
     private static DefaultHttpContext Of(ApiKey key, Caller? caller = null, CredentialKind kind = CredentialKind.Key) =>
         new() { User = new(new MeshIdentity(kind, caller ?? new(key.UserId), key)) };
 
-    private bool MayUse(HttpContext context, string server = "files") => new ToolAccess(_node).MayUse(context, server);
+    private bool MayUse(HttpContext context, string server = "files") => new ToolAccess(_node).MayUse(context, server, [null]);
 
     private void Apply(Operation operation) => _node.Configuration = Change.Of(operation, _node.Configuration ?? keyed.Router.Node.Configuration!).After;
 }
