@@ -27,7 +27,8 @@ internal sealed record AnswerError(string Message, string Type, string? Param, s
 
 /// <param name="Events">How many there are so far.</param>
 /// <param name="End">Null while it runs.</param>
-internal sealed record AnswerState(string Id, int Events, AnswerEnd? End);
+/// <param name="IsElsewhere">Its events are only in the memory of another router, which does not tell their number or its own end.</param>
+internal sealed record AnswerState(string Id, int Events, AnswerEnd? End, bool IsElsewhere = false);
 
 /// <summary>Some events of an answer, each with the blank line that ends it.</summary>
 /// <param name="End">Set if none follows them.</param>

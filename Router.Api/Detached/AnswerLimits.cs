@@ -14,6 +14,7 @@ internal sealed record AnswerLimits
     /// <summary>In the store, and again in a router's memory.</summary>
     public long MaxUserBytes { get; init; } = 256 << 20;
 
+    /// <inheritdoc cref="MaxUserBytes"/>
     public int MaxUserAnswers { get; init; } = 1000;
 
     public long MaxMemoryBytes { get; init; } = 512 << 20;

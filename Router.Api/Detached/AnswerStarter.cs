@@ -20,13 +20,14 @@ internal sealed partial class AnswerStarter(
 
     /// <summary>Returns at the first event, or after <paramref name="maxWait"/>. A client that leaves before that takes the answer with it.</summary>
     /// <param name="write">Streams server-sent events. It must use the context that it gets, and no other.</param>
+    /// <param name="isStored">See <see cref="DetachedAnswer"/>.</param>
     /// <returns>Null: the caller has too many.</returns>
     /// <exception cref="ApiException">The request was refused before that.</exception>
-    public async Task<DetachedAnswer?> TryStartAsync(HttpContext context, string id, TimeSpan maxWait, RequestDelegate write)
+    public async Task<DetachedAnswer?> TryStartAsync(HttpContext context, string id, TimeSpan maxWait, RequestDelegate write, bool isStored = true)
     {
         DetachedContext detached = null!;
         var (caller, access, activity) = (Caller.Of(context), AccessOf(context), Activity.Current);
-        var answer = own.TryStart(id, caller.Ids, caller.Id, answer =>
+        var answer = own.TryStart(id, caller.Ids, caller.Id, isStored, answer =>
         {
             detached = new(context, answer, services);
             return () => RunAsync(answer, detached, access, activity, write);

@@ -8,15 +8,23 @@ namespace Router.Api.Detached;
 /// <param name="IsNew">No batch of it is known to be stored.</param>
 /// <param name="Start">The number of the page's first event.</param>
 /// <param name="Bytes">Of all its events.</param>
-internal sealed record AnswerBatch(string Id, string Owner, DateTimeOffset Began, bool IsNew, int Start, EventPage Page, long Bytes);
+internal sealed record AnswerBatch(string Id, string Owner, DateTimeOffset Began, bool IsNew, int Start, EventPage Page, long Bytes)
+{
+    public string? Completion { get; init; }
+
+    /// <summary>It only claims the answer, and has neither its events nor its end.</summary>
+    public bool IsInMemory { get; init; }
+}
 
 /// <summary>The events and claims of all routers' detached answers. Safe for concurrent use. Calls throw <see cref="StateStoreException"/>.</summary>
 internal sealed class AnswerStore(ISqlStore store, AnswerLimits limits, TimeProvider time)
 {
     /// <summary>It is not under <c>nodes</c>, so no backup has it.</summary>
-    public static readonly SqlTables Tables = new("answers/answers.db", "answers", AnswerSchema.Tables);
+    public static readonly SqlTables Tables = new("answers/answers.db", "answers", AnswerSchema.Tables, AnswerSchema.Completions);
 
     private const int BatchesAtOnce = 32;
+
+    public bool IsShared => store.IsShared;
 
     /// <summary>A router that has never had such an answer makes no file for them.</summary>
     private bool IsEmpty => store is SqliteFile { Exists: false };
@@ -59,6 +67,14 @@ internal sealed class AnswerStore(ISqlStore store, AnswerLimits limits, TimeProv
 
     public Task DeleteAsync(string id, CancellationToken cancellationToken) => RunAsync($"DELETE FROM answers WHERE id = {id}", cancellationToken);
 
+    /// <param name="ids">Their own, or those of their completions.</param>
+    public Task DeleteAsync(IReadOnlyList<string> owners, IEnumerable<string> ids, CancellationToken cancellationToken) => UseAsync(sql =>
+    {
+        foreach (var some in ids.Chunk(500))
+            sql.Run($"DELETE FROM answers WHERE owner IN ({owners}) AND (id IN ({some}) OR completion IN ({some}))");
+        return true;
+    }, true, cancellationToken);
+
     /// <returns>The ids of what was deleted.</returns>
     public Task<List<string>> DeleteAllAsync(IReadOnlyList<string> owners, CancellationToken cancellationToken) =>
         UseAsync(sql => sql.Query($"DELETE FROM answers WHERE owner IN ({owners}) RETURNING id", row => row.GetString(0)), [], cancellationToken);
@@ -95,11 +111,13 @@ internal sealed class AnswerStore(ISqlStore store, AnswerLimits limits, TimeProv
         var (id, end, stop) = (batch.Id, batch.Page.End, batch.Start + batch.Page.Events.Count);
         if (batch.IsNew)
             sql.Run($"""
-                INSERT INTO answers VALUES ({id}, {batch.Owner}, {AnswerEnd.Running}, {ErrorOf(null)}, {false}, {batch.Began.UtcTicks}, {Now}, 0, 0)
+                INSERT INTO answers VALUES (
+                    {id}, {batch.Owner}, {AnswerEnd.Running}, {ErrorOf(null)}, {false}, {batch.Began.UtcTicks}, {Now}, 0, 0, NULL, {batch.IsInMemory})
                 ON CONFLICT (id) DO NOTHING
                 """);
         var claimed = sql.Query($"""
-            UPDATE answers SET status = {end?.Status ?? AnswerEnd.Running}, error = {ErrorOf(end)}, claimed = {Now}, events = {stop}, bytes = {batch.Bytes}
+            UPDATE answers SET status = {end?.Status ?? AnswerEnd.Running}, error = {ErrorOf(end)}, claimed = {Now}, events = {stop},
+                bytes = {batch.Bytes}, completion = {batch.Completion}
             WHERE id = {id} AND status = {AnswerEnd.Running} RETURNING cancel
             """, row => row.GetBoolean(0));
         if (claimed is not [var isCancelAsked])
@@ -123,8 +141,11 @@ internal sealed class AnswerStore(ISqlStore store, AnswerLimits limits, TimeProv
         return Read().State;
 
         (AnswerState? State, long Claimed) Read() => sql.Query(
-            $"SELECT status, error, events, claimed FROM answers WHERE id = {id} AND owner IN ({owners}) AND claimed >= {now - limits.Retention.Ticks}",
-            row => (new AnswerState(id, row.GetInt32(2), EndOf(row)), row.GetInt64(3))).FirstOrDefault();
+            $"""
+            SELECT status, error, events, claimed, in_memory FROM answers
+            WHERE id = {id} AND owner IN ({owners}) AND claimed >= {now - limits.Retention.Ticks}
+            """,
+            row => (new AnswerState(id, row.GetInt32(2), EndOf(row), row.GetBoolean(4)), row.GetInt64(3))).FirstOrDefault();
     }
 
     /// <summary>Keeps the newest that fit, and all that run.</summary>

@@ -7,8 +7,9 @@ namespace Router.Api.Detached;
 /// An answer that goes on without a reader, in the memory of the router that writes it. Safe for concurrent use.
 /// Its events are numbered from 0. Comments between them, such as a door's marks, have no number and are only for its first reader.
 /// </summary>
+/// <param name="isStored">False: its events never leave this router's memory.</param>
 [SuppressMessage("Design", "CA1001", Justification = "The source has no timer and no link, and a user may cancel while the answer ends.")]
-internal sealed class DetachedAnswer(string id, string owner, DateTimeOffset began, long maxBytes)
+internal sealed class DetachedAnswer(string id, string owner, DateTimeOffset began, long maxBytes, bool isStored)
 {
     /// <summary>Names the answer in the response that begins it or streams it.</summary>
     public const string Header = "x-mesh-answer";
@@ -29,7 +30,11 @@ internal sealed class DetachedAnswer(string id, string owner, DateTimeOffset beg
     public string Id => id;
     public string Owner => owner;
     public DateTimeOffset Began => began;
+    public bool IsStored => isStored;
     public long Bytes => Interlocked.Read(ref _bytes);
+
+    /// <summary>The id in a chat completion's chunks. Null before the first, and for other answers.</summary>
+    public string? Completion { get; private set; }
 
     /// <summary>For its work.</summary>
     public CancellationToken Stopped => _stop.Token;
@@ -124,8 +129,11 @@ internal sealed class DetachedAnswer(string id, string owner, DateTimeOffset beg
         var whole = _unfinished.WrittenSpan.ToArray();
         _unfinished.ResetWrittenCount();
         _withComments.Add(whole);
-        if (whole[0] != ':')
-            _events.Add(whole);
+        if (whole[0] == ':')
+            return;
+        _events.Add(whole);
+        if (_events.Count == 1)
+            Completion = EventText.CompletionOf(whole);
     }
 
     private void Tell()

@@ -15,6 +15,7 @@ internal static class DetachedServices
         services.AddSingleton<OwnAnswers>().AddHostedService(provider => provider.GetRequiredService<OwnAnswers>());
         services.AddSingleton(provider => ActivatorUtilities.CreateInstance<AnswerStarter>(provider, record(provider)));
         services.AddSingleton<DetachedAnswers>().AddSingleton<AnswerSender>().AddSingleton<IUserData, AnswerData>();
+        services.AddSingleton<IAnswerData, AnswerData>();
     }
 
     /// <summary>Events must not outlive the response that they spell out.</summary>

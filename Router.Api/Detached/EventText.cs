@@ -17,6 +17,9 @@ internal static class EventText
 
     public static JsonNode DataOf(byte[] text) => JsonNode.Parse(text.AsSpan(DataStart(text)), documentOptions: Options)!;
 
+    /// <summary>Null: the event is no chunk of a chat completion.</summary>
+    public static string? CompletionOf(byte[] text) => text.AsSpan().StartsWith("data: {\"id\":"u8) ? (string?)DataOf(text)["id"] : null;
+
     /// <param name="name">Null: the event has none.</param>
     public static byte[] Of(string? name, JsonNode data) => Join(Encoding.UTF8.GetBytes(name is null ? "data: " : $"event: {name}\ndata: "), data);
 

@@ -82,6 +82,9 @@ internal interface IUserJoins
 {
     /// <summary>The id of the user to whom this one was joined, or else the same.</summary>
     string PresentId(string id);
+
+    /// <summary>All ids of that user, the present one first.</summary>
+    IReadOnlyList<string> IdsOf(string id);
 }
 
 /// <summary>Answers a request whose recording has begun.</summary>

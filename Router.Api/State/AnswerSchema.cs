@@ -13,4 +13,15 @@ internal static class AnswerSchema
             answer TEXT NOT NULL REFERENCES answers ON DELETE CASCADE, start INTEGER NOT NULL, stop INTEGER NOT NULL, events TEXT NOT NULL,
             PRIMARY KEY (answer, start))
         """;
+
+    /// <summary>
+    /// A chat names an answer by its <c>completion</c>, the id of 38 characters that its first event begins with.
+    /// One that is <c>in_memory</c> has no batches. Its row lets other routers cancel it, and is running for as long as its router holds it.
+    /// </summary>
+    public const string Completions = """
+        ALTER TABLE answers ADD COLUMN completion TEXT;
+        ALTER TABLE answers ADD COLUMN in_memory BOOLEAN NOT NULL DEFAULT FALSE;
+        UPDATE answers SET completion = (
+            SELECT substr(events, 14, 38) FROM answer_batches WHERE answer = answers.id AND start = 0 AND events LIKE 'data: _"id":"chatcmpl-%')
+        """;
 }

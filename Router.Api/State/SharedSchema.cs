@@ -75,6 +75,7 @@ internal static class SharedSchema
         ChatSchema.First,
         AnswerSchema.Tables,
         CallSchema.Tables,
+        AnswerSchema.Completions,
     ];
 
     /// <summary>All or nothing. Routers that start together take turns.</summary>

@@ -22,7 +22,8 @@ internal static class ChatEndpoints
 
     public static void AddChats(this IServiceCollection services)
     {
-        services.AddSingleton(provider => new ChatStore(ChatStore.Tables.Open(provider), provider.GetService<ChatLimits>() ?? new()));
+        services.AddSingleton<ChatAnswers>().AddSingleton(provider => new ChatStore(
+            ChatStore.Tables.Open(provider), provider.GetService<ChatLimits>() ?? new(), provider.GetRequiredService<ChatAnswers>().ForgetAsync));
         services.AddSingleton<ChatWatch>().AddHostedService(provider => provider.GetRequiredService<ChatWatch>());
         services.AddSingleton<IUserData, ChatData>();
     }
@@ -43,6 +44,8 @@ internal static class ChatEndpoints
         routes.MapPost("/mesh/chats/exchange", ExchangeAsync)
             .Describe<ChatExchangeRequest, ChatChanges>(Tag, "Stores messages, titles and deletions, and returns what has changed after a cursor.");
         routes.MapPost("/mesh/chats/read", ReadAsync).Describe<ChatReadRequest, ChatPage>(Tag, "Returns the messages of your chats.");
+        routes.MapPost("/mesh/chats/forget", ForgetAsync).Accepts<ChatForgetRequest>("application/json").Produces(StatusCodes.Status204NoContent)
+            .Describe(Tag, "Ends and deletes your answers of a chat that the mesh does not store, with the texts of their questions and ratings.");
         routes.MapPut("/mesh/chats/images/{id}", AddImageAsync).WithMetadata(new RequestSizeLimitAttribute(MaxImageBytes + (1 << 20)))
             .Accepts<Stream>(Bytes).WithNumbers("life").Produces(StatusCodes.Status204NoContent)
             .Describe(Tag, "Stores an image of a chat. It is deleted with the chat.", 409, 413);
@@ -85,6 +88,12 @@ internal static class ChatEndpoints
         var chats = await store.ReadAsync(Owner(context), await RequestBody.ReadAsync(context, ChatRequests.ReadWanted), context.RequestAborted);
         Hold(context, chats);
         return new(chats);
+    }
+
+    private static async Task<IResult> ForgetAsync(HttpContext context, ChatAnswers answers)
+    {
+        await answers.ForgetAsync(Owner(context), await RequestBody.ReadAsync(context, ChatRequests.ReadAnswers), context.RequestAborted);
+        return Results.NoContent();
     }
 
     /// <summary>A reader may be slow, so a large answer counts as a large request does.</summary>

@@ -41,6 +41,12 @@ internal static class ChatRequests
         });
     }
 
+    public static HashSet<string> ReadAnswers(JsonFields body)
+    {
+        Only(body, "answers");
+        return [.. Items(body, "answers", MaxKeys, (id, path) => Name(JsonFields.TextOf(id, path), path))];
+    }
+
     public static string Name(string? text, string path) =>
         text is { Length: > 0 and <= MaxName } && text.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '-' or '_') ? text
         : throw ApiErrors.Invalid(path, $"Invalid '{path}': expected 1 to {MaxName} letters, digits, '-' and '_'.");
@@ -104,6 +110,9 @@ internal sealed record SentChat(
     bool Deleted = false,
     [property: Description("With `deleted`: messages that came after this change stay, unless `keys` names them.")] long? Seen = null,
     IReadOnlyList<string>? Keys = null);
+
+internal sealed record ChatForgetRequest(
+    [property: Description("Ids of chat completions, and ids from the header `x-mesh-answer`.")] IReadOnlyList<string> Answers);
 
 internal sealed record ChatReadRequest(IReadOnlyList<WantedChat> Chats);
 

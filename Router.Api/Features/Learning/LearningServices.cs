@@ -24,7 +24,7 @@ internal static class LearningServices
         services.TryAddSingleton<IFeedbackStore>(provider => provider.GetRequiredService<FeedbackStore>());
         services.AddSingleton<LessonBook>().AddSingleton<DecisionLog>().AddSingleton<Regressions>().AddSingleton<IRatings, RatedVotes>();
         services.AddSingleton<Learners>().AddSingleton<Guide>().AddSingleton<Teacher>().AddSingleton<LearningReports>();
-        services.AddSingleton<IUserData, RatingData>().AddSingleton<IUserData, LessonData>();
+        services.AddSingleton<IUserData, RatingData>().AddSingleton<IUserData, LessonData>().AddSingleton<IAnswerData, RatingData>();
         services.AddOptions<SharingOptions>().BindConfiguration(SharingOptions.Section).ValidateDataAnnotations().ValidateOnStart();
         services.AddSingleton<PoolArtifacts>().AddSingleton<IContributor, Contributor>();
         services.AddHostedService(provider => provider.GetRequiredService<DecisionLog>());

@@ -17,5 +17,6 @@ internal static class MemoryServices
         services.AddSingleton<MemoryFollower>().AddHostedService(provider => provider.GetRequiredService<MemoryFollower>());
         services.AddSingleton<RecentAnswers>().AddSingleton<MemoryFinder>().AddSingleton<KeptMemories>().AddSingleton<RecallingServer>();
         services.AddSingleton<MemoryFields>().AddSingleton<ICorrections, Corrections>().AddSingleton<IUserData, MemoryData>();
+        services.AddSingleton<IAnswerData>(provider => provider.GetRequiredService<RecentAnswers>());
     }
 }

@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Mvc;
 using Router.Api.Features.Requests.Observing;
 using Router.Api.Http.OpenApi;
 using Router.Api.Http.Security;
+using Router.Api.State;
 
 namespace Router.Api.Features.Requests;
 
@@ -11,7 +12,8 @@ namespace Router.Api.Features.Requests;
 internal static class ObservationEndpoint
 {
     public static void AddObservations(this IServiceCollection services) => services.AddSingleton<ObservedPeriod>()
-        .AddSingleton<RecentAccess>().AddSingleton<UnsureAnswers>().AddSingleton<RouterMeter>().AddSingleton<RequestMetrics>().AddSingleton<HomeAnswers>();
+        .AddSingleton<RecentAccess>().AddSingleton<UnsureAnswers>().AddSingleton<RouterMeter>().AddSingleton<RequestMetrics>().AddSingleton<HomeAnswers>()
+        .AddSingleton<IAnswerData>(provider => provider.GetRequiredService<UnsureAnswers>());
 
     public static void MapObservations(this IEndpointRouteBuilder app) =>
         app.MapGet("/mesh/observations", ReadAsync).ForAdmins().Describe<RouterObservations>("Mesh",

@@ -41,6 +41,8 @@ internal sealed class UserDirectory(ISqlStore store, TimeProvider time, ILogger<
 
     public string PresentId(string id) => _joins.PresentId(id);
 
+    public IReadOnlyList<string> IdsOf(string id) => _joins.Find(id) ?? [id];
+
     /// <summary>Only the first request after a start waits. While the store is down, a router goes on with what it has read.</summary>
     public ValueTask FollowAsync(CancellationToken cancellationToken)
     {

@@ -77,8 +77,18 @@ internal static class AnswerCalls
 
     public static (string? Status, string? Code) OutcomeOf(JsonNode response) => ((string?)response["status"], (string?)response["error"]?["code"]);
 
-    public static object Chat(string model = "alpha") =>
-        new { model, stream = true, temperature = 0, max_tokens = 30, messages = new[] { new { role = "user", content = "Hi" } }, mesh = new { detach = true } };
+    public static object Chat(string model = "alpha", bool store = true) => new
+    {
+        model,
+        store,
+        stream = true,
+        temperature = 0,
+        max_tokens = 30,
+        messages = new[] { new { role = "user", content = "Hi" } },
+        mesh = new { detach = true },
+    };
+
+    public static string CompletionOf(IEnumerable<string> events) => (string)JsonNode.Parse(events.First())!["id"]!;
 
     public static string PathOf(HttpResponseMessage chat) => $"/mesh/answers/{chat.Headers.GetValues("x-mesh-answer").Single()}";
 

@@ -93,6 +93,24 @@ public sealed class AnswerFileTests : AnswerStoreContract, IDisposable
 
     public void Dispose() => _folder.Dispose();
 
+    [Fact]
+    public async Task An_answer_of_format_31_is_read_and_is_found_by_its_completion()
+    {
+        var (completion, now) = ($"chatcmpl-{new string('x', 29)}", TimeProvider.System.GetUtcNow().UtcTicks);
+        var text = $$"""data: {"id":"{{completion}}","object":"chat.completion.chunk"}""" + "\n\n";
+        using var old = new SqliteFile(
+            Path.Combine(_folder.Path, AnswerStore.Tables.File), AnswerStore.Tables with { Migrations = [AnswerSchema.Tables] }, NullLogger<SqliteFile>.Instance);
+        await old.RunAsync(sql => sql.Query($"""
+            INSERT INTO answers VALUES ('a', 'ann:1', 'ended', 'null', FALSE, {now}, {now}, 1, 9);
+            INSERT INTO answer_batches VALUES ('a', 0, 1, {text})
+            """, _ => 0), default);
+        var store = new AnswerStore(await OpenAsync(), new(), TimeProvider.System);
+        await store.DeleteAsync(["ben:1"], [completion], default);
+        Assert.Equal(text, Encoding.UTF8.GetString((await store.ReadAsync("a", ["ann:1"], 0, default))!.Events.Single()));
+        await store.DeleteAsync(["ann:1"], [completion], default);
+        Assert.Empty(await store.ListOwnersAsync(default));
+    }
+
     private protected override Task<ISqlStore> OpenAsync() =>
         Task.FromResult<ISqlStore>(new SqliteFile(Path.Combine(_folder.Path, AnswerStore.Tables.File), AnswerStore.Tables, NullLogger<SqliteFile>.Instance));
 }

@@ -1,4 +1,7 @@
+using System.Net;
 using Mesh.Testing;
+using Microsoft.Extensions.DependencyInjection;
+using Router.Api.Detached;
 using Router.Api.Tests.Features.Memory;
 using Router.Api.Tests.State;
 using static Router.Api.Tests.Detached.AnswerCalls;
@@ -29,6 +32,25 @@ public sealed class SharedAnswerTests(PostgresServer server)
         Assert.Equal(("cancelled", null), OutcomeOf(await writer.Client.EndOfAsync(path)));
         await other.Client.DeleteAsync(path).JsonAsync();
         Assert.Equal(1, await routers.Database.CountAsync("answers"));
+    }
+
+    [SkippableTheory, InlineData(true), InlineData(false)]
+    public async Task Another_router_ends_and_deletes_the_answer_of_a_deleted_chat(bool store)
+    {
+        await using var routers = new SharedRouters(await server.CreateAsync());
+        var (writer, other) = (await routers.StartAsync("a"), await routers.StartAsync("b"));
+        routers.LoopOf(writer).Hold();
+        var chat = writer.Client.OpenAsync(MemoryCalls.Chat, Chat(store: store));
+        var (path, completion) = (PathOf(await chat), CompletionOf(await chat.EventsAsync("content")));
+        await writer.Services.GetRequiredService<OwnAnswers>().FlushAsync(default);
+        Assert.Equal(store, await routers.Database.CountAsync("answer_batches") > 0);
+        if (!store)
+            Assert.Equal("answer_elsewhere", await other.Client.GetAsync(path).CodeAsync(503));
+
+        await other.Client.CallAsync("/mesh/chats/forget", new { answers = new[] { completion } });
+        await routers.LoopOf(writer).AbandonedAsync();
+        await Eventually.AnswersAsync(async () => (await writer.Client.GetAsync(path)).StatusCode == HttpStatusCode.NotFound, "its router has let it go");
+        Assert.Equal(0, await routers.Database.CountAsync("answers"));
     }
 
     [SkippableFact]

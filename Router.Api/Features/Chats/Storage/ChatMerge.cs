@@ -15,14 +15,18 @@ internal sealed class ChatMerge(ChatRows rows, long change, (long Bytes, string 
         return IsPast(stored, write.Life) ? null : write.IsDeleted ? Delete(write, stored) : Add(write, stored);
     }
 
+    /// <summary>The messages that a write would delete.</summary>
+    public static List<MessageLinks> DeletedBy(ChatWrite write, ChatRows rows) =>
+        write.IsDeleted && !IsPast(rows.Find([write.Id]).SingleOrDefault(), write.Life) ? rows.FindDeleted(write) : [];
+
     /// <summary>Whether that life of the chat was deleted.</summary>
     public static bool IsPast(StoredChat? stored, long life) => stored is not null && (stored.Life > life || (stored.Deleted && stored.Life == life));
 
-    /// <summary>Messages that the deleting browser could not know stay, as the chat's next life.</summary>
+    /// <summary>Questions that the deleting browser could not know stay with their answers, as the chat's next life.</summary>
     private string? Delete(ChatWrite write, StoredChat? stored)
     {
         var mark = new StoredChat(write.Id, write.Life, Deleted: true, change, ChatLimits.RowBytes, "", 0, 0, null);
-        var left = rows.DeleteMessages(write.Id, write.Seen, write.Keys);
+        var left = rows.DeleteMessages(write.Id, write.Seen, rows.FindDeleted(write).Select(message => message.Key));
         var next = left > 0 && stored is not null ? stored with { Life = write.Life + 1, Change = change, Bytes = left + ChatLimits.RowBytes } : mark;
         if (RefusalOf(stored, next) is { } refusal)
             return refusal;

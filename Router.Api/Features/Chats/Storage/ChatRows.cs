@@ -6,7 +6,7 @@ namespace Router.Api.Features.Chats.Storage;
 /// <summary>One user's chats, messages and images. Use it within <see cref="ChatUsers.Lock"/>.</summary>
 internal sealed class ChatRows(Sql sql, string owner)
 {
-    private const int PageBytes = 2 << 20, RowsPerCommand = 100;
+    private const int PageBytes = 2 << 20, RowsPerCommand = 100, MessagesPerDeletion = 2000;
 
     public List<StoredChat> Find(IEnumerable<string> ids) => [.. ids.Distinct().Chunk(500).SelectMany(some => Select($"id IN ({some})"))];
 
@@ -56,10 +56,25 @@ internal sealed class ChatRows(Sql sql, string owner)
             $"({owner}, {chat}, {one.Key}, {one.IsWhole}, {change}, {change}, {one.Bytes + ChatLimits.RowBytes}, {one.Json})";
     }
 
+    /// <summary>The messages that a deletion takes. An answer goes with its question, also if the deleting browser could not know it.</summary>
+    public List<MessageLinks> FindDeleted(ChatWrite deletion)
+    {
+        var (all, named) = (SelectLinks($"chat = {deletion.Id}"), deletion.Keys.ToHashSet());
+        var later = all.ToLookup(message => message.Follows);
+        var deleted = all.FindAll(message => message.Added <= deletion.Seen || named.Contains(message.Key) || named.Contains(message.Follows ?? ""));
+        var keys = deleted.Select(message => message.Key).ToHashSet();
+        for (var i = 0; i < deleted.Count; i++)
+            deleted.AddRange(later[deleted[i].Key].Where(answer => keys.Add(answer.Key)));
+        return deleted;
+    }
+
+    /// <summary>The messages that <see cref="DeleteSome()"/> takes next.</summary>
+    public List<MessageLinks> FindNextDeleted() => SelectLinks($"1 = 1 ORDER BY chat, id LIMIT {MessagesPerDeletion}");
+
+    /// <param name="addedUpTo">While messages stay, so do the images that came after this change.</param>
     /// <returns>The bytes of the messages that stay.</returns>
     public long DeleteMessages(string chat, long addedUpTo, IEnumerable<string> keys)
     {
-        sql.Run($"DELETE FROM chat_messages WHERE owner = {owner} AND chat = {chat} AND added <= {addedUpTo}");
         foreach (var some in keys.Chunk(500))
             sql.Run($"DELETE FROM chat_messages WHERE owner = {owner} AND chat = {chat} AND id IN ({some})");
         var left = sql.Number($"SELECT CAST(SUM(bytes) AS BIGINT) FROM chat_messages WHERE owner = {owner} AND chat = {chat}");
@@ -80,7 +95,8 @@ internal sealed class ChatRows(Sql sql, string owner)
 
     /// <summary>Deletes a part, so that no transaction takes long.</summary>
     /// <returns>False: nothing was left.</returns>
-    public bool DeleteSome() => DeleteSome($"chat_images", $"chat, id", 8) || DeleteSome($"chat_messages", $"chat, id", 2000) || DeleteSome($"chats", $"id", 10_000);
+    public bool DeleteSome() => DeleteSome($"chat_messages", $"chat, id", MessagesPerDeletion) || DeleteSome($"chat_images", $"chat, id", 8)
+        || DeleteSome($"chats", $"id", 10_000);
 
     /// <summary>Gives all rows to another user, as one change there. Where both have a chat, it gets the messages of both.</summary>
     public void MoveTo(string to, long change)
@@ -107,8 +123,12 @@ internal sealed class ChatRows(Sql sql, string owner)
     }
 
     private bool DeleteSome(FormattableString table, FormattableString key, int count) => sql.Query(
-        $"DELETE FROM {table} WHERE owner = {owner} AND ({key}) IN (SELECT {key} FROM {table} WHERE owner = {owner} LIMIT {count}) RETURNING 1",
+        $"DELETE FROM {table} WHERE owner = {owner} AND ({key}) IN (SELECT {key} FROM {table} WHERE owner = {owner} ORDER BY {key} LIMIT {count}) RETURNING 1",
         _ => 0).Count > 0;
+
+    private List<MessageLinks> SelectLinks(FormattableString where) => sql.Query(
+        $"SELECT id, added, body FROM chat_messages WHERE owner = {owner} AND {where}",
+        row => MessageLinks.Read(row.GetString(0), row.GetInt64(1), row.GetString(2)));
 
     private List<StoredChat> Select(FormattableString where) => sql.Query(
         $"SELECT id, life, deleted, change, bytes, title, renamed, at, leaf FROM chats WHERE owner = {owner} AND {where}",

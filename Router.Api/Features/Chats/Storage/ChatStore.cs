@@ -2,8 +2,11 @@ using Router.Api.State;
 
 namespace Router.Api.Features.Chats.Storage;
 
+/// <summary>Deletes what the router keeps of a user's answers. It comes before the deletion of their messages, since only those name them.</summary>
+internal delegate Task ForgetAnswers(string owner, IReadOnlySet<string> answers, CancellationToken cancellationToken);
+
 /// <summary>The chats of the users who sync. Safe for concurrent use. Calls throw <see cref="StateStoreException"/> if the store fails.</summary>
-internal sealed class ChatStore(ISqlStore store, ChatLimits limits) : IDisposable
+internal sealed class ChatStore(ISqlStore store, ChatLimits limits, ForgetAnswers forget) : IDisposable
 {
     public static readonly SqlTables Tables = new(RouterFiles.Chats, "chats", ChatSchema.First);
 
@@ -60,15 +63,16 @@ internal sealed class ChatStore(ISqlStore store, ChatLimits limits) : IDisposabl
     public async Task FinishDeletionAsync(string owner, CancellationToken cancellationToken)
     {
         for (var hasMore = !IsEmpty; hasMore;)
-            hasMore = await RunAsync((sql, users) => users.Lock(owner, user =>
+            hasMore = await DeleteAsync(owner, isForgotten => RunAsync((sql, users) => users.Lock(owner, user =>
             {
                 if (user is not { Epoch: null })
                     return false;
-                if (new ChatRows(sql, owner).DeleteSome())
+                var rows = new ChatRows(sql, owner);
+                if (!isForgotten(rows.FindNextDeleted()) || rows.DeleteSome())
                     return true;
                 users.Remove(owner);
                 return false;
-            }), cancellationToken);
+            }), cancellationToken), cancellationToken);
     }
 
     /// <summary>
@@ -76,9 +80,10 @@ internal sealed class ChatStore(ISqlStore store, ChatLimits limits) : IDisposabl
     /// </summary>
     /// <param name="cursor">Null: all chats are listed, without messages.</param>
     public Task<ChatChanges> ExchangeAsync(string owner, string? epoch, string? cursor, IReadOnlyList<ChatWrite> writes, CancellationToken cancellationToken) =>
-        WithUserAsync(owner, new ChatChanges(StatusOf(null), Reset: true, [], []), (users, user, rows) =>
+        DeleteAsync(owner, isForgotten => WithUserAsync(owner, new ChatChanges(StatusOf(null), Reset: true, [], []), (users, user, rows) =>
         {
-            if (user.Epoch != epoch || (cursor is null ? 0 : users.NumberOf(user, cursor)) is not { } after)
+            if (user.Epoch != epoch || (cursor is null ? 0 : users.NumberOf(user, cursor)) is not { } after
+                || !isForgotten(writes.SelectMany(write => ChatMerge.DeletedBy(write, rows))))
                 return new(StatusOf(user), Reset: true, [], []);
             List<ChatRefusal> refused = [];
             if (writes.Count > 0)
@@ -94,7 +99,7 @@ internal sealed class ChatStore(ISqlStore store, ChatLimits limits) : IDisposabl
                 : rows.ReadPage(changed.Where(chat => !chat.Deleted).Select(chat => (chat, after)));
             var chats = read.Concat(changed).Concat(rows.Find(writes.Select(write => write.Id))).DistinctBy(chat => chat.Id);
             return new(StatusOf(user), Reset: false, [.. chats], refused);
-        }, cancellationToken);
+        }, cancellationToken), cancellationToken);
 
     /// <summary>In the given order, as many as fill a page. Those that the user does not have are left out.</summary>
     public Task<List<StoredChat>> ReadAsync(string owner, IReadOnlyList<(string Id, long After)> wanted, CancellationToken cancellationToken) =>
@@ -152,6 +157,22 @@ internal sealed class ChatStore(ISqlStore store, ChatLimits limits) : IDisposabl
 
     private ChatStatus StatusOf(ChatUser? user) =>
         user?.Epoch is null ? new(false, null, "", 0, limits.UserBytes) : new(true, user.Epoch, user.Cursor, user.Bytes, limits.UserBytes);
+
+    /// <summary>Runs a transaction that deletes messages, once their answers are forgotten. That is in other stores, and cannot be part of it.</summary>
+    /// <param name="attempt">Gets a test for the messages that it would delete. If that fails, it must change nothing, and is run again.</param>
+    private async Task<T> DeleteAsync<T>(string owner, Func<Func<IEnumerable<MessageLinks>, bool>, Task<T>> attempt, CancellationToken cancellationToken)
+    {
+        HashSet<string> forgotten = [];
+        while (true)
+        {
+            HashSet<string> left = [];
+            var result = await attempt(messages => (left = [.. messages.SelectMany(message => message.Answers).Except(forgotten)]).Count == 0);
+            if (left.Count == 0)
+                return result;
+            await forget(owner, left, cancellationToken);
+            forgotten.UnionWith(left);
+        }
+    }
 
     /// <param name="otherwise">The result while the user does not sync.</param>
     private async Task<T> WithUserAsync<T>(string owner, T otherwise, Func<ChatUsers, ChatUser, ChatRows, T> work, CancellationToken cancellationToken) =>

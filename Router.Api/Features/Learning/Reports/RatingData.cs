@@ -9,7 +9,7 @@ using Router.Api.State;
 namespace Router.Api.Features.Learning.Reports;
 
 /// <summary>Ratings as they came, with their texts.</summary>
-internal sealed class RatingData(IFeedbackStore store, ApiKeys keys) : IUserData
+internal sealed class RatingData(IFeedbackStore store, ApiKeys keys) : IUserData, IAnswerData
 {
     public string Name => "ratings";
 
@@ -31,6 +31,17 @@ internal sealed class RatingData(IFeedbackStore store, ApiKeys keys) : IUserData
 
     public Task<int> DeleteAsync(IReadOnlyList<string> ids, CancellationToken cancellationToken) =>
         store.RemoveAsync(FeedbackChoice.Of(keys.CallerOf(ids)).Holds, cancellationToken);
+
+    /// <summary>Their training examples have no text, and stay.</summary>
+    public async Task ForgetAsync(IReadOnlyList<string> owners, IReadOnlySet<string> answers, CancellationToken cancellationToken)
+    {
+        var own = FeedbackChoice.Of(keys.CallerOf(owners));
+        // Few answers are rated, and a removal writes the whole file.
+        if (await store.ReadAsync(IsMeant, cancellationToken).AnyAsync(cancellationToken))
+            await store.RemoveAsync(IsMeant, cancellationToken);
+
+        bool IsMeant(Rating rating) => answers.Contains(rating.Answer) && own.Holds(rating);
+    }
 }
 
 /// <summary>What was learned from ratings.</summary>

@@ -13,11 +13,11 @@ namespace Router.Api.Features.Memory.Recall;
 internal sealed record RecentAnswer(string Owner, StandaloneQuestion? Question, bool IsPrivate, string? Used);
 
 /// <summary>What was answered lately. Routers share it, but a question's text stays in the RAM of the one that answered. Safe for concurrent use.</summary>
-internal sealed class RecentAnswers
+internal sealed class RecentAnswers : IAnswerData
 {
     private const int MaxAnswers = 8192;
 
-    private static readonly JournalTopic Topic = new("private", MaxAnswers);
+    private static readonly JournalTopic Topic = new("private", MaxAnswers), Deletions = new("forgotten", 1024);
 
     private readonly SharedJournal? _shared;
     private readonly Lock _gate = new();
@@ -30,6 +30,7 @@ internal sealed class RecentAnswers
     {
         _shared = shared;
         shared?.Follow<Mark>(Topic, mark => Apply(mark, null));
+        shared?.Follow<Deletion>(Deletions, Apply);
     }
 
     /// <param name="used">Each has memories.</param>
@@ -64,6 +65,25 @@ internal sealed class RecentAnswers
         }
     }
 
+    public Task ForgetAsync(IReadOnlyList<string> owners, IReadOnlySet<string> answers, CancellationToken cancellationToken)
+    {
+        foreach (var deletion in answers.Chunk(100).Select(some => new Deletion(owners, some)))
+        {
+            Apply(deletion);
+            _shared?.Add(Deletions, deletion, isUrgent: false);
+        }
+        return Task.CompletedTask;
+    }
+
+    /// <summary>Only the question goes. A later rating must still know whether the answer was private.</summary>
+    private void Apply(Deletion deletion)
+    {
+        lock (_gate)
+            foreach (var id in deletion.Answers)
+                if (_answers.Values.GetValueOrDefault(id) is { } answer && deletion.Owners.Contains(answer.Owner))
+                    _answers.Set(id, answer with { Question = null });
+    }
+
     private void Apply(Mark mark, StandaloneQuestion? question)
     {
         lock (_gate)
@@ -76,6 +96,8 @@ internal sealed class RecentAnswers
     }
 
     private sealed record Mark(string Id, string Owner, bool IsPrivate, string? Used, Recalled[] Questions);
+
+    private sealed record Deletion(IReadOnlyList<string> Owners, string[] Answers);
 
     private sealed record Recalled(string Hash, bool UntrustedMachines);
 }

@@ -3,11 +3,12 @@ using Mesh.Templates;
 using Microsoft.Extensions.Options;
 using Router.Api.Http.Security;
 using Router.Api.Settings;
+using Router.Api.State;
 
 namespace Router.Api.Features.Requests.Observing;
 
 /// <summary>The least probable answers of the period, with their texts. They are only in RAM. Safe for concurrent use.</summary>
-internal sealed class UnsureAnswers(ObservedPeriod period, IOptions<RouterOptions> options, ApiKeys keys)
+internal sealed class UnsureAnswers(ObservedPeriod period, IOptions<RouterOptions> options, ApiKeys keys) : IAnswerData
 {
     private readonly List<ObservedAnswer> _answers = [];
 
@@ -46,6 +47,14 @@ internal sealed class UnsureAnswers(ObservedPeriod period, IOptions<RouterOption
             Expire();
             return [.. _answers.OrderBy(one => one.LogProbability).Take(RouterObservations.MostAnswers)];
         }
+    }
+
+    /// <summary>It does not know who asked. Only they and admins have an answer's id.</summary>
+    public Task ForgetAsync(IReadOnlyList<string> owners, IReadOnlySet<string> answers, CancellationToken cancellationToken)
+    {
+        lock (_answers)
+            _answers.RemoveAll(one => answers.Contains(one.Id));
+        return Task.CompletedTask;
     }
 
     private void Expire()

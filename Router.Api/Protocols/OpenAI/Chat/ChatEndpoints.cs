@@ -22,8 +22,8 @@ internal static class ChatEndpoints
 
     private static async Task CompleteAsync(HttpContext context, SettingsReader reader, Responder responder)
     {
-        var (request, isDetached) = await IgnoredFields.ReadAsync(context, body => (Read(body, reader, new(context)), DetachedChats.AreAskedFor(body)));
-        if (!isDetached || !await DetachedChats.TryAnswerAsync(context, request, responder))
+        var (request, detachment) = await IgnoredFields.ReadAsync(context, body => (Read(body, reader, new(context)), DetachedChats.Read(body)));
+        if (detachment is null || !await DetachedChats.TryAnswerAsync(context, request, detachment, responder))
             await responder.AnswerAsync(context, request, ChatFormat.For(request));
     }
 

@@ -3,12 +3,16 @@ using System.Text.Json;
 using System.Text.RegularExpressions;
 using Mesh.Contracts.Requests;
 using Mesh.Serving.Requests;
+using Microsoft.AspNetCore.Connections.Features;
 using Router.Api.Detached;
 using Router.Api.Http.OpenApi;
 using Router.Api.Http.Security;
 using Router.Api.Protocols.Writing;
 
 namespace Router.Api.Protocols.OpenAI.Chat;
+
+/// <param name="IsStored">See <see cref="DetachedAnswer"/>.</param>
+internal sealed record Detachment(bool IsStored);
 
 /// <summary>Streamed chat completions that go on without their reader, as the console's do, and <c>/mesh/answers</c>.</summary>
 internal static partial class DetachedChats
@@ -23,19 +27,21 @@ internal static partial class DetachedChats
             .Describe("Mesh", "Stops such a completion, and deletes its events. It takes `if_exists` too.", StatusCodes.Status404NotFound);
     }
 
+    /// <returns>Null: the request does not ask for one.</returns>
     /// <exception cref="ApiException">400.</exception>
-    public static bool AreAskedFor(in JsonFields body) => body.Object("mesh")?.Flag("detach") == true
-        && (body.Flag("stream") ? true : throw ApiErrors.Invalid("mesh.detach", "Invalid 'mesh.detach': it needs 'stream'."));
+    public static Detachment? Read(in JsonFields body) => body.Object("mesh")?.Flag("detach") != true ? null
+        : body.Flag("stream") ? new(IsStored: body.Flag("store", otherwise: true))
+        : throw ApiErrors.Invalid("mesh.detach", "Invalid 'mesh.detach': it needs 'stream'.");
 
     /// <returns>False: it is to be answered as an ordinary request.</returns>
-    public static async Task<bool> TryAnswerAsync(HttpContext context, AnswerRequest request, Responder responder)
+    public static async Task<bool> TryAnswerAsync(HttpContext context, AnswerRequest request, Detachment detachment, Responder responder)
     {
         // A stream that this machine takes over from its home has the home's id.
         if (DoorRequests.IsTakingOver(context))
             return false;
         var (services, id) = (context.RequestServices, $"answer_{RandomNumberGenerator.GetHexString(32, lowercase: true)}");
-        var answer = await services.GetRequiredService<AnswerStarter>()
-            .TryStartAsync(context, id, AnswerStarter.RefusalTimeout, detached => responder.AnswerAsync(detached, request, ChatFormat.For(request)));
+        var answer = await services.GetRequiredService<AnswerStarter>().TryStartAsync(
+            context, id, AnswerStarter.RefusalTimeout, detached => responder.AnswerAsync(detached, request, ChatFormat.For(request)), detachment.IsStored);
         if (answer is not null)
             await services.GetRequiredService<AnswerSender>().SendFirstAsync(context, answer, LastEvent);
         return answer is not null;
@@ -44,7 +50,16 @@ internal static partial class DetachedChats
     private static async Task GetAsync(HttpContext context, string id, DetachedAnswers answers, AnswerSender sender)
     {
         var start = AnswerSender.StartOf(context.Request);
-        _ = await answers.FindAsync(context, Checked(id)) ?? throw NotFound();
+        if ((await answers.FindAsync(context, Checked(id)) ?? throw NotFound()) is { IsElsewhere: true, End: null })
+        {
+            // A load balancer may choose the router once for each connection.
+            if (HttpProtocol.IsHttp11(context.Request.Protocol))
+                context.Features.Get<IConnectionLifetimeNotificationFeature>()?.RequestClose();
+            throw new ApiException(ErrorKind.Unavailable, "Another router has this answer in its memory.", code: "answer_elsewhere")
+            {
+                RetryAfter = TimeSpan.FromSeconds(1),
+            };
+        }
         await sender.SendAsync(context, id, start, LastEvent);
     }
 

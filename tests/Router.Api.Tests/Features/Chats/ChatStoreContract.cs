@@ -13,12 +13,14 @@ public abstract class ChatStoreContract
 {
     private const string Ann = "ann:1", Bob = "bob:2";
 
+    private readonly List<string> _forgotten = [];
     private ChatStore _store = null!;
+    private bool _canForget = true;
 
     [SkippableFact]
     public async Task Nothing_is_stored_while_sync_is_off()
     {
-        _store = new(await OpenAsync(), new());
+        _store = new(await OpenAsync(), new(), ForgetAsync);
         Assert.True((await SendAsync(Ann, Chat("a", "1"))).Reset);
         Assert.False((await _store.AddImageAsync(Ann, "none", "a", 0, "i", [1], default)).IsOn);
         Assert.Empty(await _store.ListOwnersAsync(default));
@@ -85,7 +87,7 @@ public abstract class ChatStoreContract
         var (_, epoch, cursor, _, _) = await _store.ReadStatusAsync(Ann, default);
         var writing = Task.WhenAll(Enumerable.Range(0, 4).Select(async router =>
         {
-            using var own = new ChatStore(await OpenAsync(), new());
+            using var own = new ChatStore(await OpenAsync(), new(), ForgetAsync);
             for (var i = 0; i < 15; i++)
                 await own.ExchangeAsync(Ann, epoch, null, [Chat($"chat{i % 3}", $"{router}-{i}")], default);
         }));
@@ -164,6 +166,35 @@ public abstract class ChatStoreContract
         Assert.NotNull(await _store.ReadAsync("new:3", rows => rows.ReadImage("image"), default));
     }
 
+    [SkippableFact]
+    public async Task Answers_are_forgotten_before_their_messages_go_and_none_outlasts_its_question()
+    {
+        await StartAsync();
+        var seen = (await SendAsync(Ann, Chat("a", "q1"))).Chats[0].Change;
+        await SendAsync(Ann, Chat("a", "q2") with { Messages = [Answer("a1", "q1"), Answer("a1b", "a1"), Message("q2"), Answer("a2", "q2")] });
+        var deletion = new ChatWrite("a") { IsDeleted = true, Seen = seen };
+        _canForget = false;
+        await Assert.ThrowsAsync<StateStoreException>(() => SendAsync(Ann, deletion));
+        Assert.Equal(5, (await TextsAsync(Ann, "a")).Count());
+
+        _canForget = true;
+        await SendAsync(Ann, deletion);
+        await SendAsync(Ann, deletion);
+        Assert.Equal(["answer_a1", "answer_a1b", "chatcmpl-a1", "chatcmpl-a1b"], _forgotten.Order(StringComparer.Ordinal));
+        Assert.Equal(["a2", "q2"], await TextsAsync(Ann, "a"));
+
+        _forgotten.Clear();
+        await SendAsync(Ann, Chat("b") with { Messages = [.. Enumerable.Range(0, 2100).Select(i => Answer($"b{i}", "q"))] });
+        await _store.TurnOffAsync(Ann, null, default);
+        Assert.Equal(2 * 2101, _forgotten.Distinct().Count());
+
+        static NewMessage Answer(string key, string parent)
+        {
+            var json = JsonSerializer.Serialize(new { key, parent, role = "assistant", content = key, id = $"chatcmpl-{key}", response = $"answer_{key}" });
+            return new(key, IsWhole: false, json, json.Length);
+        }
+    }
+
     /// <summary>Each call is another router's way to the same tables.</summary>
     private protected abstract Task<ISqlStore> OpenAsync();
 
@@ -174,9 +205,15 @@ public abstract class ChatStoreContract
 
     private static string TextOf(JsonElement message) => message.GetProperty("content").GetString()!;
 
+    private Task ForgetAsync(string owner, IReadOnlySet<string> answers, CancellationToken cancellationToken)
+    {
+        _forgotten.AddRange(_canForget ? answers : throw new StateStoreException("The answers cannot be deleted."));
+        return Task.CompletedTask;
+    }
+
     private async Task<ChatData> StartAsync(ChatLimits? limits = null)
     {
-        _store = new(await OpenAsync(), limits ?? new());
+        _store = new(await OpenAsync(), limits ?? new(), ForgetAsync);
         await _store.TurnOnAsync(Ann, default);
         await _store.TurnOnAsync(Bob, default);
         return new(_store);

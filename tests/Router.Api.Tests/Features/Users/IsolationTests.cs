@@ -163,6 +163,7 @@ public sealed class IsolationTests : IDisposable
                 $$"""{ "completion_id": "{{_ids["rated"]}}", "vote": "down" }""",
                 $$"""{ "completion_id": "{{_ids["rated"]}}", "correction": "It is wrong." }""",
                 $$"""{ "chats": [{"id": "{{_ids["chat"]}}"}] }""",
+                $$"""{ "answers": ["{{_ids["answer"]}}", "{{_ids["rated"]}}", "{{_ids["background"]}}"] }""",
                 $$"""{ "epoch": "{{_epoch}}" }""",
                 $$"""{ "epoch": "{{epoch}}", "chats": [{"id": "{{_ids["chat"]}}", "deleted": true}] }""",
             ];
