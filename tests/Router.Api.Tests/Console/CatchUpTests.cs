@@ -1,3 +1,4 @@
+using System.Net.Http.Json;
 using System.Text.RegularExpressions;
 using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
@@ -32,8 +33,50 @@ public sealed class CatchUpTests(Browser browser) : ConsoleTest(browser)
             await ExpectWholeAsync(page);
         }
         Assert.Equal(4, Loop.Requests.Count);
-        await Eventually.AnswersAsync(
-            async () => (await Router.Services.GetRequiredService<AnswerStore>().ListOwnersAsync(default)).Count == 0, "the router has no answer");
+        await NoAnswerIsLeftAsync();
+        Assert.False(File.Exists(Path.Combine(Data, AnswerStore.Tables.File)));
+    }
+
+    [SkippableFact]
+    public async Task After_a_reload_the_answers_out_of_view_are_searched_and_exported_whole()
+    {
+        var (page, goOn) = (await OpenAsync(), Loop.Hold());
+        for (var chat = 1; chat <= 3; chat++)
+        {
+            await BeginAsync(page, $"Chat {chat}");
+            await Button(page, "New chat").ClickAsync();
+        }
+        await page.ReloadAsync();
+        await page.RunAndWaitForDownloadAsync(() => Button(page, "Export all").ClickAsync());
+        await Expect(page.Locator("#chats-told")).ToContainTextAsync("as far as they have come: 3.");
+        goOn.SetResult();
+        await page.GetByLabel("Search chats").FillAsync("friend");
+        await Expect(page.Locator("#conversations .hint")).ToHaveCountAsync(3);
+        var export = await page.RunAndWaitForDownloadAsync(() => Button(page, "Export all").ClickAsync());
+        Assert.Equal(3, Regex.Count(await File.ReadAllTextAsync(await export.PathAsync()), Loop.Answer));
+        await NoAnswerIsLeftAsync();
+    }
+
+    [SkippableFact]
+    public async Task Deleting_a_chat_whose_answer_nobody_reads_ends_and_removes_it()
+    {
+        var page = await OpenAsync();
+        Loop.Hold();
+        for (var chat = 1; chat <= 4; chat++)
+        {
+            await BeginAsync(page, $"Chat {chat}");
+            await Button(page, "New chat").ClickAsync();
+        }
+        await page.ReloadAsync();
+        for (var chat = 1; chat <= 4; chat++)
+        {
+            await Button(page, $"Chat {chat}").HoverAsync();
+            await Button(page, $"Delete Chat {chat}").ClickAsync();
+            await Expect(page.Locator("#chats-deleted")).ToContainTextAsync($"Deleted “Chat {chat}”. Its answer was stopped.");
+        }
+        await NoAnswerIsLeftAsync();
+        await page.ReloadAsync();
+        await Expect(page.Locator("#no-conversations")).ToHaveTextAsync("No chats yet.");
     }
 
     [SkippableFact]
@@ -120,14 +163,18 @@ public sealed class CatchUpTests(Browser browser) : ConsoleTest(browser)
         await Loop.AbandonedAsync();
     }
 
-    [SkippableFact]
-    public async Task After_a_restart_the_text_so_far_stays_and_can_be_continued()
+    [SkippableTheory]
+    [InlineData(true, "The router stopped before the answer was complete."), InlineData(false, "The router does not have this answer")]
+    public async Task After_a_restart_the_text_so_far_stays_and_can_be_continued(bool isSynced, string told)
     {
         using var data = new TemporaryFolder();
         var loop = new ScriptedLoop();
         var first = await RouterHost.StartAsync(loop, null, $"--Mesh:Data={data.Path}/first", "--Mesh:Router:ShutdownGrace=00:00:00");
         await using var network = new Network(first.Address);
+        await first.Client.PutAsJsonAsync("/mesh/chats", new { sync = isSynced }).JsonAsync();
+        Forget("404");
         var page = await OpenAsync(network, 390);
+        await Expect(page.Locator("#sync-state")).ToHaveTextAsync(isSynced ? "Synced" : "Only in this browser");
         loop.Hold();
         await BeginAsync(page);
         // The copy is the file as a loss of power leaves it: the answer runs, and nobody renews its claim.
@@ -143,7 +190,7 @@ public sealed class CatchUpTests(Browser browser) : ConsoleTest(browser)
         await using var next = await RouterHost.StartAsync(
             Loop, builder => builder.Services.AddSingleton(new AnswerLimits { ClaimLifetime = TimeSpan.FromSeconds(3) }), $"--Mesh:Data={data.Path}/next");
         network.Mend(next.Address);
-        await Expect(page.Locator("#failure")).ToContainTextAsync("The router stopped before the answer was complete.");
+        await Expect(page.Locator("#failure")).ToContainTextAsync(told);
         await Expect(Answers(page)).ToHaveTextAsync(start!);
         await Expect(Button(page, "Try again")).ToBeVisibleAsync();
         await page.Locator("#failure").GetByText("Continue").ClickAsync();
@@ -157,6 +204,8 @@ public sealed class CatchUpTests(Browser browser) : ConsoleTest(browser)
         var tokens = ScriptedWorkers.Tokenizer.Encode(new ScriptedLoop().Answer);
         await Expect(Answers(page)).ToHaveTextAsync(ScriptedWorkers.Tokenizer.Decode(tokens.AsSpan(0, 3)));
     }
+
+    private Task NoAnswerIsLeftAsync() => Eventually.HoldsAsync(() => Router.Services.GetRequiredService<OwnAnswers>().ListOwners().Length == 0);
 
     private async Task ExpectWholeAsync(IPage page, string? text = null)
     {

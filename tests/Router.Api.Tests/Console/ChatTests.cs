@@ -91,14 +91,14 @@ public sealed class ChatTests(Browser browser) : ConsoleTest(browser)
     }
 
     [SkippableFact]
-    public async Task A_question_that_got_no_answer_is_not_sent_with_the_next()
+    public async Task A_question_that_got_no_answer_is_sent_with_the_next()
     {
         var page = await OpenAsync();
         await page.RouteAsync("**/v1/chat/completions", route => route.AbortAsync());
         await AskAsync(page, "Lost");
         await Expect(page.GetByRole(AriaRole.Alert).GetByText("The router cannot be reached.")).ToBeVisibleAsync();
         await page.UnrouteAsync("**/v1/chat/completions");
-        Assert.Equal(1, (await AskAsync(page, "Next")).GetProperty("messages").GetArrayLength());
+        Assert.Equal(["Lost", "Next"], (await AskAsync(page, "Next")).GetProperty("messages").EnumerateArray().Select(one => one.GetProperty("content").GetString()));
         Forget("Failed to load resource");
     }
 

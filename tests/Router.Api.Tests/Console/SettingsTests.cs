@@ -31,6 +31,20 @@ public sealed class SettingsTests(Browser browser) : ConsoleTest(browser)
     }
 
     [SkippableFact]
+    public async Task A_reset_can_be_undone_also_after_a_double_click()
+    {
+        var page = await OpenAsync();
+        await SetAsync(page, "System prompt", "Be brief.");
+        await Button(page, "Settings").ClickAsync();
+        await Button(page, "Reset to defaults").DblClickAsync();
+        await Expect(page.GetByLabel("System prompt")).ToBeEmptyAsync();
+        await Button(page, "Undo reset").ClickAsync();
+        await Expect(page.GetByLabel("System prompt")).ToHaveValueAsync("Be brief.");
+        await page.ReloadAsync();
+        Assert.Contains("Be brief.", (await AskAsync(page, "Hi")).GetRawText());
+    }
+
+    [SkippableFact]
     public async Task A_value_that_is_not_valid_is_not_sent()
     {
         var page = await OpenAsync();
@@ -77,7 +91,7 @@ public sealed class SettingsTests(Browser browser) : ConsoleTest(browser)
 
         var other = await OpenTabAsync(page);
         await SetAsync(page, "Temperature", "0");
-        await other.WaitForFunctionAsync("() => localStorage['mesh.settings'].includes('version')");
+        await other.WaitForFunctionAsync("() => Object.entries(localStorage).some(([name, value]) => name.endsWith('/settings') && value.includes('version'))");
         await SetAsync(other, "Seed", "7");
         await other.ReloadAsync();
         Assert.Contains("\"temperature\":0,\"top_p\":0.5,\"seed\":7", (await AskAsync(other, "Hi")).GetRawText());

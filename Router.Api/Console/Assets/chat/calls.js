@@ -4,6 +4,7 @@ import { $, element, isComposing } from "../page/dom.js";
 import { stepsOf } from "../tools/steps.js";
 import { layOut } from "./arguments.js";
 import { goOn } from "./session.js";
+import { keepTyped, typedIn } from "./typed.js";
 
 /** The calls of a message, and what draws them again when they have grown and when they are whole. `steps` has those that the router runs. */
 export function callsOf(message) {
@@ -30,7 +31,7 @@ export function callsOf(message) {
     draw();
     if (message.finish !== "tool_calls") return;   // it was cut off inside of a call
     message.calls.forEach((call, i) => shown[i].result.replaceChildren(call.result === undefined
-      ? field(call, form) : folded(`Result of ${call.name}`, element("pre", { textContent: call.result }))));
+      ? field(message, i, form) : folded(`Result of ${call.name}`, element("pre", { textContent: call.result }))));
     send.hidden = message.calls.every(call => call.result !== undefined);
   };
   form.addEventListener("submit", event => {
@@ -44,10 +45,11 @@ export function callsOf(message) {
 
 const folded = (title, content) => element("details", {}, element("summary", { textContent: title }), content);
 
-function field(call, form) {
-  const area = element("textarea", { rows: 1, maxLength: 100_000, required: true, spellcheck: false });
+function field(message, i, form) {
+  const area = element("textarea", { value: typedIn(message, `result${i}`) ?? "", rows: 1, required: true, spellcheck: false });
+  area.addEventListener("input", () => keepTyped(message, `result${i}`, area.value));
   area.addEventListener("keydown", event => {
     if (event.key === "Enter" && !event.shiftKey && !isComposing(event)) { event.preventDefault(); form.requestSubmit(); }
   });
-  return element("label", { className: "result" }, `Result of ${call.name}`, area);
+  return element("label", { className: "result" }, `Result of ${message.calls[i].name}`, area);
 }

@@ -15,7 +15,7 @@ export const finishOf = message => states.get(message).finish ?? "stop";
 
 /** Empties an answer, or takes it back to the one that it continues. */
 export function begin(message, model, earlier) {
-  Object.assign(message, { model, content: earlier?.content ?? "", thought: earlier?.thought, id: undefined, calls: undefined });
+  Object.assign(message, { model, content: earlier?.content ?? "", thought: earlier?.thought, id: undefined, calls: undefined, dropped: undefined });
   if (message.rounds) Object.assign(message, { rounds: message.kept ? message.rounds.slice(0, message.kept) : undefined, sharesRound: undefined });
   const pieces = piecesOf(earlier).filter(({ isEnd }) => !isEnd);
   if (pieces.length === 0 && message.content) pieces.push({ from: 0, to: message.content.length, tokens: [] });

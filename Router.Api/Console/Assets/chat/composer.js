@@ -21,7 +21,7 @@ export function startComposer() {
   for (const button of document.querySelectorAll(".new-chat"))
     button.addEventListener("click", () => { startNew(); $("question").focus(); });
   for (const example of document.querySelectorAll("#welcome .examples button"))
-    example.addEventListener("click", () => { $("question").value = example.textContent; submit(); $("question").focus(); });
+    example.addEventListener("click", () => useExample(example.textContent));
   document.addEventListener("experts", showExamples);
   document.addEventListener("keydown", event => {
     if (event.key !== "Escape" || isComposing(event) || event.defaultPrevented || document.querySelector("dialog[open], :popover-open")) return;
@@ -42,6 +42,14 @@ export function startComposer() {
   });
   on("fault", fail);
   startDrafts();
+  $("question").focus();
+}
+
+/** It is asked at once only if nothing was typed. */
+function useExample(text) {
+  const typed = $("question").value.trimEnd();
+  $("question").value = typed ? `${typed}\n${text}` : text;
+  if (typed) $("question").dispatchEvent(new Event("input")); else submit();
   $("question").focus();
 }
 

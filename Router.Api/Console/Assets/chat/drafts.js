@@ -3,7 +3,7 @@
 import { hold, isImage, localFileOf } from "../images/files.js";
 import { database, resultOf } from "../page/database.js";
 import { $ } from "../page/dom.js";
-import { ownFolder, ownName } from "../page/spaces.js";
+import { ownFolder, ownName, readOwn, writeOwn } from "../page/spaces.js";
 import { forget, names, read, write } from "../page/store.js";
 import { onAttachments, showAttachments } from "./attachments.js";
 import { conversation, on, opening, startNew } from "./session.js";
@@ -24,13 +24,44 @@ export function startDrafts() {
   });
   onAttachments(files => keepFiles([...drafts.values()].find(draft => draft.files === files)));
   for (const event of ["opened", "started", "changed"]) on(event, follow);
+  on("deleted", passOn);
   ownFolder.then(name => {
     folder = `${name}draft.`;
     if (!opening()) follow();
   });
 }
 
-export function forgetDraft(key) {
+/** Forgets the draft of a chat that is out of view, and returns the function that brings it back. */
+export async function takeDraft(key) {
+  const stored = read(folder + key);
+  const draft = drafts.get(key) ?? { key, text: textOf(stored), files: new Set(stored?.hasFiles ? await readFiles(key) : []) };
+  forgetDraft(key);
+  return () => keepDraft(draft);
+}
+
+function keepDraft(draft) {
+  drafts.set(draft.key, draft);
+  note(draft, draft.files.size > 0);
+  keepFiles(draft);
+}
+
+/** The chat in view was deleted elsewhere. What is in the box was not, and goes to the new chat. */
+function passOn() {
+  const stored = read(folder + fresh), other = drafts.get(fresh) ?? { text: textOf(stored), files: [] };
+  const draft = { key: fresh, text: [other.text, shown.text].filter(Boolean).join("\n"), files: new Set([...other.files, ...shown.files]) };
+  const unread = !drafts.has(fresh) && stored?.hasFiles ? readFiles(fresh) : [];
+  forgetDraft(shown.key);
+  drafts.set(fresh, draft);
+  Promise.resolve(unread).then(files => {
+    for (const file of files) draft.files.add(file);
+    if (shown === draft) showAttachments(draft.files);
+    keepDraft(draft);
+  });
+}
+
+const textOf = stored => typeof stored?.text === "string" ? stored.text : "";
+
+function forgetDraft(key) {
   drafts.delete(key);
   if (read(folder + key)?.hasFiles) storedFiles("readwrite", files => { files.delete(key); }).catch(() => {});
   forget(folder + key);
@@ -41,13 +72,13 @@ function follow() {
   if (key === shown.key && typedAhead) keepText();
   if (folder === null || key === shown.key) return;
   // A reload opens the last stored chat, and a new one is not stored.
-  if (isFirst && key !== fresh && read(openName, "sessionStorage") === fresh && read(folder + fresh)) return queueMicrotask(startNew);
-  write(openName, key, "sessionStorage");
+  if (isFirst && key !== fresh && readOwn(openName, "sessionStorage") === fresh && read(folder + fresh)) return queueMicrotask(startNew);
+  writeOwn(openName, key, "sessionStorage");
   // What was typed while the chat was being opened was meant for it.
   const value = $("question").value, early = isFirst ? [...shown.files] : [];
   const typed = isFirst ? value || takeReleased() : !typedAhead ? "" : value.startsWith(shown.text) ? value.slice(shown.text.length) : value;
   const stored = read(folder + key), isLoaded = drafts.has(key);
-  const draft = drafts.get(key) ?? { key, text: typeof stored?.text === "string" ? stored.text : "", files: isFirst ? shown.files : new Set() };
+  const draft = drafts.get(key) ?? { key, text: textOf(stored), files: isFirst ? shown.files : new Set() };
   drafts.set(key, shown = draft);
   typedAhead = false;
   const text = [draft.text, typed].filter(Boolean).join("\n");
@@ -59,8 +90,8 @@ function follow() {
 
 /** Earlier releases had one draft for a tab. */
 function takeReleased() {
-  const text = read("draft", "sessionStorage");
-  if (text) write("draft", "", "sessionStorage");
+  const text = readOwn("draft", "sessionStorage");
+  if (text) writeOwn("draft", undefined, "sessionStorage");
   return typeof text === "string" ? text : "";
 }
 

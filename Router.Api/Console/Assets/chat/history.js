@@ -10,12 +10,13 @@ const callsOf = message => message.finish === "tool_calls" ? message.calls ?? []
 
 const hasText = message => message.content !== "" || message.images?.length > 0 || message.documents?.length > 0 || callsOf(message).length > 0;
 
-const hasSaid = message => hasText(message) || message.rounds?.length > 0;
+/** What the page shows of an answer and later requests lack, besides the reasoning before a text. Empty if there is nothing. */
+export const untoldOf = message => message.calls?.length > callsOf(message).length ? "The model does not get this unfinished call with later questions."
+  : message.thought && !hasText(message) ? "The model does not get this reasoning with later questions." : "";
 
-/** The system prompt and every question that got an answer, calls and their results included, and the question asked now. */
+/** The system prompt and every question, also one that got no answer, and the answers with their calls and results. */
 export function historyOf(messages, system) {
-  const turns = messages.filter((message, i) => hasSaid(message) && (message.role === "assistant" || i + 1 >= messages.length || hasSaid(messages[i + 1])));
-  const told = turns.flatMap(message => [...tellRounds(message), ...hasText(message) ? tell(message) : []]);
+  const told = messages.flatMap(message => [...tellRounds(message), ...hasText(message) ? tell(message) : []]);
   return [...(system ? [{ role: "system", content: system }] : []), ...told];
 }
 

@@ -1,20 +1,20 @@
-// The list of conversations: search, open, rename, export, import, delete, and have a deleted one back.
+// The list of conversations: search, open, rename, export, import and delete.
 
 import { onNotice } from "../conversations/changes.js";
 import { maxTitle } from "../conversations/conversation.js";
 import { search } from "../conversations/search.js";
-import { headOf, list, listUnsaved, load, loadLocal, migrate, onChange, remove, rename, save } from "../conversations/store.js";
+import { headOf, list, listUnsaved, loadLocal, migrate, onChange, rename } from "../conversations/store.js";
 import { fetchAll, isSynced } from "../conversations/sync.js";
 import { isPartial } from "../conversations/tables.js";
 import { exportChats, importChats } from "../conversations/transfer.js";
 import { fill, keep } from "../governance/render.js";
-import { download } from "../images/files.js";
 import { $, element, iconButton, isComposing, set } from "../page/dom.js";
 import { count } from "../page/format.js";
 import { onSearch } from "../page/pager.js";
-import { forgetDraft } from "./drafts.js";
-import { conversation, isRunning, on, open, opening, startNew, stop } from "./session.js";
+import { deleteChat } from "./deletion.js";
+import { conversation, on, open } from "./session.js";
 import { startSyncing } from "./syncing.js";
+import { fetchAnswers, startUnseen } from "./unseen.js";
 
 const pageSize = 100, day = 86_400_000;
 let wanted = pageSize, drawing = null;
@@ -23,9 +23,9 @@ let listed = null;   // a promise of the heads. Reading thousands anew at each c
 export function startList() {
   on("opened", () => { $("talks").hidePopover(); draw(); });
   onChange(({ id }) => { relist(id); draw(); });
-  onChange(dropDeleted);
   onNotice(say);
   startSyncing();
+  startUnseen();
   onSearch($("chat-search"), () => { wanted = pageSize; draw(); });
   $("more-chats").addEventListener("click", () => { wanted += pageSize; draw(); });
   for (const button of document.querySelectorAll(".export-chats")) button.addEventListener("click", () => report(exportAll()));
@@ -45,18 +45,9 @@ const report = work => work.then(say, sayFault);
 async function exportAll() {
   say("Exporting…");
   const fault = isSynced() && await fetchAll().then(() => null, error => error);
+  await fetchAnswers();
   const told = await exportChats((await list()).map(({ id }) => id), `mesh-chats-${new Date().toISOString().slice(0, 10)}`, true);
   return fault ? `${told} Chats of other devices may be missing. ${fault.message}` : told;
-}
-
-/** A chat in view only gains messages. So one of which another device has deleted a part is opened anew. */
-async function dropDeleted({ id, isElsewhere }) {
-  const shown = conversation();
-  if (!isElsewhere || !isSynced() || (id && id !== shown.id)) return;
-  const stored = await loadLocal(shown.id).catch(() => null), kept = new Set(stored?.all.map(({ key }) => key));
-  if (shown !== conversation() || isRunning() || opening() || !shown.all.some(({ key }) => !kept.has(key) && stored?.gone.includes(key))) return;
-  startNew();
-  open(shown.id);
 }
 
 function relist(id) {
@@ -104,8 +95,8 @@ function lineOf({ id, title, key, excerpt, age }) {
   const line = element("div", { className: "line" },
     element("button", { type: "button", className: "name", textContent: title, title, "data-act": "open", onclick }),
     iconButton("pencil", `Rename ${title}`, () => askTitle(line, id, title)),
-    iconButton("download", `Export ${title}`, () => report(exportChats([id], title))),
-    iconButton("bin", `Delete ${title}`, () => drop(id).catch(sayFault)));
+    iconButton("download", `Export ${title}`, () => report(fetchAnswers(id).then(() => exportChats([id], title)))),
+    iconButton("bin", `Delete ${title}`, click => deleteChat(id, click).catch(sayFault)));
   return [age && element("h3", { textContent: age }), line, excerpt && element("p", { className: "hint", textContent: excerpt, onclick })];
 }
 
@@ -131,21 +122,4 @@ function askTitle(line, id, title) {
     line.hidden = false;
     if (isWanted && field.value !== title) find(id).then(found => found && rename(found, field.value), sayFault);
   }
-}
-
-async function drop(id) {
-  stop(id);   // first: an answer that runs is saved when it is stopped
-  if (id === conversation().id) startNew();
-  // The mesh deletes its copy at once, so Undo needs all of it here.
-  const deleted = await load(id).catch(() => null);
-  const images = deleted?.all.flatMap(message => message.images ?? []) ?? [];
-  const isWhole = deleted && !deleted.isPartial && await Promise.all(images.map(download)).then(() => true, () => false);
-  await remove(id);
-  forgetDraft(id);
-  if (!deleted) return say("Deleted.");
-  const undo = element("button", { type: "button", className: "small", textContent: "Undo" });
-  undo.onclick = () => { say(); save(deleted, { isRevived: true }); open(id); $("question").focus(); };
-  say(`Deleted “${deleted.title}”. ${isWhole ? "" : "This browser has only a part of it. "}`, undo);
-  if (!$("talks").offsetWidth) $("talks").showPopover();
-  undo.focus();
 }

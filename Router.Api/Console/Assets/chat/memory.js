@@ -2,6 +2,7 @@
 
 import { call, post } from "../page/client.js";
 import { announce, element, isComposing } from "../page/dom.js";
+import { keepTyped, typedIn } from "./typed.js";
 
 export const memoriesOf = ({ memories }) => Array.isArray(memories)
   ? memories.map(memory => lineOf(`Used ${memory.shared ? "a shared" : "your"} memory: ${memory.correction}`, memory.shared ? null : memory.id)) : [];
@@ -9,10 +10,14 @@ export const memoriesOf = ({ memories }) => Array.isArray(memories)
 /** The button opens a form in `notes`. The question can be changed there, since one such as "And in winter?" means nothing alone. */
 export function correctButton(message, question, notes) {
   const button = element("button", { type: "button", className: "small correct", textContent: "Correct this answer", onclick: open });
+  if (typedIn(message, "correction")) open();
   return button;
 
-  function open() {
-    const [asked, right] = [question.content, ""].map(value => element("textarea", { value, rows: 1, required: true }));
+  /** @param click missing when it opens again with its turn */
+  function open(click) {
+    const oninput = () => keepTyped(message, "correction", [asked.value, right.value]);
+    const [asked, right] = (typedIn(message, "correction") ?? [question.content, ""])
+      .map(value => element("textarea", { value, rows: 1, required: true, oninput }));
     const fault = element("p", { className: "label quarantined", role: "alert" });
     const submit = element("button", { type: "submit", className: "primary", textContent: "Remember" });
     const form = element("form", { className: "edit correction", onsubmit: remember, onkeydown: press },
@@ -20,8 +25,8 @@ export function correctButton(message, question, notes) {
       element("div", { className: "row" }, submit, element("button", { type: "button", textContent: "Cancel", onclick: close })));
     button.hidden = true;
     notes.append(form);
-    right.focus();
-    form.scrollIntoView({ block: "nearest" });
+    if (click) right.focus();
+    if (click) form.scrollIntoView({ block: "nearest" });
 
     async function remember(event) {
       event.preventDefault();
@@ -46,6 +51,7 @@ export function correctButton(message, question, notes) {
     }
 
     function close() {
+      keepTyped(message, "correction", undefined);
       form.remove();
       button.hidden = false;
       button.focus();

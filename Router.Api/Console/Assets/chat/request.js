@@ -1,5 +1,6 @@
 // The request for an answer, and its stream.
 
+import { isOnMesh } from "../conversations/sync.js";
 import { isOnServer, modelOf } from "../experts/experts.js";
 import { post, stream } from "../page/client.js";
 import { areInstrumentsOpen } from "../page/panels.js";
@@ -11,12 +12,14 @@ import { historyOf, withFiles } from "./history.js";
 
 const slice = 8;   // ms of work before the page may draw and take input
 
-/** An answer that has text or reasoning is continued. The router runs no tools for that. */
-export function requestFor(before, message) {
+/** For the last message of a conversation. An answer that has text or reasoning is continued. The router runs no tools for that. */
+export function requestFor({ id, messages }, message) {
   const { system, ...request } = requestOf(), { content, thought } = message;
   const waiting = content || thought ? [] : waitingIn(message);
-  request.messages = [...historyOf(before, system), ...tellRounds(message, waiting)];
+  request.messages = [...historyOf(messages.slice(0, -1), system), ...tellRounds(message, waiting)];
   request.mesh.detach = true;
+  request.truncate = true;   // the answer says how many messages were left out
+  if (!isOnMesh(id)) request.store = false;
   if (content || thought) {
     request.messages.push({ role: "assistant", content, reasoning_content: thought });
     request.continue_final_message = true;

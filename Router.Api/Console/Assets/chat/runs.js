@@ -2,6 +2,7 @@
 
 import { isWhole } from "../conversations/conversation.js";
 import { save } from "../conversations/store.js";
+import { isOnMesh } from "../conversations/sync.js";
 import { requestOf } from "../settings/settings.js";
 import { begin, finishOf, take, withoutSpeed } from "./chunks.js";
 import { follow, sleep } from "./follow.js";
@@ -26,9 +27,13 @@ class Run {
   #saver = setInterval(() => this.save(), saveEvery);
   #earlier;
   #tell;
+  #onClosed;
 
   /** Why no chunk can come for now; else "". */
   trouble = "";
+
+  /** Once it is no longer read. */
+  closed = new Promise(done => this.#onClosed = done);
 
   /** @param earlier the answer that this one continues @param tell gets the run, an event and its detail */
   constructor({ conversation, message, request, earlier, tell }) {
@@ -48,6 +53,11 @@ class Run {
     return find(this.conversation.messages) ?? find(this.conversation.all);
   }
 
+  /** Other devices may still be reading a synced chat's answer. It stays until the chat is deleted, which finds it by the message's id. */
+  get #isKept() {
+    return isOnMesh(this.conversation.id) && this.message.id !== undefined;
+  }
+
   get #reader() {
     return { signal: this.#controller.signal, restart: () => this.#restart(), onId: id => this.#name(id), onTrouble: text => this.#report(text) };
   }
@@ -60,6 +70,7 @@ class Run {
   }
 
   follow() {
+    this.isFollower = true;
     this.#restart();
     withoutSpeed(this.message);
     return this.#read(sliced(follow(this.id, this.#reader)));
@@ -72,7 +83,7 @@ class Run {
   stop() {
     if (this.yieldToWhole()) return;
     this.#end("stopped");
-    if (this.id) release(this.id, { isRunning: true });
+    if (this.id) release(this.id, { isKept: this.#isKept });
     setTimeout(() => this.#controller.abort(), this.id ? 0 : idTimeout);
   }
 
@@ -85,7 +96,7 @@ class Run {
   /** Stops it without saving. */
   discard() {
     this.leave();
-    if (this.id) release(this.id, { isRunning: true });
+    if (this.id) release(this.id);
   }
 
   /** A finished message from elsewhere wins. Returns whether the run is over. */
@@ -101,6 +112,7 @@ class Run {
     try {
       for await (const chunk of chunks) {
         if (this.yieldToWhole()) return;   // what is still on its way belongs to nobody
+        this.message.dropped = chunk.mesh?.dropped_messages || this.message.dropped;
         if (chunk.prompt_progress) this.#tell("read", chunk.prompt_progress);
         else this.#grow(take(this.message, chunk, this.request));
         if (chunk.mesh?.call) this.save();
@@ -128,8 +140,8 @@ class Run {
   }
 
   #name(id) {
-    if (this.#isOver) return release(id, { isRunning: true });
-    if (this.id) release(this.id, { isRunning: false });   // of a request that was refused, and sent again
+    if (this.#isOver) return release(id);
+    if (this.id) release(this.id);   // of a request that was refused, and sent again
     this.id = this.message.response = this.shown.response = id;
     save(this.conversation);
   }
@@ -144,7 +156,7 @@ class Run {
   async #finish(finish, failure) {
     if (this.yieldToWhole()) return;
     const isSaved = await this.#end(finish, failure);
-    if (isSaved && this.id && failure?.status !== 404) release(this.id, { isRunning: false });
+    if (isSaved && this.id && failure?.status !== 404 && !this.#isKept) release(this.id);
   }
 
   /** Returns a promise of whether it is saved. */
@@ -166,6 +178,7 @@ class Run {
     clearInterval(this.#saver);
     if (!this.#isOver) runs.delete(this.conversation.id);
     this.#tell("trouble");
+    this.#onClosed();
   }
 }
 
@@ -176,5 +189,7 @@ export function followRun(conversation, message, tell) {
   const continued = conversation.all.find(({ key }) => key === message.continues);
   const earlier = continued?.content || continued?.thought ? continued : undefined;
   const request = { ...requestOf(), model: message.model, continue_final_message: earlier !== undefined };
-  new Run({ conversation, message, request, earlier, tell }).follow();
+  const run = new Run({ conversation, message, request, earlier, tell });
+  run.follow();
+  return run;
 }

@@ -1,21 +1,20 @@
 // The conversation in view and the answer that is running in it, if one is. Who shows them listens to what happens here.
 
-import { Conversation, isWhole } from "../conversations/conversation.js";
+import { tellNotice } from "../conversations/changes.js";
+import { Conversation, isFollowable, isWhole } from "../conversations/conversation.js";
 import { list, load, migrate, onChange, rescue, save, usedImages } from "../conversations/store.js";
 import { keep, sweep } from "../images/files.js";
-import { read, write } from "../page/store.js";
+import { readOwn, writeOwn } from "../page/spaces.js";
 import { choiceOf } from "../tools/choice.js";
 import { keptOf } from "../tools/rounds.js";
 import { startReleasing } from "./release.js";
 import { requestFor } from "./request.js";
 import { allRuns, followRun, runOf, startRun } from "./runs.js";
 
-const maxUnseen = 2;   // answers that are read out of view; a browser opens only six connections to a router
-
 const events = new EventTarget();
 export const on = (event, handler) => events.addEventListener(event, ({ detail }) => handler(detail));
 const tell = (event, detail) => events.dispatchEvent(new CustomEvent(event, { detail }));
-const tellOfRun = (run, event, detail) => run.conversation === current && tell(event, detail);
+export const tellOfRun = (run, event, detail) => run.conversation === current && tell(event, detail);
 
 let current = new Conversation();
 let loading = null;
@@ -32,7 +31,7 @@ export const opening = () => loading;
 export function startSession() {
   const migrated = migrate();
   openWhenRead(migrated.then(list).then(heads => {
-    const last = read("open", "sessionStorage");
+    const last = readOwn("open", "sessionStorage");
     return heads.length > 0 ? load(heads.some(({ id }) => id === last) ? last : heads[0].id) : null;
   }));
   migrated.then(() => sweep(usedImages));   // not when a conversation is deleted, since that can be undone
@@ -79,17 +78,13 @@ function show(other, key) {
   if (isHidden) stop(other.id);
   if (isHidden) other.show(key);
   [current, loading] = [other, null];
-  write("open", current.id, "sessionStorage");
-  for (const run of allRuns().filter(run => run.id && run.conversation !== current).slice(0, -maxUnseen)) {
-    run.save();
-    run.leave();
-  }
+  writeOwn("open", current.id, "sessionStorage");
   resume();
   tell("opened", key);
 }
 
 function resume() {
-  const unfinished = current.messages.findLast(message => message.response && !isWhole(message));
+  const unfinished = current.messages.findLast(isFollowable);
   if (unfinished && !isRunning()) followRun(current, unfinished, tellOfRun);
 }
 
@@ -97,8 +92,21 @@ function resume() {
 async function catchUpUnseen(run) {
   const stored = await load(run.conversation.id).catch(() => run.conversation);
   if (runOf(run.conversation.id) !== run || run.conversation === current) return;
-  if (stored) update(run.conversation, stored); else run.discard();
+  dropDeleted(run.conversation, stored);
+  if (runOf(run.conversation.id) !== run) tellNotice(deletionOf(run.conversation, true));
+  else update(run.conversation, stored);
 }
+
+/** Takes away the messages that another tab or device has deleted, and ends an answer among them. Returns whether there were any. */
+function dropDeleted(live, stored) {
+  const gone = new Set(stored?.isPartial ? [] : stored?.gone), run = runOf(live.id);
+  const deleted = live.all.filter(({ key }) => !stored || gone.has(key));
+  if (deleted.some(({ key }) => key === run?.message.key)) run.discard();
+  live.remove(deleted);
+  return deleted.length > 0;
+}
+
+const deletionOf = ({ title }, wasRunning) => `“${title}” was deleted in another tab or on another device.${wasRunning ? " Its answer was stopped." : ""}`;
 
 /** Takes in what another tab or an import did to the conversation in view. */
 async function catchUp({ id, isElsewhere }) {
@@ -109,10 +117,17 @@ async function catchUp({ id, isElsewhere }) {
   if (shown.messages.length === 0 || (id && (id !== shown.id || !isElsewhere))) return;
   const stored = await load(shown.id).catch(() => shown);
   if (shown !== current) return;
-  if (!stored) return isRunning() || loading || startNew();
-  update(shown, stored);
+  const wasRunning = isRunning(), hasLost = dropDeleted(shown, stored);
+  if (stored) update(shown, stored);
+  if (shown.messages.length === 0) {
+    if (loading || !hasLost) return;
+    tell("deleted");
+    startNew();
+    return tell("fault", deletionOf(shown, wasRunning));
+  }
   resume();
   tell("changed");
+  if (hasLost) tell("fault", "The earlier messages of this chat were deleted on another device.");
 }
 
 /** @param question { content, images, documents } @param earlier the question that this is a new version of */
@@ -171,6 +186,6 @@ export function stop(id = current.id) {
 function answer(earlier, start = {}) {
   stop();
   const message = current.add({ role: "assistant", content: "", ...start, picked: choiceOf(current) }, earlier);
-  const request = requestFor(current.messages.slice(0, -1), message);
+  const request = requestFor(current, message);
   return startRun({ conversation: current, message, request, earlier: request.continue_final_message ? earlier : undefined, tell: tellOfRun });
 }

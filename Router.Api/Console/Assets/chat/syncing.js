@@ -1,10 +1,11 @@
 // The switch for syncing, what the user is told before it is turned, and its state.
 
-import { isSynced, onSync, sendHeld, startSync, turnOff, turnOn } from "../conversations/sync.js";
+import { fetchAll, isSynced, onSync, sendHeld, startSync, turnOff, turnOn } from "../conversations/sync.js";
 import { $, set } from "../page/dom.js";
 import { count } from "../page/format.js";
 import { isDoor } from "../page/pages.js";
 import { user } from "../page/user.js";
+import { fetchAnswers } from "./unseen.js";
 
 let action = null, wasOff = false;   // what the dialog's button does: "on", "off" or "held"
 
@@ -64,6 +65,7 @@ async function confirm() {
   $("sync-confirm").disabled = true;
   set($("sync-told"), "One moment…");
   try {
+    if (action === "off" && $("sync-keep").checked) await fetchAll().then(() => fetchAnswers());   // the mesh deletes them too
     await { on: turnOn, held: sendHeld, off: () => turnOff($("sync-keep").checked ? progress : null, closed.signal) }[action]();
     $("sync-dialog").close();
   } catch (error) {

@@ -14,8 +14,9 @@ import { callsOf } from "./calls.js";
 import { isMixed, piecesOf } from "./chunks.js";
 import { consensusOf } from "./consensus.js";
 import { chips } from "./documents.js";
-import { edit } from "./edit.js";
+import { edit, resumeEdit } from "./edit.js";
 import { thumbs } from "./feedback.js";
+import { untoldOf } from "./history.js";
 import { labelOf } from "./labels.js";
 import { correctButton, memoriesOf } from "./memory.js";
 import { raceOf } from "./race.js";
@@ -26,10 +27,13 @@ export function questionTurn(message) {
     element("div", { className: "question", dir: "auto", textContent: message.content, hidden: message.content === "" }));
   const versions = element("span", { className: "versions" });
   const tools = element("div", { className: "tools" }, versions,
-    iconButton("pencil", "Edit the question", () => edit(turn, body, tools, message)), copyButton("Copy the question", () => message.content));
+    editButton("Edit the question", () => edit(turn, body, tools, message)), copyButton("Copy the question", () => message.content));
   const turn = element("article", { className: "turn you" }, element("h3", { className: "hidden", textContent: "You" }), body, tools);
+  resumeEdit(turn, body, tools, message);
   return { turn, versions };
 }
+
+const editButton = (label, onclick) => iconButton("pencil", label, onclick, { "data-act": "edit" });
 
 /** An answer's turn, and what draws it again when it has grown and when it has ended. */
 export function answerTurn(message, question) {
@@ -42,9 +46,10 @@ export function answerTurn(message, question) {
   const thoughts = element("details", { className: "thoughts", hidden: true }, element("summary", { textContent: "Reasoning" }), thought);
   const calls = callsOf(message);
   const label = element("p", { className: "label" });
+  const dropped = element("p", { className: "hint dropped" });
   const parts = element("ol", { className: "parts", ariaLabel: "Who answered each part", hidden: true });
   const notes = element("div", { className: "answer-notes" });
-  const turn = element("article", { className: "turn" }, title, label, calls.steps, thoughts, answer, parts, calls.form, notes, tools);
+  const turn = element("article", { className: "turn" }, title, label, dropped, calls.steps, thoughts, answer, parts, calls.form, notes, tools);
   explore(answer, () => piecesOf(message));
 
   const draw = () => {
@@ -59,6 +64,8 @@ export function answerTurn(message, question) {
     show(text, message.content, pieces, markOf(pieces), addressesOf(message));
     end.replaceChildren(...(areInstrumentsOpen() && pieces.at(-1)?.isEnd ? [markOf(pieces)(pieces.length - 1, "end")] : []));
     calls.draw();
+    set(dropped, droppedOf(message));
+    dropped.hidden = !message.dropped;
     label.textContent = labelOf(message);
     label.classList.toggle("quarantined", message.label === "quarantined");
   };
@@ -75,11 +82,12 @@ export function answerTurn(message, question) {
     tools.replaceChildren(versions,
       ...(canContinue(message) ? [continueButton(message)] : []),
       ...(message.content ? [copyButton("Copy the answer", () => message.content)] : []),
-      ...(message.content && !message.calls ? [iconButton("pencil", "Edit the answer", () => edit(turn, answer, tools, message))] : []),
+      ...(message.content && !message.calls ? [editButton("Edit the answer", () => edit(turn, answer, tools, message))] : []),
       ...(isAsking(message) ? [] : [iconButton("again", "Answer again", () => answerAgain(message), { className: "quiet again" })]),
       ...(message.content && message.id ? [...thumbs(message, question), correctButton(message, question, notes)] : []),
       element("span", { className: "finish", "data-finish": message.finish ?? "stopped", textContent: endingOf(message) }),
       element("span", { className: "figures", textContent: figuresOf(message) }));
+    resumeEdit(turn, answer, tools, message);
   };
   if (isRunning(message)) answer.ariaBusy = "true"; else finish();
   return { turn, versions, draw, finish };
@@ -126,7 +134,11 @@ function figuresOf(message) {
   return [count(message.usage.completion_tokens, "token"), !cameAtOnce && speed(message.speed)].filter(Boolean).join(" · ");
 }
 
-const warningsOf = ({ warnings = [] }) => warnings.map(textContent => element("p", { className: "warning", textContent }));
+const droppedOf = ({ dropped }) =>
+  dropped ? `The chat is too long for the model's context, so ${count(dropped, "earlier message")} ${dropped > 1 ? "were" : "was"} left out for this answer.` : "";
+
+const warningsOf = message =>
+  [...message.warnings ?? [], untoldOf(message)].filter(Boolean).map(textContent => element("p", { className: "warning", textContent }));
 
 const fallbackOf = ({ fallback }) =>
   fallback ? [element("p", { className: "hint fallback", textContent: `${fallback.leader} was not available, so ${fallback.model} answered.` })] : [];

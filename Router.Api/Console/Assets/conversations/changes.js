@@ -3,7 +3,7 @@
 import { subPath } from "../page/address.js";
 import { ownName } from "../page/spaces.js";
 
-const changed = [], written = [], noticed = [];
+const changed = [], written = [], noticed = [], deleted = [];
 const otherTabs = ownName("chats").then(name => Object.assign(new BroadcastChannel(`mesh${subPath}.${name}`), {
   onmessage: ({ data: id }) => changed.forEach(listener => listener({ id, isElsewhere: true })),
 }));
@@ -21,6 +21,11 @@ export function tellChange(id, isStored = true, isElsewhere = undefined) {
 export const onWritten = listener => written.push(listener);
 
 export const tellWritten = () => written.forEach(listener => listener());
+
+/** The listener gets messages that were deleted here, and that the mesh may not have. */
+export const onDeleted = listener => deleted.push(listener);
+
+export const tellDeleted = messages => deleted.forEach(listener => listener(messages));
 
 /** The listener gets a text that the user must see. */
 export const onNotice = listener => noticed.push(listener);

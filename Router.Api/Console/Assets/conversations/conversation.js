@@ -7,6 +7,16 @@ export const newKey = () => crypto.getRandomValues(new Uint32Array(2)).join("-")
 
 export const isWhole = message => message.role === "user" || message.finish !== undefined;
 
+/** Whether the router has more of an answer. */
+export const isFollowable = message => message.response !== undefined && !isWhole(message);
+
+/** These keys, and those of the answers that follow their messages: an answer does not outlast its question. */
+export function withAnswers(keys, messages) {
+  const all = new Set(keys);
+  for (const { key, role, parent } of messages.toSorted((a, b) => a.order - b.order)) if (role === "assistant" && all.has(parent)) all.add(key);
+  return all;
+}
+
 /** Whether a message is a later state of the one with its key. */
 export const isAhead = (message, known) => !known || (!isWhole(known) && (isWhole(message) || sizeOf(message) > sizeOf(known)));
 
@@ -37,6 +47,11 @@ export class Conversation {
     this.#children = new Map([undefined, ...this.#byKey.values()].map(parent => [parent, []]));
     for (const message of this.all) this.#children.get(this.#parentOf(message)).push(message);
     this.show(this.leaf);
+  }
+
+  remove(messages) {
+    for (const { key } of messages) this.#byKey.delete(key);
+    this.merge([]);
   }
 
   /** Adds a message at the end of the path, or as a version of another, and shows it. */

@@ -16,6 +16,8 @@ let usedBytes = 0;
 /** Why the mesh does not take some chats. */
 export const listRefusals = () => [...refusals.values()].map(({ message }) => message);
 
+export const isRefused = id => refusals.has(id);
+
 /**
  * One call at a time. Returns whether something is left for a call soon.
  * @param status what the mesh has just said; with null, it is asked; without it, it is only asked if there is something to send

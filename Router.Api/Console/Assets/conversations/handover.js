@@ -2,7 +2,7 @@
 
 import { subPath } from "../page/address.js";
 import { database, destroy, mayExist, resultOf } from "../page/database.js";
-import { folderOf, ownName } from "../page/spaces.js";
+import { folderOf, idsOf, ownName } from "../page/spaces.js";
 import { forget, names, read, write } from "../page/store.js";
 import { signedOut, user } from "../page/user.js";
 import { tellNotice } from "./changes.js";
@@ -11,7 +11,6 @@ import { add, enqueue, forgotten, rangeOf, sentOf, stateOf, tablesOf, transact, 
 
 const heirName = "chats-heir", usersName = "chats-users";
 const chatsPerMove = 50, rollCallTime = 500;   // ms
-const isDoor = "door" in document.body.dataset;
 
 let ownId = null;
 
@@ -26,10 +25,8 @@ document.addEventListener("user", () => { if (!ownId && signedOut()?.isFinal) cl
  * since. Returns the folders of localStorage that may hold chats of theirs.
  */
 export async function takeOver() {
-  const { id, ids } = await user;
+  const own = idsOf(await user), [id] = own;
   ownId = id;
-  // A machine that was alone at its first visit could not learn its id.
-  const own = [...new Set([id, ...ids, ...isDoor ? ["anybody:"] : []])];
   const isHeir = own.includes(read(heirName) ?? id);
   if (isHeir) write(heirName, id);
   write(usersName, [...new Set([...usersHere(), id])]);

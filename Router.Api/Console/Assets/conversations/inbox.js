@@ -1,8 +1,8 @@
 // Takes in what the mesh says has changed. Several tabs may do so at once: a reply counts only while the cursor is the one that it answers.
 
 import { resultOf } from "../page/database.js";
-import { tellChange, tellNotice } from "./changes.js";
-import { newKey } from "./conversation.js";
+import { tellChange, tellDeleted, tellNotice } from "./changes.js";
+import { newKey, withAnswers } from "./conversation.js";
 import { acknowledge } from "./outbox.js";
 import { takeMessages } from "./remote.js";
 import { enqueue, forgotten, rangeOf, sentOf, stateOf, transact, unknown, withImages } from "./tables.js";
@@ -37,8 +37,9 @@ export async function takeReply(asked, parcels, { status, chats, refused }) {
     if (!ids) break;
   }
   kept.push(...chats.filter(chat => !chat.deleted && stored.some(({ write }) => write.deleted && write.id === chat.id && write.seen !== undefined)));
-  if (kept.length > 0)
-    tellNotice(`${kept.length > 1 ? `${kept.length} chats were` : `“${kept[0].title}” was`} deleted on one device while another wrote there. `
+  const { size } = new Set(kept.map(({ id }) => id));
+  if (size > 0)
+    tellNotice(`${size > 1 ? `${size} chats were` : `“${kept[0].title}” was`} deleted on one device while another wrote there. `
       + "Only the new messages were kept.");
 }
 
@@ -59,25 +60,33 @@ async function takeChat(tables, chat, isKnown, kept) {
   let head = stored ?? { id, title, renamed, at, leaf: chat.leaf ?? undefined, images: [], isBare: true, ...(mark && { gone: mark.gone, ...unknown }) };
   if (mark) tables.marks.delete(id);
   const isReborn = stored && (deleted || life > ownLife);
-  if (isReborn) head = await dropDeleted(tables, head, kept);
+  if (isReborn) head = await dropDeleted(tables, head, deleted, kept);
   if (deleted) return bury(tables, head, life);
+  const wereGone = isReborn || mark ? head.gone : [];
   const wasWhole = head.change === undefined || head.have >= head.change;
   const next = { ...head, life, isHeld: false, change: Math.max(change, head.change ?? 0), have: head.have ?? -1 };
   if (renamed > (head.renamed ?? 0)) Object.assign(next, { title, renamed });
   if (at > head.at) Object.assign(next, { at, leaf: chat.leaf ?? undefined });
   const hasNews = chat.messages && await takeMessages(tables, next, chat.messages);
+  // Undo would have brought all of them back.
+  if (chat.messages && wereGone.length > 0 && next.gone.length === wereGone.length) kept.push(chat);
   if (chat.messages && wasWhole) next.have = Math.max(next.have, change);
   if (head.isHeld) enqueue(tables, id);
   tables.heads.put(next);
   return next.have < next.change ? partial : Boolean(!stored || isReborn || hasNews || next.title !== head.title || next.at !== head.at);
 }
 
-/** The messages that the mesh had are deleted. Those that it never got were written without knowing of that, and stay. */
-async function dropDeleted(tables, head, kept) {
+/**
+ * The messages that the mesh had are deleted. Questions that it never got were written without knowing of that, and stay with their answers.
+ * @param isDeleted the mesh has none of the chat now. Else it may still have the question of an answer that it never got.
+ */
+async function dropDeleted(tables, head, isDeleted, kept) {
   const { id } = head, [all, sent] = await Promise.all([resultOf(tables.messages.getAll(rangeOf(id))), sentOf(tables, id)]);
-  const gone = all.map(({ key }) => key).filter(key => sent.keys.has(key)), left = all.filter(({ key }) => !sent.keys.has(key));
+  const keys = withAnswers(all.map(({ key }) => key).filter(key => sent.keys.has(key)), isDeleted ? all : []);
+  const gone = [...keys], left = all.filter(({ key }) => !keys.has(key));
   for (const key of gone) tables.messages.delete([id, key]);
   tables.sent.delete(id);
+  if (isDeleted) tellDeleted(all.filter(({ key }) => keys.has(key) && !sent.keys.has(key)));
   if (left.length > 0) enqueue(tables, id);
   if (left.length > 0 && gone.length > 0) kept.push(head);
   return { ...head, ...unknown, gone: [...new Set([...head.gone ?? [], ...gone])], images: withImages([], left), isBare: left.length === 0 };

@@ -29,7 +29,7 @@ const fields = Object.entries({
   documents: listOf(shape({ name: text, text, pages: maybe(number) })),
   calls: listOf(shape({ id: text, name: text, arguments: text, result: maybe(text) })),
   rounds: listOf(shape({ content: text, thought: maybe(text), calls })), kept: number, sharesRound: flag,
-  picked: isChoice, warnings: listOf(text), context: number,
+  picked: isChoice, warnings: listOf(text), context: number, dropped: number,
   usage: shape({ prompt_tokens: number, completion_tokens: number, total_tokens: maybe(number) }),
   override: shape({ member: text, reason: text }),
   fallback: shape({ leader: text, model: text }),

@@ -65,6 +65,9 @@ export async function takeMessages(tables, head, values) {
   for (const message of news) tables.messages.put(message, [head.id, message.key]);
   for (const message of given) sent.keys.set(message.key, Math.max(rankOf(message), sent.keys.get(message.key) ?? 0));
   tables.sent.put({ ...sent, images: withImages(sent.images, given) }, head.id);
+  // What the mesh still has was spared by a deletion, or brought back.
+  const present = new Set(given.map(({ key }) => key));
+  head.gone &&= head.gone.filter(key => !present.has(key));
   Object.assign(head, { images: withImages(head.images, given), isBare: head.isBare && given.length === 0 });
   return news.length > 0;
 }

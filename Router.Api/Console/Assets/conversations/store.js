@@ -57,12 +57,14 @@ export async function load(id) {
 
 /** What this browser has of it. With `isPartial`, the mesh has more, and it may have no message. `gone` has the keys of deleted ones. */
 export async function loadLocal(id) {
-  const reading = transact("readonly", ({ heads, messages }) => Promise.all([heads.get(id), messages.getAll(rangeOf(id))].map(resultOf)));
-  const [head, messages = []] = await (pending.has(id) ? reading.catch(() => []) : reading);
+  const reading = transact("readonly", ({ heads, messages, marks }) =>
+    Promise.all([heads.get(id), messages.getAll(rangeOf(id)), marks.get(id)].map(resultOf)));
+  const [head, messages = [], mark] = await (pending.has(id) ? reading.catch(() => []) : reading);
   for (const message of messages.filter(isWhole)) written.add(message);
   pending.get(id)?.conversation.merge(messages);
   const found = pending.get(id)?.conversation ?? (head ? new Conversation({ ...head, messages }) : null);
-  return found && Object.assign(found, { isPartial: Boolean(head) && isPartial(head), gone: head?.gone ?? [] });
+  const present = new Set(messages.map(({ key }) => key)), gone = pending.get(id)?.isRevived ? [] : (head ?? mark)?.gone ?? [];
+  return found && Object.assign(found, { isPartial: Boolean(head) && isPartial(head), gone: gone.filter(key => !present.has(key)) });
 }
 
 /**

@@ -5,7 +5,7 @@ import { subPath } from "../page/address.js";
 import { resultOf } from "../page/database.js";
 import { ownName } from "../page/spaces.js";
 import { onChange, onWritten, tellChange } from "./changes.js";
-import { exchangeAll, listRefusals } from "./exchange.js";
+import { exchangeAll, isRefused, listRefusals } from "./exchange.js";
 import { release } from "./inbox.js";
 import { choose, fetchChats, fetchImage, readStatus } from "./remote.js";
 import { loadLocal, migrate } from "./store.js";
@@ -17,8 +17,12 @@ const chatsPerRead = 100;
 const listeners = [];
 const shown = { isKnown: false, isOn: false, isBusy: true, fault: null, refusals: [], held: 0, missing: 0 };
 let queue = Promise.resolve(), fetching = null, pushTimer, fetchTimer, watching = new AbortController();
+let heldIds = new Set();
 
 export const isSynced = () => shown.isOn;
+
+/** False for a chat that the page calls "Only in this browser". */
+export const isOnMesh = id => shown.isOn && !heldIds.has(id) && !isRefused(id);
 
 /**
  * The listener gets { isKnown, isOn, isBusy, fault, refusals, held, missing }.
@@ -83,8 +87,11 @@ export async function fetchAll() {
 const readHeads = () => transact("readonly", ({ heads }) => resultOf(heads.getAll()));
 
 async function count(withHeads) {
-  const { isOn } = await readState(), heads = isOn && withHeads ? await readHeads() : [];
-  show({ isKnown: true, isOn, ...((withHeads || !isOn) && { held: heads.filter(({ isHeld }) => isHeld).length, missing: heads.filter(isPartial).length }) });
+  const { isOn } = await readState();
+  withHeads ||= !isOn || !shown.isOn;
+  const heads = isOn && withHeads ? await readHeads() : [];
+  if (withHeads) heldIds = new Set(heads.filter(({ isHeld }) => isHeld).map(({ id }) => id));
+  show({ isKnown: true, isOn, ...(withHeads && { held: heldIds.size, missing: heads.filter(isPartial).length }) });
   if (shown.missing > 0 && !fetching && !document.hidden) fetchTimer ??= setTimeout(() => { fetchTimer = null; fetchMissing().catch(() => {}); }, delay.fetch);
 }
 

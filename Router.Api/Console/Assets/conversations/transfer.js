@@ -4,6 +4,7 @@ import { decode } from "../documents/text.js";
 import { dataUrlOf, restore } from "../images/files.js";
 import { element } from "../page/dom.js";
 import { bytes, count } from "../page/format.js";
+import { isFollowable } from "./conversation.js";
 import { readRecord, recordOf, withoutConsent } from "./record.js";
 import { load, loadLocal, put, tellChange } from "./store.js";
 
@@ -15,11 +16,12 @@ const imagesOf = ({ all }) => new Map(all.flatMap(({ images = [] }) => images).m
 /** Returns what to tell the user. With `isLocal`, the mesh is not asked for what this browser lacks. */
 export async function exportChats(ids, name, isLocal = false) {
   if (ids.length === 0) return "There are no chats to export.";
-  let parts = [], size = 0, exported = 0, partial = 0, lostImages = 0;
+  let parts = [], size = 0, exported = 0, partial = 0, unfinished = 0, lostImages = 0;
   for (const id of ids) {
     const conversation = await (isLocal ? loadLocal : load)(id);
     if (conversation?.isPartial) partial++;
     if (!conversation?.all.length) continue;
+    unfinished += conversation.all.filter(isFollowable).length;
     const images = await Promise.all([...imagesOf(conversation)].map(async image => [image.id, await dataUrlOf(image).catch(() => {})]));
     lostImages += images.filter(([, url]) => !url).length;
     const part = new Blob([JSON.stringify({ ...recordOf(conversation), images: Object.fromEntries(images) })]);
@@ -34,6 +36,7 @@ export async function exportChats(ids, name, isLocal = false) {
   download(parts, name);
   return [
     `Exported ${count(exported, "chat")}.`, partial > 0 && `Left out in part or whole, because they have not come from the mesh: ${partial}.`,
+    unfinished > 0 && `Answers that have not ended, and are exported as far as they have come: ${unfinished}.`,
     lostImages > 0 && `Missing images: ${lostImages}.`,
   ].filter(Boolean).join(" ");
 }

@@ -2,7 +2,7 @@
 // The instruments are closed until they are wanted.
 
 import { $ } from "./dom.js";
-import { read, write } from "./store.js";
+import { ownFolder, readOwn, writeOwn } from "./spaces.js";
 
 const hasRoom = panel => getComputedStyle(panel).getPropertyValue("--beside") === "1";
 
@@ -15,7 +15,7 @@ export function startPanel() {
   const choose = isOpen => {
     if (isOpen) from = document.activeElement;
     show(isOpen);
-    write("instruments", isOpen);
+    writeOwn("instruments", isOpen);
     if (!isOpen) (from?.isConnected ? from : $("open-panel")).focus();
     else if (from.matches(".token") && !hasRoom(panel)) from.scrollIntoView({ block: "start" });
   };
@@ -31,7 +31,7 @@ export function startPanel() {
     if (hasRoom($("talks"))) $("talks").togglePopover(false);
     show(areInstrumentsOpen() && (hasRoom(panel) || panel.matches(":popover-open")));
   });
-  show(read("instruments") === true && hasRoom(panel));
+  ownFolder.then(() => { if (readOwn("instruments") === true && hasRoom(panel)) show(true); });
 }
 
 function show(isOpen) {

@@ -1,8 +1,8 @@
-// What a request asks for. Every field of the dialog and the model beside the question box survive a reload.
+// What a request asks for. Every field of the dialog and the model beside the question box survive a reload, for their user alone.
 
 import { notice } from "../markdown/blocks.js";
 import { $ } from "../page/dom.js";
-import { read, write } from "../page/store.js";
+import { ownFolder, readOwn, writeOwn } from "../page/spaces.js";
 import { useTheme } from "../page/theme.js";
 import { thinkingOf } from "./thinking.js";
 import { readTools } from "./tools.js";
@@ -15,16 +15,19 @@ const escapes = { "\\n": "\n", "\\t": "\t", "\\\\": "\\" };
 const version = 2, formerDefaults = { temperature: "0", top_p: "1", max_tokens: "200" };
 
 const fields = () => [...$("settings-form").elements, $("model")].filter(field => field.name);
+const valueOf = field => field.type === "checkbox" ? field.checked : field.value;
+
+let beforeReset = null;   // the settings that Undo brings back
 
 export function startSettings() {
-  const kept = readSettings();
-  for (const field of fields()) restore(field, kept[field.name]);
+  ownFolder.then(() => queueMicrotask(() => show(readSettings())));   // behind what was typed meanwhile
   $("settings-form").addEventListener("input", keep);
   $("model").addEventListener("input", keep);
-  $("defaults").addEventListener("click", () => {
-    $("settings-form").reset();
-    write("settings", { version, model: $("model").value });
-    for (const field of [$("theme"), $("tints"), $("markdown")]) field.dispatchEvent(new Event("input", { bubbles: true }));
+  $("defaults").addEventListener("click", reset);
+  $("undo-reset").addEventListener("click", () => {
+    replace(beforeReset);
+    offerUndo(null);
+    $("defaults").focus();
   });
   $("open-settings").addEventListener("click", () => $("settings").showModal());
   $("notice").textContent = notice;
@@ -33,8 +36,34 @@ export function startSettings() {
   check();
 }
 
+/** A second click must not take the place of what the first one cleared. */
+function reset() {
+  offerUndo(beforeReset ?? { ...readSettings(), ...Object.fromEntries(fields().map(field => [field.name, valueOf(field)])) });
+  replace({});
+}
+
+function offerUndo(settings) {
+  beforeReset = settings;
+  $("undo-reset").hidden = !settings;
+}
+
+/** The model is not in the dialog, and stays. */
+function replace(settings) {
+  const next = { ...settings, version, model: $("model").value };
+  $("settings-form").reset();
+  writeOwn("settings", next);
+  show(next);
+}
+
+function show(settings) {
+  for (const field of fields()) restore(field, settings[field.name]);
+  for (const field of [$("theme"), $("tints"), $("markdown")]) field.dispatchEvent(new Event("input"));
+  check();
+  tell();
+}
+
 function readSettings() {
-  const kept = read("settings");
+  const kept = readOwn("settings");
   if (kept?.constructor !== Object) return {};
   return kept.version ? kept : Object.fromEntries(Object.entries(kept).filter(([name, value]) => formerDefaults[name] !== value));
 }
@@ -42,7 +71,7 @@ function readSettings() {
 function restore(field, value) {
   if (field.type === "checkbox") {
     if (typeof value === "boolean") field.checked = value;
-  } else if (typeof value === "string" && value.length <= 100_000) {
+  } else if (typeof value === "string") {
     if (field === $("model") && ![...field.options].some(option => option.value === value)) field.add(new Option(value));   // an expert that may come yet
     field.value = value;
     if (field.selectedIndex === -1) field.selectedIndex = 0;
@@ -52,8 +81,9 @@ function restore(field, value) {
 /** Only the field that changed, since another tab may have changed others. */
 function keep({ target: field }) {
   check();
-  if (fields().includes(field))
-    write("settings", { ...readSettings(), version, [field.name]: field.type === "checkbox" ? field.checked : field.value });
+  const change = { version, [field.name]: valueOf(field) };
+  if (fields().includes(field)) ownFolder.then(() => writeOwn("settings", { ...readSettings(), ...change }));
+  if (field !== $("model")) offerUndo(null);
   tell();
 }
 

@@ -2,20 +2,20 @@
 
 import { modelOf } from "../experts/experts.js";
 import { $ } from "../page/dom.js";
-import { read, write } from "../page/store.js";
+import { readOwn, writeOwn } from "../page/spaces.js";
 
 const chosen = new Map();   // by model; also where storage is turned off
 
 /** Undefined leaves it to the model. */
 export function thinkingOf(name) {
-  const choice = chosen.get(name) ?? read(`think.${name}`);
+  const choice = chosen.get(name) ?? readOwn(`think.${name}`);
   return typeof choice === "boolean" && (!modelOf(name) || modelOf(name).thinks_by_default !== undefined) ? choice : undefined;
 }
 
 export function startThinking() {
   $("think").addEventListener("input", () => {
     chosen.set($("model").value, $("think").checked);
-    write(`think.${$("model").value}`, $("think").checked);
+    writeOwn(`think.${$("model").value}`, $("think").checked);
   });
   for (const event of ["experts", "settings"]) document.addEventListener(event, show);
 }

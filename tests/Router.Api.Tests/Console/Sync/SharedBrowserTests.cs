@@ -42,6 +42,36 @@ public sealed class SharedBrowserTests(Browser browser) : SyncTest(browser)
         await Expect(Question(page)).ToHaveValueAsync("Half a secret");
     }
 
+    [SkippableTheory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task The_next_person_gets_no_setting_and_its_user_keeps_it(bool isOfEarlierRelease)
+    {
+        var page = await BrowserAsync();
+        await AskAsync(page, "Hi");
+        if (isOfEarlierRelease)
+        {
+            await page.EvaluateAsync("""
+                () => Object.assign(localStorage, { "mesh.settings": JSON.stringify({ version: 2, system: "I am Ann.", model: "alpha" }), "mesh.instruments": true }) && null
+                """);
+        }
+        else
+        {
+            await SetAsync(page, "System prompt", "I am Ann.");
+            await page.Locator("#model").SelectOptionAsync("alpha");
+            await Button(page, "Instruments").ClickAsync();
+        }
+        foreach (var user in new[] { "bob", "ann" })
+        {
+            await SignInAsync(page, user);
+            var request = await AskAsync(page, "Who am I?");
+            Assert.Equal(user == "ann", request.GetRawText().Contains("I am Ann.", StringComparison.Ordinal));
+            Assert.Equal(user == "ann" ? "alpha" : "mesh", request.GetProperty("model").GetString());
+            await Expect(page.Locator("#system")).ToHaveValueAsync(user == "ann" ? "I am Ann." : "");
+            await Expect(page.Locator("#open-panel")).ToHaveAttributeAsync("aria-expanded", user == "ann" ? "true" : "false");
+        }
+    }
+
     [SkippableFact]
     public async Task The_chats_of_earlier_releases_go_to_the_first_user_and_to_nobody_else()
     {

@@ -1,5 +1,8 @@
 using Mesh.Testing;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Playwright;
+using Router.Api.State;
+using Router.Api.Tests.Detached;
 using static Microsoft.Playwright.Assertions;
 
 namespace Router.Api.Tests.Console.Sync;
@@ -46,9 +49,9 @@ public sealed class TwoBrowsersTests(Browser browser) : SyncTest(browser)
         await Expect(theirs.GetByRole(AriaRole.Dialog)).ToContainTextAsync("Everybody who signs in as “ann”");
         await Screenshots.TakeAsync(theirs, "earlier-chats-390");
         await Button(theirs, "Cancel").ClickAsync();
-        await AskAsync(theirs, "Still private");
+        Assert.False((await AskAsync(theirs, "Still private")).GetProperty("store").GetBoolean());
         await Button(theirs, "New chat").First.ClickAsync();
-        await AskAsync(theirs, "Two");
+        Assert.False((await AskAsync(theirs, "Two")).TryGetProperty("store", out _));
         await StoredAsync("One", "Two");
         await Expect(Titles(theirs)).ToHaveCountAsync(3);
     }
@@ -106,6 +109,61 @@ public sealed class TwoBrowsersTests(Browser browser) : SyncTest(browser)
         {
             await Titles(page).ClickAsync();
             await Expect(Questions(page)).ToHaveTextAsync(["Two"]);
+        }
+    }
+
+    [SkippableTheory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_deletion_elsewhere_ends_the_running_answer_and_both_are_told(bool isSynced)
+    {
+        var desk = await BrowserAsync();
+        await AskAsync(desk, "One");
+        if (isSynced)
+            await TurnOnAsync(desk);
+        Loop.Hold();
+        await SendAsync(desk, "Two");
+        await Expect(Answers(desk).Nth(1)).Not.ToBeEmptyAsync();
+        await Question(desk).FillAsync("Three");
+        var other = isSynced ? await BrowserAsync() : await OpenTabAsync(desk);
+        await Titles(other).ClickAsync();
+        await Expect(Button(other, "Stop")).ToBeVisibleAsync();
+        await other.GetByLabel("Delete One").ClickAsync();
+
+        await Expect(other.Locator("#chats-deleted")).ToContainTextAsync("Its answer was stopped.");
+        await Expect(desk.Locator("#failure")).ToContainTextAsync("“One” was deleted");
+        await Expect(Question(desk)).ToHaveValueAsync("Three");
+        await Loop.AbandonedAsync();
+        var answers = Host.Services.GetServices<IUserData>().Single(data => data.Name == "answers");
+        await Eventually.AnswersAsync(async () => (await answers.ListOwnersAsync(default)).Count == 0, "the mesh has no answer");
+        Loop.Before = null;
+        Assert.Equal(1, (await AskAsync(desk, "Three")).GetProperty("messages").GetArrayLength());
+        foreach (var page in new[] { desk, other })
+            await Expect(Titles(page)).ToHaveTextAsync(["Three"]);
+    }
+
+    [SkippableFact]
+    public async Task A_question_that_a_deletion_did_not_know_keeps_its_running_answer_in_both_browsers()
+    {
+        var (desk, laptop) = await TwoAsync();
+        await CutAsync(laptop);
+        var goOn = Loop.Hold();
+        await SendAsync(desk, "Two");
+        await Eventually.AnswersAsync(async () => (await Chats.ExportAsync([.. await Chats.ListOwnersAsync(default)], default).FirstAsync())
+            .GetProperty("messages").GetArrayLength() == 4, "the mesh has the running answer");
+        await laptop.GetByLabel("Delete One").ClickAsync();
+        await MendAsync(laptop);
+        await Expect(Questions(desk)).ToHaveTextAsync(["Two"]);
+        await Expect(desk.Locator("#failure")).ToContainTextAsync("earlier messages of this chat were deleted");
+        await Expect(laptop.Locator("#chats-told")).ToContainTextAsync("Only the new messages were kept.");
+        goOn.SetResult();
+        await StoredAsync("Two");
+        foreach (var page in new[] { desk, laptop })
+        {
+            await page.ReloadAsync();
+            await Titles(page).ClickAsync();
+            await Expect(Questions(page)).ToHaveTextAsync(["Two"]);
+            await Expect(Answers(page)).ToHaveTextAsync([Loop.Answer]);
         }
     }
 
