@@ -1,4 +1,7 @@
+using Mesh.Contracts.Labels;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Playwright;
+using Router.Api.Features.Labels;
 using static Microsoft.Playwright.Assertions;
 
 namespace Router.Api.Tests.Console;
@@ -68,6 +71,18 @@ public sealed class LossTests(Browser browser) : ConsoleTest(browser)
         await Expect(Answers(page).Last).ToHaveTextAsync(Loop.Answer);
         Assert.Contains(Loop.Requests, request => ScriptedWorkers.Tokenizer.Decode(request.Prompt.Span) is var prompt
             && prompt.Contains("Buy milk", StringComparison.Ordinal) && prompt.Contains("What does it say?", StringComparison.Ordinal));
+    }
+
+    [SkippableFact]
+    public async Task A_refusal_says_that_an_unanswered_question_was_sent_too()
+    {
+        Forget("400");
+        var page = await OpenAsync();
+        Router.Services.GetRequiredService<AnswerLabels>().Quarantine(ValueHash.Of("What is this?"), "It is blocked.");
+        await AskAsync(page, "What is this?");
+        await Expect(Button(page, "Try again")).ToBeVisibleAsync();
+        await AskAsync(page, "Then tell me a joke.");
+        await Expect(page.Locator("#failure")).ToContainTextAsync("Edit it to take it back.");
     }
 
     [SkippableFact]

@@ -38,7 +38,10 @@ export function startComposer() {
     const act = how => () => { how(message); $("question").focus(); };
     const goesOn = again !== continueAnswer && (message.content || message.thought) && canContinue(message);
     const hasManyTools = failure?.code === "context_length_exceeded" && failure.param === "tools" && !$("pick-tools").hidden;
-    if (failure) fail(failure.message, !isAsking(message) && act(again), goesOn && act(continueAnswer), hasManyTools && openPicker);
+    // The cause may be an earlier question, which was refused too.
+    const hint = failure?.status === 400 && request.messages.at(-2)?.role === "user" && request.messages.at(-1).role === "user"
+      ? " The question before this one was sent too. Edit it to take it back." : "";
+    if (failure) fail(failure.message + hint, !isAsking(message) && act(again), goesOn && act(continueAnswer), hasManyTools && openPicker);
   });
   on("fault", fail);
   startDrafts();

@@ -38,10 +38,10 @@ async function send(id, { isKept, answers, at }) {
   const [method, path, body] = answers ? ["POST", "/mesh/chats/forget", JSON.stringify({ answers })]
     : isKept ? ["POST", `${pathOf(id)}/cancel?if_exists=true`] : ["DELETE", `${pathOf(id)}?if_exists=true`];
   // The texts of ratings do not expire.
-  while (answers || Date.now() - at < maxAge) {
+  for (let wait = pause; answers || Date.now() - at < maxAge; wait = answers ? Math.min(2 * wait, refusalPause) : pause) {
     const error = await call(path, { method, body, signal: AbortSignal.timeout(timeout) }).then(() => null, error => error);
     if (!error || error.status === 400 || error.status === 404 || (error.status === 403 && error.code !== "not_admitted")) break;
-    await sleep(error.status < 500 ? refusalPause : pause);
+    await sleep(error.status < 500 ? refusalPause : wait);
   }
   if (readOwn(folder + id)?.at === at) writeOwn(folder + id, undefined);
 }
