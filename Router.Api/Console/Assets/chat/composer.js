@@ -21,7 +21,7 @@ export function startComposer() {
   for (const button of document.querySelectorAll(".new-chat"))
     button.addEventListener("click", () => { startNew(); $("question").focus(); });
   for (const example of document.querySelectorAll("#welcome .examples button"))
-    example.addEventListener("click", () => { $("question").value = example.textContent; submit(); $("question").focus(); });
+    example.addEventListener("click", () => useExample(example.textContent));
   document.addEventListener("experts", showExamples);
   document.addEventListener("keydown", event => {
     if (event.key !== "Escape" || isComposing(event) || event.defaultPrevented || document.querySelector("dialog[open], :popover-open")) return;
@@ -38,10 +38,21 @@ export function startComposer() {
     const act = how => () => { how(message); $("question").focus(); };
     const goesOn = again !== continueAnswer && (message.content || message.thought) && canContinue(message);
     const hasManyTools = failure?.code === "context_length_exceeded" && failure.param === "tools" && !$("pick-tools").hidden;
-    if (failure) fail(failure.message, !isAsking(message) && act(again), goesOn && act(continueAnswer), hasManyTools && openPicker);
+    // The cause may be an earlier question, which was refused too.
+    const hint = failure?.status === 400 && request.messages.at(-2)?.role === "user" && request.messages.at(-1).role === "user"
+      ? " The question before this one was sent too. Edit it to take it back." : "";
+    if (failure) fail(failure.message + hint, !isAsking(message) && act(again), goesOn && act(continueAnswer), hasManyTools && openPicker);
   });
   on("fault", fail);
   startDrafts();
+  $("question").focus();
+}
+
+/** It is asked at once only if nothing was typed. */
+function useExample(text) {
+  const typed = $("question").value.trimEnd();
+  $("question").value = typed ? `${typed}\n${text}` : text;
+  if (typed) $("question").dispatchEvent(new Event("input")); else submit();
   $("question").focus();
 }
 
