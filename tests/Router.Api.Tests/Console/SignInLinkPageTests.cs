@@ -81,6 +81,29 @@ public sealed class SignInLinkPageTests(Browser browser, OwnedRouter owned) : Co
     }
 
     [SkippableFact]
+    public async Task A_members_signing_key_stays_with_its_user_also_if_it_was_stored_for_the_whole_browser()
+    {
+        const string Signer = "async () => (await (await import('./console/governance/keys.js')).load())?.key.name ?? ''";
+        var page = await OpenAsync(address: new($"{Router.Address}#key={Keys.Add("ann")}"));
+        await IsAsync(page, "ann");
+        await page.EvaluateAsync("""
+            async () => {
+              const { privateKey, publicKey } = await crypto.subtle.generateKey("Ed25519", false, ["sign", "verify"]);
+              const kept = { name: "annie", privateKey, publicKey: new Uint8Array(await crypto.subtle.exportKey("raw", publicKey)) };
+              await (await import("./console/governance/keys.js")).load();
+              const base = await new Promise(done => indexedDB.open("mesh").onsuccess = event => done(event.target.result));
+              await new Promise(done => base.transaction("keys", "readwrite").objectStore("keys").put(kept, "member").transaction.oncomplete = done);
+            }
+            """);
+        await page.ReloadAsync();
+        Assert.Equal("annie", await page.EvaluateAsync<string>(Signer));
+        await page.GotoAsync($"{Router.Address}#key={Keys.Add("bob")}");
+        await page.RunAndWaitForResponseAsync(() => Button(page, "Change user").ClickAsync(), response => response.Request.IsNavigationRequest);
+        await IsAsync(page, "bob");
+        Assert.Equal("", await page.EvaluateAsync<string>(Signer));
+    }
+
+    [SkippableFact]
     public async Task A_guest_can_chat_and_is_offered_nothing_else()
     {
         Forget("403");

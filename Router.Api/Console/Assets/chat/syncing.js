@@ -48,9 +48,9 @@ async function ask(what) {
   action = what;
   ["sync-title", "sync-confirm", "sync-effect"].forEach((id, i) => set($(id), words[what][i]));
   set($("sync-told"), "");
-  set($("sync-sharers"), isDoor ? "Every person and program on this machine, and on your other devices."
+  set($("sync-sharers"), isDoor && credential?.startsWith("machine ") ? "Every program of your account on this machine, and on your other devices."
     : credential ? `Everybody who signs in as “${credential}”, or with another key of yours.`
-    : "Every person and program on the mesh's computer, because no key is needed there.");
+    : "Every program of your account on the mesh's computer, because it needs no key.");
   $("sync-on").hidden = what === "off";
   $("sync-off").hidden = what !== "off";
   $("sync-keep").checked = true;

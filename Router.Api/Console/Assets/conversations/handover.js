@@ -27,7 +27,7 @@ document.addEventListener("user", () => { if (!ownId && signedOut()?.isFinal) cl
 export async function takeOver() {
   const own = idsOf(await user), [id] = own;
   ownId = id;
-  const isHeir = own.includes(read(heirName) ?? id);
+  const isHeir = (await user).role !== "guest" && own.includes(read(heirName) ?? id);
   if (isHeir) write(heirName, id);
   write(usersName, [...new Set([...usersHere(), id])]);
   try {

@@ -1,9 +1,21 @@
 // The key of the person at this browser: made by WebCrypto, not extractable, kept in IndexedDB. Nothing but this browser can sign with it, and nothing can copy it.
 
 import { subPath } from "../page/address.js";
+import { folderOf, idsOf, lastUser } from "../page/spaces.js";
+import { user } from "../page/user.js";
 import { keyOf, kinds } from "./vkey.js";
 
-const store = "keys", slot = "member";
+const store = "keys", sharedSlot = "member";
+const slotOf = id => folderOf(id) + sharedSlot;
+
+// Each user of the browser has their own. Before format 44 it had one, which belongs to its last user.
+const handedOver = Promise.resolve(lastUser ?? user.then(({ id }) => id)).then(async id => {
+  const kept = await transact("readonly", keys => keys.get(sharedSlot));
+  if (kept) await transact("readwrite", keys => keys.put(kept, slotOf(id)) && keys.delete(sharedSlot));
+}).catch(() => {});   // `load` names the cause
+
+/** The user's own slot first, then those of the users who were joined to them. */
+const ownSlots = () => handedOver.then(async () => idsOf(await user).map(slotOf));
 
 /** Whether this browser can make such keys: Ed25519, and a page that came over HTTPS or from this machine. */
 export const isAble = async () => {
@@ -16,13 +28,17 @@ export const isAble = async () => {
 
 /** The key that is kept, as `key` (for others to verify with) and `sign`; null when there is none. */
 export async function load() {
-  const kept = await transact("readonly", keys => keys.get(slot));
-  return kept ? signerOf(kept) : null;
+  for (const slot of await ownSlots()) {
+    const kept = await transact("readonly", keys => keys.get(slot));
+    if (kept) return signerOf(kept);
+  }
+  return null;
 }
 
 export async function create(name) {
   const { privateKey, publicKey } = await crypto.subtle.generateKey("Ed25519", false, ["sign", "verify"]);
   const kept = { name, privateKey, publicKey: new Uint8Array(await crypto.subtle.exportKey("raw", publicKey)) };
+  const [slot] = await ownSlots();
   await transact("readwrite", keys => keys.put(kept, slot));
   navigator.storage?.persist?.().catch(() => {});   // asked for, so that the browser does not clear it when disks fill
   return signerOf(kept);
@@ -35,7 +51,7 @@ export async function createSeed(name) {
   return { key: await keyOf(name, kinds.note, new Uint8Array(await crypto.subtle.exportKey("raw", publicKey))), seed: wrapped.slice(16, 48) };
 }
 
-export const forget = () => transact("readwrite", keys => keys.delete(slot));
+export const forget = () => ownSlots().then(slots => transact("readwrite", keys => slots.map(slot => keys.delete(slot))[0]));
 
 const signerOf = async ({ name, privateKey, publicKey }) => ({
   key: await keyOf(name, kinds.note, publicKey),
