@@ -40,7 +40,7 @@ public sealed class NoteTests(Browser browser) : GovernanceTest(browser)
         Assert.Equal(("alice", KeyKind.Note), (key.Name, key.Kind));
         var isExtractable = await page.EvaluateAsync<bool>("""
             () => new Promise((done, fail) => { const opening = indexedDB.open("mesh"); opening.onerror = fail; opening.onsuccess = () => {
-              const asked = opening.result.transaction("keys").objectStore("keys").get("member"); asked.onsuccess = () => done(asked.result.privateKey.extractable); }; })
+              const asked = opening.result.transaction("keys").objectStore("keys").getAll(); asked.onsuccess = () => done(asked.result[0].privateKey.extractable); }; })
             """);
         Assert.False(isExtractable);
     }
