@@ -117,15 +117,6 @@ internal sealed partial class AuditBook : IReplicaStandings, IDisposable
         return new(known.Sessions + 1, test.Verdict == AuditVerdict.Breach ? 0 : known.Passed + 1, test, _digests.GetValueOrDefault(expert) ?? known.Digest);
     });
 
-    /// <summary>Keeps the session in which an expert was found wrong, for whoever disputes it: <c>nodes/ROUTER/breaches/EXPERT.json</c>.</summary>
-    /// <returns>The file.</returns>
-    public string Keep(SessionEvidence session)
-    {
-        var file = Path.Combine(Path.GetDirectoryName(_path)!, "breaches", $"{session.Expert}.json");
-        Write(file, session.ToJson());
-        return file;
-    }
-
     /// <summary>Its worker does not stand by what it answered: it has to prove itself anew.</summary>
     public void OnRefused(ExpertId expert) => Change(expert, known => known with { Passed = 0 });
 

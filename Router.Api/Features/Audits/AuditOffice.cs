@@ -13,8 +13,9 @@ using Router.Api.Settings;
 namespace Router.Api.Features.Audits;
 
 /// <summary>Decides whose sessions are recorded and which of them are audited, and takes the signed heads in.</summary>
-internal sealed partial class AuditOffice(IOptions<RegistryOptions> registry, AuditBook book, AuditMeter meter, AuditReporter reporter, IMeshNode node, ILogger<AuditOffice> log)
-    : ISessionRecorder
+internal sealed partial class AuditOffice(
+    IOptions<RegistryOptions> registry, AuditBook book, AuditMeter meter, AuditReporter reporter, BreachFiles breaches, IMeshNode node,
+    ILogger<AuditOffice> log) : ISessionRecorder
 {
     /// <summary>Sessions that wait for their audit; others drawn meanwhile are left out.</summary>
     private const int MostWaiting = 64;
@@ -38,10 +39,13 @@ internal sealed partial class AuditOffice(IOptions<RegistryOptions> registry, Au
     {
         if (!book.Draw.Takes(session, book.ShareOf(expert)))
             return false;
-        if (CanAudit(expert))
-            return true;
-        meter.OnAudit(expert, EqualModels.NoFiles);
-        return false;
+        if (!CanAudit(expert))
+        {
+            meter.OnAudit(expert, EqualModels.NoFiles);
+            return false;
+        }
+        breaches.OnDrawn(session);
+        return true;
     }
 
     /// <summary>A session in which a reference reads another one again. It is not recorded, even where the reference is audited itself. For one at a time.</summary>

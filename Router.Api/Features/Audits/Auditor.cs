@@ -15,7 +15,8 @@ namespace Router.Api.Features.Audits;
 /// </summary>
 internal sealed partial class Auditor(
     AuditOffice office, AuditBook book, AuditReporter reporter, EqualModels models, ReferenceCopy copy, AuditReading readings, AuditMeter meter, ExpertDirectory directory,
-    ModelDirectory pools, AuditStandings standings, IValueQuarantine answers, TimeProvider time, ILogger<Auditor> log) : BackgroundService
+    ModelDirectory pools, AuditStandings standings, IValueQuarantine answers, BreachFiles breaches, TimeProvider time,
+    ILogger<Auditor> log) : BackgroundService
 {
     /// <summary>Sessions that are kept for a second reading. Earlier suspects are judged by their next sessions.</summary>
     private const int MostUnconfirmed = 16;
@@ -121,7 +122,8 @@ internal sealed partial class Auditor(
         {
             (loop as EnsembleTokenLoop)?.OnDisowned = Quarantine;
             loop.Disown(replica);
-            LogBreach(replica, sessions, book.Keep(drawn));
+            LogBreach(replica, sessions,
+                breaches.Keep(drawn) is { } file ? $"To recheck the last audit: mesh fieldprint judge {file}" : "Its session was not kept.");
         }
     }
 
@@ -163,9 +165,8 @@ internal sealed partial class Auditor(
         _skipped[expert] = reason;
     }
 
-    [LoggerMessage(LogLevel.Error,
-        "Replica {Expert} does not match its declared model after {Sessions} audits and was taken offline. To recheck the last audit: mesh fieldprint judge {File}")]
-    private partial void LogBreach(ExpertId expert, int sessions, string file);
+    [LoggerMessage(LogLevel.Error, "Replica {Expert} does not match its declared model after {Sessions} audits and was taken offline. {Evidence}")]
+    private partial void LogBreach(ExpertId expert, int sessions, string evidence);
 
     [LoggerMessage(LogLevel.Warning,
         "Two readings of a session of {Expert} disagree: {First} on {FirstHost} found a breach, and {Second} on {SecondHost} did not. No breach was recorded")]

@@ -1,5 +1,6 @@
 using Mesh.Pools.Experts;
 using Mesh.Pools.Replicas;
+using Router.Api.State;
 
 namespace Router.Api.Features.Audits;
 
@@ -20,6 +21,7 @@ internal static class FieldprintServices
     {
         services.AddSingleton<AuditOffice>().AddSingleton<AuditStandings>().AddSingleton<ModelHashes>().AddSingleton<ReferenceCopy>().AddSingleton<EqualModels>();
         services.AddSingleton<AuditReading>();
+        services.AddSingleton<BreachFiles>().AddSingleton<IUserData>(provider => provider.GetRequiredService<BreachFiles>());
         services.AddSingleton<IReplicaStandings>(provider => provider.GetRequiredService<AuditBook>());
         services.AddSingleton<ISessionRecorder>(provider => provider.GetRequiredService<AuditOffice>());
         services.AddHostedService<Auditor>();

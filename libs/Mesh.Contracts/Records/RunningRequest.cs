@@ -20,6 +20,9 @@ public sealed record RunningRequest(string Id, DateTimeOffset At, string Model, 
     /// <inheritdoc cref="RequestRecord.Key"/>
     public string? Key { get; init; }
 
+    /// <summary>The id of the user who asks.</summary>
+    public string? User { get; init; }
+
     /// <inheritdoc cref="RequestRecord.Door"/>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Door { get; init; }

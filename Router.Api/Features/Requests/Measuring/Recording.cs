@@ -39,6 +39,8 @@ internal sealed class Recording(
     /// <summary>Null unless it asks for text.</summary>
     public RequestKind? Kind { get; set; }
 
+    public string User { get; } = blank.Owner!;
+
     /// <summary>Set where a machine's door has asked the home first, and lost it.</summary>
     public HomeAttempt? Home { get; init; }
 
@@ -112,12 +114,20 @@ internal sealed class Recording(
             {
                 AnswerId = showsId ? _completion?.Id : null,
                 Key = _record.Key,
+                User = User,
                 Door = _record.Door,
                 Background = Kind == RequestKind.Background,
                 Seconds = Math.Round(time.GetElapsedTime(_arrived).TotalSeconds, 3),
                 PromptTokens = _record.PromptTokens,
                 CompletionTokens = _choices.Keys.Sum(choice => choice.TokenCount),
             };
+    }
+
+    /// <summary>It will leave no record, however late it ends.</summary>
+    public void Discard()
+    {
+        lock (_gate)
+            _hasEnded = true;
     }
 
     /// <summary>Makes the record, once. A request that has named no known model leaves none.</summary>

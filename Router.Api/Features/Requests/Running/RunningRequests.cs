@@ -38,16 +38,31 @@ internal sealed class RunningRequests(TimeProvider time)
     public async Task<int> CancelAsync(HashSet<string> uniqueIds, CancellationToken cancellationToken)
     {
         Entry[] found = [.. _entries.Values.Where(entry => entry.Describe() is { } request && uniqueIds.Contains(request.UniqueId))];
+        await CancelAsync(found, cancellationToken);
+        return found.Length;
+    }
+
+    /// <summary>Cancels all requests of these users, also those that are not listed yet. They leave no record.</summary>
+    public Task DiscardAsync(IReadOnlyList<string> users, CancellationToken cancellationToken)
+    {
+        Entry[] found = [.. _entries.Values.Where(entry => users.Contains(entry.Recording.User))];
+        foreach (var entry in found)
+            entry.Recording.Discard();
+        return CancelAsync(found, cancellationToken);
+    }
+
+    private async Task CancelAsync(Entry[] found, CancellationToken cancellationToken)
+    {
         foreach (var entry in found)
             entry.Cancellation.CancelByAdmin();
         await Task.WhenAll(found.Select(Task (entry) => entry.Ended.Task)).WaitAsync(EndTimeout, time, cancellationToken)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return found.Length;
     }
 
     private sealed class Entry(Guid key, Recording recording)
     {
         public Guid Key => key;
+        public Recording Recording => recording;
         public RequestCancellation Cancellation { get; } = new();
         public TaskCompletionSource Ended { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 

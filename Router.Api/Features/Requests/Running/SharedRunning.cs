@@ -69,6 +69,19 @@ internal sealed class SharedRunning(SharedDatabase database, RunningRequests own
         }
     }
 
+    /// <summary>Cancels these users' requests at the other routers, and gives those routers the time to write their records and usage.</summary>
+    /// <exception cref="StateStoreException">The database is down, or a router does not react.</exception>
+    public async Task CancelAllAsync(IReadOnlyList<string> users, CancellationToken cancellationToken)
+    {
+        // A request that has just arrived is in no list yet, and one that has just ended has no record yet.
+        await Task.Delay(ListTimeout, _time, cancellationToken);
+        var found = await FindAsync(request => users.Contains(request.User), waits: false, cancellationToken);
+        foreach (var some in found.Chunk(MaxOrders / 2))
+            await Task.WhenAll(some.Select(request => CancelAsync(request.UniqueId, cancellationToken)));
+        if (found.Length > 0)
+            await Task.Delay(ListTimeout, _time, cancellationToken);
+    }
+
     protected override async Task RoundAsync(CancellationToken cancellationToken)
     {
         string[] orders;

@@ -1,9 +1,13 @@
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
 using Mesh.Fieldprint.Audits;
+using Mesh.Platform.Keys;
 using Mesh.Testing;
 using Mesh.Testing.Models;
 using Mesh.Testing.Tools;
+using Microsoft.Extensions.DependencyInjection;
+using Router.Api.Features.Audits;
+using Router.Api.State;
 
 namespace Router.Api.Tests.Features.Audits;
 
@@ -154,6 +158,30 @@ public sealed class AuditTests
         var evidence = await mesh.EvidenceAsync();
         Assert.Equal("code", evidence.Expert.Value);
         Assert.True(SessionReplay.Read(evidence.Steps).Distributions >= 40);
+    }
+
+    [Fact]
+    public async Task The_session_of_a_failed_audit_goes_with_its_user_and_does_not_come_back()
+    {
+        await using var mesh = await AuditedMesh.StartAsync(new FalseLoader(Checkout.Model("generalist")));
+        await mesh.AskAsync(1);
+        var (evidence, data) = (await mesh.EvidenceAsync(), mesh.Services.GetServices<IUserData>().Single(one => one.Name == "audits"));
+        Assert.Equal([UserIds.Local], await data.ListOwnersAsync(default));
+        Assert.Empty(await data.ExportAsync(["bob:1"], default).ToListAsync());
+        Assert.Equal(0, await data.DeleteAsync(["bob:1"], default));
+        Assert.Equal("code", Assert.Single(await data.ExportAsync([UserIds.Local], default).ToListAsync()).GetProperty("expert").GetString());
+
+        Assert.Equal(1, await data.DeleteAsync([UserIds.Local], default));
+
+        var files = mesh.Services.GetRequiredService<BreachFiles>();
+        Assert.Null(files.Keep(evidence));
+        Assert.Empty(await data.ListOwnersAsync(default));
+
+        // Earlier releases wrote the session alone.
+        var old = files.Keep(evidence with { Session = SessionId.New() })!;
+        File.Delete(Path.ChangeExtension(old, "user"));
+        Assert.Equal(1, await data.DeleteAsync(["bob:1"], default));
+        Assert.Empty(Directory.GetFiles(Path.GetDirectoryName(old)!));
     }
 
     [Fact]

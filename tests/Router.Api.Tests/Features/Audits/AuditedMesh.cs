@@ -95,6 +95,8 @@ internal sealed class AuditedMesh : IAsyncDisposable
         await Eventually.HoldsAsync(async () => (await ExpertAsync()).GetProperty("state").GetString() == state, $"the expert is {state}");
     }
 
+    public IServiceProvider Services => _router.Services;
+
     public Task<HttpResponseMessage> PostAsync(string path) => _client.PostAsync(path, null);
 
     public Task<HttpResponseMessage> ChatAsync(object body) => _client.PostAsJsonAsync("/v1/chat/completions", body);

@@ -154,6 +154,29 @@ public abstract class UserContract : IDisposable
         Assert.Equal(All, await SeenAsync(router.As(_bob), ofBob));
     }
 
+    [SkippableTheory]
+    [InlineData(RunningCalls.Chat, RunningCalls.Hi), InlineData("/v1/responses", """ "model":"alpha","input":"Hi","stream":true """)]
+    public async Task A_deletion_ends_the_users_running_requests_and_they_leave_nothing(string path, string fields)
+    {
+        var router = await StartAsync();
+        var deleting = this is SharedUserTests ? await StartAsync() : router;
+        LoopOf(router).Stall();
+        using var client = new HttpClient { BaseAddress = router.Address };
+        var ofAnn = client.BeginAsync(path, fields, ("x-api-key", _ann));
+        Assert.Equal(IdOf("ann"), (await router.As(_admin).ListedAsync()).User);
+        var ofBob = client.BeginAsync(path, fields, ("x-api-key", _bob));
+        await Eventually.AnswersAsync(async () => (await router.Client.RunningAsync()).Total == 2, "both run");
+
+        Assert.Equal(ExitCode.Ok, (await RunAsync(deleting, "delete", "ann", "--yes")).Code);
+
+        var left = Assert.Single((await router.As(_admin).RunningAsync()).Requests);
+        Assert.Contains("An admin cancelled", await (await ofAnn).Content.ReadAsStringAsync());
+        Assert.Equal(IdOf("bob"), left.User);
+        var export = await GetAsync(router.As(_admin), "/mesh/users/ann/export");
+        Assert.All(All, kind => Assert.Empty(export[kind]!.AsArray()));
+        await router.Client.CancelAsync(left.Id, ofBob, path == RunningCalls.Chat ? 499 : 200);
+    }
+
     [SkippableFact]
     public async Task A_stored_response_is_deleted_also_when_its_request_record_is_gone()
     {

@@ -1,0 +1,112 @@
+using System.Runtime.CompilerServices;
+using System.Text;
+using System.Text.Json;
+using Mesh.Contracts.Steps;
+using Mesh.Fieldprint.Records;
+using Mesh.Governance.Http;
+using Mesh.Governance.Http.Hosting;
+using Mesh.Platform.Files;
+using Router.Api.Http.Security;
+using Router.Api.State;
+
+namespace Router.Api.Features.Audits;
+
+/// <summary>
+/// Keeps the session in which a replica failed its audit, for whoever disputes that: <c>nodes/ROUTER/breaches/EXPERT.json</c>.
+/// It holds a prompt, so <c>EXPERT.user</c> names its user (format 45). One whose user is unknown goes with any user. Safe for concurrent use.
+/// </summary>
+internal sealed partial class BreachFiles(IConfiguration configuration, IMeshNode node, IHttpContextAccessor http, ILogger<BreachFiles> log)
+    : IUserData
+{
+    private const int MaxDrawn = 16_384;
+    private const string Unknown = "";
+
+    private readonly string _folder = Path.Combine(GovernanceOptions.DataFolder(configuration), "nodes", node.Name, "breaches");
+    private readonly Lock _disk = new();
+
+    /// <summary>The users of the newest drawn sessions. Null: the user's data was deleted since.</summary>
+    private readonly BoundedMap<string?> _drawn = new(MaxDrawn);
+
+    public string Name => "audits";
+
+    /// <summary>Must be called by the work of the request that the session belongs to.</summary>
+    public void OnDrawn(SessionId session)
+    {
+        var user = http.HttpContext is { } context ? Caller.Of(context).Id : Unknown;
+        lock (_drawn)
+            _drawn.Set($"{session}", user);
+    }
+
+    /// <returns>The file. Null: its user's data was deleted while the audit waited, or the file cannot be written.</returns>
+    public string? Keep(SessionEvidence session)
+    {
+        var file = Path.Combine(_folder, $"{session.Expert}.json");
+        lock (_disk)
+            try
+            {
+                string? user;
+                lock (_drawn)
+                    user = _drawn.Values.GetValueOrDefault($"{session.Session}", Unknown);
+                if (user is null)
+                    return null;
+                // In this order, a crash leaves no session under another user's name.
+                DurableFile.Write(UserFileOf(file), []);
+                DurableFile.Write(file, session.ToJson());
+                DurableFile.Write(UserFileOf(file), Encoding.UTF8.GetBytes(user));
+                return file;
+            }
+            catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
+            {
+                LogNotKept(file, fault.Message);
+                return null;
+            }
+    }
+
+    public Task<IReadOnlyCollection<string>> ListOwnersAsync(CancellationToken cancellationToken) =>
+        Task.FromResult<IReadOnlyCollection<string>>(Use(() => Files().Select(UserOf).Where(user => user != Unknown).ToHashSet()));
+
+    public async IAsyncEnumerable<JsonElement> ExportAsync(IReadOnlyList<string> ids, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        foreach (var file in Use(Files))
+            if (Use(() => ids.Contains(UserOf(file)) ? File.ReadAllBytes(file) : null) is { } json)
+                yield return JsonElement.Parse(json);
+    }
+
+    public Task<int> DeleteAsync(IReadOnlyList<string> ids, CancellationToken cancellationToken) => Task.FromResult(Use(() =>
+    {
+        lock (_drawn)
+            foreach (var session in _drawn.Values.Where(one => Goes(one.Value)).Select(one => one.Key).ToArray())
+                _drawn.Set(session, null);
+        var files = Array.FindAll(Files(), file => Goes(UserOf(file)));
+        foreach (var file in files)
+        {
+            File.Delete(file);
+            File.Delete(UserFileOf(file));
+        }
+        return files.Length;
+
+        bool Goes(string? user) => user == Unknown || ids.Contains(user);
+    }));
+
+    private static string UserFileOf(string file) => Path.ChangeExtension(file, "user");
+
+    private static string UserOf(string file) => File.Exists(UserFileOf(file)) ? File.ReadAllText(UserFileOf(file)) : Unknown;
+
+    private string[] Files() => Directory.Exists(_folder) ? Directory.GetFiles(_folder, "*.json") : [];
+
+    private T Use<T>(Func<T> work)
+    {
+        try
+        {
+            lock (_disk)
+                return work();
+        }
+        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
+        {
+            throw new StateStoreException($"The sessions of failed audits cannot be used: {fault.Message}");
+        }
+    }
+
+    [LoggerMessage(LogLevel.Warning, "Failed to save the session of a failed audit to {File}: {Reason}")]
+    private partial void LogNotKept(string file, string reason);
+}
