@@ -39,7 +39,7 @@ public sealed class Downloads(ModelRunner experts, HubModels models, IHostApplic
             case DownloadAction.Discard or DownloadAction.Delete:
                 var freed = await new UnfinishedDownloads(settings, time).RemoveAsync(name, cancellationToken);
                 if (order.Action == DownloadAction.Delete && cache.Find(name) is { } whole && !cache.IsUsed(whole.Path, order.Used))
-                    freed = (freed ?? 0) + cache.Remove(name, order.Used);
+                    freed = (freed ?? 0) + (cache.RemoveOwn(name, order.Used) ?? 0);
                 return new() { FreedBytes = freed };
             default:
                 return new() { IsStale = experts.IsStale(order.Spec) };

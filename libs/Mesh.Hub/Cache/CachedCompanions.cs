@@ -18,10 +18,11 @@ internal sealed class CachedCompanions(RepositoryFolder repository)
         Find(own, model, isPinned, HeadFiles.InRepository);
 
     /// <summary>Deletes a model, and its projector and head unless another model uses them.</summary>
+    /// <param name="keepsForeign">A projector or head that the mesh did not download stays.</param>
     /// <returns>How many bytes are free now.</returns>
-    public long RemoveWith(Snapshot own, ModelFile model)
+    public long RemoveWith(Snapshot own, ModelFile model, bool keepsForeign = false)
     {
-        var companions = Of(own, model);
+        var companions = Array.FindAll(Of(own, model), its => !keepsForeign || repository.Own.Has(its.Snapshot, its.File));
         NoteFailure(model, null);
         return repository.Remove(own, model)
             + companions.Where(its => !IsUsed(its.Snapshot, its.File)).Sum(its => repository.Remove(its.Snapshot, new([its.File])));

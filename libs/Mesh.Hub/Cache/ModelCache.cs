@@ -43,14 +43,24 @@ public sealed class ModelCache(HubSettings settings)
     /// <summary>Deletes a model, its projector and head unless another model uses them, and what is left of broken downloads of its repository.</summary>
     /// <returns>How many bytes are free now: none when another version of the repository needs the same file. Null: there is no such model.</returns>
     /// <param name="used">See <see cref="RemoveReplaced"/>.</param>
-    public long? Remove(HubName name, IReadOnlyList<string>? used = null)
+    public long? Remove(HubName name, IReadOnlyList<string>? used = null) => Remove(name, used, keepsForeign: false);
+
+    /// <summary>As <see cref="Remove(HubName, IReadOnlyList{string})"/>, but only files that the mesh has downloaded.</summary>
+    /// <returns>Null also for a model that <see cref="IsForeign"/>.</returns>
+    public long? RemoveOwn(HubName name, IReadOnlyList<string> used) => IsForeign(name) ? null : Remove(name, used, keepsForeign: true);
+
+    /// <summary>Whether the model is here, and may be another program's download. Releases before format 45 did not mark theirs.</summary>
+    public bool IsForeign(HubName name) => (LocateBest(name) ?? Search(name, new(name.Repository))) is var (snapshot, model)
+        && !model.Parts.All(part => RepositoryOf(name.Repository).Own.Has(snapshot, part));
+
+    private long? Remove(HubName name, IReadOnlyList<string>? used, bool keepsForeign)
     {
         var repository = RepositoryOf(name.Repository);
         // A wrong file under the name of a preset's base is never used, but it can be deleted.
         if ((LocateBest(name) ?? Search(name, new(name.Repository))) is not var (snapshot, model))
             return repository.RemoveLeftovers() is > 0 and var left ? left : null;
         // The older versions go first, or the name would mean one of them.
-        var freed = RemoveReplaced(name, used ?? []) + new CachedCompanions(repository).RemoveWith(snapshot, model);
+        var freed = RemoveReplaced(name, used ?? []) + new CachedCompanions(repository).RemoveWith(snapshot, model, keepsForeign);
         repository.Notes.Delete(name);
         foreach (var other in repository.Notes.All.Where(note => note.File == model.Path).Select(note => HubName.Parse(note.Name)))
             if (other.Revision == name.Revision)

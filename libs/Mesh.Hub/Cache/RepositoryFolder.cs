@@ -18,6 +18,8 @@ internal sealed class RepositoryFolder(string cache, string repository)
 
     public PullNotes Notes => new(Folder);
 
+    public OwnFiles Own => new(Folder);
+
     private string Blobs => Path.Combine(Folder, "blobs");
 
     /// <summary>All repositories of a cache.</summary>
@@ -75,6 +77,9 @@ internal sealed class RepositoryFolder(string cache, string repository)
             if (Snapshot.Real(path) is null)
                 PlaceWithoutLink(path, Blob(tag));
         }
+        // A staged update is marked when it is published.
+        if (IsCommit(snapshot.Commit))
+            Own.Add(snapshot, file);
     }
 
     /// <summary>Moves the checked files of an update into their commit, in this order.</summary>
@@ -89,6 +94,8 @@ internal sealed class RepositoryFolder(string cache, string repository)
             var overwritten = Snapshot.Real(path);
             Directory.CreateDirectory(Path.GetDirectoryName(path)!);
             File.Move(staging.PathOf(file), path, overwrite: true);
+            if (overwritten is null)
+                Own.Add(SnapshotOf(commit), file);
             if (overwritten?.DirectoryName == Blobs)
                 RemoveUnneeded(overwritten.FullName);
         }
@@ -126,7 +133,10 @@ internal sealed class RepositoryFolder(string cache, string repository)
     {
         var real = model.Parts.Select(part => Snapshot.Real(snapshot.PathOf(part))).OfType<FileInfo>().DistinctBy(f => f.FullName).ToArray();
         foreach (var part in model.Parts)
+        {
+            Own.Remove(snapshot, part);
             File.Delete(snapshot.PathOf(part));
+        }
         var needed = Needed();
         // A file that is no link is gone already.
         var unneeded = real.Where(f => !needed.Contains(f.FullName) && f.FullName.StartsWith(Folder, StringComparison.Ordinal)).ToArray();

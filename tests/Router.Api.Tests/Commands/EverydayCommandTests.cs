@@ -65,6 +65,30 @@ public sealed class EverydayCommandTests : PullingTest
         Assert.False(new AllowedFiles(Folder.Path).Has(sums));
     }
 
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task A_file_that_another_program_has_downloaded_stays(bool byOllamasApi)
+    {
+        var repository = Path.Combine(Folder.Path, "hub", "models--ada--Unix-GGUF");
+        var file = (await RunAsync(ExitCode.Ok, "models", "pull", Unix)).Line;
+        // What is left is the layout of Hugging Face's own tools.
+        Directory.Delete(Path.Combine(repository, ".mesh"), recursive: true);
+        await RunAsync(ExitCode.Ok, "pull", Unix);
+
+        if (byOllamasApi)
+        {
+            using var request = new HttpRequestMessage(HttpMethod.Delete, "/api/delete");
+            request.Content = new StringContent($$"""{"model":"{{Unix}}"}""", null, "application/json");
+            (await Client.SendAsync(request)).EnsureSuccessStatusCode().Dispose();
+        }
+        else
+            Assert.EndsWith($"run `mesh models remove {Unix}`.", (await RunAsync(ExitCode.Ok, "rm", Unix)).Line);
+
+        Assert.Empty(Store.Stored.Specs);
+        Assert.NotEmpty(await File.ReadAllBytesAsync(file));
+        await RunAsync(ExitCode.Ok, "models", "remove", Unix);
+        Assert.False(Directory.Exists(repository));
+    }
+
     [Fact]
     public async Task A_file_of_the_hubs_cache_that_was_named_by_its_path_is_not_deleted()
     {

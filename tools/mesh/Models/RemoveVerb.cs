@@ -10,7 +10,7 @@ using Mesh.Tool.Pulling;
 
 namespace Mesh.Tool.Models;
 
-/// <summary><c>mesh rm</c>. It deletes only what the mesh knows by a name of the hub, and so can download again.</summary>
+/// <summary><c>mesh rm</c>. It deletes only what the mesh has downloaded, and so can download again.</summary>
 internal static class RemoveVerb
 {
     private static readonly TimeSpan HomeTimeout = TimeSpan.FromSeconds(10);
@@ -108,9 +108,11 @@ internal static class RemoveVerb
             return Freed(freed);
         if (rest.FirstOrDefault(other => models.FileOf(other) == file) is { } user)
             return $"Its download stays, because {user.Called} uses it.";
+        if (cache.IsForeign(HubName.Parse(expert.Source!)))
+            return $"Its file stays, because another program may have downloaded it. To delete it, run {later}.";
         try
         {
-            return Freed(freed + (cache.Remove(HubName.Parse(expert.Source!), [.. rest.Select(other => other.Source).OfType<string>()]) ?? 0));
+            return Freed(freed + (cache.RemoveOwn(HubName.Parse(expert.Source!), [.. rest.Select(other => other.Source).OfType<string>()]) ?? 0));
         }
         catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
         {
