@@ -67,6 +67,7 @@ public sealed class ImageChannel(IExpertChannel channel, IReadOnlyList<PromptIma
     private static async Task<int[]> AskAsync(
         IExpertChannel channel, ImageAction action, ImageFile file, int maxTokens, CancellationToken cancellationToken)
     {
+        file = file.WithoutMetadata;
         var (request, reply, session) = (new StepRequest(), new StepReply(), SessionId.New());
         var question = new ImageStep(action, file.Hash, file.Bytes.Length) { MaxTokens = maxTokens };
         var uploads = Uploads.GetValue(channel, _ => new(1));

@@ -9,6 +9,9 @@ public sealed class ImageFile(ReadOnlyMemory<byte> bytes)
 
     /// <summary>SHA-256 of the bytes, in lower-case hex.</summary>
     public string Hash { get; } = Convert.ToHexStringLower(SHA256.HashData(bytes.Span));
+
+    /// <summary>What experts and servers get: the same picture, without its place, date and other metadata.</summary>
+    public ImageFile WithoutMetadata => field ??= ImageMetadata.Remove(Bytes.Span) is { } plain ? new(plain) : this;
 }
 
 /// <summary>What is beyond these limits is refused before it is decoded.</summary>

@@ -137,6 +137,18 @@ public sealed class ServerAnswerTests : ServerTest
     }
 
     [Fact]
+    public async Task A_server_gets_a_picture_without_its_metadata()
+    {
+        First.Routes[Chat] = call => call.AnswerAsync("Yes");
+        await AddAsync("first", $"{First.Url}");
+        var plain = Convert.FromBase64String(DamagedHistory.Pixel.Split(',')[^1]);
+        var photo = Convert.ToBase64String([.. plain[..33], 0, 0, 0, 9, .. "tEXtAt\0Lisbon"u8, 0, 0, 0, 0, .. plain[33..]]);
+        await AskAsync(Chat, $$""" "messages": [{"content": [{"type": "image_url", "image_url": "{{photo}}"}]}] """);
+        Assert.EndsWith(DamagedHistory.Pixel, (string?)ChatsOf(First)[^1].Body["messages"]![0]!["content"]!.AsArray()
+            .Select(part => part!["image_url"]?["url"]).Single(url => url is not null));
+    }
+
+    [Fact]
     public async Task A_model_that_turns_out_not_to_see_reads_a_note_for_an_earlier_image()
     {
         First.Routes[Chat] = call => $"{call.Body}".Contains("image_url") ? call.ErrorAsync(400, "No images.") : call.AnswerAsync("Yes");

@@ -78,6 +78,6 @@ internal sealed partial class ImageConverter(TimeProvider time, ILogger<ImageCon
         }
     }
 
-    [LoggerMessage(LogLevel.Warning, "The image decoder failed, so a server gets an image unchanged: {Reason}")]
+    [LoggerMessage(LogLevel.Warning, "The image decoder failed, so a server gets an image in its own format and size: {Reason}")]
     private partial void LogFailed(string reason);
 }

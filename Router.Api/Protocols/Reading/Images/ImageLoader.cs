@@ -49,7 +49,7 @@ internal sealed class ImageLoader(ImageFetcher fetcher, ImageConverter converter
     }
 
     public Task<ReadOnlyMemory<byte>> ConvertAsync(ImageFile file, int maxPixels, CancellationToken cancellationToken) =>
-        converter.ConvertAsync(file, maxPixels, cancellationToken);
+        converter.ConvertAsync(file.WithoutMetadata, maxPixels, cancellationToken);
 
     private async Task<ImageFile> ReadAsync(SentImage image, ImageAllowance allowance, CancellationToken cancellationToken)
     {

@@ -1,3 +1,4 @@
+using System.IO.Compression;
 using Mesh.Contracts.Images;
 using Mesh.Inference.Images.Pictures;
 using Mesh.Testing;
@@ -71,6 +72,55 @@ public sealed class PictureDecoderTests
         file.AsSpan(file.AsSpan().IndexOf<byte>([0x2C, 0, 0, 0, 0, Width, 0]) + 5, 4).Fill(0x30);
         Assert.Contains("12336 x 12336", Assert.Throws<ImageException>(() => PictureDecoder.Decode(file)).Message);
     }
+
+    [Fact]
+    public void Every_file_gives_the_same_pixels_without_its_metadata()
+    {
+        foreach (var path in Directory.GetFiles(Path.Combine(Checkout.Root, "tests/Mesh.Inference.Tests/Images/Pictures/files")).Where(Path.HasExtension))
+        {
+            var file = File.ReadAllBytes(path);
+            AssertSame(file, new ImageFile(file).WithoutMetadata);
+            for (var length = 0; length < file.Length; length++)
+                _ = new ImageFile(file.AsMemory(0, length)).WithoutMetadata;
+        }
+    }
+
+    [Theory, InlineData("plain.jpg"), InlineData("progressive.jpg"), InlineData("plain.png"), InlineData("alpha.webp"), InlineData("animated.gif")]
+    public void A_photo_loses_its_place_and_keeps_its_orientation(string name)
+    {
+        var (plain, place) = (Read(name), "Lisbon, 2026"u8.ToArray());
+        byte[] exif = [.. "II*\0"u8, 8, 0, 0, 0, 2, 0, 0x0E, 1, 2, 0, 12, 0, 0, 0, 38, 0, 0, 0, 0x12, 1, 3, 0, 1, 0, 0, 0, 6, 0, 0, 0, 0, 0, 0, 0, .. place];
+        byte[] photo = Path.GetExtension(name) switch
+        {
+            ".jpg" => [.. plain[..2], 0xFF, 0xE1, 0, 58, .. "Exif\0\0"u8, .. exif, 0xFF, 0xFE, 0, 14, .. place, .. plain[2..], .. place],
+            ".png" => [.. plain[..33], 0, 0, 0, 50, .. "eXIf"u8, .. exif, .. Crc([.. "eXIf"u8, .. exif]),
+                0, 0, 0, 12, .. "tEXt"u8, .. place, .. Crc([.. "tEXt"u8, .. place]), .. plain[33..], .. place],
+            ".webp" => [.. "RIFF"u8, .. BitConverter.GetBytes(plain.Length + 70), .. plain[8..20], (byte)(plain[20] | 12), .. plain[21..],
+                .. "EXIF"u8, 50, 0, 0, 0, .. exif, .. "XMP "u8, 12, 0, 0, 0, .. place],
+            _ => [.. plain[..^1], 0x21, 0xFE, 12, .. place, 0, 0x3B, .. place],
+        };
+
+        var sent = new ImageFile(photo).WithoutMetadata;
+
+        Assert.Equal(-1, sent.Bytes.Span.IndexOf("Lisbon"u8));
+        AssertSame(photo, sent);
+        if (Path.GetExtension(name) is ".jpg" or ".webp")
+            Assert.Equal(Height, PictureDecoder.Decode(sent.Bytes).Width);
+        if (Path.GetExtension(name) is ".png")
+            Assert.Equal([6, 0, 0, 0, 0, 0, 0, .. Crc(sent.Bytes[37..67].ToArray())], sent.Bytes[60..71].ToArray());
+
+        // The end of a gzip stream has the checksum that PNG uses.
+        static byte[] Crc(byte[] bytes)
+        {
+            using var packed = new MemoryStream();
+            using (var zip = new GZipStream(packed, CompressionLevel.Fastest))
+                zip.Write(bytes);
+            return [.. Enumerable.Reverse(packed.ToArray()[^8..^4])];
+        }
+    }
+
+    private static void AssertSame(byte[] original, ImageFile sent) =>
+        Assert.Equal(PictureDecoder.Decode(original).Rgb.ToArray(), PictureDecoder.Decode(sent.Bytes).Rgb.ToArray());
 
     private static double Gradient(double x, double y, int channel) => channel switch { 0 => 40 + 5 * x, 1 => 200 - 6 * y, _ => 90 + x + y };
 
