@@ -15,7 +15,6 @@ import branch
 from fields import general, own
 from problem import Problem
 
-SHIPPED_FOLDER = Path(__file__).resolve().parent.parent / 'models' / 'smollm2'
 GATE_QUESTIONS = 400
 WRONG_INPUT, INTERRUPTED = 2, 130
 
@@ -26,7 +25,7 @@ def arguments():
     parser.add_argument('--base', type=Path, help="the base model's GGUF file, which 'mesh models pull preset:smollm2' prints")
     parser.add_argument('--texts', type=Path, help='your training examples, one per line: {"question": "...", "answer": "..."}')
     parser.add_argument('--steps', type=int, help='steps of about 500 tokens; default with --texts: about 20 epochs')
-    parser.add_argument('--out', type=Path, help='folder for NAME.gguf; default: the current folder with --texts, else models/smollm2')
+    parser.add_argument('--out', type=Path, default=Path(), help='folder for NAME.gguf; default: the current folder')
     parser.add_argument('--questions', type=Path, metavar='FILE', help="write questions of all fields and of your adapter for 'mesh train gate'; without --base nothing is trained")
     options = parser.parse_args()
     if not options.base and not options.questions:
@@ -58,7 +57,7 @@ def write_questions(path, fields):
 
 
 def train(chosen, options):
-    folder = options.out or (Path() if options.texts else SHIPPED_FOLDER)
+    folder = options.out
     folder.mkdir(parents=True, exist_ok=True)
     if not os.access(folder, os.W_OK):
         raise Problem(f"No permission to write to '{folder}'.")

@@ -23,9 +23,9 @@ internal static class Bundled
 
     public static Option<string> TableOption() => new("--table") { Description = "Output of `mesh learn table`.", DefaultValueFactory = _ => AnswerTable };
 
-    /// <summary>Where a trained gate goes without <c>--out</c>. The bundled gate is replaced only by one trained on texts that the user named.</summary>
-    public static string GateToWrite(bool hasOwnTexts) =>
-        Directory.Exists(ModelsFolder) && (hasOwnTexts || Path.GetFullPath(ModelsFolder) != Installation.Models) ? Gate : Path.Combine(".mesh", "gate.json");
+    /// <summary>Where a trained gate goes without <c>--out</c>. It never replaces the bundled gate, also not that of another checkout or archive.</summary>
+    public static string GateToWrite =>
+        Directory.Exists(ModelsFolder) && !File.Exists(Path.Combine(ModelsFolder, "smollm2", "experts.json")) ? Gate : Path.Combine(".mesh", "gate.json");
 
     /// <summary>The working folder comes first.</summary>
     private static string Find(string path) => Path.Exists(path) ? path : Path.GetFullPath(Path.Combine(Installation.Models, "..", path));

@@ -82,6 +82,19 @@ public sealed class VerbTests : IDisposable
         Assert.Contains("trained for another tokenizer", (await RunAsync(["eval", "--gate", Foreign(gate), .. corpus])).Error);
     }
 
+    [Theory, Trait("Suite", "Full"), InlineData(true), InlineData(false)]
+    public async Task A_trained_gate_goes_into_a_folder_of_ones_own_models_but_never_replaces_the_bundled_gate(bool isBundled)
+    {
+        var folder = Directory.CreateDirectory(Path.Combine(_folder.Path, "models", "smollm2")).FullName;
+        if (isBundled)
+            File.Copy(Path.Combine(Samples.Root, "models", "smollm2", "experts.json"), Path.Combine(folder, "experts.json"));
+        var gate = _folder.Write(Path.Combine("models", "gate.json"), "before");
+        var trained = await RunAsync("train", "gate", "--epochs", "1", "--force", "--limit", "3", "--texts", Path.Combine(Samples.Root, "models", "eval"),
+            "--models", $"{Samples.Model("arithmetic")};{Samples.Model("scripture")}");
+        Assert.True(trained.Code == 0, trained.Error);
+        Assert.Equal((isBundled, isBundled), (await File.ReadAllTextAsync(gate) == "before", File.Exists(Path.Combine(_folder.Path, ".mesh", "gate.json"))));
+    }
+
     private string Foreign(string gate) => _folder.Write("foreign.json", File.ReadAllText(gate).Replace("\"tokenizer\": \"", "\"tokenizer\": \"0"));
 
     private async Task<(int Code, string Output, string Error)> RunAsync(params string[] arguments)

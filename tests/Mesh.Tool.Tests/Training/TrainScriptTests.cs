@@ -63,6 +63,14 @@ public sealed class TrainScriptTests : IDisposable
         Assert.DoesNotContain("Traceback", said);
     }
 
+    [SkippableFact, Trait("Suite", "Full")]
+    public async Task A_shipped_adapter_is_retrained_into_the_current_folder()
+    {
+        var (code, said) = await RunAsync(["-C", _folder.Path, Path.Combine(Folder, "train"), "arithmetic", "--base", Base, "--steps", "1"]);
+        Assert.True(code == 0, said);
+        Assert.True(File.Exists(Path.Combine(_folder.Path, "arithmetic.gguf")), said);
+    }
+
     [SkippableFact]
     public async Task Examples_are_read_and_refused_as_the_mesh_tool_does_it()
     {

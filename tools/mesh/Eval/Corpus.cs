@@ -37,8 +37,6 @@ internal sealed class Corpus
 
     public int Segment(ParseResult arguments) => arguments.GetValue(_segment);
 
-    public bool HasOwnTexts(ParseResult arguments) => arguments.GetResult(_texts) is { Implicit: false };
-
     /// <summary>Those that say which texts are read, and how.</summary>
     public IEnumerable<Option> TextOptions => [_texts, _window, _segment, _limit, _cache];
 

@@ -26,7 +26,7 @@ internal static class TrainVerb
             "gate", "Train a gate on texts or questions.",
             "mesh train gate\nmesh train gate --models experts.json --questions questions.jsonl --out gate.json");
         var corpus = new Corpus(command);
-        var output = new Option<string>("--out") { Description = "Gate file to write. Default: models/gate.json for your own texts or models, else .mesh/gate.json." };
+        var output = new Option<string>("--out") { Description = "Gate file to write. Default: models/gate.json in your own folder of models, else .mesh/gate.json." };
         var epochs = new Option<int>("--epochs") { Description = "Passes over the texts.", DefaultValueFactory = _ => TrainingPlan.DefaultEpochs };
         var force = new Option<bool>("--force") { Description = "Write even if no better than evidence alone." };
         var questions = new Option<string?>("--questions") { Description = "Train on JSONL of {\"domain\", \"question\"} instead." };
@@ -65,7 +65,7 @@ internal static class TrainVerb
             Consoles.Out.WriteLine(string.Create(culture, $"token decay {plan.TokenDecay}, evidence decay {plan.EvidenceDecay}, weight {model.EvidenceWeight:f2}, penalty {plan.Penalty}: trained on {line}"));
             if (learned >= evidence && !arguments.GetValue(force))
                 throw ToolException.Refused("The gate is no better than the evidence alone and was not written. Use --force to write it.");
-            var path = Path.GetFullPath(arguments.GetValue(output) ?? Bundled.GateToWrite(corpus.HasOwnTexts(arguments)));
+            var path = Path.GetFullPath(arguments.GetValue(output) ?? Bundled.GateToWrite);
             Directory.CreateDirectory(Path.GetDirectoryName(path)!);
             model.Save(path, line);
             terminal.Say($"{EvalVerb.PerplexityNote}");
