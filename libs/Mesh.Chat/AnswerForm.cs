@@ -23,6 +23,10 @@ public readonly record struct AnswerForm(Rule? Grammar = null, ToolSet? Tools = 
     /// <summary>The prompt still tells of the tools, so that the cache has it, but the answer is text.</summary>
     public bool ForbidsCalls { get; internal init; }
 
+    /// <summary>The keywords of its schemas that are not enforced, such as <c>tools.schema.pattern</c>.</summary>
+    public IEnumerable<string> DroppedKeywords => (Format?.Dropped ?? []).Select(keyword => $"schema.{keyword}")
+        .Concat((Tools?.Tools ?? []).SelectMany(tool => tool.Dropped).Select(keyword => $"tools.schema.{keyword}"));
+
     private bool IsFree => Grammar is null && Tools?.IsForced != true;
 
     public static AnswerForm Of(OutputFormat? format, ToolSet? tools = null, JsonObject? template = null) => new(format?.Rule, tools, template) { Format = format };

@@ -97,10 +97,8 @@ internal sealed class AnswerPlanner(ModelDirectory models, IRoutingFilter[] filt
             request = request with { Settings = request.Settings with { Form = form } };
         }
         ImageRefusal.Check(request.Input.Images, model);
-        if (!model.Sees)
-            return request;
-        var (input, files) = await images!.PlanAsync(request.Input, model, readers, cancellationToken);
-        return request with { Input = input, Images = files };
+        var (input, files) = model.Sees ? await images!.PlanAsync(request.Input, model, readers, cancellationToken) : (request.Input, request.Images);
+        return request with { Input = input, Images = files, LeavesOutImages = request.LeavesOutImages || files.Count < request.Input.Images.Count() };
     }
 
     private async Task<List<string>> FavouritesAsync(AnswerRequest request, ModelPool pool, CancellationToken cancellationToken)

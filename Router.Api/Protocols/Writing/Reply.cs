@@ -60,8 +60,8 @@ internal class Reply(HttpContext context, AnswerFormat format, AnswerBuffers buf
                 break;
             case AnswerEvent.Started(var completion):
                 Completion = completion;
-                if (completion.Tokenizer is null && !HasSent)
-                    WarningHeader.Add(context.Response, completion.Settings.NotForServers);
+                if (!HasSent)
+                    WarningHeader.Add(context.Response, completion.Ignored);
                 NameFallback(completion);
                 break;
             case AnswerEvent.ToolStep step:

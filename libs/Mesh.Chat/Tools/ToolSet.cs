@@ -32,15 +32,23 @@ public sealed record Tool(string Name, string Definition, Rule Arguments)
 
     public bool IsStrict { get; private init; }
 
+    /// <summary>The keywords of <see cref="Schema"/> that are not enforced.</summary>
+    public IReadOnlyCollection<string> Dropped { get; private init; } = [];
+
     /// <param name="schema">Of the arguments; null: it takes none.</param>
     /// <param name="path">The request's field, for errors.</param>
-    public static Tool Of(string name, string definition, JsonElement? schema, string path, bool isStrict) => schema is not { } given
-        ? new(name, definition, JsonRules.EmptyObject)
-        : new(name, definition, isStrict ? SchemaCompiler.CompileArguments(given, path) : LooseSchema.CompileArguments(given, path))
+    public static Tool Of(string name, string definition, JsonElement? schema, string path, bool isStrict)
+    {
+        if (schema is not { } given)
+            return new(name, definition, JsonRules.EmptyObject);
+        var dropped = new HashSet<string>();
+        return new(name, definition, isStrict ? SchemaCompiler.CompileArguments(given, path) : LooseSchema.CompileArguments(given, path, dropped))
         {
             Schema = Encoding.UTF8.GetString(JsonMarshal.GetRawUtf8Value(given)),
             IsStrict = isStrict,
+            Dropped = dropped,
         };
+    }
 
     /// <summary>Models know no namespaces, so each is a part of the name.</summary>
     public static string NameIn(string? space, string name) => space is null ? name : $"{space.TrimEnd('_')}__{name}";

@@ -22,14 +22,17 @@ public static class LooseSchema
     private static readonly HashSet<string> Structure = ["type", "required", "enum", "const", "$ref", .. Maps, .. Lists, .. Singles];
 
     /// <summary>Of a tool's arguments. Never refused: in the end any object fits.</summary>
-    public static Rule CompileArguments(JsonElement schema, string path) => Compile(schema, path, SchemaCompiler.CompileArguments, _ => true) ?? JsonRules.AnyObject;
+    /// <param name="dropped">Gets the keywords that are not enforced.</param>
+    public static Rule CompileArguments(JsonElement schema, string path, ISet<string>? dropped = null) =>
+        Compile(schema, path, SchemaCompiler.CompileArguments, _ => true, dropped) ?? JsonRules.AnyObject;
 
     /// <summary>Of an answer.</summary>
     /// <exception cref="GrammarException">The schema is malformed.</exception>
-    public static Rule CompileAnswer(JsonElement schema, string path) =>
-        Compile(schema, path, SchemaCompiler.Compile, error => error.Code == "unsupported_value") ?? JsonRules.AnyValue;
+    public static Rule CompileAnswer(JsonElement schema, string path, ISet<string>? dropped = null) =>
+        Compile(schema, path, SchemaCompiler.Compile, error => error.Code == "unsupported_value", dropped) ?? JsonRules.AnyValue;
 
-    private static Rule? Compile(JsonElement schema, string path, Func<JsonElement, string, Rule> compile, Func<GrammarException, bool> mayLoosen)
+    private static Rule? Compile(
+        JsonElement schema, string path, Func<JsonElement, string, Rule> compile, Func<GrammarException, bool> mayLoosen, ISet<string>? dropped)
     {
         JsonNode? loose = null;
         for (var round = 0; round <= 2 * MaxRounds; round++)
@@ -41,37 +44,43 @@ public static class LooseSchema
             {
                 loose ??= Editable(JsonCopy.Of(schema, path));
                 // Where many keywords are at fault, all that bound values go at once.
-                var isLooser = round == MaxRounds && Strip(loose);
-                if (!isLooser && !LeaveOut(loose, path, error.Parameter ?? path) && !Strip(loose))
+                var isLooser = round == MaxRounds && Strip(loose, dropped);
+                if (!isLooser && !LeaveOut(loose, path, error.Parameter ?? path, dropped) && !Strip(loose, dropped))
                     break;
             }
+        if (loose is JsonObject rest)
+            dropped?.UnionWith(rest.Select(p => p.Key).Where(Structure.Contains));
         return null;
     }
 
     /// <summary>Leaves out the innermost keyword around the place of a fault. False where nothing is left to loosen there.</summary>
-    private static bool LeaveOut(JsonNode? node, string path, string fault)
+    private static bool LeaveOut(JsonNode? node, string path, string fault, ISet<string>? dropped)
     {
         if (node is not JsonObject schema)
             return false;
         if (schema.Select(p => p.Key).FirstOrDefault(k => IsWithin(fault, $"{path}.{SchemaErrors.Short(k)}")) is not { } keyword)
-            return Strip(schema);
+            return Strip(schema, dropped);
         var parts = Parts(schema, keyword, path).Where(part => IsWithin(fault, part.Path)).OrderByDescending(part => part.Path.Length);
         if (parts.FirstOrDefault() is not { Schema: not null } inner || inner.Schema.GetValueKind() == JsonValueKind.True)
             Remove(schema, keyword);
-        else if (!LeaveOut(inner.Schema, inner.Path, fault))
+        else if (LeaveOut(inner.Schema, inner.Path, fault, dropped))
+            return true;
+        else
             inner.Schema.ReplaceWith(true);
+        dropped?.Add(keyword);
         return true;
     }
 
     /// <summary>Leaves only the structure, at every depth. False where there was nothing else.</summary>
-    private static bool Strip(JsonNode? node)
+    private static bool Strip(JsonNode? node, ISet<string>? dropped)
     {
         if (node is not JsonObject schema)
             return false;
         string[] others = [.. schema.Select(p => p.Key).Where(keyword => !Structure.Contains(keyword))];
         foreach (var keyword in others)
             Remove(schema, keyword);
-        return schema.SelectMany(p => Parts(schema, p.Key, "")).Aggregate(others.Length > 0, (isLooser, part) => Strip(part.Schema) | isLooser);
+        dropped?.UnionWith(others.Where(keyword => keyword != "$schema" && !SchemaReader.Descriptions.Contains(keyword)));
+        return schema.SelectMany(p => Parts(schema, p.Key, "")).Aggregate(others.Length > 0, (isLooser, part) => Strip(part.Schema, dropped) | isLooser);
     }
 
     private static void Remove(JsonObject schema, string keyword)

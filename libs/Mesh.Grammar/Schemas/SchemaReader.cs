@@ -14,7 +14,7 @@ internal sealed class SchemaReader
     private static readonly string[] Unkept = ["unevaluatedProperties", "unevaluatedItems", "$dynamicRef", "$recursiveRef"];
 
     /// <summary>What a schema that is nothing but a <c>$ref</c> may have beside it.</summary>
-    private static readonly HashSet<string> Descriptions = ["$ref", "title", "description", "default", "examples", "$comment", "deprecated", "readOnly", "writeOnly"];
+    internal static readonly HashSet<string> Descriptions = ["$ref", "title", "description", "default", "examples", "$comment", "deprecated", "readOnly", "writeOnly"];
 
     private readonly SchemaSpace _space;
     private readonly SchemaDocument _document;

@@ -30,6 +30,10 @@ public sealed class Completion
     /// <summary>The request as the model reads it.</summary>
     public AnswerRequest Request => _run.Plan.Request;
 
+    /// <summary>What of the request has no effect with this model. Another server gets the whole schemas.</summary>
+    public IEnumerable<string> Ignored =>
+        (Tokenizer is null ? Settings.NotForServers : Settings.Form.DroppedKeywords).Concat(Request.LeavesOutImages ? ["images"] : []);
+
     internal AnswerRun Run => _run;
 
     /// <summary>Unix seconds.</summary>

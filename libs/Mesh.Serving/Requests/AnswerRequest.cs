@@ -60,6 +60,9 @@ public sealed record AnswerRequest(string IdPrefix, AnswerInput Input, Completio
 
     /// <summary>The files of the input's images, in their order. Empty until the request is planned, and for a model without a projector.</summary>
     public IReadOnlyList<ImageFile> Images { get; init; } = [];
+
+    /// <summary>The model reads a note in the place of at least one image.</summary>
+    public bool LeavesOutImages { get; init; }
 }
 
 /// <summary>What a round takes over from those before it.</summary>

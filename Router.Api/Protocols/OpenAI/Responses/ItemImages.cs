@@ -30,6 +30,9 @@ internal static class ItemImages
             ? JsonElement.Parse(json.WrittenSpan)
             : item;
 
+    /// <summary>Whether the item came from <see cref="WithNotes"/> and lacks an image.</summary>
+    public static bool HasNote(JsonElement item) => item.ValueKind == JsonValueKind.Object && JsonMarshal.GetRawUtf8Value(item).IndexOf(Note) >= 0;
+
     /// <param name="images">JSON strings, by their index among the item's images.</param>
     public static void Write(Utf8JsonWriter json, JsonElement item, IReadOnlyDictionary<int, byte[]> images)
     {

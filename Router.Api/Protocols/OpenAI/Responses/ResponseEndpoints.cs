@@ -28,6 +28,7 @@ internal static class ResponseEndpoints
         var turns = Conversation.Turns(request.Instructions, hosted.Items);
         if (turns.Count == 0)
             throw ApiErrors.Invalid("input", "Invalid 'input': it is empty.", "empty_input");
+        var lacksImages = past.Items.Concat(input).Any(item => ItemImages.HasNote(item.Source));
         var chat = new AnswerInput.Chat("input", turns, Truncates: request.Truncate);
         var streamed = request.IsDetached ? request with { Settings = request.Settings with { Stream = true } } : null;
         await (streamed is null ? AnswerAsync(context, request)
@@ -39,6 +40,7 @@ internal static class ResponseEndpoints
             return asked.Search is { } search ? format.SendFailedSearchAsync(to, search) : responder.AnswerAsync(to, new(ItemIds.Prefix, chat, asked.Settings)
             {
                 Id = format.Detached?.Id,
+                LeavesOutImages = lacksImages,
                 Parts = Conversation.Parts(asked.Instructions, hosted.Items),
                 Hosted = asked.Hosted with { Approvals = hosted.Approvals },
             }, format);

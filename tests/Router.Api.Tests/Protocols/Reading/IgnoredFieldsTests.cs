@@ -8,6 +8,8 @@ public sealed class IgnoredFieldsTests
 {
     private const string Chat = "/v1/chat/completions", Text = "/v1/completions", Messages = "/v1/messages", Responses = "/v1/responses";
     private const string Hi = "'model':'mesh','messages':[{'role':'user','content':'Hi'}]", Prompt = "'model':'mesh','prompt':'Hi'";
+    private const string Earlier = "'model':'mesh','messages':[{'role':'user',", Later = "},{'role':'assistant','content':'Yes'},{'role':'user','content':'Why?'}]";
+    private const string Loose = @"{'type':'object','properties':{'a':{'type':'string','description':'A','pattern':'(a)\\1'}}}";
 
     [Theory]
     [InlineData(Chat, Hi + ",'n_keep':24,'metadata':{'a':'b'},'new':1,'options':{'num_gpu':0,'top_k':3}", "n_keep, metadata, new, options.num_gpu")]
@@ -26,6 +28,13 @@ public sealed class IgnoredFieldsTests
     [InlineData("/embedding", "'content':'Hi','dimensions':2", "dimensions")]
     [InlineData("/api/embed", "'model':'mesh','input':'Hi','options':{'num_ctx':8}", "options")]
     [InlineData("/v1/rerank", "'query':'a','documents':['b'],'rank_fields':['x'],'truncate':'middle'", "rank_fields, truncate")]
+    [InlineData(Chat, Hi + ",'tools':[{'type':'function','function':{'name':'f','parameters':" + Loose + "}}]", "tools.schema.pattern")]
+    [InlineData(Messages, Hi + ",'tools':[{'name':'f','input_schema':" + Loose + "}]", "tools.schema.pattern")]
+    [InlineData(Responses, "'input':'Hi','tools':[{'type':'function','name':'f','parameters':" + Loose + "}]", "tools.schema.pattern")]
+    [InlineData("/api/chat", Hi + ",'tools':[{'type':'function','function':{'name':'f','parameters':" + Loose + "}}]", "tools.schema.pattern")]
+    [InlineData("/api/chat", Hi + ",'format':" + Loose, "schema.pattern")]
+    [InlineData(Chat, Earlier + "'content':[{'type':'image_url','image_url':{'url':'Qk0='}}]" + Later + ",'stream':true", "images")]
+    [InlineData("/api/chat", Earlier + "'content':'Look','images':['Qk0=']" + Later, "images")]
     [InlineData("/tokenize", "'content':'Hi','new':1", "new")]
     [InlineData("/apply-template", Hi + ",'new':1", "new")]
     public async Task A_field_without_effect_is_named(string path, string fields, string ignored)

@@ -59,6 +59,15 @@ public sealed class ResponseImagesTests
     }
 
     [Fact]
+    public async Task The_client_is_told_when_it_goes_on_from_an_evicted_image()
+    {
+        await using var router = await RouterHost.StartAsync();
+        var first = await CreateAsync(router, new { type = "function_call_output", call_id = "1", output = new[] { Part(TestImages.Noise()) } });
+        router.Responses.EvictImages();
+        Assert.Equal("images", (await router.SendAsync("/v1/responses", $"'input':'Why?','previous_response_id':'{first}'")).Ignored);
+    }
+
+    [Fact]
     public async Task The_file_of_a_URL_is_stored_once_it_was_fetched()
     {
         var item = ConversationItem.Read(JsonElement.Parse("""{"role":"user","content":[{"type":"input_image","image_url":"https://a.test/x"}]}"""), "input");

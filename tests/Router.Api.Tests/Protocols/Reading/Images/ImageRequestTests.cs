@@ -22,6 +22,7 @@ public sealed class ImageRequestTests(SeeingModel model) : IClassFixture<SeeingM
         using var response = await router.Client.PostAsJsonAsync("/v1/chat/completions", History);
         Assert.True(response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync());
         Assert.Equal(label, response.Headers.GetValues("x-mesh-label").Single());
+        Assert.Equal(!sees, response.Headers.Contains("x-mesh-warning"));
         Assert.Equal(observed, router.Services.GetRequiredService<UnsureAnswers>().Read().Count);
     }
 
@@ -53,6 +54,30 @@ public sealed class ImageRequestTests(SeeingModel model) : IClassFixture<SeeingM
         var first = await router.AskAsync("/v1/responses", new { max_output_tokens = 1, input });
         using var next = await router.Client.PostAsJsonAsync("/v1/responses", new { max_output_tokens = 1, input = "Why?", previous_response_id = first.GetProperty("id") });
         Assert.Equal("external", next.EnsureSuccessStatusCode().Headers.GetValues("x-mesh-label").Single());
+    }
+
+    [SkippableFact]
+    public async Task The_client_is_told_that_an_earlier_image_became_a_note()
+    {
+        await using var router = await model.StartAsync();
+        object[] messages = [new { content = new[] { Image(TestImages.Noise()[..60]) } }, new { role = "assistant", content = "Yes" }, new { content = "Why?" }];
+        using var response = await router.Client.PostAsJsonAsync("/v1/chat/completions", new { model = "mesh", max_tokens = 1, messages });
+        Assert.Equal("ignored: images", response.EnsureSuccessStatusCode().Headers.GetValues("x-mesh-warning").Single());
+    }
+
+    [SkippableFact]
+    public async Task An_expert_cannot_tell_a_picture_from_the_same_one_with_metadata()
+    {
+        await using var router = await model.StartAsync();
+        var plain = Convert.FromBase64String(DamagedHistory.Pixel);
+        var cached = new List<int>();
+        foreach (var file in (byte[][])[plain, plain, [.. plain[..33], 0, 0, 0, 9, .. "tEXtAt\0Lisbon"u8, 0, 0, 0, 0, .. plain[33..]]])
+        {
+            var answer = await router.AskAsync("/v1/chat/completions", new { max_tokens = 1, messages = new[] { new { content = new[] { Image(file) } } } });
+            cached.Add(answer.GetProperty("usage").GetProperty("prompt_tokens_details").GetProperty("cached_tokens").GetInt32());
+        }
+        Assert.True(cached[1] > cached[0]);
+        Assert.Equal(cached[1], cached[2]);
     }
 
     private static object Image(byte[] file) => new { type = "image_url", image_url = new { url = TestImages.DataUrl(file) } };
