@@ -1,4 +1,5 @@
 using Mesh.Governance.Http.Joining;
+using Mesh.Joining.Dialling;
 using Mesh.Platform.Discovery;
 using Mesh.Tool.Machines;
 using Spectre.Console.Testing;
@@ -44,6 +45,15 @@ public sealed class JoinPairingTests : IDisposable
         _console.Input.PushTextWithEnter(answer);
         var terminal = new Terminal(_console, _console, true, TimeProvider.System, _ => null);
         Assert.Equal((isOwn, mayAsk), await PairVerb.AskWhoseAsync(terminal, new("", "sam", "", "192.0.2.1", "", 0), CancellationToken.None));
+    }
+
+    [Theory, InlineData("y", true), InlineData("n", false), InlineData("", false)]
+    public async Task A_machine_joins_only_if_the_person_at_it_knows_who_confirmed(string answer, bool joins)
+    {
+        _console.Interactive().Input.PushTextWithEnter(answer);
+        var pairing = new JoinPairing(new(_console, _console, true, TimeProvider.System, _ => null), null, null);
+        var refusal = await Record.ExceptionAsync(() => pairing.ConfirmAsync(CancellationToken.None));
+        Assert.Equal(joins ? null : typeof(JoinRefusedException), refusal?.GetType());
     }
 
     [Fact]

@@ -21,9 +21,6 @@ internal sealed class JoinPairing(Terminal terminal, string? address, string? na
     /// <summary>How the refusal of a revoked machine's return ends, in every release.</summary>
     private const string Revoked = " It needs an invitation.";
 
-    /// <summary>A false mesh can confirm by itself. A person gets this long to stop, and need not press anything to go on.</summary>
-    private static readonly TimeSpan StopTime = TimeSpan.FromSeconds(5);
-
     /// <summary>Whether the machine only comes back as it was.</summary>
     public bool IsRejoin(JoinOptions options) => options.Token is null && address is null && name is null && MachineFolder.WasAdmittedIn(options.Folder);
 
@@ -114,12 +111,15 @@ internal sealed class JoinPairing(Terminal terminal, string? address, string? na
     {
         terminal.Say($"Asking the mesh '{gateway.Mesh}' at {gateway.Address} to take this machine as '{machine}'.");
         var token = await Knocker.PairAsync(gateway, machine, Show, terminal.Clock, cancellationToken);
-        if (terminal.IsInteractive)
-        {
-            terminal.Say($"The mesh has confirmed. If that was not you or your admin, press Ctrl+C within {StopTime.TotalSeconds:0} seconds.");
-            await Task.Delay(StopTime, terminal.Clock, cancellationToken);
-        }
+        await ConfirmAsync(cancellationToken);
         return token;
+    }
+
+    /// <summary>A false mesh can confirm by itself, so the person at this machine must confirm too.</summary>
+    internal async Task ConfirmAsync(CancellationToken cancellationToken)
+    {
+        if (terminal.IsInteractive && !await terminal.ConfirmAsync("A mesh has confirmed the digits. Was that you or your admin?", cancellationToken))
+            throw new JoinRefusedException($"This machine has not joined, because that mesh may be a false one. {OtherWays}");
     }
 
     private void Show(string digits)
