@@ -56,12 +56,14 @@ public static class MeshStart
         if (configuration[PathSettings.Data] is { Length: > 0 } given && Path.GetFullPath(given) is var typed && typed != mesh.Data)
             Console.WriteLine($"This mesh's data is in '{mesh.Data}', where an earlier version put it. To keep it in '{typed}', stop the mesh and move the folder.");
         configuration[PathSettings.Data] = mesh.Data;
+        if (ReplacedHome.IsMarked(mesh.Data) && !string.Equals(configuration[ReplacedHome.AllowSetting], "true", StringComparison.OrdinalIgnoreCase))
+            throw new StartException($"{ReplacedHome.Warning} {ReplacedHome.Remedy}");
         var folder = DataFolder.Hold(mesh.Data);
         LastStart.Write(mesh.Data, configuration);
         if (mesh.Data == Installation.Data)
             Console.WriteLine($"Everything is kept in {mesh.Data}.");
         if (ReplacedHome.IsMarked(mesh.Data))
-            Console.WriteLine($"warning: {ReplacedHome.Warning} {ReplacedHome.Remedy}");
+            Console.WriteLine($"warning: {ReplacedHome.Warning} It runs apart from the mesh, as you asked.");
         return folder;
     }
 

@@ -1,16 +1,22 @@
 using System.Runtime.InteropServices;
 using Mesh.Hosting.Terminal;
+using Mesh.Platform.Paths;
 
 namespace Mesh.Hosting.Stopping;
 
-/// <summary>Ctrl+C, SIGTERM, the end of the terminal and <c>mesh down</c> stop everything in order. A second Ctrl+C waits for nothing.</summary>
+/// <summary>
+/// Ctrl+C, SIGTERM, the end of the terminal, <c>mesh down</c> and the mark of a <see cref="ReplacedHome"/> stop everything in order.
+/// A second Ctrl+C waits for nothing.
+/// </summary>
 public sealed class StopRequests : IDisposable
 {
     private const int Interrupted = 130;
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(2);
     private readonly Action _stop;
     private readonly Screen _screen;
     private readonly StopPort _port;
     private readonly PosixSignalRegistration[] _registrations;
+    private readonly ITimer? _replacement;
     private int _interrupts;
     private static volatile bool _hasCome;
 
@@ -24,10 +30,14 @@ public sealed class StopRequests : IDisposable
         (_stop, _screen) = (stop, screen);
         _registrations = [.. new[] { PosixSignal.SIGINT, PosixSignal.SIGTERM, PosixSignal.SIGHUP }.Select(signal => PosixSignalRegistration.Create(signal, OnSignal))];
         _port = new(data, Stop, time);
+        // A home that was marked at its start runs by its owner's wish. The gateway that marks it may be another process.
+        if (!ReplacedHome.IsMarked(data))
+            _replacement = time.CreateTimer(_ => StopIfReplaced(data), null, PollInterval, PollInterval);
     }
 
     public void Dispose()
     {
+        _replacement?.Dispose();
         _port.Dispose();
         Array.ForEach(_registrations, registration => registration.Dispose());
     }
@@ -37,6 +47,14 @@ public sealed class StopRequests : IDisposable
         signal.Cancel = true;
         if (signal.Signal == PosixSignal.SIGINT && Interlocked.Increment(ref _interrupts) > 1)
             Environment.Exit(Interrupted);
+        Stop();
+    }
+
+    private void StopIfReplaced(string data)
+    {
+        if (_screen.IsStopping || !ReplacedHome.IsMarked(data))
+            return;
+        _screen.Write("Stopping, because this home was replaced. What it stored from now on would not reach the mesh.");
         Stop();
     }
 

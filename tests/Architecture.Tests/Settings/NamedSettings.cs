@@ -14,6 +14,7 @@ internal static class NamedSettings
             + "Default: as last time if machines are paired, else as the console's switch was left, at first off."),
         new("Mesh__Verbose", "`false`", "Print all logs, like `--verbose`. AppHost and `mesh serve` only."),
         new("Mesh__Deterministic", "`false`", "The same request always gets the same tokens. Slower. AppHost and `mesh serve` only."),
+        new("Mesh__AllowReplaced", "`false`", "Start a home whose mesh was restored elsewhere. AppHost and `mesh serve` only."),
         new("Mesh__Sidecar", "", "`embedded` or `daprd`. Default: `daprd` if it is found and starts. AppHost only."),
         new("Mesh__Host", "", "Address or name at which `mesh serve` also serves other devices, like `--host`."),
         new("Mesh__HostApiKey", "", "An API key for that address, with the role `user`, in place of the sign-in link. "

@@ -84,12 +84,14 @@ public sealed class RestoreWalk : IAsyncLifetime
 
         // Both sides say why they are apart.
         await first.Program.SaysAsync("This home was replaced");
+        await first.Program.EndsAsync(0);
+        first = await ServeAsync("first", _gateway, "--Mesh:AllowReplaced=true");
+        await first.Program.SaysAsync("It runs apart from the mesh");
         Assert.Matches("warning +home +This home was replaced", await DoctorAsync("first", first.Router.BaseAddress!.Port));
         await machine.SaysAsync("Chat at");
+        await Eventually.HoldsAsync(async () => (await RunAsync("laptop", "ps")).Contains("is an old home"), "the laptop has met it again", Running.Limit);
         Assert.Matches("answers alone.*is an old home", await RunAsync("laptop", "ps"));
         Assert.Matches("warning +home +This machine cannot reach its mesh.*is an old home", await DoctorAsync("laptop", _door));
-        await DownAsync(first);
-        await (await ServeAsync("first", _gateway)).Program.SaysAsync("This home was replaced");
     }
 
     [SkippableFact]

@@ -84,6 +84,29 @@ public sealed class ProgramTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task A_replaced_home_stops_and_starts_only_if_its_owner_allows_that_or_the_mesh_moves_back()
+    {
+        await AskAsync();
+        _settings.Add(("MESH_PASSPHRASE", "a long passphrase"));
+        await RunAsync(ExitCode.Ok, "backup", "home.backup");
+
+        ReplacedHome.Mark(Data);
+
+        await Eventually.HoldsAsync(() => !DataLock.IsHeld(Data), "the home has stopped");
+        Assert.Contains("this home was replaced", await File.ReadAllTextAsync(ServiceLog.FileIn(Data)));
+        Assert.Contains("This home was replaced", (await RunAsync(ExitCode.Refused, "run", "sums.gguf", Sum)).Error);
+
+        _settings.Add(("Mesh__AllowReplaced", "true"));
+        await AskAsync();
+        await RunAsync(ExitCode.Ok, "down");
+        _settings.RemoveAt(_settings.Count - 1);
+
+        Directory.Move(Data, $"{Data}.old");
+        await RunAsync(ExitCode.Ok, "restore", "home.backup");
+        await AskAsync();
+    }
+
+    [Fact]
     public async Task A_setting_that_only_the_worker_refuses_is_named_too()
     {
         _settings.Add(("Mesh__Worker__MemoryBudget", "much"));
