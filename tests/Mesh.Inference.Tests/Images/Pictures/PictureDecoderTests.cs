@@ -85,7 +85,7 @@ public sealed class PictureDecoderTests
         }
     }
 
-    [Theory, InlineData("plain.jpg"), InlineData("progressive.jpg"), InlineData("plain.png"), InlineData("alpha.webp"), InlineData("animated.gif")]
+    [Theory, InlineData("plain.jpg"), InlineData("progressive.jpg"), InlineData("plain.png"), InlineData("animated.webp"), InlineData("animated.gif")]
     public void A_photo_loses_its_place_and_keeps_its_orientation(string name)
     {
         var (plain, place) = (Read(name), "Lisbon, 2026"u8.ToArray());
