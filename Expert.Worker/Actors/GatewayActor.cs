@@ -1,6 +1,7 @@
 using Dapr.Actors;
 using Dapr.Actors.Runtime;
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Steps;
 using Mesh.Governance.Http;
 using Mesh.Tunnels;
 
@@ -17,10 +18,14 @@ public interface IGatewayActor : IActor
 
     /// <inheritdoc cref="GatewayActorContract.Follow"/>
     Task<MachineChanges> FollowAsync(MachinesQuery query);
+
+    /// <inheritdoc cref="GatewayActorContract.DeletePrompts"/>
+    Task DeletePromptsAsync(PromptDeletions deletions);
 }
 
 [Actor(TypeName = GatewayActorContract.ActorType)]
-internal sealed class GatewayActor(ActorHost host, MachineTunnels tunnels, NodeSleep sleep, TimeProvider time) : Actor(host), IGatewayActor
+internal sealed class GatewayActor(ActorHost host, MachineTunnels tunnels, DeletionRelay relay, NodeSleep sleep, TimeProvider time)
+    : Actor(host), IGatewayActor
 {
     private readonly Dictionary<string, TimeSpan> _heard = [];
 
@@ -46,6 +51,12 @@ internal sealed class GatewayActor(ActorHost host, MachineTunnels tunnels, NodeS
         var wait = TimeSpan.FromTicks(Math.Clamp(query.Wait.Ticks, 0, GatewayActorContract.MaxWait.Ticks));
         await feed.After(query.Position).WaitAsync(wait, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return feed.Read(query.Position);
+    }
+
+    public Task DeletePromptsAsync(PromptDeletions deletions)
+    {
+        relay.Take(deletions);
+        return Task.CompletedTask;
     }
 
     private void Expire()

@@ -1,6 +1,7 @@
 using Dapr.Actors;
 using Dapr.Actors.Runtime;
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Steps;
 using Mesh.Governance.Http;
 using Mesh.Runner;
 
@@ -20,10 +21,14 @@ public interface IWorkerActor : IActor
 
     /// <inheritdoc cref="WorkerActorContract.Follow"/>
     Task<RunnerNews> FollowAsync(NewsQuery query);
+
+    /// <inheritdoc cref="WorkerActorContract.DeletePrompts"/>
+    Task<int> DeletePromptsAsync(PromptDeletions deletions);
 }
 
 [Actor(TypeName = WorkerActorContract.ActorType)]
-internal sealed class WorkerActor(ActorHost host, OwnProfile profile, ExpertOwners owners, NodeSleep sleep) : Actor(host), IWorkerActor
+internal sealed class WorkerActor(ActorHost host, OwnProfile profile, ExpertOwners owners, ModelRunner runner, NodeSleep sleep, TimeProvider time)
+    : Actor(host), IWorkerActor
 {
     private readonly Dictionary<string, (WorkerProfile Profile, TimeSpan Heard)> _workers = [];
 
@@ -45,6 +50,10 @@ internal sealed class WorkerActor(ActorHost host, OwnProfile profile, ExpertOwne
 
     public Task<RunnerNews> FollowAsync(NewsQuery query) => profile.FollowAsync(
         query.Wait < GatewayActorContract.MaxWait ? query : query with { Wait = GatewayActorContract.MaxWait }, CancellationToken.None);
+
+    /// <summary>An actor's turns must be short. After a timeout the work goes on, and the router asks again.</summary>
+    public Task<int> DeletePromptsAsync(PromptDeletions deletions) =>
+        Task.Run(() => runner.DeletePromptsAsync(deletions, CancellationToken.None)).WaitAsync(GatewayActorContract.MaxWait, time);
 
     private void Expire()
     {

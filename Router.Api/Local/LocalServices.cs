@@ -17,6 +17,7 @@ internal static class LocalServices
         var absent = new NoSidecar();
         services.AddSingleton(machine).AddSingleton(machine.Node).AddSingleton<ISpecStore, MachineStore>().AddHostedService<MachineCatalogue>();
         services.AddKeyedSingleton<IStateStore>(IStateStore.Learning, absent).AddKeyedSingleton<IStateStore>(IStateStore.Memories, absent);
+        services.AddKeyedSingleton<IStateStore>(IStateStore.Prompts, absent);
         services.AddSingleton<IResponseStore, RecentResponses>();
         services.AddSingleton(provider => new Residency(provider.GetRequiredService<TimeProvider>()) { IsUsedElsewhere = machine.IsUsedByHome });
         services.AddSingleton(machine.Runner).AddSingleton<IActorCalls>(absent);

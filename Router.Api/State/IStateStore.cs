@@ -4,7 +4,7 @@ namespace Router.Api.State;
 internal interface IStateStore
 {
     /// <summary>The keys of the services.</summary>
-    const string Learning = "learning", Memories = "memories", Access = "access";
+    const string Learning = "learning", Memories = "memories", Access = "access", Prompts = "prompts";
 
     /// <summary>The value is null if there is none. The tag names this state of the key.</summary>
     Task<(T? Value, string Tag)> ReadAsync<T>(string key, CancellationToken cancellationToken) where T : class;

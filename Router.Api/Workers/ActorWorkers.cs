@@ -1,4 +1,5 @@
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Steps;
 using Mesh.Pools.Replicas;
 using Router.Api.Workers.Actors;
 using Router.Api.Workers.Gateways;
@@ -12,6 +13,9 @@ internal sealed class ActorWorkers(
     IActorCalls actors, MachineRoutes routes, Func<ReplicaId, Replica?> find, string router, TimeProvider time) : IWorkers
 {
     private static readonly ReplicaId ListId = new(ExpertId.Parse(WorkerActorContract.Id));
+
+    /// <summary>An actor of its own, so that no question for a profile waits behind a deletion.</summary>
+    private static readonly ReplicaId DeleterId = new(ExpertId.Parse("deletions"));
 
     private readonly ReplicaId _follower = new(ExpertId.Parse($"router-{Guid.NewGuid():N}"));
 
@@ -34,6 +38,15 @@ internal sealed class ActorWorkers(
 
     public Task<RunnerNews> FollowAsync(string worker, NewsQuery query, CancellationToken cancellationToken) => actors.AskAsync<RunnerNews>(
         WorkerActorContract.ActorTypeOn(worker), _follower, WorkerActorContract.Follow, query, cancellationToken);
+
+    public Task<int> DeletePromptsAsync(string worker, PromptDeletions deletions, CancellationToken cancellationToken) => actors.AskAsync<int>(
+        WorkerActorContract.ActorTypeOn(worker), DeleterId, WorkerActorContract.DeletePrompts, deletions, cancellationToken);
+
+    public Task<string[]> ListGatewaysAsync(CancellationToken cancellationToken) => actors.AskAsync<string[]>(
+        GatewayActorContract.ActorType, new(ExpertId.Parse(GatewayActorContract.Id)), GatewayActorContract.List, null, cancellationToken);
+
+    public Task TellGatewayAsync(string gateway, PromptDeletions deletions, CancellationToken cancellationToken) =>
+        actors.TellAsync(GatewayActorContract.ActorTypeOn(gateway), DeleterId, GatewayActorContract.DeletePrompts, deletions, cancellationToken);
 
     public Task GiveUpAsync(Replica row, Wanted wanted, CancellationToken cancellationToken)
     {

@@ -9,6 +9,7 @@ using Mesh.Pools.Table;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
 using Router.Api.Settings;
+using Router.Api.State;
 using Router.Api.Workers.Actors;
 using Router.Api.Workers.Gateways;
 
@@ -69,6 +70,9 @@ internal static class ExpertServices
         services.AddSingleton(provider => ActivatorUtilities.CreateInstance<ExpertTransport>(provider, () => Now(provider).Wanted.Specs.Count));
         services.AddSingleton<IReplicaHost, WorkerReplicaHost>().AddSingleton<IReplicaHost, MachineReplicaHost>().AddHostedService<FleetFollower>();
         services.AddHostedService<KnownModelsNote>();
+        services.TryAddKeyedSingleton<IStateStore>(IStateStore.Prompts, (provider, _) => DaprState.ForFeedback(provider));
+        services.AddSingleton<SavedPromptData>().AddSingleton<IUserData>(provider => provider.GetRequiredService<SavedPromptData>())
+            .AddHostedService(provider => provider.GetRequiredService<SavedPromptData>());
 
         static ReplicaSnapshot Now(IServiceProvider provider) => provider.GetRequiredService<ReplicaTable>().Now;
     }

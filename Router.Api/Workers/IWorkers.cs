@@ -1,4 +1,5 @@
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Steps;
 using Mesh.Pools.Experts;
 using Mesh.Pools.Replicas;
 
@@ -13,6 +14,9 @@ internal interface IWorkers : IRunners
     Task<WorkerProfile> ProfileAsync(string worker, CancellationToken cancellationToken);
 
     Task<RunnerNews> FollowAsync(string worker, NewsQuery query, CancellationToken cancellationToken);
+
+    /// <returns>The number of files that it has deleted.</returns>
+    Task<int> DeletePromptsAsync(string worker, PromptDeletions deletions, CancellationToken cancellationToken);
 
     /// <summary>Takes the replica from the row's worker: it is <see cref="Wanted.Elsewhere"/> or <see cref="Wanted.Gone"/>.</summary>
     Task GiveUpAsync(Replica row, Wanted wanted, CancellationToken cancellationToken);

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net.Sockets;
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Steps;
 using Mesh.Contracts.Streams;
 using Mesh.Contracts.Timing;
 
@@ -37,6 +38,9 @@ internal sealed class LinkRunner(int port, string token, TimeSpan timeout, TimeP
 
     public async Task<DownloadReport> DownloadAsync(DownloadOrder order, Action<Download> progress, CancellationToken cancellationToken) =>
         (await AskAsync(new(order.Spec.Id), new RunnerCall.DownloadFiles(order), cancellationToken, progress)).Report!;
+
+    public async Task<int> DeletePromptsAsync(PromptDeletions deletions, CancellationToken cancellationToken) =>
+        (await AskAsync(default, new RunnerCall.DeletePrompts(deletions), cancellationToken)).Count ?? 0;
 
     public async Task<OpenedStream> OpenStepsAsync(StreamRequest request, CancellationToken cancellationToken)
     {

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Steps;
 using Mesh.Contracts.Streams;
 using Mesh.Pools.Replicas;
 
@@ -26,6 +27,9 @@ internal sealed class LocalWorkers(IReadOnlyList<ILocalRunner> runners, ActorWor
     /// <summary>No sidecar cuts this call short, so it stays open while the mesh sleeps.</summary>
     public Task<RunnerNews> FollowAsync(string worker, NewsQuery query, CancellationToken cancellationToken) =>
         On(worker).FollowAsync(query with { Wait = IdlePace.MaxWithoutStream }, cancellationToken);
+
+    public Task<int> DeletePromptsAsync(string worker, PromptDeletions deletions, CancellationToken cancellationToken) =>
+        On(worker).DeletePromptsAsync(deletions, cancellationToken);
 
     /// <summary>Between "any worker" and the first one, a replica moves only in the table.</summary>
     public Task GiveUpAsync(Replica row, Wanted wanted, CancellationToken cancellationToken) =>

@@ -18,6 +18,7 @@ public static class GatewayServices
         // YARP warns of every client that leaves.
         builder.Logging.AddFilter("Yarp", LogLevel.Error);
         builder.Services.AddSingleton<ActForwarder>().AddSingleton<RouterCalls>().AddSingleton<SplitForecast>().AddSingleton<ExpertOffers>();
+        builder.Services.AddSingleton<DeletionRelay>();
         builder.Services.AddSingleton<MachineDownloads>().AddSingleton<MachineTunnels>().AddSingleton<MachineRelay>().AddSingleton<ReplacedEndpoint>();
         builder.Services.AddSingleton(services => ActivatorUtilities.CreateInstance<FleetRelay>(services, services.GetRequiredService<MachineTunnels>().Changes));
         if (GatewayListener.CanOpen(builder.Configuration))

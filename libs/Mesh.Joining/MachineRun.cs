@@ -7,6 +7,7 @@ using Mesh.Joining.Fetching;
 using Mesh.Joining.Lending;
 using Mesh.Joining.Local;
 using Mesh.Joining.Replicas;
+using Mesh.Ledger.Signing;
 using Mesh.Platform.Paths;
 using Mesh.Runner;
 using Mesh.Runner.Experts;
@@ -24,6 +25,7 @@ internal sealed class MachineRun : IAsyncDisposable
     private readonly JoinOptions _options;
     private readonly TlsIdentity _identity;
     private readonly JoinedMesh _joined;
+    private readonly VerifierKey _key;
     private readonly MachineModels _models;
     private readonly Entrance _entrance;
     private readonly MachineDoor _door;
@@ -39,7 +41,7 @@ internal sealed class MachineRun : IAsyncDisposable
         JoinOptions options, MachineFolder folder, TlsIdentity identity, MachineModels models, Entrance entrance, MeshClock clock, Action<string> say)
     {
         (_options, _joined, _models, _entrance, _clock, _say) = (options, folder.Joined, models, entrance, clock, say);
-        (_identity, _door) = (identity, new(options, folder, identity, entrance, clock, say));
+        (_identity, _key, _door) = (identity, folder.Key.Verifier, new(options, folder, identity, entrance, clock, say));
         var servers = models.All.Where(model => model is { IsServer: true, Replica: not null }).Select(model => model.Spec with { Id = model.Replica!.Value });
         // Only fetched models give way to a stage.
         var served = options.Models ?? (models.HasOwn ? ServedModels.None : ModelFetcher.CatalogueIn(ServedModels.CacheIn(options.Folder)));
@@ -101,7 +103,7 @@ internal sealed class MachineRun : IAsyncDisposable
         var token = RandomNumberGenerator.GetHexString(64);
         builder.Services.AddSingleton<OwnMachineCheck>(() => _models.Membership.IsOwn);
         builder.AddLocalRunner(address: null);
-        builder.Services.AddSingleton(services => ActivatorUtilities.CreateInstance<OwnMachine>(services, _options.Folder, token, _models));
+        builder.Services.AddSingleton(services => ActivatorUtilities.CreateInstance<OwnMachine>(services, _options.Folder, token, _key, _models));
         builder.Services.AddSingleton(services => ActivatorUtilities.CreateInstance<Registrar>(services, _models, _entrance));
         if (string.IsNullOrEmpty(builder.Configuration["Mesh:ModelRoots"]))
             builder.Services.AddSingleton(ModelRoots.Of(() => [.. _models.All.Select(model => model.Spec)]));

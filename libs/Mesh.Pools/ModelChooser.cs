@@ -120,13 +120,13 @@ internal sealed class ModelChooser(
     /// <param name="onUnloaded">Gets the workers' experts that were passed over: to wait for others with every request would push the loaded ones out in turn.</param>
     /// <inheritdoc cref="MemberDraw.Draw"/>
     public ModelChoice Draw(
-        ModelChoice choice, int[] prompt, IEnumerable<string> named, int readers, ulong? key, Random random, Action<ExpertId> onUnloaded)
+        ModelChoice choice, int[] prompt, ulong owner, IEnumerable<string> named, int readers, ulong? key, Random random, Action<ExpertId> onUnloaded)
     {
         if (prompt.Length > ContextWindow.Of(choice.Members.Select(e => e.Model!)))
             return choice;
         var favourites = rules.FavouritesOf(choice.Pool).Concat(named)
             .Select(name => ExpertId.TryParse(name, out var id) ? id : default).Where(name => experts.ExpertOf(name) == name)
-            .Concat(key is null ? choice.Pool.Loop.ExpertsBefore(prompt) : []).Distinct().Select(Fitting).OfType<ExpertStatus>();
+            .Concat(key is null ? choice.Pool.Loop.ExpertsBefore(prompt, owner) : []).Distinct().Select(Fitting).OfType<ExpertStatus>();
         var drawn = _draw.Draw(experts.Experts, favourites, Loaded, readers, key);
         // The first members are the same for every request, so they stay loaded.
         if (drawn.Count < readers)

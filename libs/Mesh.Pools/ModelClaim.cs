@@ -75,10 +75,10 @@ internal sealed class ModelClaim(
     private ExpertId? Only => Choice.IsAlone ? Members[0].Id : null;
 
     /// <inheritdoc cref="ModelChooser.Draw"/>
-    public void Draw(int[] prompt, IEnumerable<string> named, int readers, ulong? key)
+    public void Draw(int[] prompt, ulong owner, IEnumerable<string> named, int readers, ulong? key)
     {
         var unloaded = new List<ExpertId>();
-        Choice = chooser.Draw(Choice, prompt, named, readers, key, random, unloaded.Add);
+        Choice = chooser.Draw(Choice, prompt, owner, named, readers, key, random, unloaded.Add);
         Members = Packing.Fitting(Choice.Members, 0);
         // They get their turn later, if there is room for them.
         foreach (var expert in unloaded.Take(keepAlive == TimeSpan.Zero || SpareOnly ? 0 : readers))

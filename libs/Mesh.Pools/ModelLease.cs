@@ -109,9 +109,10 @@ public sealed class ModelLease : IDisposable
     /// <summary>Of a large ensemble, draws the experts that this request considers. Before <see cref="LoadAsync"/>; without it they are the first ones.</summary>
     /// <param name="options">The settings that the request is answered with.</param>
     /// <param name="favourites">Of this request, beside those of <see cref="IPoolRules.FavouritesOf"/>.</param>
-    public void Draw(int[] prompt, long? seed, EnsembleOptions options, IEnumerable<string> favourites)
+    /// <param name="owner">Of the prompt in the prompt cache.</param>
+    public void Draw(int[] prompt, ulong owner, long? seed, EnsembleOptions options, IEnumerable<string> favourites)
     {
-        _claim.Draw(prompt, favourites, options.MaxReaders, seed is not null || options.Deterministic ? Rotation.KeyOf(prompt, seed) : null);
+        _claim.Draw(prompt, owner, favourites, options.MaxReaders, seed is not null || options.Deterministic ? Rotation.KeyOf(prompt, seed) : null);
         (Wanted, _routing) = (_claim.Wanted, null);
     }
 

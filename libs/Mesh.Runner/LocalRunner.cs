@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.IO.Pipelines;
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Steps;
 using Mesh.Contracts.Streams;
 using Mesh.Runner.Experts;
 using Mesh.Runner.Steps;
@@ -61,6 +62,9 @@ public sealed class LocalRunner(
             return downloads.RunAsync(order, progress, cancellationToken);
         }, cancellationToken);
 
+    public Task<int> DeletePromptsAsync(PromptDeletions deletions, CancellationToken cancellationToken) =>
+        CallAsync(default, () => runner.DeletePromptsAsync(deletions, cancellationToken), cancellationToken);
+
     /// <summary>Makes a call that has come over a link or a tunnel. A failure is in the reply.</summary>
     public async Task<RunnerReply> AnswerAsync(RunnerCall call, Action<Download> progress, CancellationToken token)
     {
@@ -76,6 +80,7 @@ public sealed class LocalRunner(
                 RunnerCall.Digest(var replica) => new(Hash: await DigestAsync(replica, token)),
                 RunnerCall.Tokenizer(var replica, var offset) => new(Bytes: await TokenizerAsync(replica, offset, token)),
                 RunnerCall.DownloadFiles(var order) => new(Report: await DownloadAsync(order, progress, token)),
+                RunnerCall.DeletePrompts(var deletions) => new(Count: await DeletePromptsAsync(deletions, token)),
                 _ => new(Fault: "The runner has no such call."),
             };
         }

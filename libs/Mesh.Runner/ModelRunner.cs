@@ -1,4 +1,5 @@
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Steps;
 using Mesh.Platform.Catalog;
 using Mesh.Platform.Power;
 using Mesh.Runner.Experts;
@@ -106,6 +107,10 @@ public sealed partial class ModelRunner(
     public Task<string> DigestAsync(ExpertSpec spec) => identities.DigestAsync(Want(Wanted.Unchanged, spec));
 
     public Task<byte[]> TokenizerAsync(ExpertSpec spec, int offset) => _tokenizers.ReadAsync(Want(Wanted.Unchanged, spec), offset);
+
+    /// <inheritdoc cref="IExpertLoader.DeletePromptsAsync"/>
+    public Task<int> DeletePromptsAsync(PromptDeletions deletions, CancellationToken cancellationToken) =>
+        loader.DeletePromptsAsync(deletions, cancellationToken);
 
     public HostedExpert[] List()
     {

@@ -4,13 +4,13 @@ using Microsoft.Extensions.Hosting;
 
 namespace Mesh.Runner;
 
-/// <summary>Deletes expired conversations, also while no model is loaded.</summary>
+/// <summary>Deletes expired conversations, from the start on, and also while no model is loaded.</summary>
 public sealed class PromptCacheExpiry(IExpertLoader loader, TimeProvider time) : BackgroundService
 {
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         using var timer = new PeriodicTimer(TimeSpan.FromMinutes(10), time);
-        while (await timer.WaitForNextTickAsync(stoppingToken))
+        do
             try
             {
                 if (loader is LlamaExpertLoader { Options.PromptCacheFolder: { Length: > 0 } folder })
@@ -20,5 +20,6 @@ public sealed class PromptCacheExpiry(IExpertLoader loader, TimeProvider time) :
             {
                 // A model that saves there warns of it.
             }
+        while (await timer.WaitForNextTickAsync(stoppingToken));
     }
 }

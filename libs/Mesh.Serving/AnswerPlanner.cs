@@ -61,7 +61,8 @@ internal sealed class AnswerPlanner(ModelDirectory models, IRoutingFilter[] filt
             meter?.OnPrompt(prompts.Sum(prompt => prompt.Length), maxTokens);
             Check(request, model, prompts);
             if (model.NeedsDraw)
-                model.Draw(prompts.MaxBy(p => p.Length)!, settings.Sampling.Seed, Options(request, model), await FavouritesAsync(request, model.Pool, cancellationToken));
+                model.Draw(prompts.MaxBy(p => p.Length)!, request.SaltedOwner, settings.Sampling.Seed, Options(request, model),
+                    await FavouritesAsync(request, model.Pool, cancellationToken));
             if (request.Begun is { } begun)
                 Continuations.CheckPlanned(new(new(request, model, prompts, maxTokens), model), begun.Origin);
             var overflow = await AwaitModelAsync(LoadAsync(request, model, prompts, maxTokens, cancellationToken), sink, cancellationToken);

@@ -9,7 +9,7 @@ namespace Mesh.Tunnels;
 
 /// <summary>The runners of the fleets' workers that have dialled this gateway. A worker is cut off as soon as its key no longer holds.</summary>
 /// <param name="changes">Tells routers of workers that come, go or change.</param>
-public sealed partial class FleetRelay(MachineFeed changes, IMeshNode node, TimeProvider time, ILogger<FleetRelay> log)
+public sealed partial class FleetRelay(MachineFeed changes, IMeshNode node, DeletionRelay deletions, TimeProvider time, ILogger<FleetRelay> log)
     : BackgroundService, IModelRunner
 {
     /// <summary>For a batch of texts or the hash of a large file, which may wait for a load too.</summary>
@@ -50,6 +50,7 @@ public sealed partial class FleetRelay(MachineFeed changes, IMeshNode node, Time
         if (!tunnel.IsAdmitted)
             tunnel.Close();
         LogDialled(worker.Name);
+        _ = deletions.FollowAsync(tunnel);
         var reason = await tunnel.RunAsync(() => Tell(tunnel, isConnected: true));
         Tell(tunnel, isConnected: false);
         LogGone(worker.Name, reason);

@@ -5,7 +5,8 @@ using Mesh.Governance.Members;
 namespace Mesh.Tunnels;
 
 /// <summary>The machines that have dialled this gateway. One that people revoke is cut off as soon as the configuration says so.</summary>
-public sealed partial class MachineTunnels(IMeshNode node, TimeProvider time, ILogger<MachineTunnels> log) : BackgroundService, ITunnelHost
+public sealed partial class MachineTunnels(IMeshNode node, DeletionRelay deletions, TimeProvider time, ILogger<MachineTunnels> log)
+    : BackgroundService, ITunnelHost
 {
     /// <summary>The more machines there are, the more rarely an idle one is checked: all together cost about the same.</summary>
     private const double WaitSecondsPerMachine = 0.5, MinWaitSeconds = 2, MaxWaitSeconds = 120, MinTimeoutSeconds = 5, MaxTimeoutSeconds = 15;
@@ -50,6 +51,7 @@ public sealed partial class MachineTunnels(IMeshNode node, TimeProvider time, IL
         old?.Close();
         Check(tunnel);   // it may have been revoked since it was let in
         LogDialled(machine.Name);
+        _ = deletions.FollowAsync(tunnel);
         var reason = await tunnel.RunAsync();
         lock (_gate)
             if (_open.TryRemove(new(machine.Name, tunnel)))

@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using Mesh.Contracts.Images;
 using Mesh.Contracts.Observations;
+using Mesh.Contracts.Steps;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Governance.Configurations;
 using Mesh.Governance.Http;
@@ -31,7 +32,8 @@ internal sealed class ObservationFilter(UnsureAnswers unsure, RouterMeter meter,
 
     public IChoiceObserver? Observe(Completion completion, CompletionChoice choice)
     {
-        var showsText = !KeepAtHome(completion) && unsure.KeepsTexts;
+        // The agent stores what it makes of a text.
+        var showsText = !KeepAtHome(completion) && unsure.KeepsTexts && completion.Settings.Caching == PromptCaching.Saved;
         return showsText && completion.Settings.Kind == RequestKind.User ? new ChoiceObserver(unsure, completion, choice) : null;
     }
 

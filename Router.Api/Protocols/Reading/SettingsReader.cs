@@ -115,6 +115,7 @@ internal sealed class SettingsReader(ModelDirectory models, IOptions<RouterOptio
             Sampling = sampling,
             SkipsMemory = mesh?.Flag("memory", otherwise: true) == false,
             Caching = ReadCaching(body),
+            CacheSalt = body.TryGet("cache_salt", out var salt) && salt.ValueKind != JsonValueKind.Null ? salt.GetRawText() : null,
             Trace = mesh?.Flag("trace") ?? false,
             Kind = mesh?.Flag("background") == true || mesh?.Flag("spare_only") == true ? RequestKind.Background : RequestKind.User,
             Tier = ReadTier(body),
@@ -177,6 +178,7 @@ internal sealed class SettingsReader(ModelDirectory models, IOptions<RouterOptio
     /// <summary>Other values are ignored. OpenAI's clients have had both spellings.</summary>
     private static PromptCaching ReadCaching(in JsonFields body) =>
         Switches.Read(body, "cache_prompt") == false ? PromptCaching.Off
+        : Switches.Read(body, "store") == false ? PromptCaching.InMemory
         : body.TryGet("prompt_cache_retention", out var kept) && kept.ValueKind == JsonValueKind.String
             && (kept.ValueEquals("in_memory") || kept.ValueEquals("in-memory")) ? PromptCaching.InMemory
         : PromptCaching.Saved;

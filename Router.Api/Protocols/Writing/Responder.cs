@@ -23,7 +23,7 @@ internal sealed class Responder(IAnswerServer server, AnswerBuffers buffers, ILo
 
     public async Task AnswerAsync(HttpContext context, AnswerRequest request, AnswerFormat format)
     {
-        request = request with { Caller = Caller.Of(context).Id };
+        request = request with { Caller = Caller.Of(context).Id, CacheOwner = CacheOwner.Of(context) };
         ModelAccess.Of(context)?.Check(request.Settings);
         if (request.Settings.Kind != RequestKind.Preview && context.Request.Headers[SessionHeader].ToString() is { Length: > 0 } session)
             request = session.Length <= MaxSession ? request with { Session = session } : throw ApiErrors.Invalid(SessionHeader,

@@ -16,6 +16,9 @@ public static class GatewayActorContract
     /// </summary>
     public const string Follow = "FollowAsync";
 
+    /// <summary><c>PromptDeletions -> ()</c>: the gateway passes them on to its machines and fleets, also to those that connect later.</summary>
+    public const string DeletePrompts = "DeletePromptsAsync";
+
     public static readonly TimeSpan AnnounceInterval = TimeSpan.FromSeconds(5);
 
     /// <summary>Dapr cancels actor calls older than 2 s whenever a host comes or goes.</summary>

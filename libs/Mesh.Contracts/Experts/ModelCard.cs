@@ -167,7 +167,8 @@ public sealed record ModelCard
     public bool LacksPromptCache { get; init; }
 
     /// <summary>It is loaded and answers a <see cref="Steps.StateStep"/>. An earlier release would take that for a broken stream.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    /// <remarks>The name says which blocks it exchanges.</remarks>
+    [JsonPropertyName("sharesStates41"), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool SharesStates { get; init; }
 
     /// <summary>Null where its file says nothing of it, and from an earlier release.</summary>

@@ -17,6 +17,9 @@ public static class WorkerActorContract
     /// <summary><c>NewsQuery -> RunnerNews</c>. It waits for a change, so each router calls an actor with an id of its own.</summary>
     public const string Follow = "FollowAsync";
 
+    /// <summary><c>PromptDeletions -> int</c>: the number of files that the actor's worker has deleted.</summary>
+    public const string DeletePrompts = "DeletePromptsAsync";
+
     public const int MaxWorkers = 256;
 
     /// <summary>The longest pause between two announcements of a worker.</summary>

@@ -70,9 +70,11 @@ public sealed record ServerRequest(string Model, int? MaxTokens)
     /// <summary>How long the model stays loaded; negative: for ever. It is a hint, since it does not change the answer.</summary>
     public TimeSpan? KeepAlive { get; init; }
 
-    /// <summary>A hint for llama-server and other meshes. It is not relayed to joined machines, whose releases refuse unknown fields.</summary>
-    [JsonIgnore]
+    /// <summary>A hint for llama-server and other meshes.</summary>
     public PromptCaching Caching { get; init; }
+
+    /// <summary>Differs for each user. A server that cannot keep users apart by it reports no cached tokens. Null: no user asks.</summary>
+    public string? CacheSalt { get; init; }
 }
 
 /// <param name="Role">system, user, assistant or tool.</param>

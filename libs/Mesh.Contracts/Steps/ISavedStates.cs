@@ -1,19 +1,20 @@
 namespace Mesh.Contracts.Steps;
 
 /// <summary>A piece of what a model has computed for a text: the attention state of some tokens, or a checkpoint.</summary>
-/// <param name="Name">A hash over the model and all tokens up to its end. It is the same on every machine that can use the block.</param>
+/// <param name="Name">A hash over the model, all tokens up to its end, and the owner of a private block. It is the same on every machine.</param>
 /// <param name="Bytes">Its length as it is sent, above 0.</param>
 /// <param name="Tokens">With this block and those before it in a list, a replica need not read so many tokens of the text.</param>
 public readonly record struct SavedBlock(UInt128 Name, long Bytes, int Tokens);
 
 /// <summary>
-/// The prompt cache of one replica, for copying conversations to another. It gives and takes only what is public
-/// (<see cref="CacheScope.PublicLength"/>). Safe for concurrent use.
+/// The prompt cache of one replica, for copying conversations to another. It gives and takes only what may be saved
+/// (<see cref="CacheScope.SavedLength"/>). Safe for concurrent use.
 /// </summary>
 public interface ISavedStates
 {
     /// <summary>The blocks that a replica needs to go on with a text, in the order to send them; empty where this one has none.</summary>
-    Task<IReadOnlyList<SavedBlock>> ListAsync(ReadOnlyMemory<int> text, CancellationToken cancellationToken);
+    /// <remarks>Each is public, or the scope's own.</remarks>
+    Task<IReadOnlyList<SavedBlock>> ListAsync(ReadOnlyMemory<int> text, CacheScope scope, CancellationToken cancellationToken);
 
     bool Has(UInt128 name);
 

@@ -2,6 +2,7 @@ namespace Mesh.Contracts.Steps;
 
 /// <summary>
 /// Hashes of the beginnings of a text, by which a router tells what a replica has in its prompt cache. They are the same in every process, so they can be sent.
+/// Behind the public start they differ for each owner, so the choice of a replica tells nothing of what others have asked.
 /// </summary>
 public static class PromptMarks
 {
@@ -31,7 +32,7 @@ public static class PromptMarks
     /// <param name="tokens">At most <see cref="StepLimits.Tokens"/>; of a longer text only so many count.</param>
     /// <param name="marks">Room for <see cref="Max"/>.</param>
     /// <returns>How many were written.</returns>
-    public static int Write(ReadOnlySpan<int> tokens, Span<ulong> marks)
+    public static int Write(ReadOnlySpan<int> tokens, Span<ulong> marks, CacheScope scope = default)
     {
         var (hash, count, blocks) = (Empty, 0, Math.Min(tokens.Length, StepLimits.Tokens) / Block);
         for (var block = 1; block <= blocks; block++)
@@ -39,17 +40,19 @@ public static class PromptMarks
             foreach (var token in tokens.Slice((block - 1) * Block, Block))
                 hash = Add(hash, token);
             if (IsAlwaysMarked(block) || block > blocks - LastBlocks)
-                marks[count++] = hash;
+                marks[count++] = MarkOf(hash, block * Block, scope);
         }
         return count;
     }
 
     /// <summary>The hash of the text up to the end of each of its blocks.</summary>
-    public static ulong[] AllOf(ReadOnlySpan<int> tokens)
+    public static ulong[] AllOf(ReadOnlySpan<int> tokens, CacheScope scope = default)
     {
         var (hashes, hash) = (new ulong[tokens.Length / Block], Empty);
         for (var i = 0; i < hashes.Length * Block; i++)
-            hashes[i / Block] = hash = Add(hash, tokens[i]);
+            hashes[i / Block] = MarkOf(hash = Add(hash, tokens[i]), i + 1, scope);
         return hashes;
     }
+
+    private static ulong MarkOf(ulong hash, int length, CacheScope scope) => length <= scope.PublicLength ? hash : hash ^ scope.Owner;
 }

@@ -36,7 +36,7 @@ public sealed class StateServer(ISavedStates states, TimeProvider time)
         using var end = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
         return step.Action switch
         {
-            StateAction.List => StateStep.Encode(await states.ListAsync(step.Text, end.Token)),
+            StateAction.List => StateStep.Encode(await states.ListAsync(step.Text, step.Scope, end.Token)),
             StateAction.Has => states.Has(step.Block.Name) ? [] : null,
             StateAction.Read => new byte[step.Length] is var part && states.TryRead(step.Block.Name, step.Offset, part) ? part : null,
             _ => await WriteAsync(step, end.Token) ? [] : null,

@@ -34,6 +34,9 @@ public sealed record StateStep(StateAction Action, SavedBlock Block = default, i
     /// <summary>Of a list: at most <see cref="StepLimits.Tokens"/>.</summary>
     public ReadOnlyMemory<int> Text { get; init; }
 
+    /// <summary>Of a list's text.</summary>
+    public CacheScope Scope { get; init; }
+
     /// <summary>Of a write: <see cref="Length"/> bytes.</summary>
     public ReadOnlyMemory<byte> Bytes { get; init; }
 
@@ -71,14 +74,16 @@ public sealed record StateStep(StateAction Action, SavedBlock Block = default, i
     }
 
     /// <summary>
-    /// The action (byte). A list goes on with its text (varint count, varints). The others go on with the name's upper and lower half,
-    /// the block's length and the transfer (u64 each), the part (varint), and for a write its bytes.
+    /// The action (byte). A list goes on with its scope (u64, varint) and its text (varint count, varints).
+    /// The others go on with the name's upper and lower half, the block's length and the transfer (u64 each), the part (varint), and for a write its bytes.
     /// </summary>
     internal void Write(ref WireWriter writer)
     {
         writer.Byte((byte)Action);
         if (Action == StateAction.List)
         {
+            writer.UInt64(Scope.Packed);
+            writer.Varint((uint)Scope.PrivateFrom);
             writer.Varint((uint)Text.Length);
             foreach (var token in Text.Span)
                 writer.Varint((uint)token);
@@ -97,10 +102,11 @@ public sealed record StateStep(StateAction Action, SavedBlock Block = default, i
         var action = (StateAction)reader.Byte();
         if (action == StateAction.List)
         {
+            var scope = CacheScope.Unpack(reader.UInt64(), reader.Varint(CacheScope.Nowhere, "the first private position"));
             var text = new int[reader.Varint(Math.Min(StepLimits.Tokens, reader.Rest.Length), "the number of tokens")];
             for (var i = 0; i < text.Length && reader.Error is null; i++)
                 text[i] = StepCodec.ReadToken(ref reader);
-            return new(action) { Text = text };
+            return new(action) { Text = text, Scope = scope };
         }
         var step = new StateStep(action, new(new(reader.UInt64(), reader.UInt64()), (long)reader.UInt64(), 0))
         {

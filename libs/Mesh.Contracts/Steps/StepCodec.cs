@@ -14,7 +14,7 @@ namespace Mesh.Contracts.Steps;
 /// and each distribution is followed by its own. Both are <see cref="TokenValues"/>. Earlier releases refuse such messages, and are never sent any.
 /// The same holds for images. A request with <see cref="AboutImage"/> as its position goes on with an <see cref="ImageStep"/>. Its reply ends with the tokens
 /// (varint count, varints) or the fault (varint length, UTF-8), where its status has those.
-/// It also holds for a request with a <see cref="CacheScope"/>, which has <see cref="Extended"/> added to its drafts. The owner (u64) and the position (varint) follow them.
+/// It also holds for a request with a <see cref="CacheScope"/>, which has <see cref="Extended"/> added to its drafts. <see cref="CacheScope.Packed"/> (u64) and the position (varint) follow them.
 /// With <see cref="AboutStates"/> as its position, a request goes on with a <see cref="StateStep"/>. Its reply ends with a length and bytes.
 /// A request may have a <see cref="StepSampling"/> before it.
 /// </summary>
@@ -57,7 +57,7 @@ public static class StepCodec
         writer.Varint((uint)(request.Drafts + (scope.Owner != 0 ? Extended : 0)));
         if (scope.Owner != 0)
         {
-            writer.UInt64(scope.Owner);
+            writer.UInt64(scope.Packed);
             writer.Varint((uint)scope.PrivateFrom);
         }
         writer.Varint((uint)request.Scores);
@@ -102,7 +102,7 @@ public static class StepCodec
         var count = reader.Varint(StepLimits.Tokens, "the number of tokens");
         into.Drafts = ReadCount(ref reader, StepLimits.Drafts, "drafts", out var hasScope);
         if (hasScope)
-            into.Scope = new(reader.UInt64(), reader.Varint(CacheScope.Nowhere, "the first private position"));
+            into.Scope = CacheScope.Unpack(reader.UInt64(), reader.Varint(CacheScope.Nowhere, "the first private position"));
         into.Scores = reader.Varint(StepLimits.Tokens, "scores");
         into.Continuation = ReadCount(ref reader, StepLimits.Drafts, "continuation", out var hasBiases);
         if (into.Continuation > 0)

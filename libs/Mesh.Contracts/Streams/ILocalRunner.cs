@@ -1,4 +1,5 @@
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Steps;
 
 namespace Mesh.Contracts.Streams;
 
@@ -9,6 +10,9 @@ public interface ILocalRunner : IRunner
 
     /// <summary>Answers as soon as a status has changed since the query's revision, or when its wait is over.</summary>
     Task<RunnerNews> FollowAsync(NewsQuery query, CancellationToken cancellationToken);
+
+    /// <returns>The number of files that it has deleted.</returns>
+    Task<int> DeletePromptsAsync(PromptDeletions deletions, CancellationToken cancellationToken);
 
     Task<OpenedStream> OpenStepsAsync(StreamRequest request, CancellationToken cancellationToken);
 }

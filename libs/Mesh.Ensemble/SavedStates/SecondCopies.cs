@@ -24,7 +24,7 @@ internal sealed partial class SecondCopies(StateClient client, IExpertPool pool,
     private TimeSpan Now => time.GetElapsedTime(0);
 
     /// <summary>A conversation goes on, so its copy can wait for the end of this turn.</summary>
-    public void OnBegun(ExpertPeer source, PublicText text)
+    public void OnBegun(ExpertPeer source, SavedText text)
     {
         lock (_waiting)
             if (IndexOf(source, text) is >= 0 and var index && Now - _waiting[index].Since < MaxWait)
@@ -33,7 +33,7 @@ internal sealed partial class SecondCopies(StateClient client, IExpertPool pool,
 
     /// <param name="replicas">Those that the request allowed.</param>
     /// <param name="prompt">Tokens of the text before the answer.</param>
-    public void OnEnded(ExpertPeer source, ExpertPeer[] replicas, PublicText text, int prompt)
+    public void OnEnded(ExpertPeer source, ExpertPeer[] replicas, SavedText text, int prompt)
     {
         lock (_waiting)
         {
@@ -46,7 +46,8 @@ internal sealed partial class SecondCopies(StateClient client, IExpertPool pool,
         }
     }
 
-    private int IndexOf(ExpertPeer source, PublicText text) => _waiting.FindIndex(turn => turn.Source.Id == source.Id
+    private int IndexOf(ExpertPeer source, SavedText text) => _waiting.FindIndex(turn => turn.Source.Id == source.Id
+        && turn.Text.Scope.Owner == text.Scope.Owner
         && turn.Text.Tokens.AsSpan().CommonPrefixLength(text.Tokens) >= turn.Prompt - Math.Min(LooseEnd, turn.Prompt / 8));
 
     /// <summary>To be called under the lock.</summary>
@@ -125,5 +126,5 @@ internal sealed partial class SecondCopies(StateClient client, IExpertPool pool,
     private static partial void LogCopied(ILogger logger, int tokens, string source, string target);
 
     /// <param name="Since">When the oldest turn ended that has no copy.</param>
-    private sealed record Turn(ExpertPeer Source, ExpertPeer[] Replicas, PublicText Text, int Prompt, TimeSpan Since, TimeSpan Due, int Tries = 1);
+    private sealed record Turn(ExpertPeer Source, ExpertPeer[] Replicas, SavedText Text, int Prompt, TimeSpan Since, TimeSpan Due, int Tries = 1);
 }

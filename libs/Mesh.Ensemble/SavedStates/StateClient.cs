@@ -18,13 +18,13 @@ internal sealed class StateClient(TimeProvider time, Func<bool> maySpeak)
     public static int TokensOf(IEnumerable<SavedBlock> blocks) => blocks.Select(block => block.Tokens).DefaultIfEmpty().Max();
 
     /// <summary>The replica's blocks for the first tokens of a text. The router remembers how far they go.</summary>
-    public async Task<SavedBlock[]> ListAsync(ExpertPeer peer, PublicText text, int length, CancellationToken cancellationToken)
+    public async Task<SavedBlock[]> ListAsync(ExpertPeer peer, SavedText text, int length, CancellationToken cancellationToken)
     {
-        var step = new StateStep(StateAction.List) { Text = text.Tokens.AsMemory(0, length) };
+        var step = new StateStep(StateAction.List) { Text = text.Tokens.AsMemory(0, length), Scope = text.Scope };
         var blocks = step.Decode(await AskAsync(peer, step, cancellationToken));
         var tokens = TokensOf(blocks);
         text.MarkAt(peer, tokens);
-        if (tokens >= PublicText.MinTokens)
+        if (tokens >= SavedText.MinTokens)
             peer.Load.Saved.BytesPerToken = int.CreateSaturating(blocks.Sum(block => block.Bytes) / tokens);
         return blocks;
     }

@@ -5,7 +5,7 @@ namespace Mesh.Ensemble.SavedStates;
 
 /// <summary>Looks for the state of one text among replicas, while a session waits.</summary>
 /// <param name="tokenSeconds">For reading one token.</param>
-internal sealed class StateSearch(StateClient client, PublicText text, double tokenSeconds, TimeProvider time)
+internal sealed class StateSearch(StateClient client, SavedText text, double tokenSeconds, TimeProvider time)
 {
     private const int MaxAsked = 16;
 

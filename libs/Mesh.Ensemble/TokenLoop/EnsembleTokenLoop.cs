@@ -90,7 +90,7 @@ public sealed class EnsembleTokenLoop : ITokenLoop
         return Generation.RunAsync(this, request, cancellationToken);
     }
 
-    public IReadOnlyList<ExpertId> ExpertsBefore(ReadOnlySpan<int> prompt) => Rotation.ExpertsBefore(prompt, forgets: false);
+    public IReadOnlyList<ExpertId> ExpertsBefore(ReadOnlySpan<int> prompt, ulong owner) => Rotation.ExpertsBefore(prompt, owner, forgets: false);
 
     public void Disown(ExpertId replica)
     {

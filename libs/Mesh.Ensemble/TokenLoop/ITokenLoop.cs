@@ -23,7 +23,8 @@ public interface ITokenLoop
 
     /// <summary>The experts that had the conversation's last turn, where a session had to choose among many.</summary>
     /// <param name="prompt">At least one token.</param>
-    IReadOnlyList<ExpertId> ExpertsBefore(ReadOnlySpan<int> prompt) => [];
+    /// <param name="owner">See <see cref="CacheScope.Owner"/>.</param>
+    IReadOnlyList<ExpertId> ExpertsBefore(ReadOnlySpan<int> prompt, ulong owner) => [];
 
     /// <summary>
     /// A replica was found to answer otherwise than the model it declares. Answers under way go on without it, from the first token that would have been another and
@@ -138,7 +139,8 @@ public interface IOwnPrompts
 /// <param name="Tokens">The prompt's token ids, at least one.</param>
 /// <param name="Ends">Tokens that end a text in this markup alone: what the expert gives them is given to <paramref name="End"/>.</param>
 /// <param name="End">One of <see cref="GenerationRequest.EndTokens"/>.</param>
-public sealed record OwnPrompt(ReadOnlyMemory<int> Tokens, IReadOnlyList<int> Ends, int End);
+/// <param name="PublicLength">See <see cref="CacheScope.PublicLength"/>.</param>
+public sealed record OwnPrompt(ReadOnlyMemory<int> Tokens, IReadOnlyList<int> Ends, int End, int PublicLength = 0);
 
 /// <summary>Is told how one generation goes, by the token loop itself: what it does must be quick and must not throw.</summary>
 public interface IGenerationObserver

@@ -60,7 +60,7 @@ internal sealed class ReplicaChoice(EnsembleTokenLoop loop, SessionText text, in
         var isConversation = holder.Cached > best.Cached && holder.Cached * 4 >= text.Count;
         if (isConversation && (holder with { Seconds = holder.Seconds * Loyalty }).Beats(best))
             best = holder;
-        var isWorthATry = unused.Peer is not null && unused.Rank >= best.Rank && best.Cached - unused.Cached < PublicText.MinTokens;
+        var isWorthATry = unused.Peer is not null && unused.Rank >= best.Rank && best.Cached - unused.Cached < SavedText.MinTokens;
         return isWorthATry && best.Peer!.Load.LastingSessions >= Crowd ? unused.Peer : best.Peer;
     }
 
@@ -81,40 +81,40 @@ internal sealed class ReplicaChoice(EnsembleTokenLoop loop, SessionText text, in
         if (scope.IsBackground)
             return;
         Span<ulong> marks = stackalloc ulong[PromptMarks.Max];
-        peer.Load.Prompts.Add(marks[..PromptMarks.Write(text.Tokens, marks)]);
+        peer.Load.Prompts.Add(marks[..PromptMarks.Write(text.Tokens, marks, scope.NoLaterThan(text.Anchor))]);
     }
 
     /// <summary>Who can give most of the text's state, how many tokens, and how many the conversation's holder has, if it is sound.</summary>
     private (ExpertPeer? Source, int Saved, int Held) Survey(ExpertPeer[] replicas, ExpertPeer? except, long now)
     {
         var (source, saved, held) = (default(ExpertPeer), 0, 0);
-        foreach (var peer in text.Count < PublicText.MinTokens ? [] : replicas)
+        foreach (var peer in text.Count < SavedText.MinTokens ? [] : replicas)
         {
             if (peer.GivesStates(now) && SavedAt(peer) is var tokens && tokens > saved)
                 (source, saved) = (peer, tokens);
             if (peer.Replica != except?.Replica && peer.Load.IsSound(now))
                 held = Math.Max(held, CachedAt(peer));
         }
-        return (source, saved, saved - held < PublicText.MinTokens ? held : 0);
+        return (source, saved, saved - held < SavedText.MinTokens ? held : 0);
     }
 
     private double SecondsWith(ExpertPeer source, int saved, ExpertPeer peer, int answer, long now)
     {
         var own = SavedAt(peer);
-        var fetch = saved - own < PublicText.MinTokens ? double.PositiveInfinity
+        var fetch = saved - own < SavedText.MinTokens ? double.PositiveInfinity
             : peer.Load.Saved.SecondsFor((long)(saved - own) * source.Load.Saved.BytesPerToken, source.Replica, now);
         return Math.Min(SecondsAt(peer, text.Count - own, answer, now), fetch + SecondsAt(peer, text.Count - saved, answer, now));
     }
 
     private int SavedAt(ExpertPeer peer) =>
-        peer.SharesStates ? Math.Min(scope.PublicLength, Math.Max(CachedAt(peer), LengthIn(peer.Load.Saved.Texts))) : 0;
+        peer.SharesStates ? Math.Min(scope.SavedLength, Math.Max(CachedAt(peer), LengthIn(peer.Load.Saved.Texts))) : 0;
 
     private int CachedAt(ExpertPeer peer) => LengthIn(peer.Load.Prompts);
 
     private int LengthIn(KnownPrompts known)
     {
         if (_hashes is null || _hashed != (text.Appended, text.Epoch))
-            (_hashes, _hashed) = (PromptMarks.AllOf(text.Tokens), (text.Appended, text.Epoch));
+            (_hashes, _hashed) = (PromptMarks.AllOf(text.Tokens, scope.NoLaterThan(text.Anchor)), (text.Appended, text.Epoch));
         return known.LengthOf(_hashes);
     }
 

@@ -26,13 +26,13 @@ public sealed class Rotation
         return hash;
     }
 
-    /// <summary>The experts of the latest session whose whole prompt this longer one begins with. The same prompt again is a new conversation.</summary>
+    /// <summary>The experts of the owner's latest session whose whole prompt this longer one begins with. The same prompt again is a new conversation.</summary>
     /// <param name="forgets">A conversation goes on once. Otherwise one text that many prompts begin with would keep its experts for ever.</param>
-    internal ExpertId[] ExpertsBefore(ReadOnlySpan<int> prompt, bool forgets)
+    internal ExpertId[] ExpertsBefore(ReadOnlySpan<int> prompt, ulong owner, bool forgets)
     {
         lock (_gate)
         {
-            var (hash, key, experts) = (PromptMarks.Empty, 0UL, Array.Empty<ExpertId>());
+            var (hash, key, experts) = (PromptMarks.Empty + owner, 0UL, Array.Empty<ExpertId>());
             foreach (var token in prompt[..^1])
                 if (_newer.TryGetValue(hash = PromptMarks.Add(hash, token), out var found) || _older.TryGetValue(hash, out found))
                     (key, experts) = (hash, found);
@@ -52,9 +52,9 @@ public sealed class Rotation
             return _last.GetValueOrDefault(expert, -1);
     }
 
-    internal void Record(ReadOnlySpan<int> prompt, ExpertId[] experts, long session)
+    internal void Record(ReadOnlySpan<int> prompt, ulong owner, ExpertId[] experts, long session)
     {
-        var key = KeyOf(prompt, null);
+        var key = KeyOf(prompt, (long)owner);
         lock (_gate)
         {
             if (_newer.Count == Generation)

@@ -10,8 +10,9 @@ internal sealed class SessionStates(EnsembleTokenLoop loop, GenerationRequest re
     private Action? _releaseLeft;
 
     /// <summary>Tokens of the text whose state may be saved; 0 if they are too few to matter.</summary>
-    private int Length =>
-        Math.Min(text.Count, request.Scope.NoLaterThan(text.Anchor).PublicLength) is >= PublicText.MinTokens and var length ? length : 0;
+    private int Length => Math.Min(text.Count, Scope.SavedLength) is >= SavedText.MinTokens and var length ? length : 0;
+
+    private CacheScope Scope => request.Scope.NoLaterThan(text.Anchor);
 
     private long Now => loop.Time.GetElapsedTime(0).Ticks;
 
@@ -59,9 +60,9 @@ internal sealed class SessionStates(EnsembleTokenLoop loop, GenerationRequest re
         loop.Copies.OnBegun(target, shared);
         // After a move all are asked, since another router may have made the copy.
         ExpertPeer[] sources = [.. lane.Seat.Replicas
-            .Where(peer => peer != target && peer.GivesStates(now) && (lane.HasMoved || shared.KnownAt(peer) - known >= PublicText.MinTokens))
+            .Where(peer => peer != target && peer.GivesStates(now) && (lane.HasMoved || shared.KnownAt(peer) - known >= SavedText.MinTokens))
             .OrderByDescending(shared.KnownAt)];
-        if (sources.Length == 0 || shared.Tokens.Length - known < PublicText.MinTokens)
+        if (sources.Length == 0 || shared.Tokens.Length - known < SavedText.MinTokens)
             return null;
         return async stop =>
         {
@@ -76,21 +77,21 @@ internal sealed class SessionStates(EnsembleTokenLoop loop, GenerationRequest re
         var own = Array.FindAll(replicas, peer => peer.GivesStates(now));
         if (own.Length == 0 || TextOf(routing.PromptOf(replicas[0])) is not { } shared)
             return;
-        if (shared.Tokens.Length - own.Max(shared.KnownAt) is >= PublicText.MinTokens and var unread)
+        if (shared.Tokens.Length - own.Max(shared.KnownAt) is >= SavedText.MinTokens and var unread)
             await new StateSearch(loop.States, shared, own.Min(TokenSecondsAt), loop.Time).AskAsync(own, unread, cancellationToken);
     }
 
     private double TokenSecondsAt(ExpertPeer peer) => loop.PaceOf(peer).TimesAfter(TimeSpan.Zero).PromptToken;
 
-    private PublicText? TextOf(Lane lane) => lane.Seat.HasChoice && lane.Peer.SharesStates ? TextOf(lane.Translation) : null;
+    private SavedText? TextOf(Lane lane) => lane.Seat.HasChoice && lane.Peer.SharesStates ? TextOf(lane.Translation) : null;
 
-    private PublicText? TextOf(Translation? translation)
+    private SavedText? TextOf(Translation? translation)
     {
-        // In another markup, nobody knows at which token the private part begins.
-        if (Length == 0 || (translation is not null && request.Scope.PublicLength != CacheScope.Nowhere))
+        // In another markup, nobody knows at which token the part for RAM begins.
+        if (Length == 0 || (translation is not null && Scope.SavedLength != CacheScope.Nowhere))
             return null;
         var tokens = text.Tokens[..Length].ToArray();
         var own = translation is null || text.Epoch > 0 ? tokens : translation.Of(tokens);
-        return own.Length <= StepLimits.Tokens ? new(tokens, own) : null;
+        return own.Length <= StepLimits.Tokens ? new(tokens, Scope, own, translation?.ScopeOf(Scope, hasSlid: text.Epoch > 0) ?? Scope) : null;
     }
 }

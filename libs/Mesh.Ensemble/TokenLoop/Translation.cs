@@ -36,6 +36,11 @@ internal sealed class Translation
     /// <summary>What the expert reads for a text that begins with the session's prompt.</summary>
     public int[] Of(ReadOnlySpan<int> text) => [.. _own.Tokens.Span, .. text[_length..]];
 
+    /// <summary>The session's scope in the expert's positions.</summary>
+    public CacheScope ScopeOf(CacheScope scope, bool hasSlid) => scope.PublicLength is 0 or CacheScope.Nowhere ? scope
+        : hasSlid ? scope.NoLaterThan(_prefix)
+        : scope with { PrivateFrom = _own.PublicLength };
+
     /// <summary>As <see cref="IExpertChannel.StepAsync"/>, in the session's positions.</summary>
     /// <param name="hasSlid">The window has left the prompt behind: what is left of the text is the same for all.</param>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
@@ -65,8 +70,7 @@ internal sealed class Translation
         _request.OnProgress = request.OnProgress;
         // Without the noise, which belongs to the session's positions, the expert drafts its most probable tokens.
         (_request.Drafts, _request.Scores, _request.Continuation) = (request.Drafts, request.Scores, request.Continuation);
-        // Where the two prompts differ, nobody knows at which token the private part begins.
-        _request.Scope = request.Scope.NoLaterThan(!hasSlid && request.Scope.PrivateFrom >= SharedFrom ? request.Scope.PrivateFrom + Excess : _prefix);
+        _request.Scope = ScopeOf(request.Scope, hasSlid);
         _request.Biases.CopyFrom(request.Biases);
         if (request.Biases.Find(_own.End) is { } bias)
             for (var i = 0; i < _own.Ends.Count && _request.Biases.Count < StepLimits.Biases; i++)

@@ -33,6 +33,9 @@ public interface IOwnMachine
 
     string MeshName { get; }
 
+    /// <summary>Its verifier key, as the ledger has it.</summary>
+    string Key { get; }
+
     /// <summary>Where the router may keep files.</summary>
     string Folder { get; }
 

@@ -22,6 +22,8 @@ internal sealed partial class DecodeLoop
         {
             if (work.Reading is { } reading)
                 reading.Run(_context, _sequences);
+            else if (work.Deletion is var (owner, done))
+                Forget(owner, done);
             else if (work.Request is null)
                 End(work.Released.Session, work.Released.Length);
             else if (!TryAdmit(work))
@@ -29,6 +31,18 @@ internal sealed partial class DecodeLoop
         }
         _sequences.Loader?.Sweep(_waiting);
         _sequences.Saving?.Proceed();
+    }
+
+    private void Forget(ulong owner, TaskCompletionSource done)
+    {
+        try
+        {
+            _sequences.Forget(owner);
+        }
+        finally
+        {
+            done.SetResult();
+        }
     }
 
     private void End(SessionId session, int length)

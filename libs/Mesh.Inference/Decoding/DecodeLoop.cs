@@ -96,6 +96,14 @@ internal sealed partial class DecodeLoop : IDisposable
         return reading.Done;
     }
 
+    /// <inheritdoc cref="SequenceTable.Forget(ulong)"/>
+    public Task ForgetAsync(ulong owner)
+    {
+        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Enqueue(new StepWork { Deletion = (owner, done) });
+        return done.Task;
+    }
+
     /// <summary>From now on no new session is begun; those under way go on.</summary>
     public void BeginDrain()
     {

@@ -62,7 +62,7 @@ internal sealed class IdleSaving : IDisposable
         {
             foreach (var sequence in _sequences)
                 if (!sequence.IsBusy && sequence.CommonPrefix(asked.Text) >= BlockStore.MinTokens)
-                    _saver.SavePublic(sequence);
+                    _saver.SaveForDisk(sequence);
             asked.Done.SetResult();
         }
         if (!_isDue)
@@ -106,8 +106,8 @@ internal sealed class IdleSaving : IDisposable
 
     private void Save(Sequence sequence)
     {
-        if (_saved[sequence.Id] != sequence.LastUse && Math.Min(sequence.Length, sequence.Scope.PublicLength) >= BlockStore.MinTokens)
-            _saver.SavePublic(sequence);
+        if (_saved[sequence.Id] != sequence.LastUse && Math.Min(sequence.Length, sequence.Scope.SavedLength) >= BlockStore.MinTokens)
+            _saver.SaveForDisk(sequence);
         _saved[sequence.Id] = sequence.LastUse;
     }
 }

@@ -74,10 +74,12 @@ internal sealed class Rewinder(DecodeContext context, CheckpointPlaces? places, 
         sequence.IsCopy = false;
     }
 
-    /// <summary>For a sequence that ends or leaves the cells: drops what may be wrong drafts, while it still can.</summary>
+    /// <summary>For a sequence that ends or leaves the cells: drops what may be wrong drafts, while it still can, and all of a deleted text.</summary>
     public void DropDrafts(Sequence sequence)
     {
-        if (!context.HasFailed && context.Unverified(sequence.Id) is > 0 and var tokens)
+        if (!context.HasFailed && sequence is { IsDeleted: true, Length: > 0 })
+            Clear(sequence);
+        else if (!context.HasFailed && context.Unverified(sequence.Id) is > 0 and var tokens)
             Resume(sequence, sequence.Length - tokens);
     }
 
@@ -129,7 +131,7 @@ internal sealed class Rewinder(DecodeContext context, CheckpointPlaces? places, 
 
     public void AddCheckpoint(Sequence sequence)
     {
-        if (places is null)
+        if (places is null || sequence.IsDeleted)
             return;
         var (block, bytes) = (CheckpointOf(sequence.Tokens, sequence.Scope), context.SavedBytes(sequence.Id, StatePart.Checkpoint));
         if (store!.TryUse(block, store.NewUse()) || block.RamBytes + bytes > store.Room.Checkpoints)

@@ -28,6 +28,9 @@ internal sealed class Sequence(int id, int number, int capacity, int vocabulary)
     /// <summary>Who may reuse its tokens. It stays when the session ends.</summary>
     public CacheScope Scope { get; set; }
 
+    /// <summary>Its owner was deleted while it was in use. Its session may finish, but its text is not kept.</summary>
+    public bool IsDeleted { get; set; }
+
     public int Length { get; private set; }
 
     /// <summary>The position that llama.cpp gets for the next token. With M-RoPE, images make it less than <see cref="Length"/>.</summary>

@@ -122,7 +122,7 @@ internal sealed partial class SequenceTable
         if (oldest is null)
             return Grow(_context.Cells, _context.Growth.MoreSequences()) ? Free(scope) : null;
         Empty(oldest);
-        (oldest.PromptLength, oldest.Scope) = (0, default);
+        (oldest.PromptLength, oldest.Scope, oldest.IsDeleted) = (0, default, false);
         return oldest;
     }
 

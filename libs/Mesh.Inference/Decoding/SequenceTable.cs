@@ -152,6 +152,17 @@ internal sealed partial class SequenceTable : IDisposable
         _store?.Clear();
     }
 
+    /// <summary>Drops an owner's texts. One that is in use goes when its session ends.</summary>
+    public void Forget(ulong owner)
+    {
+        foreach (var sequence in _sequences.Where(one => (one.Length > 0 || !IsFinished(one)) && one.Scope.IsDeletedWith(owner)))
+        {
+            sequence.IsDeleted = true;
+            if (IsFinished(sequence))
+                Empty(sequence);
+        }
+    }
+
     /// <inheritdoc cref="IdleSaving.SaveAll"/>
     public void SaveAll()
     {
@@ -220,7 +231,8 @@ internal sealed partial class SequenceTable : IDisposable
             // Nobody's any more: it is taken over. Where the next turn has the answer in another form, nobody will ask for the old one.
             var shared = Math.Min(source.CommonPrefix(prompt.Tokens), source.Scope.SharedWith(prompt.Scope));
             var isNextTurn = prompt.TokenCount > source.PromptLength && source.PromptLength > 0 && source.PromptLength - shared <= WorthKeeping && shared > WorthKeeping;
-            if (source.Length - shared > WorthKeeping && !isNextTurn)
+            // Another owner may have no other copy, even of a short text.
+            if (source.Scope.Owner != prompt.Scope.Owner || (source.Length - shared > WorthKeeping && !isNextTurn))
                 _saver!.Save(source, maySpoil: false);
             return source;
         }
@@ -255,7 +267,7 @@ internal sealed partial class SequenceTable : IDisposable
         var (source, common, saved) = ((Sequence?)null, 0, 0);
         foreach (var sequence in _sequences)
         {
-            var match = PromptMatch.Of(prompt, sequence.Tokens, sequence.Scores, sequence.Scope);
+            var match = sequence.IsDeleted ? default : PromptMatch.Of(prompt, sequence.Tokens, sequence.Scores, sequence.Scope);
             common = Math.Max(common, match.Common);
             if (match.Saved > saved && Rewinder.Reach(sequence, match.Saved, prompt.Scope) is var reach && reach > saved)
                 (source, saved) = (sequence, reach);

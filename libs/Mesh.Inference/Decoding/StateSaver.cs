@@ -17,19 +17,19 @@ internal sealed class StateSaver(DecodeContext context, BlockStore store, Sequen
     /// <summary>RAM may be over its limit by so much while a sequence is saved.</summary>
     private const long Slack = 64 << 20;
 
-    /// <summary>Saves the public part of a sequence that stays in the cells.</summary>
-    public void SavePublic(Sequence sequence) => Save(sequence, Math.Min(sequence.Length, sequence.Scope.PublicLength), maySpoil: false);
+    /// <summary>Saves what the disk may get of a sequence that stays in the cells.</summary>
+    public void SaveForDisk(Sequence sequence) => Save(sequence, Math.Min(sequence.Length, sequence.Scope.SavedLength), maySpoil: false);
 
     /// <param name="maySpoil">The caller clears the sequence next.</param>
     public void Save(Sequence sequence, bool maySpoil) => Save(sequence, sequence.Length, maySpoil);
 
     private void Save(Sequence sequence, int length, bool maySpoil)
     {
-        if (sequence.Scope.IsBackground)
+        if (sequence.Scope.IsBackground || sequence.IsDeleted)
             return;
         var text = sequence.Tokens[..ImageCells.WholeLength(sequence.Tokens[..length])];
-        var publicLength = ImageCells.WholeLength(text[..Math.Min(text.Length, sequence.Scope.PublicLength)]);
-        var use = store.NewUse(publicLength >= BlockStore.MinTokens, time.GetElapsedTime(sequence.LastUseTime));
+        var savedLength = ImageCells.WholeLength(text[..Math.Min(text.Length, sequence.Scope.SavedLength)]);
+        var use = store.NewUse(savedLength >= BlockStore.MinTokens, time.GetElapsedTime(sequence.LastUseTime));
         if (text.IsEmpty || context.HasFailed || (store.Room.Total <= 0 && !(use.IsForDisk && store.HasDisk)))
             return;
         try
@@ -39,8 +39,8 @@ internal sealed class StateSaver(DecodeContext context, BlockStore store, Sequen
                 && !store.TryUse(end, inRam))
                 store.Add(end, context.Save(sequence.Id, StatePart.Checkpoint), inRam);
             if (context.Memory.HasState && use.IsForDisk)
-                ChooseCheckpoints(sequence, text[..publicLength], use);
-            if (Missing(sequence, text, publicLength, use) is [_, ..] missing)
+                ChooseCheckpoints(sequence, text[..savedLength], use);
+            if (Missing(sequence, text, savedLength, use) is [_, ..] missing)
                 SaveRows(sequence, missing, use, maySpoil);
         }
         catch (Exception fault) when (fault is InvalidOperationException || BlockFile.IsFault(fault))
@@ -50,12 +50,12 @@ internal sealed class StateSaver(DecodeContext context, BlockStore store, Sequen
         store.Trim(mayWait());
     }
 
-    /// <summary>A block in which the private part begins is saved twice, so that all that is public can go to the disk.</summary>
-    private List<Block> Missing(Sequence sequence, ReadOnlySpan<int> text, int publicLength, BlockUse use)
+    /// <summary>A block in which the part for RAM begins is saved twice, so that all before that part can go to the disk.</summary>
+    private List<Block> Missing(Sequence sequence, ReadOnlySpan<int> text, int savedLength, BlockUse use)
     {
         var missing = new List<Block>();
         foreach (var (parent, start, last) in BlockIndex.PlacesOf(store.Model, text))
-            foreach (var end in start < publicLength && publicLength < last ? [publicLength, last] : new[] { last })
+            foreach (var end in start < savedLength && savedLength < last ? [savedLength, last] : new[] { last })
             {
                 var block = new Block(BlockKind.Rows, parent, start, [.. text[start..end]], sequence.Scope)
                 {
@@ -94,7 +94,7 @@ internal sealed class StateSaver(DecodeContext context, BlockStore store, Sequen
 
     private void ChooseCheckpoints(Sequence sequence, ReadOnlySpan<int> text, BlockUse use)
     {
-        var all = (store.Follow(text, sequence.Scope) with { Covered = text.Length }).PublicCheckpoints();
+        var all = (store.Follow(text, sequence.Scope) with { Covered = text.Length }).CheckpointsToSave();
         var (ofPrompt, previous) = (all.FindLast(block => block.End < sequence.PromptLength), 0);
         foreach (var (i, block) in all.Index())
             if (block == ofPrompt || ((i < FirstCheckpoints || i >= all.Count - LastCheckpoints) && block.End - previous >= MinGap))

@@ -35,6 +35,8 @@ internal sealed class StepInbox
         while (_queue.TryDequeue(out var work))
             if (work.Request is not null)
                 work.Complete(Contracts.Steps.StepStatus.Refused);
+            else if (work.Deletion is { } deletion)
+                deletion.Done.SetResult();
             else
                 work.Reading?.Refuse();
     }

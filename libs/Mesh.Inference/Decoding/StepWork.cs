@@ -28,6 +28,9 @@ internal sealed class StepWork : IValueTaskSource, IThreadPoolWorkItem
     /// <summary>Set for a message that only looks at a session's keys.</summary>
     public StateReading? Reading;
 
+    /// <summary>Set where it is no step, but the deletion of this owner's texts.</summary>
+    public (ulong Owner, TaskCompletionSource Done)? Deletion;
+
     public Sequence? Sequence;
 
     /// <summary>Set where the expert is a stage of a split model.</summary>

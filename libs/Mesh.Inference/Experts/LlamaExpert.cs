@@ -231,6 +231,15 @@ public sealed class LlamaExpert : IExpertChannel, IAsyncDisposable
         return _embedder.StatesAsync(texts, cancellationToken);
     }
 
+    /// <summary>Drops an owner's texts from RAM, and all images, which have no owner. See also <see cref="PromptCacheFolder.Delete"/>.</summary>
+    public async Task ForgetAsync(ulong owner)
+    {
+        // The lanes first, because they save to the store.
+        await Task.WhenAll(_lanes.Select(lane => lane.Loop.ForgetAsync(owner)));
+        _store?.Forget(owner);
+        Images?.Cache.Clear();
+    }
+
     /// <summary>A copy of what the cache holds of a session; null: nothing.</summary>
     internal Task<SequenceState?> ReadStateAsync(SessionId session, CancellationToken cancellationToken) =>
         _lanes[_table.LaneOf(session, begins: false)].Loop.ReadStateAsync(session).WaitAsync(cancellationToken);

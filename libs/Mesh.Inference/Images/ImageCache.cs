@@ -48,6 +48,12 @@ internal sealed class ImageCache(long maxBytes)
             _entries.Remove(Use(step));
     }
 
+    public void Clear()
+    {
+        lock (_gate)
+            _entries.Clear();
+    }
+
     /// <summary>The image with the chunk that these tokens begin with; null: its embeddings are not here.</summary>
     public EncodedImage? Find(ReadOnlySpan<int> tokens)
     {

@@ -35,10 +35,13 @@ internal sealed class Block(BlockKind kind, UInt128 parent, int start, int[] tok
     public int[] Tokens => tokens;
     public CacheScope Scope => scope;
 
-    /// <summary>Only such a block may leave the process.</summary>
+    /// <summary>All owners share one such block. It belongs to the one who brought it first.</summary>
     public bool IsPublic => End <= scope.PublicLength;
 
-    public UInt128 Name { get; } = NameOf(parent, tokens, kind, start + tokens.Length <= scope.PublicLength ? 0 : scope.Owner);
+    /// <summary>Only such a block may leave the process.</summary>
+    public bool MayBeSaved => End <= scope.SavedLength;
+
+    public UInt128 Name { get; } = HashOf(parent, tokens, kind) ^ TagOf(scope, start + tokens.Length);
 
     /// <summary>A natural log-probability or NaN for each token; none in a checkpoint.</summary>
     public float[] Scores { get; init; } = [];
@@ -69,16 +72,22 @@ internal sealed class Block(BlockKind kind, UInt128 parent, int start, int[] tok
 
     public long RamBytes => Bytes + sizeof(int) * (long)(tokens.Length + Scores.Length);
 
-    /// <summary>The first half of a SHA-256. The name of a full, public block of rows is the parent of the next.</summary>
-    public static UInt128 NameOf(UInt128 parent, ReadOnlySpan<int> tokens, BlockKind kind = BlockKind.Rows, ulong owner = 0)
+    /// <summary>A copy of one owner's conversation takes no other owner's text along.</summary>
+    public bool MayBeSavedFor(ulong owner) => MayBeSaved && (IsPublic || scope.Owner == owner);
+
+    /// <summary>The first half of a SHA-256. That of a full block of rows is the parent of the next.</summary>
+    public static UInt128 HashOf(UInt128 parent, ReadOnlySpan<int> tokens, BlockKind kind = BlockKind.Rows)
     {
-        Span<byte> bytes = stackalloc byte[SHA256.HashSizeInBytes + 25];
+        Span<byte> bytes = stackalloc byte[SHA256.HashSizeInBytes + 17];
         BinaryPrimitives.WriteUInt128LittleEndian(bytes, parent);
-        BinaryPrimitives.WriteUInt64LittleEndian(bytes[16..], owner);
-        bytes[24] = (byte)kind;
-        SHA256.HashData(MemoryMarshal.AsBytes(tokens), bytes[25..]);
+        bytes[16] = (byte)kind;
+        SHA256.HashData(MemoryMarshal.AsBytes(tokens), bytes[17..]);
         return BinaryPrimitives.ReadUInt128LittleEndian(SHA256.HashData(bytes));
     }
+
+    /// <summary>What a name differs by from its hash, for a block that ends there.</summary>
+    public static ulong TagOf(CacheScope scope, int end) =>
+        (end <= scope.PublicLength ? 0 : scope.Owner << 8) | (scope.IsApart ? (byte)scope.Kind : end <= scope.SavedLength ? 0u : 1u);
 }
 
 /// <summary>A block's bytes. They are freed when the store and every reader have disposed them once.</summary>

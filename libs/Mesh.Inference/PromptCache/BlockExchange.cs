@@ -18,11 +18,11 @@ internal sealed class BlockExchange(BlockStore store, MemoryKind memory, Func<Re
 
     private readonly List<Arrival> _arriving = [];
 
-    public async Task<IReadOnlyList<SavedBlock>> ListAsync(ReadOnlyMemory<int> text, CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<SavedBlock>> ListAsync(ReadOnlyMemory<int> text, CacheScope scope, CancellationToken cancellationToken)
     {
         await Task.WhenAll(store.Opened, save(text)).WaitAsync(cancellationToken);
-        var trail = store.Follow(text.Span, default, block => block.IsPublic);
-        var checkpoints = trail.PublicCheckpoints().TakeLast(3).ToArray();
+        var trail = store.Follow(text.Span, scope, block => block.MayBeSavedFor(scope.Owner));
+        var checkpoints = trail.CheckpointsToSave().TakeLast(3).ToArray();
         if (checkpoints is [var earlier, var ofPrompt, _] && ofPrompt.End - earlier.End > Opening)
             checkpoints = checkpoints[1..];
         var (list, reach) = (new List<SavedBlock>(), 0);
@@ -36,11 +36,11 @@ internal sealed class BlockExchange(BlockStore store, MemoryKind memory, Func<Re
         return list;
     }
 
-    public bool Has(UInt128 name) => store.Find(name) is { IsPublic: true } block && store.Exists(block);
+    public bool Has(UInt128 name) => store.Find(name) is { MayBeSaved: true } block && store.Exists(block);
 
     public bool TryRead(UInt128 name, long offset, Span<byte> into)
     {
-        if (store.Find(name) is not { IsPublic: true } block || offset < 0 || offset > BlockFile.LengthOf(block) - into.Length)
+        if (store.Find(name) is not { MayBeSaved: true } block || offset < 0 || offset > BlockFile.LengthOf(block) - into.Length)
             return false;
         using var state = store.Share(block);
         if (state is null)

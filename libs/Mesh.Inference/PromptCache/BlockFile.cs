@@ -7,7 +7,7 @@ using Mesh.Inference.Native;
 namespace Mesh.Inference.PromptCache;
 
 /// <summary>
-/// A block on disk and between machines (format 16), little-endian: the <see cref="Fields"/>, the tokens (int32), their scores (float32;
+/// A block on disk and between machines (format 41), little-endian: the <see cref="Fields"/>, the tokens (int32), their scores (float32;
 /// none in a checkpoint), the XXH3 of the state, the XXH3 of all before, and the state.
 /// Reading throws <see cref="InvalidDataException"/> or <see cref="EndOfStreamException"/> for what is no sound block of the model.
 /// </summary>
@@ -15,7 +15,7 @@ internal static class BlockFile
 {
     private const int FieldBytes = 70, SumBytes = 2 * sizeof(ulong), PieceBytes = 1 << 20;
 
-    private static readonly ulong Magic = BinaryPrimitives.ReadUInt64LittleEndian("MESHBK16"u8);
+    private static readonly ulong Magic = BinaryPrimitives.ReadUInt64LittleEndian("MESHBK41"u8);
 
     public static int HeadBytes(Block block) => FieldBytes + sizeof(int) * (block.Tokens.Length + block.Scores.Length) + SumBytes;
 
@@ -32,7 +32,7 @@ internal static class BlockFile
             for (var from = new StateCursor(state); from.Left > 0;)
                 sum.Append(NextPiece(ref from));
             var fields = new Fields(
-                Magic, model, block.Parent, block.Scope.Owner, block.Scope.PrivateFrom, block.Start, block.Tokens.Length, block.Bytes,
+                Magic, model, block.Parent, block.Scope.Packed, block.Scope.PrivateFrom, block.Start, block.Tokens.Length, block.Bytes,
                 block.Kind, block.HasRotations ? (byte)1 : (byte)0);
             byte[] head =
             [
@@ -64,14 +64,15 @@ internal static class BlockFile
         from.ReadExactly(head.AsSpan(FieldBytes));
         Check(head.AsSpan().EndsWith(XxHash3.Hash(head.AsSpan(..^sizeof(ulong)))), "its checksum is wrong");
         var numbers = MemoryMarshal.Cast<byte, int>(head.AsSpan(FieldBytes..^SumBytes));
-        var block = new Block(fields.Kind, fields.Parent, fields.Start, [.. numbers[..fields.Count]], new(fields.Owner, fields.PrivateFrom))
+        var scope = CacheScope.Unpack(fields.Scope, fields.PrivateFrom);
+        var block = new Block(fields.Kind, fields.Parent, fields.Start, [.. numbers[..fields.Count]], scope)
         {
             Scores = [.. MemoryMarshal.Cast<int, float>(numbers[fields.Count..])],
             HasRotations = fields.HasRotations != 0,
             Bytes = fields.Bytes,
             Head = head,
         };
-        Check(Enum.IsDefined(block.Kind) && block.IsPublic, "it is of an unknown kind");
+        Check(Enum.IsDefined(block.Kind) && block.MayBeSaved, "it is of an unknown kind");
         return block;
     }
 
@@ -112,6 +113,6 @@ internal static class BlockFile
 
     [StructLayout(LayoutKind.Sequential, Pack = 1)]
     private readonly record struct Fields(
-        ulong Magic, UInt128 Model, UInt128 Parent, ulong Owner, int PrivateFrom, int Start, int Count, long Bytes, BlockKind Kind,
+        ulong Magic, UInt128 Model, UInt128 Parent, ulong Scope, int PrivateFrom, int Start, int Count, long Bytes, BlockKind Kind,
         byte HasRotations);
 }

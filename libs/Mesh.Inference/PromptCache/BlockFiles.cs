@@ -37,7 +37,7 @@ internal sealed partial class BlockFiles(string folder, long maxBytes, ExpertId 
         }
     }
 
-    public string PathOf(Block block) => Path.GetFullPath(Path.Combine(folder, $"{expert}{_model}{block.Name:x32}{PromptCacheFolder.Extension}"));
+    public string PathOf(Block block) => Path.GetFullPath(Path.Combine(folder, $"{expert}{_model}{EndOfPath(block)}"));
 
     /// <summary>What earlier processes left, without the states.</summary>
     public IEnumerable<Block> Find() => MakeRoom([]).Kept
@@ -102,8 +102,8 @@ internal sealed partial class BlockFiles(string folder, long maxBytes, ExpertId 
             File.SetLastWriteTimeUtc(unfinished, DateOf(block));
             File.Move(unfinished, path, overwrite: true);
             _hasWarned = false;
-            // The folder may have been cleared meanwhile.
-            return block.Used > _folder.Cleared || !PromptCacheFolder.TryDelete(path) ? path : null;
+            // The folder may have been cleared meanwhile, or the owner deleted.
+            return (block.Used > _folder.Cleared && block.Used > _folder.DeletedAt(block.Scope.Owner)) || !PromptCacheFolder.TryDelete(path) ? path : null;
         }
         // .NET reports a limit on the size of files as a wrong argument.
         catch (Exception fault) when (BlockFile.IsFault(fault) || fault is ArgumentOutOfRangeException)
@@ -117,6 +117,9 @@ internal sealed partial class BlockFiles(string folder, long maxBytes, ExpertId 
     /// <summary>Others may touch and delete the file meanwhile, also on Windows.</summary>
     public static FileStream OpenRead(string path) => new(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
 
+    /// <summary>With the owner, so that a deletion needs no model.</summary>
+    private static string EndOfPath(Block block) => $"{block.Scope.Owner:x16}-{block.Name:x32}{PromptCacheFolder.Extension}";
+
     /// <summary>Windows cannot tell for a network path.</summary>
     private long FreeBytes() =>
         folder.StartsWith(@"\\", StringComparison.Ordinal) ? long.MaxValue / 2 : new DriveInfo(Path.GetFullPath(folder)).AvailableFreeSpace;
@@ -127,7 +130,7 @@ internal sealed partial class BlockFiles(string folder, long maxBytes, ExpertId 
         {
             using var file = OpenRead(path);
             var block = BlockFile.ReadHead(file, model);
-            if (!path.EndsWith($"{block.Name:x32}{PromptCacheFolder.Extension}", StringComparison.Ordinal))
+            if (!path.EndsWith(EndOfPath(block), StringComparison.Ordinal))
                 throw new InvalidDataException("it belongs to another text");
             (block.Path, block.Head, block.Used) = (path, null, File.GetLastWriteTimeUtc(file.SafeFileHandle));
             return block;

@@ -14,10 +14,10 @@ internal readonly record struct BlockPlace(UInt128 Parent, int Start, int End);
 internal sealed record Trail(List<Block> Rows, int Covered, List<(Block Block, int Common)> States)
 {
     /// <summary>Those whose tokens the text begins with, the earliest first.</summary>
-    public List<Block> PublicCheckpoints() =>
+    public List<Block> CheckpointsToSave() =>
     [
         .. from state in States
-           where state.Block is { Kind: BlockKind.Checkpoint, IsPublic: true } && state.Block.End <= Math.Min(state.Common, Covered)
+           where state.Block is { Kind: BlockKind.Checkpoint, MayBeSaved: true } && state.Block.End <= Math.Min(state.Common, Covered)
            orderby state.Block.End
            select state.Block,
     ];
@@ -43,12 +43,15 @@ internal sealed class BlockIndex(MemoryKind memory)
             while (end < text.Length && ImageCells.WholeLength(text.Slice(end - 1, 1)) == 0)
                 end++;
             places.Add(new(parent, start, end));
-            (parent, start) = (Block.NameOf(parent, text[start..end]), end);
+            (parent, start) = (Block.HashOf(parent, text[start..end]), end);
         }
         return places;
     }
 
     public Block? Find(UInt128 name) => _named.GetValueOrDefault(name);
+
+    /// <summary>The full block of rows before this one that may be saved: its owner's, or else the public one.</summary>
+    public Block? Before(Block block, ulong owner) => Find(block.Parent ^ Block.TagOf(new(owner, 0), block.Start)) ?? Find(block.Parent);
 
     /// <summary>The blocks that make this one needless.</summary>
     public List<Block> Covering(Block block) => ChildrenOf(block.Parent).FindAll(other => Covers(other, block));
@@ -99,5 +102,6 @@ internal sealed class BlockIndex(MemoryKind memory)
 
     private static bool Covers(Block longer, Block block) =>
         longer.Kind == block.Kind && longer.Tokens.AsSpan().StartsWith(block.Tokens) && block.End <= longer.Scope.SharedWith(block.Scope)
-        && (longer.IsPublic || !block.IsPublic) && (longer.End == block.End || block.Kind != BlockKind.Checkpoint);
+        && (longer.IsPublic || !block.IsPublic) && (longer.MayBeSaved || !block.MayBeSaved)
+        && (longer.End == block.End || block.Kind != BlockKind.Checkpoint);
 }

@@ -113,7 +113,7 @@ internal sealed partial class BlockStore
     private void PlanWrite(Block block, DateTimeOffset used)
     {
         block.Used = used;
-        if (HasDisk && block.IsPublic)
+        if (HasDisk && block.MayBeSaved)
             _due.Add(block);
     }
 

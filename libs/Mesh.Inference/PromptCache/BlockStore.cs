@@ -145,8 +145,9 @@ internal sealed partial class BlockStore(UInt128 model, MemoryKind memory, TimeP
         lock (_gate)
         {
             Add(block, state, use);
-            var chain = _index.ChildrenOf(block.Parent).FindAll(other => other.IsPublic && other.Tokens.AsSpan().StartsWith(block.Tokens));
-            for (var before = _index.Find(block.Parent); before is not null; before = _index.Find(before.Parent))
+            var owner = block.Scope.Owner;
+            var chain = _index.ChildrenOf(block.Parent).FindAll(other => other.MayBeSavedFor(owner) && other.Tokens.AsSpan().StartsWith(block.Tokens));
+            for (var before = _index.Before(block, owner); before is not null; before = _index.Before(before, owner))
                 chain.Add(before);
             chain.ForEach(other => Use(other, use));
             _longestCopy = Math.Max(_longestCopy, chain.Sum(other => other.RamBytes));
@@ -190,6 +191,17 @@ internal sealed partial class BlockStore(UInt128 model, MemoryKind memory, TimeP
         lock (_gate)
             all = [.. _index.All];
         Drop(all);
+    }
+
+    /// <summary>Forgets an owner's blocks. <see cref="PromptCacheFolder.Delete"/> takes their files.</summary>
+    public void Forget(ulong owner)
+    {
+        lock (_gate)
+        {
+            _replaced.RemoveAll(block => block.Scope.IsDeletedWith(owner));
+            foreach (var block in _index.All.Where(block => block.Scope.IsDeletedWith(owner)).ToArray())
+                Remove(block);
+        }
     }
 
     /// <summary>Writes what is due.</summary>

@@ -2,19 +2,23 @@ using Mesh.Contracts.Experts;
 using Mesh.Contracts.Streams;
 using Mesh.Governance.Http;
 using Mesh.Governance.Http.Doors;
+using Mesh.Ledger.Signing;
 using Mesh.Runner;
 
 namespace Mesh.Joining.Local;
 
 /// <inheritdoc cref="IOwnMachine"/>
 /// <param name="folder">The machine's.</param>
-internal sealed class OwnMachine(string folder, string token, MachineModels models, IMeshNode node, ModelRunner runner, LocalRunner local) : IOwnMachine
+internal sealed class OwnMachine(
+    string folder, string token, VerifierKey key, MachineModels models, IMeshNode node, ModelRunner runner, LocalRunner local) : IOwnMachine
 {
     private readonly LocalNode _node = new(node);
 
     public IMeshNode Node => _node;
 
     public string MeshName => node.Genesis!.Mesh;
+
+    public string Key => key.Text;
 
     public string Folder => folder;
 

@@ -1,5 +1,7 @@
 using System.Text;
+using System.Text.Json;
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Steps;
 using Mesh.Governance.Http.Hosting;
 using Mesh.Joining.Lending;
 using Mesh.Runner;
@@ -26,6 +28,7 @@ internal static class JoinedEndpoints
             string name, int offset, [FromServices] ModelRunner host, [FromServices] JoinedExperts experts) =>
             experts.Find(name) is { Card: not null } expert ? Results.Bytes(await host.TokenizerAsync(expert.Spec, offset)) : Results.NotFound());
         app.MapPost("/experts/{name}/rejection", RejectAsync);
+        app.MapPost(DeletionRelay.Path, DeletePromptsAsync);
         app.MapStreams();
         app.MapPost(ServerCalls.Route, (string name, HttpContext context, [FromServices] JoinedServers servers) => servers.ServeAsync(name, context));
         app.MapStages();
@@ -47,6 +50,15 @@ internal static class JoinedEndpoints
             return halted;
         var vectors = await expert.EmbedAsync(bytes, request.HttpContext.RequestAborted);
         return held.IsCancellationRequested ? halted : Results.Bytes(vectors);
+    }
+
+    private static async Task<IResult> DeletePromptsAsync(HttpRequest request, [FromServices] ModelRunner host, CancellationToken aborted)
+    {
+        if (request.ContentLength is null or > MostTextBytes
+            || await JsonSerializer.DeserializeAsync<PromptDeletions>(request.Body, JsonSerializerOptions.Web, aborted) is not { All: not null } deletions)
+            return Results.BadRequest();
+        await host.DeletePromptsAsync(deletions, aborted);
+        return Results.NoContent();
     }
 
     private static async Task<IResult> RejectAsync(string name, HttpRequest request, [FromServices] JoinedExperts experts)

@@ -90,6 +90,10 @@ public interface IExpertLoader
     /// <summary>Whether <see cref="PrepareAsync"/> has done its work and the file is still the same.</summary>
     bool IsPrepared(ExpertSpec spec) => false;
 
+    /// <summary>Deletes these owners' prompts from RAM and from the disk, unless it has done so before.</summary>
+    /// <returns>The number of files that it has deleted.</returns>
+    Task<int> DeletePromptsAsync(PromptDeletions deletions, CancellationToken cancellationToken) => Task.FromResult(0);
+
     /// <summary>Frees what was prepared; an expert loaded from it runs on.</summary>
     void Forget(ExpertSpec spec)
     {

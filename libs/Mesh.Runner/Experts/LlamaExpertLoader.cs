@@ -21,6 +21,7 @@ public sealed class LlamaExpertLoader : IExpertLoader, IDisposable
     private readonly InferenceOptions _options;
     private readonly LoadMarkers _markers;
     private readonly PromptCacheDefaults _cache;
+    private readonly PromptDeleter _deleter;
     private readonly OwnMachineCheck? _isOwn;
     private readonly TimeProvider _time;
     private readonly ConcurrentDictionary<ExpertId, Prepared> _prepared = [];
@@ -35,6 +36,7 @@ public sealed class LlamaExpertLoader : IExpertLoader, IDisposable
         var data = configuration[PathSettings.Data] is { Length: > 0 } given ? Path.GetFullPath(given, environment.ContentRootPath) : null;
         (_loggers, _markers) = (loggers, new(data is null ? null : Path.Combine(data, "loading")));
         (_cache, _isOwn, _time) = (new(configuration.GetSection("Mesh:Inference"), data, isOwn), isOwn, time ?? TimeProvider.System);
+        _deleter = new(() => Options, _time);
         _options = (configuration.GetSection("Mesh:Inference").Get<InferenceOptions>() ?? new()) with
         {
             Neighbours = Math.Max(1, catalogue.Count),
@@ -85,9 +87,9 @@ public sealed class LlamaExpertLoader : IExpertLoader, IDisposable
         Task<LlamaExpert> Load() => LlamaExpert.LoadAsync(spec, options, LoggerOf(spec), progress, cancellationToken);
     }
 
-    public Task<LlamaExpert> LoadStageAsync(ExpertSpec spec, InferenceOptions options, CancellationToken cancellationToken)
+    public async Task<LlamaExpert> LoadStageAsync(ExpertSpec spec, InferenceOptions options, CancellationToken cancellationToken)
     {
-        return LlamaModel.Inspect(spec, options).GpuBytes > 0 ? Load() : _markers.GuardAsync(spec, Load);
+        return _deleter.Track(await (LlamaModel.Inspect(spec, options).GpuBytes > 0 ? Load() : _markers.GuardAsync(spec, Load)));
 
         Task<LlamaExpert> Load() => LlamaExpert.LoadAsync(spec, options, LoggerOf(spec), null, cancellationToken);
     }
@@ -121,6 +123,9 @@ public sealed class LlamaExpertLoader : IExpertLoader, IDisposable
 
     public bool IsPrepared(ExpertSpec spec) => Find(spec) is not null;
 
+    public Task<int> DeletePromptsAsync(PromptDeletions deletions, CancellationToken cancellationToken) =>
+        _deleter.DeleteAsync(deletions, cancellationToken);
+
     /// <summary>The weights go when the last expert's contexts let go of them.</summary>
     public void Forget(ExpertSpec spec)
     {
@@ -149,7 +154,7 @@ public sealed class LlamaExpertLoader : IExpertLoader, IDisposable
 
     /// <summary>A machine that is lent to a mesh neither gives nor takes states, whatever that mesh asks.</summary>
     private Backend BackendOf(LlamaExpert expert) =>
-        new(expert, expert.States is { } states && _isOwn?.Invoke() != false ? new(states, _time) : null);
+        new(_deleter.Track(expert), expert.States is { } states && _isOwn?.Invoke() != false ? new(states, _time) : null);
 
     private ILogger LoggerOf(ExpertSpec spec) => _loggers.CreateLogger($"Mesh.Inference.{spec.Id}");
 

@@ -103,12 +103,12 @@ public sealed class RouterStreams(Func<bool> isAlive)
         }
     }
 
-    private void Share(Member from, ReadOnlySpan<int> prompt)
+    private void Share(Member from, ReadOnlySpan<int> prompt, CacheScope scope)
     {
         if (prompt.Length < PromptMarks.Block || !isAlive())
             return;
         Span<ulong> marks = stackalloc ulong[PromptMarks.Max];
-        marks = marks[..PromptMarks.Write(prompt, marks)];
+        marks = marks[..PromptMarks.Write(prompt, marks, scope)];
         FrameSender[] others;
         lock (_gate)
         {
@@ -154,7 +154,7 @@ public sealed class RouterStreams(Func<bool> isAlive)
         {
             all.Count(this, 1);
             if (first.Position == 0)
-                all.Share(this, first.Tokens[..^first.Drafts]);
+                all.Share(this, first.Tokens[..^first.Drafts], first.Scope);
         }
 
         public void OnReleased() => all.Count(this, -1);

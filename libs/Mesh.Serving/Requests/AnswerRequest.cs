@@ -1,5 +1,6 @@
 using Mesh.Contracts.Images;
 using Mesh.Contracts.Requests;
+using Mesh.Contracts.Steps;
 using Mesh.Contracts.Tokens;
 using Mesh.Pools.Queueing;
 using Mesh.Serving.Hosted;
@@ -34,14 +35,14 @@ public sealed record AnswerRequest(string IdPrefix, AnswerInput Input, Completio
     /// <summary>The same request with fewer memories, or for any machine. It is answered if the model cannot take this one.</summary>
     public AnswerRequest? Fallback { get; init; }
 
-    /// <summary>Its texts are for its caller alone. They are neither observed nor asked again.</summary>
+    /// <summary>Its texts are for its caller alone. They are not observed, asked again or saved to disk.</summary>
     public bool IsPrivate { get; init; }
 
-    /// <summary>The caller's number in the prompt cache, where others must not find a private request; 0 for a caller without memories.</summary>
+    /// <summary>The user's <see cref="CacheScope.Owner"/>; 0 where no user asks.</summary>
     public ulong CacheOwner { get; init; }
 
-    /// <summary>An input with nothing private in it. As far as a private prompt begins like this one's, it is cached for everybody.</summary>
-    public AnswerInput? PublicStart { get; init; }
+    /// <summary>It differs for each user, and for each of their <see cref="CompletionSettings.CacheSalt"/>s.</summary>
+    internal ulong SaltedOwner => Settings.CacheSalt is { } salt ? CacheScope.OwnerOf($"{CacheOwner} {salt}") : CacheOwner;
 
     /// <summary>The session that the request belongs to, where the client names one.</summary>
     public string? Session { get; init; }

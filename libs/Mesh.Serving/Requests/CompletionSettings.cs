@@ -137,6 +137,9 @@ public sealed record CompletionSettings
     public bool SkipsMemory { get; init; }
     public PromptCaching Caching { get; init; }
 
+    /// <summary>Keeps apart the people who ask through one user, such as those of another mesh.</summary>
+    public string? CacheSalt { get; init; }
+
     public RequestKind Kind { get; init; }
 
     public ServiceTier Tier { get; init; }

@@ -35,6 +35,7 @@ internal static class ServerRequests
             LogProbabilities = settings.ListsUnasked ? null : settings.LogProbabilities,
             KeepAlive = settings.KeepAlive,
             Caching = request.IsPrivate && settings.Caching == PromptCaching.Saved ? PromptCaching.InMemory : settings.Caching,
+            CacheSalt = request.SaltedOwner is not 0 and var owner ? $"{owner:x14}" : null,
         };
         var images = new ImageMarkers();
         return request.Input switch
@@ -64,10 +65,11 @@ internal static class ServerRequests
         _ => request with { Messages = [.. request.Messages, new("assistant", [text])], Continues = true },
     };
 
-    /// <summary>By these, a later turn finds the server that has the earlier ones.</summary>
+    /// <summary>By these, a user's later turn finds the server that has the earlier ones.</summary>
     public static List<PromptPrefix> PrefixesOf(ServerRequest request)
     {
-        var (prefixes, prefix) = (new List<PromptPrefix>(), new PromptPrefix(0, request.Tools.Sum(tool => tool.Length) / CharactersPerToken));
+        var prefixes = new List<PromptPrefix>();
+        var prefix = new PromptPrefix(HashCode.Combine(request.CacheSalt), request.Tools.Sum(tool => tool.Length) / CharactersPerToken);
         foreach (var message in request.Prompt is { } prompt ? [new("user", [prompt])] : request.Messages)
             prefixes.Add(prefix = new(
                 message.Texts.Concat(message.Calls.Select(call => call.Arguments)).Concat(message.Images.Select(file => $"{file.Length}"))

@@ -1,41 +1,67 @@
+using System.Text.Json.Nodes;
+using Mesh.Chat;
 using Mesh.Contracts.Requests;
 using Mesh.Contracts.Steps;
+using Mesh.Pools;
 using Mesh.Serving.Answers;
 using Mesh.Serving.Requests;
+using Mesh.Templates;
 using Mesh.Templates.Refusals;
 
 namespace Mesh.Serving.Running;
 
-/// <summary>Finds the token at which a prompt becomes private. Only the model's template knows where a turn begins, so the public start is written too.</summary>
+/// <summary>Decides who may reuse a prompt, and where it is kept. Users share only the system prompt and the tools.</summary>
 internal static class PromptScope
 {
-    public static CacheScope Of(AnswerRun run, ReadOnlySpan<int> prompt) => run.Plan.Settings.Kind == RequestKind.Background
-        ? OfCaller(run, prompt).InBackground(run.Plan.Settings.SpareOnly)
-        : OfCaller(run, prompt);
+    /// <summary>The stand-in for a question is one of these. A turn that began with it would become public.</summary>
+    private const string StandIns = ".?!#%&+=@^~|";
 
-    private static CacheScope OfCaller(AnswerRun run, ReadOnlySpan<int> prompt) => run.Plan.Request switch
+    public static CacheScope Of(AnswerRun run, ReadOnlySpan<int> prompt)
     {
-        // The answer itself is the owner, so only its own choices and parts share.
-        { Settings.Caching: PromptCaching.Off } => new(run.Plan.Id.Aggregate(PromptMarks.Empty, (hash, c) => PromptMarks.Add(hash, c)) | 1, 0),
-        { Settings: { Caching: PromptCaching.InMemory } or { Kind: RequestKind.Background }, CacheOwner: var owner } =>
-            new CacheScope(owner, 0).InMemory(),
-        { CacheOwner: 0 } => default,
-        { IsPrivate: false, CacheOwner: var owner } => new(owner, CacheScope.Nowhere),
-        { CacheOwner: var owner } => new(owner, prompt.CommonPrefixLength(PublicTokens(run))),
-    };
+        var (request, settings) = (run.Plan.Request, run.Plan.Settings);
+        CacheScope scope = request switch
+        {
+            // The answer itself is the owner, so only its own choices and parts share.
+            { Settings.Caching: PromptCaching.Off } => new(CacheScope.OwnerOf(run.Plan.Id), 0, CacheKind.Salted),
+            { Settings.CacheSalt: not null } => new(request.SaltedOwner, 0, CacheKind.Salted),
+            { CacheOwner: 0, Settings.Caching: PromptCaching.Saved, IsPrivate: false } => default,
+            { CacheOwner: 0 } or { Settings.Kind: RequestKind.Background } => new CacheScope(request.CacheOwner, 0).InMemory(),
+            _ => new(request.CacheOwner, PublicLength(request.Input, settings, run.Model, run.Model.RequireTokenizer(), prompt), KindOf(request)),
+        };
+        return settings.Kind == RequestKind.Background ? scope.InBackground(settings.SpareOnly) : scope;
+    }
 
-    private static int[] PublicTokens(AnswerRun run)
+    /// <summary>Only the template knows where the first turn begins. So it writes the system prompt and the tools again, before another question.</summary>
+    public static int PublicLength(AnswerInput input, CompletionSettings settings, ModelLease model, ITokenizer tokenizer, ReadOnlySpan<int> prompt)
     {
-        if (run.Plan.Request is not { PublicStart: { } start } request)
-            return [];
+        if (input is not AnswerInput.Chat { Turns: var turns })
+            return 0;
+        if (StandIns.Except(turns.Select(turn => turn.Content.AsSpan().TrimStart() is [var first, ..] ? first : ' ')).ToArray() is not [var standIn, ..])
+            standIn = '\u00A7';
+        var system = turns.TakeWhile(turn => turn is { Role: "system" or "developer", Images.Count: 0 });
         try
         {
-            return PromptWriter.Write(TagDefaults.Apply(request with { Input = start }, run.Model, run.Plan.MaxTokens), run.Model)[0];
+            var start = TagDefaults.Turns([.. system, new("user", $"{standIn}")], model);
+            return prompt.CommonPrefixLength(ChatPrompt.Encode(tokenizer, start, WithoutDocuments(settings.Form), ChatEnd.NewAnswer));
         }
         catch (Exception fault) when (fault is ApiException or TemplateException)
         {
             // The start alone is no prompt for this model, so all is private.
-            return [];
+            return 0;
         }
+    }
+
+    /// <summary>A memory stays off the disk, where it would outlive its deletion.</summary>
+    private static CacheKind KindOf(AnswerRequest request) =>
+        request.Settings.Caching == PromptCaching.InMemory ? CacheKind.InMemory : request.IsPrivate ? CacheKind.PublicSaved : CacheKind.Saved;
+
+    /// <summary>Some templates write a request's documents into the system prompt.</summary>
+    private static AnswerForm WithoutDocuments(AnswerForm form)
+    {
+        if (form.Template?.ContainsKey("documents") != true)
+            return form;
+        var variables = (JsonObject)form.Template.DeepClone();
+        variables.Remove("documents");
+        return form with { Template = variables };
     }
 }

@@ -30,9 +30,11 @@ internal sealed partial class PromptWriter(AnswerInput.Chat chat, CompletionSett
         {
             var own = model.Pool.Tokenizers!.Of(expert.Id, expert.Card);
             // Calls have one form in an answer: whoever was taught another reads how the mesh writes them.
-            return own == common || (settings.Form.Tools is not null && own.Calls != common.Calls)
-                ? null
-                : new(Write(chat, settings, model, own), [.. own.EndTokens.Where(end => !common.EndTokens.Contains(end))], common.End);
+            if (own == common || (settings.Form.Tools is not null && own.Calls != common.Calls))
+                return null;
+            var prompt = Write(chat, settings, model, own);
+            return new(prompt, [.. own.EndTokens.Where(end => !common.EndTokens.Contains(end))], common.End,
+                PromptScope.PublicLength(chat, settings, model, own, prompt));
         }
         catch (Exception fault) when (fault is TemplateException or ApiException)
         {

@@ -57,6 +57,43 @@ public sealed class PromptCacheDefaultsTests : IDisposable
         Assert.Equal(stay ? ["code", "unix"] : ["code"], saved.Select(model => model.Model).Order());
     }
 
+    [Fact, Trait("Suite", "Full")]
+    public async Task A_deletion_takes_an_owners_prompts_of_loaded_and_unloaded_models_once()
+    {
+        var deletions = PromptDeletions.None.With([1], DateTimeOffset.UtcNow);
+        using (var loader = Loader(isOwn: true, "CacheBytes=16000000"))
+        {
+            await using var worker = await WorkerApp.StartAsync(loader);
+            var (unix, code) = (await worker.LoadAsync(Checkout.Spec("unix")), await worker.LoadAsync(Checkout.Spec("code")));
+            foreach (var (expert, owner) in new[] { (unix, 1UL), (unix, 3UL), (code, 1UL), (code, 3UL) })
+                await CachedAsync(expert, owner);
+            await worker.Experts.RemoveAsync(ExpertId.Parse("code"));
+            Assert.Equal(2, Files("code.*.block"));
+
+            Assert.InRange(await worker.Experts.DeletePromptsAsync(deletions, default), 1, 2);
+            Assert.Equal((0, 1), (Files($"*.{1:x16}-*"), Files("code.*.block")));
+            Assert.Equal((0, 199), (await CachedAsync(unix, 1), await CachedAsync(unix, 3)));
+            await worker.Experts.DeletePromptsAsync(deletions, default);
+            Assert.Equal(199, await CachedAsync(unix, 1));
+            await worker.Experts.RemoveAsync(ExpertId.Parse("unix"));
+        }
+
+        using var restarted = Loader(isOwn: true, "CacheBytes=16000000");
+        Assert.Equal(0, await restarted.DeletePromptsAsync(deletions, default));
+        Assert.Equal(1, await restarted.DeletePromptsAsync(deletions.With([1], DateTimeOffset.UtcNow), default));
+
+        int Files(string pattern) => Directory.GetFiles(Path.Combine(_data.Path, "anchors"), pattern).Length;
+
+        static async Task<int> CachedAsync(HostedExpert expert, ulong owner)
+        {
+            var (request, reply) = (new StepRequest { Session = SessionId.New(), Scope = new(owner, 0) }, new StepReply());
+            request.Append([.. Enumerable.Range(50, 200)]);
+            await expert.StepAsync(request, reply, default);
+            expert.Release(request.Session);
+            return reply.Cached;
+        }
+    }
+
     private LlamaExpertLoader Loader(bool? isOwn, string setting) => new(
         new ConfigurationBuilder().AddCommandLine([$"Mesh:Data={_data.Path}", $"Mesh:Inference:{setting}"]).Build(),
         new HostingEnvironment { ContentRootPath = _data.Path }, NullLoggerFactory.Instance, isOwn: isOwn is { } own ? () => own : null);

@@ -48,6 +48,7 @@ public sealed class GatewayConnectionsTests : IAsyncLifetime
         builder.WebHost.ConfigureKestrel(kestrel => kestrel.Limits.KeepAliveTimeout = TimeSpan.FromHours(1));
         var listener = new GatewayListener();
         listener.Configure(builder);
+        builder.Services.AddSingleton<DeletionRelay>();
         builder.Services.AddSingleton(listener).AddSingleton<IMeshNode>(node).AddSingleton<MachineTunnels>().AddSingleton<NodeCertificate>();
         builder.Services.AddSingleton<TimeProvider>(new FakeTimeProvider(DateTimeOffset.UtcNow));
         builder.Services.AddSingleton<CertificateOffice>((_, _) => throw new HttpRequestException("The gateway has its certificate."));

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
+using Mesh.Contracts.Steps;
 using Mesh.Governance.Members;
 using Mesh.Testing;
 using Mesh.Testing.Governance;
@@ -27,12 +28,15 @@ public sealed class MachineTunnelsTests : IAsyncLifetime
     private readonly TaskCompletionSource _waiting = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile bool _isOfEarlierRelease;
     private readonly TcpClient _line = new();
+    private readonly ConcurrentQueue<PromptDeletions> _deleted = [];
+    private readonly DeletionRelay _deletions;
     private readonly MachineTunnels _tunnels;
     private readonly WebApplication _machine;
 
     public MachineTunnelsTests()
     {
-        _tunnels = new(_node, _time, NullLogger<MachineTunnels>.Instance);
+        _deletions = new(_time, NullLogger<DeletionRelay>.Instance);
+        _tunnels = new(_node, _deletions, _time, NullLogger<MachineTunnels>.Instance);
         var builder = WebApplication.CreateBuilder();
         builder.Logging.ClearProviders();
         builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0, listen => listen.Protocols = HttpProtocols.Http2));
@@ -54,6 +58,7 @@ public sealed class MachineTunnelsTests : IAsyncLifetime
             _heads.Enqueue(await reader.ReadToEndAsync(cancellationToken));
             await Task.Delay(Timeout.Infinite, cancellationToken);
         });
+        _machine.MapPost(DeletionRelay.Path, (PromptDeletions deletions) => _deleted.Enqueue(deletions));
         _machine.MapGet("/much", () => new string('a', 2 << 20));
         _machine.MapGet("/nothing", (CancellationToken cancellationToken) => Task.Delay(Timeout.Infinite, cancellationToken));
     }
@@ -77,6 +82,19 @@ public sealed class MachineTunnelsTests : IAsyncLifetime
         _node.Configuration = _node.Configuration! with { Machines = null };
         await HoldAsync().WaitAsync(Limit);
         Assert.Empty(_tunnels.Names);
+    }
+
+    [Fact]
+    public async Task A_machine_is_told_of_the_deletions_that_it_has_missed_and_of_later_ones()
+    {
+        var first = PromptDeletions.None.With([1], _time.GetUtcNow());
+        _deletions.Take(first);
+        _deletions.Take(PromptDeletions.None);
+        _ = HoldAsync();
+        await Eventually.HoldsAsync(() => !_deleted.IsEmpty);
+        _deletions.Take(first.With([3], _time.GetUtcNow()));
+        await Eventually.HoldsAsync(() => _deleted.Count == 2);
+        Assert.Equal(["1", "1 3"], _deleted.Select(told => string.Join(' ', told.All.Select(one => one.Owner))));
     }
 
     [Fact]

@@ -28,7 +28,7 @@ public sealed class BiasCodecTests
     {
         var (plain, read) = (Bytes(_request), new StepRequest());
         _request.Append(8);
-        (_request.Drafts, _request.Scope) = (1, new(ulong.MaxValue, CacheScope.Nowhere));
+        (_request.Drafts, _request.Scope) = (1, new(ulong.MaxValue >> 8, CacheScope.Nowhere, CacheKind.Spare));
         ReadOnlySpan<byte> batch = [.. Bytes(_request), .. plain];
 
         Assert.True(StepCodec.TryRead(ref batch, read, out _));

@@ -85,7 +85,7 @@ public sealed class StoredDataOfFormat20 : IDisposable
     }
 
     [SkippableFact]
-    public async Task A_saved_conversation_is_found_in_the_prompt_cache()
+    public async Task A_saved_conversation_without_an_owner_is_deleted_and_read_again()
     {
         await using var desk = await UpgradedComputer.CreateAsync();
         var catalogue = WriteCatalogue(new { name = "chat", path = PlantedMesh.Smol });
@@ -93,10 +93,16 @@ public sealed class StoredDataOfFormat20 : IDisposable
         await desk.ServeAsync(catalogue);
         await desk.PostAsync(Chat, request);
         await desk.UpgradeAsync();
+        var files = Directory.GetFiles(Path.Combine(desk.Home.Data, "anchors"), "*.block");
+        Assert.NotEmpty(files);
 
         await desk.ServeAsync(catalogue);
-        var usage = (await desk.PostAsync(Chat, request)).GetProperty("usage");
-        Assert.InRange(usage.GetProperty("prompt_tokens_details").GetProperty("cached_tokens").GetInt32(), 400, int.MaxValue);
+        await Eventually.HoldsAsync(() => !files.Any(File.Exists), "the old files are deleted");
+        Assert.Equal(0, await CachedAsync());
+        Assert.InRange(await CachedAsync(), 400, int.MaxValue);
+
+        async Task<int> CachedAsync() =>
+            (await desk.PostAsync(Chat, request)).GetProperty("usage").GetProperty("prompt_tokens_details").GetProperty("cached_tokens").GetInt32();
     }
 
     [SkippableFact]

@@ -157,12 +157,25 @@ public sealed class MovingTests
         Assert.Equal((0, 1, 1110), (_laptop.Asked.Count, _laptop.Read.Count, _desk.Read[^1]));
     }
 
-    [Theory, InlineData(0, 0), InlineData(500, 0), InlineData(650, 650)]
-    public void Only_the_public_part_is_named_and_copied(int privateFrom, int named)
+    [Fact]
+    public void A_users_conversation_is_copied_for_that_user_alone()
+    {
+        var start = _text;
+        Turn(request => request with { Scope = new(7, 200) });
+        Pause();
+        _desk.IsDead = true;
+        Turn(request => request with { Scope = new(7, 200) });
+        _text = start;
+        Turn(request => request with { Scope = new(9, 200) });
+        Assert.Equal([start.Length + 190 - 1000, start.Length + 90 - 200], _laptop.Read);
+    }
+
+    [Theory, InlineData(CacheKind.InMemory, 650, 0), InlineData(CacheKind.PublicSaved, 500, 0), InlineData(CacheKind.PublicSaved, 650, 650)]
+    public void Only_what_may_be_saved_is_named_and_copied(CacheKind kind, int privateFrom, int named)
     {
         var longest = 0;
         _desk.OnAsked = _laptop.OnAsked = step => longest = Math.Max(longest, step.Text.Length);
-        Turn(request => request with { Scope = new(7, privateFrom) });
+        Turn(request => request with { Scope = new(7, privateFrom, kind) });
         Pause();
         Assert.Equal((named, named / 100), (longest, _laptop.Received));
     }

@@ -8,7 +8,7 @@ using Mesh.Simulation.Time;
 
 namespace Mesh.Ensemble.Tests.SavedStates;
 
-/// <summary>A toy that saves a block for every 100 public tokens. Steps about them pass the codec, and arrive in any order.</summary>
+/// <summary>A toy that saves a block for every 100 tokens that may be saved. Steps about them pass the codec, and arrive in any order.</summary>
 internal sealed class SavingReplica(string name, VirtualTime time) : IExpertChannel, ISavedStates
 {
     private const int BlockTokens = 100, BlockBytes = 20 * StateStep.PartBytes + 7;
@@ -51,21 +51,21 @@ internal sealed class SavingReplica(string name, VirtualTime time) : IExpertChan
             await StateAsync(request, reply, cancellationToken);
             return;
         }
-        var cached = request.Position > 0 ? 0 : (await ListAsync(request.Tokens[..^1].ToArray(), default)).Count * BlockTokens;
+        var cached = request.Position > 0 ? 0 : (await ListAsync(request.Tokens[..^1].ToArray(), request.Scope, default)).Count * BlockTokens;
         if (request.Position == 0)
             Read.Add(request.TokenCount - cached);
         var took = TimeSpan.FromMilliseconds(IsInstant ? 0 : 10 * (request.TokenCount - cached));
         await Task.Delay(took, time, cancellationToken);
         await _toy.StepAsync(request, reply, cancellationToken);
         (reply.ComputeMicroseconds, reply.Cached) = ((uint)took.TotalMicroseconds, cached);
-        foreach (var block in BlocksOf(_toy.HeldBy(request.Session).Take(request.Scope.PublicLength).ToArray()))
+        foreach (var block in BlocksOf(_toy.HeldBy(request.Session).Take(request.Scope.SavedLength).ToArray(), request.Scope))
             _bytes[block.Name] = BlockBytes;
     }
 
     public void Release(SessionId session) => _toy.Release(session);
 
-    public Task<IReadOnlyList<SavedBlock>> ListAsync(ReadOnlyMemory<int> text, CancellationToken cancellationToken) =>
-        Task.FromResult<IReadOnlyList<SavedBlock>>([.. BlocksOf(text).TakeWhile(block => Has(block.Name))]);
+    public Task<IReadOnlyList<SavedBlock>> ListAsync(ReadOnlyMemory<int> text, CacheScope scope, CancellationToken cancellationToken) =>
+        Task.FromResult<IReadOnlyList<SavedBlock>>([.. BlocksOf(text, scope).TakeWhile(block => Has(block.Name))]);
 
     public bool Has(UInt128 name) => _bytes.GetValueOrDefault(name) == BlockBytes;
 
@@ -84,8 +84,9 @@ internal sealed class SavingReplica(string name, VirtualTime time) : IExpertChan
         return true;
     }
 
-    private static IEnumerable<SavedBlock> BlocksOf(ReadOnlyMemory<int> text) => Enumerable.Range(1, text.Length / BlockTokens)
-        .Select(i => new SavedBlock(new(7, Rotation.KeyOf(text.Span[..(i * BlockTokens)], null)), BlockBytes, i * BlockTokens));
+    private static IEnumerable<SavedBlock> BlocksOf(ReadOnlyMemory<int> text, CacheScope scope) => Enumerable.Range(1, text.Length / BlockTokens)
+        .Select(i => i * BlockTokens)
+        .Select(end => new SavedBlock(new(end <= scope.PublicLength ? 0 : scope.Owner, Rotation.KeyOf(text.Span[..end], null)), BlockBytes, end));
 
     private async Task StateAsync(StepRequest request, StepReply reply, CancellationToken cancellationToken)
     {

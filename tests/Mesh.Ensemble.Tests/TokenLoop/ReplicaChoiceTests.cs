@@ -129,6 +129,16 @@ public sealed class ReplicaChoiceTests
         Assert.Equal(["sam"], ReplicasOf(pool.Ask(Request([.. Prompt(2), .. Prompt(3)]))));
     }
 
+    [Theory, InlineData(7, "sam"), InlineData(9, "a")]
+    public void A_prompt_draws_only_its_own_user_to_the_replica_that_has_it(ulong owner, string replica)
+    {
+        var pool = new ToyPool(Plain);
+        var (_, sam) = (pool.Add("a"), pool.Add("sam", "a"));
+        var marks = new ulong[PromptMarks.Max];
+        sam.Peer.Load.Prompts.Add(marks.AsSpan(0, PromptMarks.Write(Prompt(2), marks, new(7, 4))));
+        Assert.Equal([replica], ReplicasOf(pool.Ask(Request([.. Prompt(2), .. Prompt(3)]) with { Scope = new(owner, 4) })));
+    }
+
     [Fact]
     public void A_replica_is_asked_under_its_own_name_and_an_untrusted_one_only_so()
     {

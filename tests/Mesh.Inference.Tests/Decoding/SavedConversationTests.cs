@@ -37,7 +37,7 @@ public sealed class SavedConversationTests
         session.Release();
         await new Session(giver).StepAsync(0, fresh.Letters);
 
-        var (name, bytes, tokens) = Assert.Single(await giver.States!.ListAsync(text, default));
+        var (name, bytes, tokens) = Assert.Single(await giver.States!.ListAsync(text, default, default));
         var block = new byte[bytes];
         Assert.Equal((200, false, true), (tokens, giver.States.TryRead(name, 1, block), giver.States.TryRead(name, 0, block)));
 

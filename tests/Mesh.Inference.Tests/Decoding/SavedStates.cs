@@ -1,3 +1,4 @@
+using Mesh.Contracts.Steps;
 using Mesh.Inference.Experts;
 
 namespace Mesh.Inference.Tests.Decoding;
@@ -7,10 +8,10 @@ internal static class SavedStates
 {
     /// <summary>As a router copies a text between replicas, until one of them refuses.</summary>
     /// <returns>The bytes that were sent.</returns>
-    public static async Task<long> CopyAsync(LlamaExpert from, LlamaExpert to, int[] text)
+    public static async Task<long> CopyAsync(LlamaExpert from, LlamaExpert to, int[] text, CacheScope scope = default)
     {
         var sent = 0L;
-        foreach (var (name, bytes, _) in (await from.States!.ListAsync(text, default)).Where(block => !to.States!.Has(block.Name)))
+        foreach (var (name, bytes, _) in (await from.States!.ListAsync(text, scope, default)).Where(block => !to.States!.Has(block.Name)))
             for (var offset = 0; offset < bytes; offset += 999)
             {
                 var part = new byte[Math.Min(999, bytes - offset)];

@@ -12,8 +12,8 @@ public sealed class CacheVerbTests
         using var folder = new TemporaryFolder();
         var cli = new CommandLine("", folder.Path);
         Array.ForEach(["anchors", "joined/anchors"], name => Directory.CreateDirectory(Path.Combine(folder.Path, name)));
-        folder.Write($"anchors/qwen3.5.{1:x16}.{2:x32}.block", "12345");
-        folder.Write($"joined/anchors/{1:x16}-{2:x32}.anchor", "123");
+        folder.Write($"anchors/qwen3.5.{1:x16}.{3:x16}-{2:x32}.block", "12345");
+        folder.Write($"joined/anchors/smol.{1:x16}.{5:x16}-{2:x32}.block", "123");
         var other = folder.Write("anchors/notes.block", "mine");
 
         Assert.Matches(@"qwen3\.5 ", $"{await cli.RunAsync("cache")}");

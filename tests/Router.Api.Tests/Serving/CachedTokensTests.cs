@@ -2,6 +2,8 @@ using System.Net.Http.Json;
 using System.Text.RegularExpressions;
 using Mesh.Ensemble;
 using Mesh.Inference;
+using Mesh.Platform.Keys;
+using Mesh.Testing;
 
 namespace Router.Api.Tests.Serving;
 
@@ -38,7 +40,7 @@ public sealed class CachedTokensTests
     }
 
     [Fact]
-    public async Task On_every_api_a_request_can_opt_out_of_the_public_cache()
+    public async Task On_every_api_a_request_can_opt_out_of_the_cache()
     {
         await using var router = await StartAsync("arithmetic");
         (string, string)[] apis =
@@ -54,7 +56,10 @@ public sealed class CachedTokensTests
             // Background work shares only with its like, so that it cannot cut a person's conversation back.
             Assert.InRange(await DecodedAsync("mesh", new { background = true }), whole / 2, whole);
             Assert.InRange(await DecodedAsync("mesh", new { background = true }), 0, 1);
-            Assert.InRange(await DecodedAsync("store", false), whole / 2, whole);
+            Assert.InRange(await DecodedAsync("store", false), 0, 1);
+            Assert.InRange(await DecodedAsync("cache_salt", "one"), whole / 2, whole);
+            Assert.InRange(await DecodedAsync("cache_salt", "another"), whole / 2, whole);
+            Assert.InRange(await DecodedAsync("cache_salt", "one"), 0, 1);
             Assert.InRange(await DecodedAsync("prompt_cache_retention", "24h"), 0, 1);
             Assert.Equal(whole, await DecodedAsync("cache_prompt", false));
 
@@ -64,6 +69,60 @@ public sealed class CachedTokensTests
                 await AskAsync(router, path, field, $"{path} {Rules}", more: new() { [name] = value, ["options"] = new { num_predict = 1 } });
                 return router.Real[0].DecodedTokens - before;
             }
+        }
+    }
+
+    [Theory, Trait("Suite", "Full")]
+    [InlineData("/v1/chat/completions", "messages"), InlineData("/v1/responses", "input"), InlineData("/v1/messages", "messages")]
+    [InlineData("/api/chat", "messages"), InlineData("/api/generate", "prompt")]
+    [InlineData("/v1/completions", "prompt"), InlineData("/completion", "prompt")]
+    public async Task Behind_the_system_prompt_a_user_finds_only_what_they_have_asked(string path, string field)
+    {
+        using TemporaryKeys bob = new(), ann = new(ApiKeyRole.User);
+        File.AppendAllText(bob.File, File.ReadAllText(ann.File));
+        await using var router = await RouterHost.StartRealAsync(
+            ["arithmetic"], new InferenceOptions { CacheBytes = 16 << 20 }, new EnsembleOptions { Gate = GateKind.Uniform }, $"--Mesh:ApiKeysFile={bob.File}");
+        const string Secret = "I leave for a new job in Munich in March.";
+        var whole = await DecodedAsync(ann, Secret);
+        var read = await DecodedAsync(bob, Secret);
+
+        Assert.Equal(await DecodedAsync(ann, $"U{Secret}"), await DecodedAsync(bob, $"U{Secret}"));
+        Assert.InRange(read, Secret.Length / 5, path is "/v1/completions" or "/completion" ? whole : whole - Rules.Length / 5);
+        Assert.Equal((1, 1), (await DecodedAsync(ann, Secret), await DecodedAsync(bob, Secret)));
+
+        async Task<long> DecodedAsync(TemporaryKeys key, string text)
+        {
+            var (before, hasTurn) = (router.Real[0].DecodedTokens, path is "/v1/chat/completions" or "/api/chat");
+            var body = new Dictionary<string, object>
+            {
+                ["model"] = "mesh",
+                ["stream"] = false,
+                ["options"] = new { num_predict = 1 },
+                [field == "input" ? "max_output_tokens" : "max_tokens"] = 1,
+                [field] = field != "messages" ? text
+                    : new[] { new { role = "system", content = Rules }, new { role = "user", content = text } }[(hasTurn ? 0 : 1)..],
+            };
+            if (path is "/v1/responses" or "/v1/messages" or "/api/generate")
+                body[field == "input" ? "instructions" : "system"] = Rules;
+            (await router.As(key.Key).PostAsJsonAsync(path, body)).EnsureSuccessStatusCode();
+            return router.Real[0].DecodedTokens - before;
+        }
+    }
+
+    [Theory, InlineData("/v1/chat/completions", "messages"), InlineData("/v1/responses", "input"), Trait("Suite", "Full")]
+    public async Task A_request_that_is_not_stored_leaves_no_file(string path, string field)
+    {
+        using var folder = new TemporaryFolder();
+        var options = new InferenceOptions { CacheBytes = 16 << 20, PromptCacheFolder = folder.Path };
+        var text = string.Join(' ', Enumerable.Repeat(Rules, 6));
+        foreach (var store in new[] { false, true })
+        {
+            await using (var router = await RouterHost.StartRealAsync(["arithmetic"], options, new EnsembleOptions { Gate = GateKind.Uniform }))
+            {
+                await AskAsync(router, path, field, text, more: new() { ["store"] = store });
+                Assert.InRange(Number(await AskAsync(router, path, field, text, more: new() { ["store"] = store }), "cached_tokens"), 128, 1000);
+            }
+            Assert.Equal(store, Directory.GetFiles(folder.Path).Length > 0);
         }
     }
 

@@ -54,7 +54,7 @@ internal static class CacheVerb
         }
         var rows = models.Select(one => new[]
         {
-            one.model is "" ? "(earlier release)" : one.model, Sizes.Of(one.bytes), $"{one.last_used.ToLocalTime():yyyy-MM-dd HH:mm}", one.folder,
+            one.model, Sizes.Of(one.bytes), $"{one.last_used.ToLocalTime():yyyy-MM-dd HH:mm}", one.folder,
         });
         Columns.Print([["MODEL", "SIZE", "LAST USED", "FOLDER"], .. rows], terminal.Print);
         terminal.Say($"A conversation is deleted {PromptCacheFolder.Lifetime.Days} days after its last use. `mesh cache clear` deletes all now.");

@@ -36,9 +36,8 @@ internal sealed class RecallingServer(
         Placement[] all = [.. placements.Where(one => one.Memories.Length > 0)], earlier = Array.FindAll(all, one => one.Question != question);
         var (isPrivate, staysHome) = isHistoryKnown ? recent.HistoryOf(caller, request) : (true, true);
         (isPrivate, staysHome) = (isPrivate || earlier.Length > 0, staysHome || StaysHome(earlier));
-        // A turn without a memory has the owner too, so that it shares its history with the private turns around it.
-        if (isPrivate || all.Length > 0 || table.MayHaveAnyFor(caller))
-            request = request with { IsPrivate = isPrivate, CacheOwner = PrivateCache.OwnerOf(caller), PublicStart = isPrivate ? PrivateCache.BeforeHistory(request.Input) : null };
+        var mayHaveMemories = isPrivate || all.Length > 0 || table.MayHaveAnyFor(caller);
+        request = request with { IsPrivate = isPrivate };
         // Where not all fit, those of the last question matter most.
         Placement[][] choices = all.Length == 0 ? [] : earlier.Length == 0 || earlier.Length == all.Length ? [all] : [all, [.. all.Except(earlier)], earlier];
         var offer = staysHome ? AtHome(request) with { Fallback = request } : request;
@@ -47,9 +46,8 @@ internal sealed class RecallingServer(
         await server.AnswerAsync(offer, new NamingSink(sink, completion =>
         {
             var used = completion.Request.Added is { } added ? choices[added.Selection] : [];
-            var hasOwner = completion.Request.CacheOwner != 0;
-            recent.Add(caller, completion.Id, question, isPrivate || used.Length > 0, [.. earlier.Union(used)], hasOwner);
-            kept.Record(placements.Select(one => used.Contains(one) ? one : one with { Memories = [] }), hasOwner);
+            recent.Add(caller, completion.Id, question, isPrivate || used.Length > 0, [.. earlier.Union(used)], mayHaveMemories);
+            kept.Record(placements.Select(one => used.Contains(one) ? one : one with { Memories = [] }), mayHaveMemories);
             return NoteOf(Array.Find(used, one => one.Question == question)?.Memories ?? []);
         }), cancellationToken, meter);
     }
@@ -78,7 +76,6 @@ internal sealed class RecallingServer(
         {
             Added = added.Added! with { Selection = selection, AreEarlier = placements.All(one => one.Question != last) },
             IsPrivate = true,
-            PublicStart = request.IsPrivate ? request.PublicStart : PrivateCache.Before(request.Input, placements[0].Question.Position),
         };
     }
 

@@ -20,6 +20,9 @@ internal sealed class ChunkParser(ServerRequest request) : AnswerParser(request)
     /// <summary>The server did not get the request's limit. So the answer is cut here, where a chunk counts as one token.</summary>
     public bool AppliesLimit { get; set; }
 
+    /// <summary>The server obeys the <see cref="ServerRequest.CacheSalt"/>. Otherwise its cached tokens would tell what other users have asked.</summary>
+    public bool IsSalted { get; set; }
+
     public override void Finish()
     {
         BeginCall();
@@ -81,6 +84,8 @@ internal sealed class ChunkParser(ServerRequest request) : AnswerParser(request)
             _usage = new(usage.At("prompt_tokens").Int(), usage.At("prompt_tokens_details").At("cached_tokens").Int(), usage.At("completion_tokens").Int());
         else if (timings.At("cache_n").Exists() && timings.At("cache_n").Int() is >= 0 and var cached)
             _usage = new(cached + timings.At("prompt_n").Int(), cached, timings.At("predicted_n").Int());
+        if (_usage is { } told && !IsSalted && Request.CacheSalt is not null)
+            _usage = told with { CachedTokens = 0 };
     }
 
     private void ReadCall(JsonElement call)

@@ -15,12 +15,13 @@ internal sealed class MeshProgram(ServerHttp http) : OpenAIProgram(http, OptionT
         Refuse.ContinuingIf(request is { Continues: true, Messages: [.., { Reasoning.Length: > 0 } or { Calls.Count: > 0 }] }, "an answer that has reasoning or calls");
         var body = BodyOf(request, model.Listed, request.Schema is null ? null : ClientJson.Parse(request.Schema, Refusals.Schema));
         AddTemplateFields(body, request);
+        AddCacheSalt(body, request);
         if (request.Grammar is not null)
             body["grammar"] = request.Grammar;
         if (request.ReasoningBudget is { } budget)
             body[Refusals.Budget] = budget;
         if (request.KeepAlive is { } time)
             body["keep_alive"] = time < TimeSpan.Zero ? -1 : time.TotalSeconds;
-        return Http.OpenAsync(PathOf(request), body, new ChunkParser(request), cancellationToken);
+        return Http.OpenAsync(PathOf(request), body, new ChunkParser(request) { IsSalted = true }, cancellationToken);
     }
 }

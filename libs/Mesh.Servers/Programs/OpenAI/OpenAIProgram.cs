@@ -98,6 +98,12 @@ internal abstract class OpenAIProgram(ServerHttp http, OptionTable options, stri
         return body;
     }
 
+    protected static void AddCacheSalt(JsonObject body, ServerRequest request)
+    {
+        if (request.CacheSalt is { } salt)
+            body["cache_salt"] = salt;
+    }
+
     /// <summary>The fields that vLLM added, and that llama-server and the mesh have too.</summary>
     protected static void AddTemplateFields(JsonObject body, ServerRequest request)
     {

@@ -32,6 +32,7 @@ internal sealed class SglangProgram(ServerHttp http) : OpenAIProgram(http, Optio
             variables["thinking"] ??= thinks;
         }
         var check = request.Thinks() == false ? Refuse.AnyReasoning(Refusals.Thinking) : Refuse.BeyondBudget(request);
+        // Some of its releases take the salt and ignore it, so the parser does not count on that.
         return OpenWithinRoomAsync(request, model.Listed, body, new(request) { Check = check }, cancellationToken);
     }
 }

@@ -26,24 +26,33 @@ internal sealed class VllmProgram(ServerHttp http) : OpenAIProgram(http, OptionT
             (body["structured_outputs"], body["guided_grammar"]) = (new JsonObject { ["grammar"] = request.Grammar }, request.Grammar);
         if (request.ReasoningBudget == 0 || request.LimitsReasoning())
             body["thinking_token_budget"] = request.ReasoningBudget;
-        var parser = new ChunkParser(request);
-        try
-        {
-            return await OpenWithinRoomAsync(request, model.Listed, body, parser, cancellationToken);
-        }
-        catch (ApiException fault) when (fault.Message.Contains("thinking_token_budget", StringComparison.Ordinal) && body.ContainsKey("thinking_token_budget"))
-        {
-            // It was not started for reasoning. That matters only if the model reasons.
-            body.Remove("thinking_token_budget");
-            parser.Check = Refuse.BeyondBudget(request);
-            return await OpenWithinRoomAsync(request, model.Listed, body, parser, cancellationToken);
-        }
+        var parser = new ChunkParser(request) { IsSalted = true };
+        while (true)
+            try
+            {
+                return await OpenWithinRoomAsync(request, model.Listed, body, parser, cancellationToken);
+            }
+            catch (ApiException fault) when (Refuses(fault, "thinking_token_budget"))
+            {
+                // It was not started for reasoning. That matters only if the model reasons.
+                body.Remove("thinking_token_budget");
+                parser.Check = Refuse.BeyondBudget(request);
+            }
+            catch (ApiException fault) when (Refuses(fault, "cache_salt"))
+            {
+                // Its engine V0 has one cache for all.
+                body.Remove("cache_salt");
+                parser.IsSalted = false;
+            }
+
+        bool Refuses(ApiException fault, string field) => fault.Message.Contains(field, StringComparison.Ordinal) && body.ContainsKey(field);
     }
 
     /// <summary>The fields that SGLang has too.</summary>
     public static void AddSharedFields(JsonObject body, ServerRequest request)
     {
         AddTemplateFields(body, request);
+        AddCacheSalt(body, request);
         if (body.Remove("repeat_penalty", out var penalty))
             body["repetition_penalty"] = penalty;
         if (OptionTable.Number(body["top_k"]) == 0)

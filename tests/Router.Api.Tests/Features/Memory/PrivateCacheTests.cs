@@ -13,7 +13,7 @@ public sealed class PrivateCacheTests
     private static readonly object[] Start = [Turn("system", Rules), Turn("user", "Hello, how are you today?"), Turn("assistant", "Very well, thank you.")];
 
     [Theory, InlineData(true), InlineData(false)]
-    public async Task Another_key_finds_the_start_of_a_prompt_in_the_cache_but_not_its_memory(bool isChat)
+    public async Task Another_key_finds_the_system_prompt_in_the_cache_but_not_its_memory(bool isChat)
     {
         using TemporaryKeys bob = new(), ann = new(ApiKeyRole.User);
         File.AppendAllText(bob.File, File.ReadAllText(ann.File));
@@ -21,7 +21,9 @@ public sealed class PrivateCacheTests
         await router.As(ann.Key).RememberAsync();
         var first = await SendAsync(ann, Question);
         var start = (await SendAsync(bob, "Zebras?")).Cached;
-        Assert.InRange(start, 10, first.Prompt - 20);
+        // A raw prompt has no system prompt, so there Bob has only what he has sent himself.
+        Assert.InRange(start, isChat ? 10 : 0, isChat ? first.Prompt - 20 : 0);
+        start = (await SendAsync(bob, "Yaks?")).Cached;
 
         var guess = await SendAsync(bob, isChat ? $"{Question}\n{Correction}" : Question, Correction, Question);
         Assert.Equal(first.Prompt, guess.Prompt);
