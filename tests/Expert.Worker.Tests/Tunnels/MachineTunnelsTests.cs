@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
+using System.Text.Json;
 using Mesh.Contracts.Steps;
 using Mesh.Governance.Members;
 using Mesh.Testing;
@@ -58,7 +59,8 @@ public sealed class MachineTunnelsTests : IAsyncLifetime
             _heads.Enqueue(await reader.ReadToEndAsync(cancellationToken));
             await Task.Delay(Timeout.Infinite, cancellationToken);
         });
-        _machine.MapPost(DeletionRelay.Path, (PromptDeletions deletions) => _deleted.Enqueue(deletions));
+        _machine.MapPost(DeletionRelay.Path, async (Stream body) =>
+            _deleted.Enqueue((await JsonSerializer.DeserializeAsync<PromptDeletions>(body, JsonSerializerOptions.Web))!));
         _machine.MapGet("/much", () => new string('a', 2 << 20));
         _machine.MapGet("/nothing", (CancellationToken cancellationToken) => Task.Delay(Timeout.Infinite, cancellationToken));
     }

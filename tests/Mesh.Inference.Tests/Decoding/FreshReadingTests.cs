@@ -80,7 +80,9 @@ public sealed class FreshReadingTests
         public ValueTask DisposeAsync() => _chain?.DisposeAsync() ?? _expert.DisposeAsync();
 
         private Session NewSession() =>
-            new((IExpertChannel?)_chain ?? _expert) { Images = _images, Scope = hasScopes ? new((ulong)_random.Next(3), _random.Next(900)) : default };
+            new((IExpertChannel?)_chain ?? _expert) { Images = _images, Scope = hasScopes ? ScopeOf(_random.Next(3), _random.Next(900)) : default };
+
+        private static CacheScope ScopeOf(int owner, int privateFrom) => new((ulong)owner, privateFrom, owner == 0 ? default : (CacheKind)(privateFrom % 3));
 
         private async Task PlayAsync()
         {

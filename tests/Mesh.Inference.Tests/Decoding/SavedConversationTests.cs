@@ -26,13 +26,13 @@ public sealed class SavedConversationTests
     public Task A_saved_image_is_not_asked_for_again(string family) => WalkAsync(family, hasImage: true);
 
     [SkippableFact]
-    public async Task A_replica_gives_nothing_private_and_takes_nothing_damaged_or_foreign()
+    public async Task A_replica_gives_nothing_that_must_stay_in_RAM_and_takes_nothing_damaged_or_foreign()
     {
         using var fresh = new FreshReader(TodayModels.Path("qwen3"));
         await using var giver = await Session.LoadAsync(TodayModels.Path("qwen3"), Options);
         await using var taker = await Session.LoadAsync(TodayModels.Path("qwen3"), Options);
         await using var foreign = await Session.LoadAsync(TodayModels.Path("lfm2"), Options);
-        var (text, session) = (fresh.Message(new(1), 600), new Session(giver) { Scope = new(1, 200) });
+        var (text, session) = (fresh.Message(new(1), 600), new Session(giver) { Scope = new(1, 200, CacheKind.PublicSaved) });
         await session.StepAsync(0, text);
         session.Release();
         await new Session(giver).StepAsync(0, fresh.Letters);

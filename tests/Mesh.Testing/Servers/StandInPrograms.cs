@@ -11,7 +11,7 @@ public static class StandInPrograms
         + "tools tool_choice parallel_tool_calls response_format logprobs top_logprobs";
 
     private const string Extended = $"{Common} min_p repetition_penalty ignore_eos min_tokens stop_token_ids skip_special_tokens "
-        + "chat_template_kwargs reasoning_effort continue_final_message";
+        + "chat_template_kwargs reasoning_effort continue_final_message cache_salt";
 
     private const string OfVllm = $"{Extended} add_generation_prompt structured_outputs guided_grammar thinking_token_budget";
 

@@ -4,6 +4,7 @@ using Mesh.Ensemble;
 using Mesh.Inference;
 using Mesh.Platform.Keys;
 using Mesh.Testing;
+using Router.Api.Tests.Features.Memory;
 
 namespace Router.Api.Tests.Serving;
 
@@ -82,7 +83,7 @@ public sealed class CachedTokensTests
         File.AppendAllText(bob.File, File.ReadAllText(ann.File));
         await using var router = await RouterHost.StartRealAsync(
             ["arithmetic"], new InferenceOptions { CacheBytes = 16 << 20 }, new EnsembleOptions { Gate = GateKind.Uniform }, $"--Mesh:ApiKeysFile={bob.File}");
-        const string Secret = "I leave for a new job in Munich in March.";
+        const string Secret = "I leave for a new job in Munich in March, and nobody here knows of it yet.";
         var whole = await DecodedAsync(ann, Secret);
         var read = await DecodedAsync(bob, Secret);
 
