@@ -8,9 +8,11 @@ namespace Router.Api.Protocols.Reading;
 /// <summary>Whose a request's prompt is in the prompt cache.</summary>
 internal static class CacheOwner
 {
-    /// <summary>A machine's local user gets the id that its home knows. So the home's deletion finds what the machine saved alone.</summary>
-    public static ulong Of(HttpContext context) => CacheScope.OwnerOf(
-        Caller.Of(context).Id is var id && id == UserIds.Local && context.RequestServices.GetService<IOwnMachine>() is { } machine
-            ? Caller.IdOfMachine(machine.Node.Name, machine.Key)
-            : id);
+    /// <summary>At a machine's own router, its user gets the id that the home knows. So the home's deletion finds what the machine saved alone.</summary>
+    public static ulong Of(HttpContext context)
+    {
+        var (caller, machine) = (Caller.Of(context), context.RequestServices.GetService<IOwnMachine>());
+        var isMachine = machine is not null && (caller.Id == UserIds.Local || caller.Name == DoorRequests.CallerNameOf(machine.Node.Name));
+        return CacheScope.OwnerOf(isMachine ? Caller.IdOfMachine(machine!.Node.Name, machine.Key) : caller.Id);
+    }
 }
