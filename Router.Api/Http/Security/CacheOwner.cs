@@ -1,9 +1,8 @@
 using Mesh.Contracts.Steps;
 using Mesh.Governance.Http.Doors;
 using Mesh.Platform.Keys;
-using Router.Api.Http.Security;
 
-namespace Router.Api.Protocols.Reading;
+namespace Router.Api.Http.Security;
 
 /// <summary>Whose a request's prompt is in the prompt cache.</summary>
 internal static class CacheOwner
