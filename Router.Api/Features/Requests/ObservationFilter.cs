@@ -32,6 +32,7 @@ internal sealed class ObservationFilter(UnsureAnswers unsure, RouterMeter meter,
 
     public IChoiceObserver? Observe(Completion completion, CompletionChoice choice)
     {
+        // The agent stores what it makes of a text.
         var showsText = !KeepAtHome(completion) && unsure.KeepsTextsOf(completion.Request.Caller)
             && completion.Settings.Caching == PromptCaching.Saved;
         return showsText && completion.Settings.Kind == RequestKind.User ? new ChoiceObserver(unsure, completion, choice) : null;

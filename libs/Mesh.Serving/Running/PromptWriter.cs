@@ -44,7 +44,8 @@ internal sealed partial class PromptWriter(AnswerInput.Chat chat, CompletionSett
                 return null;
             var (prompt, loss) = Write(chat, settings, model, own);
             choice.Loss = choice.Loss.Max(loss);
-            return new(prompt, [.. own.EndTokens.Where(end => !common.EndTokens.Contains(end))], common.End);
+            return new(prompt, [.. own.EndTokens.Where(end => !common.EndTokens.Contains(end))], common.End,
+                PromptScope.PublicLength(chat, settings, model, own, prompt));
         }
         catch (Exception fault) when (fault is TemplateException or ApiException)
         {
