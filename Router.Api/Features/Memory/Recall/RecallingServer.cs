@@ -29,7 +29,7 @@ internal sealed class RecallingServer(
             return;
         }
         var (caller, question) = (Caller.Of(context), AskedQuestion.Of(request));
-        var searches = !isOff && AskedQuestion.AllowsMemories(request) && (question is not null || request.Input is AnswerInput.Chat);
+        var searches = !isOff && !caller.IsGuest && AskedQuestion.AllowsMemories(request) && (question is not null || request.Input is AnswerInput.Chat);
         if (searches && table.MayHaveAnyFor(caller) && encoders.NeedsWorker)
             await WakeAsync(request, meter, sink, cancellationToken);
         var placements = searches ? await kept.PlaceAsync(caller, request.Input, question, cancellationToken) : [];
