@@ -6,7 +6,7 @@ using Xunit;
 namespace Mesh.Testing;
 
 /// <summary>Connections that belong to another account of this computer. Root can give its own sockets away, so no second process is needed.</summary>
-public static class OtherAccount
+public static partial class OtherAccount
 {
     public const uint Nobody = 65534;
 
@@ -33,6 +33,6 @@ public static class OtherAccount
 
     private static void SkipUnlessRoot() => Skip.IfNot(OperatingSystem.IsLinux() && Environment.IsPrivilegedProcess, "Another account needs root on Linux.");
 
-    [DllImport("libc", EntryPoint = "fchown")]
-    private static extern int ChangeOwner(int descriptor, uint user, uint group);
+    [LibraryImport("libc", EntryPoint = "fchown")]
+    private static partial int ChangeOwner(int descriptor, uint user, uint group);
 }
