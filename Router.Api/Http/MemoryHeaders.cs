@@ -14,6 +14,9 @@ internal static class MemoryHeaders
     /// <summary>The field of a response's <c>mesh</c> that lists the memories it used.</summary>
     public const string Note = "memories";
 
+    /// <summary>The field of a response's <c>mesh</c> that is true if the model did not get a matching memory.</summary>
+    public const string LeftOutNote = "memories_left_out";
+
     /// <exception cref="ApiException">The header is neither on nor off.</exception>
     public static bool TurnOff(HttpRequest request) => request.Headers.GetCommaSeparatedValues(Memory).Aggregate(false, (isOff, value) => value.ToLowerInvariant() switch
     {

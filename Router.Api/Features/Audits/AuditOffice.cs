@@ -35,7 +35,7 @@ internal sealed partial class AuditOffice(
         (MachineOf(expert)?.Own ?? (registry.Value.OwnWorkers || ReplicaTable.IsReferenceName(expert))) ? null : new SessionRecords(expert, this);
 
     /// <summary>Whether the session is kept for an audit. Those that nothing could read again must not fill the queue.</summary>
-    public bool Takes(ExpertId expert, SessionId session)
+    public bool Takes(ExpertId expert, SessionId session, CacheScope scope)
     {
         if (!book.Draw.Takes(session, book.ShareOf(expert)))
             return false;
@@ -44,7 +44,7 @@ internal sealed partial class AuditOffice(
             meter.OnAudit(expert, EqualModels.NoFiles);
             return false;
         }
-        breaches.OnDrawn(session);
+        breaches.OnDrawn(session, scope);
         return true;
     }
 

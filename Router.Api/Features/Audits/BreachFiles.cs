@@ -24,20 +24,23 @@ internal sealed partial class BreachFiles(IConfiguration configuration, IMeshNod
     private readonly string _folder = Path.Combine(GovernanceOptions.DataFolder(configuration), "nodes", node.Name, "breaches");
     private readonly Lock _disk = new();
 
-    /// <summary>The users of the newest drawn sessions. Null: the user's data was deleted since.</summary>
+    /// <summary>The users of the newest drawn sessions that may go to the disk. Null: the user's data was deleted since.</summary>
     private readonly BoundedMap<string?> _drawn = new(MaxDrawn);
 
     public string Name => "audits";
 
     /// <summary>Must be called by the work of the request that the session belongs to.</summary>
-    public void OnDrawn(SessionId session)
+    public void OnDrawn(SessionId session, CacheScope scope)
     {
+        // A machine that takes no scopes gets one without an owner, whatever the request has asked for.
+        if (scope is not { Kind: CacheKind.Saved, Owner: not 0 })
+            return;
         var user = http.HttpContext is { } context ? Caller.Of(context).Id : Unknown;
         lock (_drawn)
             _drawn.Set($"{session}", user);
     }
 
-    /// <returns>The file. Null: its user's data was deleted while the audit waited, or the file cannot be written.</returns>
+    /// <returns>The file. Null: the prompt must stay in memory, its user's data was deleted while the audit waited, or the file cannot be written.</returns>
     public string? Keep(SessionEvidence session)
     {
         var file = Path.Combine(_folder, $"{session.Expert}.json");
@@ -46,7 +49,7 @@ internal sealed partial class BreachFiles(IConfiguration configuration, IMeshNod
             {
                 string? user;
                 lock (_drawn)
-                    user = _drawn.Values.GetValueOrDefault($"{session.Session}", Unknown);
+                    user = _drawn.Values.GetValueOrDefault($"{session.Session}");
                 if (user is null)
                     return null;
                 // In this order, a crash leaves no session under another user's name.

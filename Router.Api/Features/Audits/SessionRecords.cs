@@ -25,7 +25,8 @@ internal sealed class SessionRecords(ExpertId expert, AuditOffice office) : ISes
         // The limits of an audit are measured for text. Encoders on different hardware may differ by more.
         return request.Image is not null || request.State is not null || office.IsAudit(request.Session)
             ? sender.Send(request)
-            : _records.GetOrAdd(request.Session, new SessionRecord(ImageCells.End(request.Tokens) == 0 && office.Takes(expert, request.Session))).Ask(sender, request);
+            : _records.GetOrAdd(request.Session, new SessionRecord(
+                ImageCells.End(request.Tokens) == 0 && office.Takes(expert, request.Session, request.Scope))).Ask(sender, request);
     }
 
     public void Answer(ReadOnlySpan<byte> reply)

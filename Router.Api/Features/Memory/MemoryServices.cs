@@ -15,6 +15,7 @@ internal static class MemoryServices
             .TryAddKeyedSingleton<IStateStore>(IStateStore.Memories, (provider, _) => DaprState.ForFeedback(provider, isPrivate: true));
         services.AddSingleton(new MemoryLimits()).AddSingleton<MemoryTable>().AddSingleton<MemoryPages>().AddSingleton<MemoryWriter>();
         services.AddSingleton<MemoryFollower>().AddHostedService(provider => provider.GetRequiredService<MemoryFollower>());
+        services.AddSingleton<RecalledQuestions>();
         services.AddSingleton<RecentAnswers>().AddSingleton<MemoryFinder>().AddSingleton<KeptMemories>().AddSingleton<RecallingServer>();
         services.AddSingleton<MemoryFields>().AddSingleton<ICorrections, Corrections>().AddSingleton<IUserData, MemoryData>();
         services.AddSingleton<IAnswerData>(provider => provider.GetRequiredService<RecentAnswers>());

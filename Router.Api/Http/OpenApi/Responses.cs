@@ -34,6 +34,10 @@ public abstract record CompletionHead
 public sealed record AnswerMesh([property: JsonPropertyName("label")] string Label, [property: JsonPropertyName("override")] AnswerOverride? Override = null)
 {
     [JsonPropertyName("memories")] public IReadOnlyList<UsedMemory>? Memories { get; init; }
+
+    [Description("True if the model did not get a matching memory: it had no room, only untrusted machines have it, or the store is down.")]
+    [JsonPropertyName("memories_left_out")] public bool? MemoriesLeftOut { get; init; }
+
     [JsonPropertyName("consensus")] public ConsensusReport? Consensus { get; init; }
     [JsonPropertyName("race")] public RaceReport? Race { get; init; }
     [JsonPropertyName("fallback")] public FallbackReport? Fallback { get; init; }

@@ -57,6 +57,8 @@ internal class Reply(HttpContext context, AnswerFormat format, AnswerBuffers buf
                 format.OnNote(name, note);
                 if (name == MemoryHeaders.Note && !HasSent)
                     MemoryHeaders.NameUsed(context.Response, note);
+                if (name == MemoryHeaders.LeftOutNote && !HasSent)
+                    WarningHeader.Add(context.Response, [MemoryHeaders.Note]);
                 break;
             case AnswerEvent.Shortened(var loss):
                 NameLoss(loss);

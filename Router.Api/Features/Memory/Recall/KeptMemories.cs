@@ -25,28 +25,34 @@ internal sealed class KeptMemories
 
     private readonly MemoryFollower _follower;
     private readonly MemoryFinder _finder;
+    private readonly MemoryTable _table;
     private readonly SharedJournal? _shared;
     private readonly Lock _gate = new();
     private readonly BoundedMap<string[]> _ids = new(MaxRecorded);
 
-    public KeptMemories(MemoryFollower follower, MemoryFinder finder, SharedJournal? shared = null)
+    public KeptMemories(MemoryFollower follower, MemoryFinder finder, MemoryTable table, SharedJournal? shared = null)
     {
-        (_follower, _finder, _shared) = (follower, finder, shared);
+        (_follower, _finder, _table, _shared) = (follower, finder, table, shared);
         shared?.Follow<Dictionary<string, string[]>>(Topic, Apply);
     }
 
     /// <summary>The last questions, and the earlier ones that have memories, in their order. They get none if the store cannot confirm them.</summary>
-    public async ValueTask<List<Placement>> PlaceAsync(Caller caller, AnswerInput input, AskedQuestion? asked, CancellationToken cancellationToken)
+    /// <returns>Also whether the conversation goes without a memory for that reason, as far as this router can tell.</returns>
+    public async ValueTask<(List<Placement> Placements, bool AreMissing)> PlaceAsync(
+        Caller caller, AnswerInput input, AskedQuestion? asked, CancellationToken cancellationToken)
     {
         var isConfirmed = await _follower.ConfirmAsync(caller, cancellationToken);
+        var areMissing = !isConfirmed && (!_follower.IsLoaded
+            || (asked is not null && _table.MayHaveAnyFor(caller) && await _finder.FindAsync(caller, asked, cancellationToken) is [_, ..]));
         if (input is not AnswerInput.Chat chat)
-            return isConfirmed && asked is not null ? [new(asked, await _finder.FindAsync(caller, asked, cancellationToken), null)] : [];
+            return (isConfirmed && asked is not null ? [new(asked, await _finder.FindAsync(caller, asked, cancellationToken), null)] : [], areMissing);
         var (placements, keys) = (new List<Placement>(), KeysOf(caller, chat));
         foreach (var (i, (position, key)) in keys.Index())
         {
             var (ids, isAsked) = (IdsOf(key), position == asked?.Position);
             if (!isConfirmed)
             {
+                areMissing |= ids is [_, ..] && _finder.Find(caller, ids).Length > 0;
                 // A caller's first memory must not slip into the turns before it.
                 if (isAsked && ids is null)
                     placements.Add(new(asked!, [], key));
@@ -59,7 +65,7 @@ internal sealed class KeptMemories
             var isSettled = !isAsked || (kept.Length > 0 && kept.Length == ids!.Length && chat.Turns.Skip(position).Any(turn => turn.Role == "tool"));
             placements.Add(new(question, ids is not null && isSettled ? kept : await _finder.FindAsync(caller, question, cancellationToken), key));
         }
-        return placements;
+        return (placements, areMissing);
     }
 
     /// <summary>Notes what a model has read.</summary>

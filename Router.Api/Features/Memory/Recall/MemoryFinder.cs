@@ -6,7 +6,7 @@ using Router.Api.Http.Security;
 
 namespace Router.Api.Features.Memory.Recall;
 
-/// <summary>Finds the memories that a caller's question may use. The store must have confirmed the table.</summary>
+/// <summary>Finds the memories that a caller's question may use. A model may read them only if the store has confirmed the table.</summary>
 internal sealed class MemoryFinder(MemoryTable table, MemorySearch search, IKnownLabels labels)
 {
     public async ValueTask<StoredMemory[]> FindAsync(Caller caller, AskedQuestion question, CancellationToken cancellationToken)

@@ -17,6 +17,8 @@ internal sealed class RecallingServer(
     ModelServer server, KeptMemories kept, MemoryTable table, RecentAnswers recent, IHttpContextAccessor http,
     IKnownLabels labels, ModelDirectory models, SearchModels encoders) : IMeteredServer
 {
+    private static readonly AnswerEvent.Noted LeftOut = new(MemoryHeaders.LeftOutNote, [.. "true"u8]);
+
     public async Task AnswerAsync(AnswerRequest request, IRequestMeter? meter, IAnswerSink sink, CancellationToken cancellationToken)
     {
         var context = http.HttpContext!;
@@ -32,7 +34,7 @@ internal sealed class RecallingServer(
         var searches = !isOff && !caller.IsGuest && AskedQuestion.AllowsMemories(request) && (question is not null || request.Input is AnswerInput.Chat);
         if (searches && table.MayHaveAnyFor(caller) && encoders.NeedsWorker)
             await WakeAsync(request, meter, sink, cancellationToken);
-        var placements = searches ? await kept.PlaceAsync(caller, request.Input, question, cancellationToken) : [];
+        var (placements, areMissing) = searches ? await kept.PlaceAsync(caller, request.Input, question, cancellationToken) : ([], false);
         Placement[] all = [.. placements.Where(one => one.Memories.Length > 0)], earlier = Array.FindAll(all, one => one.Question != question);
         var (isPrivate, staysHome) = isHistoryKnown ? recent.HistoryOf(caller, request) : (true, true);
         (isPrivate, staysHome) = (isPrivate || earlier.Length > 0, staysHome || StaysHome(earlier));
@@ -48,7 +50,7 @@ internal sealed class RecallingServer(
             var used = completion.Request.Added is { } added ? choices[added.Selection] : [];
             recent.Add(caller, completion.Id, question, isPrivate || used.Length > 0, [.. earlier.Union(used)], mayHaveMemories);
             kept.Record(placements.Select(one => used.Contains(one) ? one : one with { Memories = [] }), mayHaveMemories);
-            return NoteOf(Array.Find(used, one => one.Question == question)?.Memories ?? []);
+            return [NoteOf(Array.Find(used, one => one.Question == question)?.Memories ?? []), areMissing || used.Length < all.Length ? LeftOut : null];
         }), cancellationToken, meter);
     }
 
@@ -83,7 +85,7 @@ internal sealed class RecallingServer(
         used.Select(memory => new UsedMemory(memory.Id, memory.Question, memory.Correction, table.Shared().Contains(memory.Id))), JsonSerializerOptions.Web));
 
     /// <summary>Names the memories once it is certain that the answer uses them.</summary>
-    private sealed class NamingSink(IAnswerSink sink, Func<Completion, AnswerEvent.Noted?> onStart) : IAnswerSink
+    private sealed class NamingSink(IAnswerSink sink, Func<Completion, AnswerEvent.Noted?[]> onStart) : IAnswerSink
     {
         private AnswerEvent.Started? _held;
         private bool _hasStarted;
@@ -99,7 +101,7 @@ internal sealed class RecallingServer(
             else if ((_held ?? next) is AnswerEvent.Started started)
             {
                 _hasStarted = true;
-                if (onStart(started.Completion) is { } note)
+                foreach (var note in onStart(started.Completion).OfType<AnswerEvent.Noted>())
                     await sink.WriteAsync(note, cancellationToken);
                 if (_held is not null)
                     await sink.WriteAsync(_held, cancellationToken);

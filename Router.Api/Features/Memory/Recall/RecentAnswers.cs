@@ -22,13 +22,11 @@ internal sealed class RecentAnswers : IAnswerData
     private readonly SharedJournal? _shared;
     private readonly Lock _gate = new();
     private readonly BoundedMap<RecentAnswer> _answers = new(MaxAnswers);
+    private readonly RecalledQuestions _recalled;
 
-    /// <summary>By owner and hash, the questions that got memories, and whether untrusted machines may read those.</summary>
-    private readonly BoundedMap<bool> _recalled = new(MaxAnswers);
-
-    public RecentAnswers(SharedJournal? shared = null)
+    public RecentAnswers(RecalledQuestions recalled, SharedJournal? shared = null)
     {
-        _shared = shared;
+        (_recalled, _shared) = (recalled, shared);
         shared?.Follow<Mark>(Topic, mark => Apply(mark, null));
         shared?.Follow<Deletion>(Deletions, Apply);
     }
@@ -57,10 +55,10 @@ internal sealed class RecentAnswers : IAnswerData
     {
         lock (_gate)
         {
-            if (_recalled.Values.Count == 0)
+            if (_recalled.IsEmpty)
                 return default;
-            var keys = request.Parts.Reverse().SkipWhile(part => part.Source != PartSource.Answer).Select(part => caller.Id + part.Hash);
-            bool[] allowed = [.. keys.Where(_recalled.Values.ContainsKey).Select(key => _recalled.Values[key])];
+            var answered = request.Parts.Reverse().SkipWhile(part => part.Source != PartSource.Answer);
+            bool[] allowed = [.. answered.Select(part => _recalled.Find(caller.Id, part.Hash)).OfType<bool>()];
             return (allowed.Length > 0, allowed.Contains(false));
         }
     }
@@ -91,7 +89,7 @@ internal sealed class RecentAnswers : IAnswerData
             // This router's own marks come back without their question.
             _answers.Set(mark.Id, new(mark.Owner, question ?? _answers.Values.GetValueOrDefault(mark.Id)?.Question, mark.IsPrivate, mark.Used));
             foreach (var (hash, isAllowed) in mark.Questions)
-                _recalled.Set(mark.Owner + hash, isAllowed);
+                _recalled.Set(mark.Owner, hash, isAllowed);
         }
     }
 

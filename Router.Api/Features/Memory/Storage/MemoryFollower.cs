@@ -24,6 +24,9 @@ internal sealed partial class MemoryFollower(MemoryPages pages, MemoryTable tabl
 
     private int _isFailing;
 
+    /// <summary>False: the store has never answered, so anybody may have memories that the table lacks.</summary>
+    public bool IsLoaded => pages.IsLoaded;
+
     /// <summary>Whether the caller may have memories, and the store confirms that the table is current.</summary>
     public async ValueTask<bool> ConfirmAsync(Caller caller, CancellationToken cancellationToken)
     {

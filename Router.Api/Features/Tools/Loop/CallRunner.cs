@@ -15,9 +15,10 @@ namespace Router.Api.Features.Tools.Loop;
 
 /// <summary>Runs the calls of one request, each at most once and within the request's limits.</summary>
 /// <param name="fingerprint">The same for each attempt of the request.</param>
+/// <param name="mayStore">False: the request's texts must stay off the disk.</param>
 internal sealed class CallRunner(
     HttpContext context, HostedRequest request, string fingerprint, ToolMenu menu, ContextRoom room, IAnswerSink sink, IRequestMeter? meter,
-    IToolServers servers, ToolOffer offer, CallStore store, TimeProvider time)
+    IToolServers servers, ToolOffer offer, CallStore store, bool mayStore, TimeProvider time)
 {
     public const int MaxCalls = 32;
 
@@ -25,6 +26,9 @@ internal sealed class CallRunner(
 
     /// <summary>No call begins after the request has spent so long in tools. Each call has a deadline of its own.</summary>
     public static readonly TimeSpan MaxTime = TimeSpan.FromMinutes(5);
+
+    private static readonly ToolResult NotStored = new(
+        "This call was started before, and was not run again. Its result was not kept, because that request was not to be stored.", IsError: true);
 
     private readonly Caller _caller = Caller.Of(context);
     private readonly HashSet<string?> _calledBefore = [];
@@ -97,7 +101,7 @@ internal sealed class CallRunner(
         finally
         {
             // Without the stored result, a repeated approval still runs nothing.
-            await store.EndAsync(_caller, call, result).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await store.EndAsync(_caller, call, mayStore ? result : NotStored).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 

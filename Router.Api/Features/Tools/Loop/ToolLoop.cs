@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Mesh.Contracts.Labels;
 using Mesh.Contracts.Requests;
+using Mesh.Contracts.Steps;
 using Mesh.Governance.Http;
 using Mesh.Mcp;
 using Mesh.Pools;
@@ -61,7 +62,8 @@ internal sealed class ToolLoop(
             request.Hosted!, request.Settings.Form.Tools?.Tools ?? [], servers, name => offer.SessionOf(context, name), cancellationToken), RequestPhase.Tools);
         foreach (var list in menu.Lists)
             await sink.WriteAsync(list, cancellationToken);
-        var calls = new CallRunner(context, request.Hosted!, fingerprint, menu, room, sink, meter, servers, offer, store, time);
+        var mayStore = request.Settings.Caching == PromptCaching.Saved;
+        var calls = new CallRunner(context, request.Hosted!, fingerprint, menu, room, sink, meter, servers, offer, store, mayStore, time);
         calls.NoteEarlierCalls(((AnswerInput.Chat)request.Input).Turns);
         try
         {

@@ -1,3 +1,5 @@
+using System.Net.Http.Json;
+using System.Text.Json;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
 using Mesh.Fieldprint.Audits;
@@ -6,6 +8,7 @@ using Mesh.Testing;
 using Mesh.Testing.Models;
 using Mesh.Testing.Tools;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Router.Api.Features.Audits;
 using Router.Api.State;
 
@@ -178,10 +181,34 @@ public sealed class AuditTests
         Assert.Empty(await data.ListOwnersAsync(default));
 
         // Earlier releases wrote the session alone.
-        var old = files.Keep(evidence with { Session = SessionId.New() })!;
+        var session = SessionId.New();
+        files.OnDrawn(session, new(CacheScope.OwnerOf("ann:1"), 0));
+        var old = files.Keep(evidence with { Session = session })!;
         File.Delete(Path.ChangeExtension(old, "user"));
         Assert.Equal(1, await data.DeleteAsync(["bob:1"], default));
         Assert.Empty(Directory.GetFiles(Path.GetDirectoryName(old)!));
+    }
+
+    [Theory, InlineData(false, true), InlineData(true, false)]
+    public async Task A_prompt_that_must_stay_in_memory_is_audited_and_not_saved(bool store, bool cache_prompt)
+    {
+        await using var mesh = await AuditedMesh.StartAsync(new FalseLoader(Checkout.Model("generalist")));
+        using var answer = await mesh.ChatAsync(new
+        {
+            model = "mesh",
+            messages = new[] { new { role = "user", content = "def mean(values):" } },
+            max_tokens = 40,
+            seed = 1,
+            logit_bias = new Dictionary<string, int> { ["2"] = -100 },
+            store,
+            cache_prompt,
+        });
+        await mesh.IsQuarantinedAsync((await answer.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("id").GetString()!);
+        await mesh.ReachesAsync("offline");
+
+        // A session is saved last, so the auditor must have ended.
+        await mesh.Services.GetServices<IHostedService>().OfType<Auditor>().Single().StopAsync(default);
+        Assert.Empty(await mesh.Services.GetRequiredService<BreachFiles>().ListOwnersAsync(default));
     }
 
     [Fact]

@@ -7,7 +7,7 @@ using Router.Api.State;
 namespace Router.Api.Tests.Features.Memory;
 
 /// <param name="Used">The header that names the memories.</param>
-internal sealed record Answered(string Text, string? Used, string? Label)
+internal sealed record Answered(string Text, string? Used, string? Label, string? Warning)
 {
     public JsonNode Json => JsonNode.Parse(Text)!;
     public string Id => (string)Json["id"]!;
@@ -35,7 +35,7 @@ internal static class MemoryCalls
         using var response = await client.PostAsJsonAsync(path, body);
         var text = await response.Content.ReadAsStringAsync();
         Assert.True(response.IsSuccessStatusCode, text);
-        return new(text, Header("x-mesh-memories") ?? Header("x-mesh-memory"), Header("x-mesh-label"));
+        return new(text, Header("x-mesh-memories") ?? Header("x-mesh-memory"), Header("x-mesh-label"), Header("x-mesh-warning"));
 
         string? Header(string name) => response.Headers.TryGetValues(name, out var values) ? values.Single() : null;
     }

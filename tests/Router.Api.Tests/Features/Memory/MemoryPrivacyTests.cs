@@ -1,9 +1,14 @@
 using System.Net.Http.Json;
+using Mesh.Contracts.Experts;
 using Mesh.Contracts.Labels;
 using Mesh.Platform.Keys;
 using Mesh.Testing;
+using Mesh.Testing.Tools;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging.Abstractions;
 using Router.Api.Features;
+using Router.Api.Features.Memory.Recall;
 using Router.Api.Tests.Doors;
 using Router.Api.Tests.Features.Audits;
 using Router.Api.Tests.Features.Governance;
@@ -101,8 +106,69 @@ public sealed class MemoryPrivacyTests
         Assert.Equal(await mesh.Client.RememberAsync(), (await mesh.Client.ChatAsync()).Used);
         await mesh.Client.CallAsync(Chat, new { messages = new[] { Turn("user", Question), Turn("assistant", Correction), Turn("user", "Sure?") }, max_tokens = 4 });
         Assert.Equal(0, steps);
-        Assert.Null((await mesh.Client.ChatAsync(model: "pat")).Used);
+        Assert.True(await mesh.Client.ChatAsync(model: "pat") is { Used: null, Warning: "ignored: memories" });
         Assert.Equal(await mesh.Client.RememberAsync(untrusted: true), (await mesh.Client.ChatAsync(model: "pat")).Used);
+    }
+
+    [Fact]
+    public async Task A_conversation_stays_private_after_its_memory_is_deleted_and_the_router_restarts()
+    {
+        using var data = new TemporaryFolder();
+        await using (var first = await RouterHost.StartToysAsync(null, $"--Mesh:Data={data.Path}"))
+        {
+            Assert.Equal(await first.Client.RememberAsync(), (await first.Client.ChatAsync()).Used);
+            await first.Client.ForgetAsync("?all=true");
+        }
+        Assert.DoesNotContain("billing", File.ReadAllText(Path.Combine(data.Path, "nodes", "recalled.txt")));
+
+        await using var router = await RouterHost.StartToysAsync(null, $"--Mesh:Data={data.Path}");
+        foreach (var (question, answer) in new[] { (Question, Correction), ("Why is the sky blue?", "Air scatters light.") })
+            await router.Client.CallAsync(Chat, new { messages = new[] { Turn("user", question), Turn("assistant", answer), Turn("user", "Sure?") }, max_tokens = 4 });
+        var observed = await router.Client.GetStringAsync("/mesh/observations");
+        Assert.Contains("Air scatters light.", observed);
+        Assert.DoesNotContain(Secret, observed);
+    }
+
+    [Fact]
+    public void The_newest_recalled_questions_outlive_a_full_file_and_a_cut_line()
+    {
+        using var data = new TemporaryFolder();
+        var (file, last) = (Path.Combine(data.Path, "nodes", "recalled.txt"), 2 * RecalledQuestions.MaxQuestions);
+        var configuration = new ConfigurationBuilder().AddInMemoryCollection([new("Mesh:Data", data.Path)]).Build();
+        var questions = Open();
+        for (var i = 0; i < last; i++)
+            questions.Set("ann", $"{i}", isAllowed: true);
+        Assert.Equal(RecalledQuestions.MaxQuestions, File.ReadAllLines(file).Length);
+        File.AppendAllText(file, "\n0a1");
+        Open().Set("ann", $"{last}", isAllowed: false);
+
+        questions = Open();
+        Assert.Equal([null, true, false, null],
+            [questions.Find("ann", "0"), questions.Find("ann", $"{last - 1}"), questions.Find("ann", $"{last}"), questions.Find("bob", $"{last}")]);
+
+        RecalledQuestions Open() => new(configuration, NullLogger<RecalledQuestions>.Instance);
+    }
+
+    [SkippableFact]
+    public async Task A_guest_gets_no_shared_memory_and_no_search()
+    {
+        await using var search = await StandInSearxng.StartAsync();
+        using var data = new TemporaryFolder();
+        var experts = new ScriptedWorkers { ContextLength = 4096 };
+        experts.Put("alpha", ExpertState.Ready);
+        await using var router = await RouterHost.StartAsync(experts, settings: [$"--Mesh:Data={data.Path}", $"--Mesh:Tools:Search={search.Url}"]);
+        using HttpClient guest = OtherAccount.ClientOf(router.Address), ann = OtherAccount.ClientOf(router.Address);
+        ann.DefaultRequestHeaders.Add("x-api-key", new ApiKeyFile(Path.Combine(data.Path, "api-keys")).Add("ann"));
+        var offer = await router.Client.CallAsync($"{Memories}/{await router.Client.RememberAsync(untrusted: true)}/offer", new { });
+        router.Node.Configuration = Configurations.Of(1).WithSharedMemories([(string)offer.Json["hash"]!]);
+
+        foreach (var client in (HttpClient[])[ann, guest])
+        {
+            var answer = await client.CallAsync("/v1/responses", new { model = "mesh", input = Question, tools = new[] { new { type = "web_search" } } });
+            var (isUser, prompt) = (client == ann, router.LastPrompt());
+            Assert.Equal((isUser, isUser, isUser), (answer.Text.Contains(offer.Id), prompt.Contains(Secret), prompt.Contains("web_search")));
+            Assert.Equal(isUser ? null : "ignored: tools.web_search", answer.Warning);
+        }
     }
 
     [Fact]

@@ -26,6 +26,17 @@ public sealed class MemoryStorageTests
         Assert.DoesNotContain("billing", _store.Text);
     }
 
+    [Fact]
+    public async Task While_the_store_is_down_only_a_question_with_a_memory_gets_a_warning()
+    {
+        await using var router = await StartAsync(_store);
+        await router.Client.RememberAsync();
+        Assert.True(await router.Client.ChatAsync() is { Used: not null, Warning: null });
+        _store.State.Before = (_, _) => throw new Router.Api.State.StateStoreException("It is down.");
+        Assert.True(await router.Client.ChatAsync() is { Used: null, Warning: "ignored: memories" });
+        Assert.Null((await router.Client.ChatAsync("Why is the sky blue?")).Warning);
+    }
+
     [Fact, Trait("Suite", "Full")]
     public async Task Another_router_finds_a_first_memory_by_itself()
     {

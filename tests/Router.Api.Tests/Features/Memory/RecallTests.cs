@@ -86,15 +86,18 @@ public sealed class RecallTests
     }
 
     [Fact]
-    public async Task A_memory_that_does_not_fit_is_left_out_and_not_named()
+    public async Task A_memory_that_does_not_fit_is_left_out_with_a_warning()
     {
         await using var router = await RouterHost.StartAsync();
         await router.Client.RememberAsync(string.Concat(Enumerable.Repeat(Correction, 80)));
         foreach (var (path, stream) in new[] { (Chat, false), (Chat, true), ("/api/chat", false) })
         {
-            Assert.Null((await router.Client.CallAsync(path, new { model = "mesh", stream, messages = new[] { Turn("user", Question) } })).Used);
+            var answer = await router.Client.CallAsync(path, new { model = "mesh", stream, messages = new[] { Turn("user", Question) } });
+            Assert.Equal((null, "ignored: memories"), (answer.Used, answer.Warning));
+            Assert.Contains("\"memories_left_out\":true", answer.Text);
             Assert.DoesNotContain(Secret, router.LastPrompt());
         }
+        Assert.Null((await router.Client.ChatAsync("Why is the sky blue?")).Warning);
     }
 
     [Fact]

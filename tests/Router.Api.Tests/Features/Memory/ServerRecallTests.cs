@@ -52,6 +52,7 @@ public sealed class ServerRecallTests : ServerTest
             var id = await Router.Client.RememberAsync(MemoryCalls.Correction + more);
             var answer = await Router.Client.CallAsync(route, new { model = "model", stream, messages = new[] { MemoryCalls.Turn("user", MemoryCalls.Question) } });
             Assert.Equal((isUsed, isUsed, isUsed), (answer.Used == id, answer.Text.Contains(id), $"{ChatsOf(First)[^1].Body}".Contains(MemoryCalls.Secret)));
+            Assert.Equal(isUsed ? null : "ignored: memories", answer.Warning);
             Assert.Contains("Rome", answer.Text);
         }
         Assert.Equal(3, Router.Services.GetRequiredService<RouterMeter>().Answers);

@@ -57,6 +57,27 @@ public sealed class ResponseToolTests(ToolMesh shared)
         Task<Answer> ApproveAsync() => isStored ? AskAsync($"[{approval}]", $",'previous_response_id':'{asked["id"]}'") : AskAsync($"[{history}]");
     }
 
+    [Fact]
+    public async Task A_call_that_is_not_to_be_stored_runs_once_and_leaves_no_text_on_the_disk()
+    {
+        const string Question = "{'role':'user','content':'CALL files__write sonnet;'}", NotStored = ",'store':false";
+        var asked = await AskAsync($"[{Question}]", NotStored);
+        var input = $"[{Question},{asked.Inside("output")},{{'type':'mcp_approval_response','approval_request_id':'{asked["output.1.id"]}','approve':true}}]";
+
+        var (done, again) = (await AskAsync(input, NotStored), await AskAsync(input, NotStored));
+
+        Assert.Equal("wrote sonnet", done["output.0.output"]);
+        Assert.Contains("was not run again", again["output.0.error"]);
+        Assert.Single(_mesh.Server.Calls);
+        var files = Directory.GetFiles(Path.Combine(_mesh.Data, "nodes"), "calls.db*");
+        Assert.NotEmpty(files);
+        foreach (var file in files)
+        {
+            using var content = new StreamReader(new FileStream(file, FileMode.Open, FileAccess.Read, FileShare.ReadWrite));
+            Assert.DoesNotContain("sonnet", await content.ReadToEndAsync(), StringComparison.Ordinal);
+        }
+    }
+
     [Theory]
     [InlineData("[{'type':'mcp_approval_response','approval_request_id':'ID','approve':false}]"), InlineData("'Never mind.'")]
     public async Task A_call_that_is_refused_or_passed_over_does_not_run(string input)
