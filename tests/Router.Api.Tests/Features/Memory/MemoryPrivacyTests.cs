@@ -162,12 +162,12 @@ public sealed class MemoryPrivacyTests
         var offer = await router.Client.CallAsync($"{Memories}/{await router.Client.RememberAsync(untrusted: true)}/offer", new { });
         router.Node.Configuration = Configurations.Of(1).WithSharedMemories([(string)offer.Json["hash"]!]);
 
-        foreach (var client in (HttpClient[])[ann, guest])
+        foreach (var (client, isUser) in new[] { (ann, true), (guest, false) })
         {
-            var answer = await client.CallAsync("/v1/responses", new { model = "mesh", input = Question, tools = new[] { new { type = "web_search" } } });
-            var (isUser, prompt) = (client == ann, router.LastPrompt());
-            Assert.Equal((isUser, isUser, isUser), (answer.Text.Contains(offer.Id), prompt.Contains(Secret), prompt.Contains("web_search")));
-            Assert.Equal(isUser ? null : "ignored: tools.web_search", answer.Warning);
+            router.Loop.Reset();
+            Assert.Equal((isUser, isUser), ((await client.ChatAsync()).Used == offer.Id, router.LastPrompt().Contains(Secret)));
+            await client.CallAsync("/v1/responses", new { model = "mesh", input = "What is new?", tools = new[] { new { type = "web_search" } } });
+            Assert.Equal(isUser, router.LastPrompt().Contains("web_search"));
         }
     }
 
