@@ -25,6 +25,9 @@ internal interface IAnswerRecorder
 /// <summary>Where ratings are kept, one JSON object a line.</summary>
 internal interface IRatingFile
 {
+    /// <summary>The field of a line that has the second part of its user's id.</summary>
+    const string KeyFingerprint = "key_fingerprint";
+
     string FilePath { get; }
 }
 

@@ -16,14 +16,14 @@ public sealed record OutputFormat(Rule Rule, string? Schema = null, string? Gbnf
     public static OutputFormat AnyObject { get; } = new(JsonRules.AnyObject, """{"type":"object"}""");
 
     /// <summary>The keywords of <see cref="Schema"/> that are not enforced.</summary>
-    public IReadOnlyCollection<string> Dropped { get; private init; } = [];
+    public IReadOnlyList<string> Dropped { get; private init; } = [];
 
     /// <param name="path">The request's field, for errors.</param>
     public static OutputFormat OfSchema(JsonElement schema, string path, bool isLoose = false)
     {
         var dropped = new HashSet<string>();
         var rule = isLoose ? LooseSchema.CompileAnswer(schema, path, dropped) : SchemaCompiler.Compile(schema, path);
-        return new(rule, Encoding.UTF8.GetString(JsonMarshal.GetRawUtf8Value(schema)), null, isLoose) { Dropped = dropped };
+        return new(rule, Encoding.UTF8.GetString(JsonMarshal.GetRawUtf8Value(schema)), null, isLoose) { Dropped = [.. dropped] };
     }
 
     /// <inheritdoc cref="OfSchema"/>

@@ -71,7 +71,7 @@ internal sealed class AnswerPlanner(ModelDirectory models, IRoutingFilter[] filt
             if (request.Begun is { } begun)
                 Continuations.CheckPlanned(new(new(request, model, prompts, maxTokens), model), begun.Origin);
             var overflow = await AwaitModelAsync(LoadAsync(request, model, prompts, maxTokens, cancellationToken), sink, cancellationToken);
-            return new(new(request, model, prompts, maxTokens, handedOver?.Id) { Loss = loss }, model) { Overflow = overflow, ImageReaders = readers };
+            return new(new(request, model, prompts, maxTokens, handedOver?.Id, loss), model) { Overflow = overflow, ImageReaders = readers };
         }
         catch
         {

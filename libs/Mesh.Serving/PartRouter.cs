@@ -95,7 +95,7 @@ internal sealed partial class PartRouter(AnswerRun whole, AnswerPlanner planner,
         if (answers.Count > 0 && PromptWriter.Write(request, model)[0].Length + ReservedTokens > ContextWindow.Of(model.Cards))
             request = RequestOf(answers.Count, []);
         var run = part.Experts is { } experts ? await HandOverAsync(request, experts, sink, cancellationToken) : null;
-        run ??= new(new(request, model, PromptWriter.Write(request, model, out var loss), whole.Plan.MaxTokens, whole.Plan.Id) { Loss = loss }, model);
+        run ??= new(new(request, model, PromptWriter.Write(request, model, out var loss), whole.Plan.MaxTokens, whole.Plan.Id, loss), model);
         (run.Part, run.Observers, run.Spread) = (part, _shared, whole.Spread);
         return run;
     }

@@ -267,7 +267,7 @@ public sealed class SharedStateTests(PostgresServer server)
         Assert.Null(router.Services.GetService<SharedDatabase>());
         // These also keep a lone router's files.
         Assert.Equal(
-            ["Budgets", "ChatWatch", "OwnAnswers", "ResponseList", "UserDirectory"],
+            ["Budgets", "ChatWatch", "FirstServers", "OwnAnswers", "ResponseList", "UserDirectory"],
             router.Services.GetServices<IHostedService>().OfType<SharedLoop>().Select(loop => loop.GetType().Name).Order());
     }
 

@@ -42,7 +42,7 @@ internal sealed class AccessRules(ApiKeys keys, IConfiguration configuration)
     {
         null when context.GetEndpoint() is RouteEndpoint => Forbidden("no_policy", "This route has no policy, so it is served to nobody."),
         // The sidecar asks for routes that an app need not have.
-        null when context.Request.Path.StartsWithSegments("/dapr") && _sidecar.IsShownBy(context.Request) => null,
+        null when context.Request.Path.StartsWithSegments("/dapr") => RefusalOf(context, Access.Sidecar),
         Access.Anybody or Access.Nodes => null,
         Access.Gateways when keys.Required && !_sidecar.IsSet => HttpErrors.Unauthorized(
             "This router requires API keys, so it answers gateways only with APP_API_TOKEN. Set it for the router and its Dapr sidecar.", Authentication.WrongKey),

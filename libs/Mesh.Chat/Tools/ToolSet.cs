@@ -33,7 +33,7 @@ public sealed record Tool(string Name, string Definition, Rule Arguments)
     public bool IsStrict { get; private init; }
 
     /// <summary>The keywords of <see cref="Schema"/> that are not enforced.</summary>
-    public IReadOnlyCollection<string> Dropped { get; private init; } = [];
+    public IReadOnlyList<string> Dropped { get; private init; } = [];
 
     /// <param name="schema">Of the arguments; null: it takes none.</param>
     /// <param name="path">The request's field, for errors.</param>
@@ -46,7 +46,7 @@ public sealed record Tool(string Name, string Definition, Rule Arguments)
         {
             Schema = Encoding.UTF8.GetString(JsonMarshal.GetRawUtf8Value(given)),
             IsStrict = isStrict,
-            Dropped = dropped,
+            Dropped = [.. dropped],
         };
     }
 

@@ -17,9 +17,9 @@ public sealed class AnswerPlan
     private const int MaxQuestionTokens = 1024, MaxQuestionCharacters = 4096;
 
     /// <param name="id">Null makes a new id.</param>
-    internal AnswerPlan(AnswerRequest request, ModelLease model, IReadOnlyList<int[]> prompts, int maxTokens, string? id = null)
+    internal AnswerPlan(AnswerRequest request, ModelLease model, IReadOnlyList<int[]> prompts, int maxTokens, string? id = null, PromptLoss loss = default)
     {
-        (Request, Prompts, MaxTokens) = (request, [.. prompts.Select(tokens => tokens.ToImmutableArray())], maxTokens);
+        (Request, Prompts, MaxTokens, Loss) = (request, [.. prompts.Select(tokens => tokens.ToImmutableArray())], maxTokens, loss);
         var (chat, form, tokenizer) = (request.Input as AnswerInput.Chat, request.Settings.Form, model.RequireTokenizer());
         var thinks = chat is not null && form.MayThink(tokenizer, chat.End) && !TemplateVariables.TurnsThinkingOff(form.Template);
         var sampling = SamplingDefaults.Apply(request.Settings.Sampling, model, chat is not null, thinks, form.Tools is not null);
@@ -49,8 +49,8 @@ public sealed class AnswerPlan
     }
 
     /// <summary>The plan of a consensus, with the prompt of one member.</summary>
-    internal AnswerPlan(AnswerRequest request, AnswerPlan member) => (Request, Settings, Id, Prompts, ForServers, Question, MaxTokens) =
-        (request, request.Settings, member.Id, member.Prompts, member.ForServers, member.Question, member.MaxTokens);
+    internal AnswerPlan(AnswerRequest request, AnswerPlan member) => (Request, Settings, Id, Prompts, ForServers, Question, MaxTokens, Loss) =
+        (request, request.Settings, member.Id, member.Prompts, member.ForServers, member.Question, member.MaxTokens, member.Loss);
 
     /// <summary>One for each prompt if the model is on other servers; otherwise null.</summary>
     public IReadOnlyList<ServerRequest>? ForServers { get; }
@@ -67,7 +67,7 @@ public sealed class AnswerPlan
     public ImmutableArray<ImmutableArray<int>> Prompts { get; }
 
     /// <summary>What <see cref="Prompts"/> leave out.</summary>
-    public PromptLoss Loss { get; internal init; }
+    public PromptLoss Loss { get; }
 
     /// <summary>The last thing that the user said, or the end of a text; null where there are several prompts.</summary>
     public string? Question { get; }

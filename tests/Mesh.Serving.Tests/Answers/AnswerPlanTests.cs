@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Reflection;
 using System.Text.Json.Nodes;
 using Mesh.Chat.Thoughts;
+using Mesh.Contracts.Images;
 using Mesh.Contracts.Requests;
 using Mesh.Ensemble;
 using Mesh.Ensemble.Routing;
@@ -23,7 +24,9 @@ public sealed class AnswerPlanTests
     ];
 
     /// <summary>Values of other libraries that are complete before a plan is made, though their types cannot show it. Bytes are the UTF-8 of stop strings and the like.</summary>
-    private static readonly Type[] Finished = [typeof(byte[]), typeof(JsonObject), typeof(Rule), typeof(MarkTokens), typeof(EnsembleSettings)];
+    /// <remarks>An image's file only remembers what it has derived from its bytes.</remarks>
+    private static readonly Type[] Finished =
+        [typeof(byte[]), typeof(ImageFile), typeof(JsonObject), typeof(Rule), typeof(MarkTokens), typeof(EnsembleSettings)];
 
     [Fact]
     public void Nothing_that_a_plan_holds_can_be_written_to() => Assert.Empty(WritableIn(typeof(AnswerPlan), nameof(AnswerPlan), []));

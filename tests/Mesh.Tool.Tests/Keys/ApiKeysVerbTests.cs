@@ -51,7 +51,7 @@ public sealed class ApiKeysVerbTests : IDisposable
         await Cli.RunAsync("api-keys", "add", "ann", "--models", "mesh", "--tokens-per-day", "500", "--expires", "2999-01-01");
         await Cli.RunAsync("api-keys", "add", "bob", "--tokens-per-day", "7");
         await Cli.RunAsync("api-keys", "add", "tablet", "--user", "ann");
-        Assert.Contains("user  models=mesh  tokens-per-day=500  user=ann", (await Cli.RunAsync("api-keys", "list")).Output);
+        Assert.Contains("user  models=mesh  tokens-per-day=500  expires=2999-01-01T23:59:59Z  user=ann", (await Cli.RunAsync("api-keys", "list")).Output);
         await Cli.RunAsync("api-keys", "limit", "tablet", "--tokens-per-day", "900");
         Assert.Equal([900, 7, 900], Keys.List().Select(key => key.Limits.TokensPerDay));
         Assert.Equal(ExitCode.Refused, (await Cli.RunAsync("api-keys", "add", "other", "--user", "nobody")).Code);

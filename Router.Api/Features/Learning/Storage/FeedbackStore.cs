@@ -26,7 +26,7 @@ internal interface IFeedbackStore
 /// <summary>What people thought of answers: one JSON object a line in <c>feedback.jsonl</c> under <c>Mesh:Data</c>. Lines go only when people take them back.</summary>
 internal sealed class FeedbackStore(IConfiguration configuration) : IFeedbackStore, IRatingFile, IDisposable
 {
-    public const string KeyFingerprint = "key_fingerprint";
+    public const string KeyFingerprint = IRatingFile.KeyFingerprint;
     public const long MaxFileBytes = 1L << 30;
 
     private readonly SemaphoreSlim _turn = new(1, 1);

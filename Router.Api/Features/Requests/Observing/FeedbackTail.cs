@@ -1,7 +1,6 @@
 using System.Text;
 using System.Text.Json;
 using Mesh.Contracts.Observations;
-using Router.Api.Features.Learning.Storage;
 using Router.Api.Http;
 using Router.Api.Http.Security;
 
@@ -55,7 +54,7 @@ internal static class FeedbackTail
         {
             using var document = JsonDocument.Parse(line);
             var root = document.RootElement;
-            var user = Caller.IdOf(Field("key"), Field(FeedbackStore.KeyFingerprint));
+            var user = Caller.IdOf(Field("key"), Field(IRatingFile.KeyFingerprint));
             var showsTexts = withTexts(user) && !root.TryGetProperty(OwnMachines.Field, out _);
             return new(root.GetProperty("completion_id").GetString()!, root.GetProperty("at").GetDateTimeOffset(), root.GetProperty("vote").GetString() == "up", Text("prompt"), Text("answer"), Text("comment"));
 

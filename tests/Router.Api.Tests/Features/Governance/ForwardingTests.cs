@@ -132,11 +132,15 @@ public sealed class ForwardingTests : IAsyncLifetime
     [Fact]
     public async Task Keys_are_asked_for_as_everywhere_but_not_of_nodes()
     {
+        using var data = new TemporaryFolder();
         using var keys = new TemporaryKeys();
-        await using var router = await StartAsync($"--Mesh:ApiKeysFile={keys.File}");
+        await using var router = await StartAsync($"--Mesh:ApiKeysFile={keys.File}", $"--Mesh:Data={data.Path}", "--Mesh:Governance:Enabled=true");
         foreach (var path in new[] { "/governance/status", "/ledger/checkpoint" })
             await RouterHost.ErrorAsync(await router.Client.GetAsync(path), 401);
         Assert.NotEqual(HttpStatusCode.Unauthorized, (await router.Client.GetAsync("/chorus/node")).StatusCode);
+        // Who halted the mesh, and why, is for holders of a key; a halt itself is signed.
+        Assert.Equal(HttpStatusCode.Unauthorized, (await router.Client.GetAsync("/chorus/halt")).StatusCode);
+        Assert.NotEqual(HttpStatusCode.Unauthorized, (await router.Client.PostAsync("/chorus/halt", new StringContent("note"))).StatusCode);
     }
 
     [Fact]

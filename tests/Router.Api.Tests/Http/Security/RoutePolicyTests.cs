@@ -42,7 +42,7 @@ public sealed class RoutePolicyTests : IDisposable
     [Fact]
     public async Task Every_route_has_a_policy_and_one_without_is_served_to_nobody()
     {
-        await using var plain = await RouterHost.SharedAsync();
+        await using var plain = await StartGovernedAsync();
         Assert.DoesNotContain(RoutesOf(plain), route =>
             route.Metadata.GetMetadata<AccessAttribute>() is null || route.Metadata.GetMetadata<IAllowAnonymous>() is not null);
         await using var router = await RouterHost.StartAsync(null, null, (WebApplication app) => app.MapGet(TestRoutes.WithoutPolicy, () => "secret"));
@@ -53,7 +53,7 @@ public sealed class RoutePolicyTests : IDisposable
     public async Task Every_route_tells_the_owner_a_user_a_guest_and_a_forwarded_stranger_apart()
     {
         var key = new ApiKeyFile(Path.Combine(_data.Path, "api-keys")).Add("ann");
-        await using var router = await RouterHost.StartAsync(settings: [$"--Mesh:Data={_data.Path}", "--APP_API_TOKEN=of-the-sidecar"]);
+        await using var router = await StartGovernedAsync();
         using HttpClient user = OtherAccount.ClientOf(router.Address), guest = OtherAccount.ClientOf(router.Address), stranger = new() { BaseAddress = router.Address };
         user.DefaultRequestHeaders.Authorization = new("Bearer", key);
         stranger.DefaultRequestHeaders.Add("X-Forwarded-For", "192.0.2.7");
@@ -61,6 +61,7 @@ public sealed class RoutePolicyTests : IDisposable
         var requests = RoutesOf(router).SelectMany(route => MethodsOf(route).Select(method => (Method: method, Path: PathOf(route))))
             .Where(one => !one.Path.StartsWith("/x/", StringComparison.Ordinal)).OrderBy(one => one.Path.EndsWith("/halt", StringComparison.Ordinal)).ToList();
         Assert.True(requests.Count > 100, $"Only {requests.Count} routes were found.");
+        Assert.Contains(("POST", "/chorus/halt"), requests);
 
         var wrong = new List<string>();
         foreach (var (method, path) in requests)
@@ -83,6 +84,10 @@ public sealed class RoutePolicyTests : IDisposable
         }
         Assert.True(wrong is [], string.Join('\n', wrong));
     }
+
+    /// <summary>Only a governed router has the routes of a node.</summary>
+    private Task<RouterHost> StartGovernedAsync() =>
+        RouterHost.StartAsync(settings: [$"--Mesh:Data={_data.Path}", "--Mesh:Governance:Enabled=true", "--APP_API_TOKEN=of-the-sidecar"]);
 
     /// <returns>The status of a refusal by the policy, or "in" where the request has reached its handler.</returns>
     private static async Task<string> OutcomeAsync(HttpClient client, string method, string path)

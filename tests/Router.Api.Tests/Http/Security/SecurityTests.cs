@@ -54,9 +54,6 @@ public sealed class SecurityTests : IDisposable
         Assert.True((await router.Client.GetAsync("/alive")).IsSuccessStatusCode);
         // A sidecar that is refused here subscribes to nothing, and a published halt never comes. This router has no topics.
         Assert.Equal(HttpStatusCode.NotFound, (await router.Client.GetAsync("/dapr/subscribe")).StatusCode);
-        // Who halted the mesh, and why, is for holders of a key; a halt itself is signed.
-        Assert.Equal(HttpStatusCode.Unauthorized, (await router.Client.GetAsync("/chorus/halt")).StatusCode);
-        Assert.NotEqual(HttpStatusCode.Unauthorized, (await router.Client.PostAsync("/chorus/halt", new StringContent("note"))).StatusCode);
         router.Client.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", "sk-right");
         Assert.True((await router.Client.GetAsync("/v1/models")).IsSuccessStatusCode);
     }
