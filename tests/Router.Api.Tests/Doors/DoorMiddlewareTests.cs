@@ -56,7 +56,7 @@ public sealed class DoorMiddlewareTests : IAsyncLifetime
         _door.Cable.Fail(Outage.Off);
         var seen = "";
         _door.BeforeRouter = context => seen = $"{context.Connection.LocalPort} {string.Join(' ', context.Request.Headers.Keys.Order())}";
-        foreach (var name in "x-mesh-session x-mesh-door x-mesh-journal Authorization Cookie dapr-api-token X-Forwarded-Prefix".Split(' '))
+        foreach (var name in "x-mesh-session x-mesh-door x-mesh-journal Authorization Cookie dapr-api-token x-mesh-caller".Split(' '))
             _door.Client.DefaultRequestHeaders.TryAddWithoutValidation(name, "1");
         using var response = await _door.Client.GetAsync("/v1/models");
         Assert.Equal(["true"], response.EnsureSuccessStatusCode().Headers.GetValues("x-mesh-alone"));

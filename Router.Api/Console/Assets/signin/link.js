@@ -28,10 +28,9 @@ export async function redeem(key, found) {
 
 async function follow(link, fail) {
   if (!link) return;
-  const wasInUse = isInUse();
-  const [offered, { found: present }] = await Promise.all([check(link), check(getKey())]);
+  const [offered, present] = await Promise.all([check(link), isInUse() && askPresent()]);
   if (!offered.found) return refuse(offered.reason);
-  const isInvitation = offered.found.role === "invitation", hasUser = wasInUse && present && present.role !== "guest";
+  const isInvitation = offered.found.role === "invitation", hasUser = present && present.role !== "guest";
   // Scanning the code again must not make a second user, and a key of their own must not cost the owner their role.
   if (hasUser && (isInvitation ? getKey() : hasSession() && present.id === offered.found.id)) return askUser();
   if (hasUser && present.id !== offered.found.id && !await agrees(present, isInvitation ? "a new user" : offered.found.name)) return askUser();
@@ -45,13 +44,16 @@ async function follow(link, fail) {
   setKey(key, true);
   onSignedIn(found);
 
-  function refuse(reason) {
+  async function refuse(reason) {
+    const remaining = present === false ? await askPresent() : present;
     const why = reason.startsWith(wrongKey) ? "This link is no longer valid. Its key may have been revoked or replaced. Ask for a new link." : reason;
-    if (present) say(`${why} You are still ${nameOf(present)}.`);
+    if (remaining) say(`${why} You are still ${nameOf(remaining)}.`);
     else fail(why);
     askUser();
   }
 }
+
+const askPresent = async () => (await check(getKey())).found;
 
 const nameOf = ({ role, credential, name }) => role === "guest" ? "a guest" : credential ? `signed in as ${name}` : "the owner";
 
