@@ -20,13 +20,15 @@ internal static class InvitationEndpoint
     private static async Task<InvitedKey> AcceptAsync(HttpContext context, IMeshNode node)
     {
         if (Authentication.KeyOf(context) is not { Role: ApiKeyRole.Invitation } invitation)
-            throw new HttpException(StatusCodes.Status403Forbidden, "Send an invitation as the key, such as the one in the link of `mesh serve --host`.", "invitation_required");
+            throw new HttpException(StatusCodes.Status403Forbidden,
+                "Send an invitation as the key, such as the one in the link of `mesh serve --host`.", "invitation_required");
         var store = KeyEndpoints.StoreOf(context);
         var taken = (await store.ListAsync(context.RequestAborted)).Select(one => one.Key.Name).ToHashSet();
         // A random part, because people may scan at the same time, and a number would be that of a revoked key.
         var start = $"{invitation.Name[..Math.Min(invitation.Name.Length, 56)]}-";
         if (taken.Count(name => name.StartsWith(start, StringComparison.Ordinal)) >= MaxKeys)
-            throw new HttpException(StatusCodes.Status409Conflict, $"This invitation has made {MaxKeys} keys. Ask the mesh's operator for a key.", "too_many_keys");
+            throw new HttpException(StatusCodes.Status409Conflict,
+                $"This invitation has made {MaxKeys} keys. Ask the mesh's operator for a key.", "too_many_keys");
         var name = Enumerable.Range(0, int.MaxValue).Select(_ => start + Guid.NewGuid().ToString("n")[..6])
             .First(name => !taken.Contains(name) && node.Configuration?.Security?.IsRevoked(name) != true);
         context.Response.Headers.CacheControl = "no-store";

@@ -45,7 +45,8 @@ internal sealed class AccessRules(ApiKeys keys, IConfiguration configuration)
         null when context.Request.Path.StartsWithSegments("/dapr") => RefusalOf(context, Access.Sidecar),
         Access.Anybody or Access.Nodes => null,
         Access.Gateways when keys.Required && !_sidecar.IsSet => HttpErrors.Unauthorized(
-            "This router requires API keys, so it answers gateways only with APP_API_TOKEN. Set it for the router and its Dapr sidecar.", Authentication.WrongKey),
+            "This router requires API keys, so it answers gateways only with APP_API_TOKEN. Set it for the router and its Dapr sidecar.",
+            Authentication.WrongKey),
         Access.Sidecar or Access.Gateways => _sidecar.IsShownBy(context.Request) ? null
             : HttpErrors.Unauthorized("Only the router's Dapr sidecar may call this endpoint, with APP_API_TOKEN.", Authentication.WrongKey),
         Access.SignIn when LocalPage.Sent(context) => null,

@@ -39,9 +39,11 @@ internal sealed record Caller(string Id, bool IsUntrustedMachine = false)
 
     /// <param name="account">Null: the system cannot tell.</param>
     /// <param name="machine">The user of the machine that has the account. Null: this computer has it.</param>
-    public static Caller OfGuest(uint? account, Caller? machine = null) => new(
-        UserIds.Of($"{Guest}{account?.ToString(CultureInfo.InvariantCulture) ?? "account"}{(machine is null ? "" : $" of {machine.Name}")}", $"{Guest}{machine?.Id}"),
-        machine?.IsUntrustedMachine ?? false);
+    public static Caller OfGuest(uint? account, Caller? machine = null)
+    {
+        var name = Guest + (account?.ToString(CultureInfo.InvariantCulture) ?? "account") + (machine is null ? "" : $" of {machine.Name}");
+        return new(UserIds.Of(name, $"{Guest}{machine?.Id}"), machine?.IsUntrustedMachine ?? false);
+    }
 
     /// <summary>All who ask with an invitation, and have not traded it for a key.</summary>
     public static Caller OfInvited(ApiKey invitation) => new(UserIds.Of($"{Guest}of {invitation.Name}", invitation.Hash));

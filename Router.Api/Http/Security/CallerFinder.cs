@@ -56,7 +56,8 @@ internal sealed class CallerFinder(ApiKeys keys, KeyCheck check, OwnerSessions o
             return MeshIdentity.Keyless(CredentialKind.Machine, machine);
         // The machine has seen the key, so it opens no more than a user's.
         if (DoorCaller.KeyOf(context.Request) is { } shown && await check.FindAsync(context, shown, mayBeNoKey: false) is { Key: { } key } known)
-            return new(known.Kind, known.Caller with { IsUntrustedMachine = machine.IsUntrustedMachine }, key.IsAdmin ? key with { Role = ApiKeyRole.User } : key);
+            return new(known.Kind, known.Caller with { IsUntrustedMachine = machine.IsUntrustedMachine },
+                key.IsAdmin ? key with { Role = ApiKeyRole.User } : key);
         return !keys.Required && DoorCaller.IsGuest(context.Request, out var account)
             ? MeshIdentity.Keyless(CredentialKind.Guest, Caller.OfGuest(account, machine))
             : null;

@@ -68,7 +68,8 @@ public static class MeshLock
         if (file is null && mesh.KeysFile is null)
             return;
         // A file inside the folder moves with it.
-        var note = file is null ? "" : file.StartsWith(mesh.Data + Path.DirectorySeparatorChar, StringComparison.Ordinal) ? Path.GetRelativePath(mesh.Data, file) : file;
+        var note = file is null ? ""
+            : file.StartsWith(mesh.Data + Path.DirectorySeparatorChar, StringComparison.Ordinal) ? Path.GetRelativePath(mesh.Data, file) : file;
         if (!File.Exists(NoteIn(mesh.Data)) || TextFile.Read(NoteIn(mesh.Data)) != note)
             DurableFile.Write(NoteIn(mesh.Data), Encoding.UTF8.GetBytes(note));
     }

@@ -54,7 +54,7 @@ public sealed class RaceWalk(ITestOutputHelper output) : IAsyncLifetime
         var catalogue = Path.Combine(_desk.Data, "catalogue.json");
         await File.WriteAllTextAsync(catalogue, $$"""{"experts": [{{string.Join(',', servers.Select(server => $$"""{"path": "server:{{server.Url}}"}"""))}}]}""");
         await _desk.Start("serve", catalogue).SaysAsync("The mesh is up");
-        await RaceAsync("thinker", 4);
+        await RaceAsync("thinker", 4, tellsCached: false);
 
         LlamaServer Start() => new(model, "--jinja", "--alias", "thinker", "-c", "4096", "-np", "1");
     }
@@ -62,7 +62,8 @@ public sealed class RaceWalk(ITestOutputHelper output) : IAsyncLifetime
     private static JsonNode MessageOf(JsonNode answer) => answer["choices"]![0]!["message"]!;
 
     /// <returns>The race's <c>mesh</c> object.</returns>
-    private async Task<JsonNode> RaceAsync(string model, int samples)
+    /// <param name="tellsCached">False for a server with one cache for all users, whose count the mesh does not pass on.</param>
+    private async Task<JsonNode> RaceAsync(string model, int samples, bool tellsCached = true)
     {
         await _desk.ListsAsync(model);
         await Eventually.HoldsAsync(
@@ -80,7 +81,8 @@ public sealed class RaceWalk(ITestOutputHelper output) : IAsyncLifetime
 
         var next = (await AskAsync(model, seed, 1, Question, message.DeepClone(), new JsonObject { ["role"] = "user", ["content"] = "Why?" }))["usage"]!;
         output.WriteLine($"next turn: {next.ToJsonString()}");
-        Assert.InRange((int)next["prompt_tokens_details"]!["cached_tokens"]!, 0.9 * (int)raced["usage"]!["prompt_tokens"]!, int.MaxValue);
+        var (least, most) = tellsCached ? (0.9 * (int)raced["usage"]!["prompt_tokens"]!, int.MaxValue) : (0, 0);
+        Assert.InRange((int)next["prompt_tokens_details"]!["cached_tokens"]!, least, most);
         Assert.Equal($"{MessageOf(await AskAsync(model, seed + winner, 1))}", $"{message}");
         return raced["mesh"]!;
 

@@ -83,6 +83,7 @@ public sealed class SignInLinkPageTests(Browser browser, OwnedRouter owned) : Co
     [SkippableFact]
     public async Task A_members_signing_key_stays_with_its_user_also_if_it_was_stored_for_the_whole_browser()
     {
+        Forget("503");   // a member's page asks governance, which this router lacks
         const string Signer = "async () => (await (await import('./console/governance/keys.js')).load())?.key.name ?? ''";
         var page = await OpenAsync(address: new($"{Router.Address}#key={Keys.Add("ann")}"));
         await IsAsync(page, "ann");

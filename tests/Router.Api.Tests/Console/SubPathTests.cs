@@ -22,6 +22,7 @@ public sealed class SubPathTests(Browser browser) : GovernanceTest(browser)
         await nginx.ListeningAsync();
         if (!location.Contains("X-Forwarded-Prefix", StringComparison.Ordinal))
             Forget("404");   // Chromium preloads styles and scripts before the page has added the slash, and then loads them again
+        Forget("401");   // through a proxy, the page cannot ask whether it is the owner's
         var key = new ApiKeyFile(Path.Combine(Data, "api-keys")).Add("lead", ApiKeyRole.Admin);
         var page = await OpenAsync(height: 900, address: new(nginx.Address, $"{prefix}#key={key}"));   // without its last slash
         var home = $"{nginx.Address.GetLeftPart(UriPartial.Authority)}{prefix}/";

@@ -27,6 +27,11 @@ internal sealed class CallStore(ISqlStore store, TimeProvider time) : IDisposabl
     /// <summary>A call that has no result after this time was lost with its router.</summary>
     private static readonly TimeSpan MaxRunning = TimeSpan.FromSeconds(150), Poll = TimeSpan.FromMilliseconds(250);
 
+    private static readonly ToolResult NotStored = new(
+        "This call was started before, and was not run again. Its result was not kept, because that request was not to be stored.", IsError: true);
+
+    private readonly UnstoredResults _unstored = new(time);
+
     private long Now => time.GetUtcNow().UtcTicks;
 
     private bool IsEmpty => store is SqliteFile { Exists: false };
@@ -61,14 +66,22 @@ internal sealed class CallStore(ISqlStore store, TimeProvider time) : IDisposabl
                     + "A call stops waiting after a week, when its server is replaced, and when the mesh is restored from a backup. "
                     + "If you approved it before, it may have run then. Check that before you ask your question again.", "approval_not_found");
             if (result is not null || Now - began > MaxRunning.Ticks)
-                return result ?? new("This call was started before, and its result is lost. It was not run again.", IsError: true);
+                return _unstored.Find(caller.Ids, call.Id) ?? result
+                    ?? new("This call was started before, and its result is lost. It was not run again.", IsError: true);
             await Task.Delay(Poll, time, cancellationToken);
         }
     }
 
-    public Task EndAsync(Caller caller, HostedCall call, ToolResult result) => store.RunAsync(sql => sql.Query(
-        $"UPDATE tool_calls SET failed = {result.IsError}, output = {result.Text} WHERE owner IN ({caller.Ids}) AND id = {call.Id}", _ => 0),
-        CancellationToken.None);
+    /// <param name="mayStore">False: the result stays in this router's RAM.</param>
+    public Task EndAsync(Caller caller, HostedCall call, ToolResult result, bool mayStore = true)
+    {
+        if (!mayStore)
+            _unstored.Add(caller.Id, call.Id, result);
+        var stored = mayStore ? result : NotStored;
+        return store.RunAsync(sql => sql.Query(
+            $"UPDATE tool_calls SET failed = {stored.IsError}, output = {stored.Text} WHERE owner IN ({caller.Ids}) AND id = {call.Id}", _ => 0),
+            CancellationToken.None);
+    }
 
     public async Task<IReadOnlyCollection<string>> ListOwnersAsync(CancellationToken cancellationToken) => IsEmpty ? []
         : await store.SearchAsync(sql => sql.Query($"SELECT DISTINCT owner FROM tool_calls", row => row.GetString(0)), cancellationToken);
@@ -82,8 +95,12 @@ internal sealed class CallStore(ISqlStore store, TimeProvider time) : IDisposabl
                 yield return JsonSerializer.SerializeToElement(row);
     }
 
-    public async Task<int> DeleteAsync(IReadOnlyList<string> ids, CancellationToken cancellationToken) => IsEmpty ? 0
-        : await store.RunAsync(sql => sql.Query($"DELETE FROM tool_calls WHERE owner IN ({ids}) RETURNING 1", _ => 0).Count, cancellationToken);
+    public async Task<int> DeleteAsync(IReadOnlyList<string> ids, CancellationToken cancellationToken)
+    {
+        _unstored.Remove(ids);
+        return IsEmpty ? 0
+            : await store.RunAsync(sql => sql.Query($"DELETE FROM tool_calls WHERE owner IN ({ids}) RETURNING 1", _ => 0).Count, cancellationToken);
+    }
 
     public void Dispose() => (store as IDisposable)?.Dispose();
 

@@ -27,9 +27,6 @@ internal sealed class CallRunner(
     /// <summary>No call begins after the request has spent so long in tools. Each call has a deadline of its own.</summary>
     public static readonly TimeSpan MaxTime = TimeSpan.FromMinutes(5);
 
-    private static readonly ToolResult NotStored = new(
-        "This call was started before, and was not run again. Its result was not kept, because that request was not to be stored.", IsError: true);
-
     private readonly Caller _caller = Caller.Of(context);
     private readonly HashSet<string?> _calledBefore = [];
     private TimeSpan _spent;
@@ -101,7 +98,7 @@ internal sealed class CallRunner(
         finally
         {
             // Without the stored result, a repeated approval still runs nothing.
-            await store.EndAsync(_caller, call, mayStore ? result : NotStored).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await store.EndAsync(_caller, call, result, mayStore).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 

@@ -48,6 +48,10 @@ public abstract class SyncTest(Browser browser) : ConsoleTest(browser)
     {
         await page.GotoAsync($"{Host.Address}console/page/base.css");
         await page.GotoAsync(LinkOf(user));
+        var stored = await page.EvaluateAsync<string?>("""async () => (await import("/console/page/key.js")).getKey()""");
+        // A browser that has another user asks first.
+        if (stored is { Length: > 0 } && stored != _keys[user])
+            await page.RunAndWaitForResponseAsync(() => Button(page, "Change user").ClickAsync(), response => response.Request.IsNavigationRequest);
         await Expect(page.Locator("#sync-state")).Not.ToBeEmptyAsync();
     }
 

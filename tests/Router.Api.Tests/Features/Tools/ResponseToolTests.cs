@@ -67,7 +67,7 @@ public sealed class ResponseToolTests(ToolMesh shared)
         var (done, again) = (await AskAsync(input, NotStored), await AskAsync(input, NotStored));
 
         Assert.Equal("wrote sonnet", done["output.0.output"]);
-        Assert.Contains("was not run again", again["output.0.error"]);
+        Assert.Equal("wrote sonnet", again["output.0.output"]);
         Assert.Single(_mesh.Server.Calls);
         var files = Directory.GetFiles(Path.Combine(_mesh.Data, "nodes"), "calls.db*");
         Assert.NotEmpty(files);
