@@ -11,11 +11,14 @@ namespace AppHost.Dashboard;
 /// </summary>
 internal sealed class RouterAccess : IDisposable
 {
+    private static readonly TimeSpan GenesisTimeout = TimeSpan.FromMinutes(2), PollInterval = TimeSpan.FromMilliseconds(250);
+
     private readonly OwnerSession _session;
+    private readonly TimeProvider _time;
     private readonly string? _token;
 
     public RouterAccess(MeshSettings mesh, MeshRouter router, TimeProvider time) =>
-        (Router, _session, _token) = (new(router, time, Prepare), new(mesh, time), LocalTokens.Read(mesh.Data, LocalTokens.AppHost));
+        (Router, _session, _time, _token) = (new(router, time, Prepare), new(mesh, time), time, LocalTokens.Read(mesh.Data, LocalTokens.AppHost));
 
     public RouterClient Router { get; }
 
@@ -23,6 +26,12 @@ internal sealed class RouterAccess : IDisposable
     public async Task<string[]> SignInAsync(CancellationToken cancellationToken)
     {
         var owner = await Router.GetAsync<Owner>("/mesh/owner", cancellationToken);
+        // A new mesh answers before it has members.
+        for (var began = _time.GetTimestamp(); owner.Starting && _time.GetElapsedTime(began) < GenesisTimeout;)
+        {
+            await Task.Delay(PollInterval, _time, cancellationToken);
+            owner = await Router.GetAsync<Owner>("/mesh/owner", cancellationToken);
+        }
         // Only the router's word opens the key's file: nothing here signs with the key of a real member.
         if (owner is { Development: true, Members: [] } && _session.TryStart())
             owner = await Router.GetAsync<Owner>("/mesh/owner", cancellationToken);
@@ -44,5 +53,5 @@ internal sealed class RouterAccess : IDisposable
         request.Headers.Add("x-api-key", _token);
     }
 
-    private sealed record Owner(bool Development, string[] Members);
+    private sealed record Owner(bool Development, bool Starting, string[] Members);
 }
