@@ -18,7 +18,7 @@ public static class LocalCallers
                 if (name.StartsWith(start, StringComparison.OrdinalIgnoreCase))
                     return true;
         return HttpProtocol.IsHttp10(request.Protocol)   // nginx without any settings
-            // The browser has called another address than the one that the request names.
+                                                         // The browser has called another address than the one that the request names.
             || (request.Headers["Sec-Fetch-Site"] == "same-origin" && ForeignPages.AreBehind(request, []));
     }
 

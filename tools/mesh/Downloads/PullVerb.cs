@@ -77,6 +77,6 @@ internal static class PullVerb
     private static MeshModels? OpenRunningMesh(Terminal terminal) =>
         MeshOptions.RunningDataOf(terminal.Variable, null) is var data && RunningMesh.IsOn(data) && RouterAddress.Read(data) is { } url
             ? new(new(MeshOptions.UrlOf(url), terminal.Variable("MESH_API_KEY") ?? LocalTokens.Read(data, LocalTokens.Owner), terminal)
-                { Service = Problem.Router }, data, terminal)
+            { Service = Problem.Router }, data, terminal)
             : null;
 }
