@@ -17,9 +17,8 @@ public static class LocalCallers
             foreach (var start in ProxyHeaders)
                 if (name.StartsWith(start, StringComparison.OrdinalIgnoreCase))
                     return true;
-        return HttpProtocol.IsHttp10(request.Protocol)   // nginx without any settings
-                                                         // The browser has called another address than the one that the request names.
-            || (request.Headers["Sec-Fetch-Site"] == "same-origin" && ForeignPages.AreBehind(request, []));
+        // nginx speaks HTTP/1.0 without any settings. And a browser may have called another address than the one that the request names.
+        return HttpProtocol.IsHttp10(request.Protocol) || (request.Headers["Sec-Fetch-Site"] == "same-origin" && ForeignPages.AreBehind(request, []));
     }
 
     /// <returns>Null: the system cannot tell.</returns>

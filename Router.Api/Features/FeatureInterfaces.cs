@@ -90,6 +90,12 @@ internal interface IUserJoins
     IReadOnlyList<string> IdsOf(string id);
 }
 
+/// <summary>Ends a user's running requests at every router.</summary>
+internal interface IUserRequests
+{
+    Task EndAsync(IReadOnlyList<string> ids, CancellationToken cancellationToken);
+}
+
 /// <summary>Answers a request whose recording has begun.</summary>
 internal interface IMeteredServer
 {

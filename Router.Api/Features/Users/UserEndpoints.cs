@@ -3,7 +3,6 @@ using System.Text.Json;
 using Mesh.Contracts.Requests;
 using Microsoft.AspNetCore.Http.Json;
 using Microsoft.Extensions.Options;
-using Router.Api.Features.Requests.Running;
 using Router.Api.Http;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
@@ -81,8 +80,7 @@ internal static partial class UserEndpoints
         var (found, counts) = (UserList.Find(await users.ReadAsync(context.RequestAborted), user, "user"), new Dictionary<string, int>());
         LogAct(log, Caller.Of(context).Id, "delete the data of", found.Id);
         // A request that ended later would leave data again.
-        await (context.RequestServices.GetService<SharedRunning>()?.CancelAllAsync(found.Ids, context.RequestAborted) ?? Task.CompletedTask);
-        await context.RequestServices.GetRequiredService<RunningRequests>().DiscardAsync(found.Ids, context.RequestAborted);
+        await context.RequestServices.GetRequiredService<IUserRequests>().EndAsync(found.Ids, context.RequestAborted);
         foreach (var store in context.RequestServices.GetServices<IUserData>())
             counts[store.Name] = await store.DeleteAsync(found.Ids, context.RequestAborted);
         await directory.ForgetSignInsAsync(found.Ids, context.RequestAborted);
