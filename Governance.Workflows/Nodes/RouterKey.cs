@@ -6,7 +6,10 @@ using Microsoft.Extensions.Options;
 
 namespace Governance.Workflows.Nodes;
 
-/// <summary>Governance's own API key, for routers that ask for one: that of <see cref="ServiceOptions.ApiKeyFile"/>. In a locked development mesh, it makes its own in the file of keys. Else it has a token in the data folder.</summary>
+/// <summary>
+/// Governance's own API key, for routers that ask for one: that of <see cref="ServiceOptions.ApiKeyFile"/>.
+/// In a locked development mesh, it makes its own in the file of keys. Else it has a token in the data folder.
+/// </summary>
 internal sealed partial class RouterKey
 {
     /// <summary>Of the key that it makes itself.</summary>

@@ -14,7 +14,8 @@ namespace Mesh.Contracts.Steps;
 /// and each distribution is followed by its own. Both are <see cref="TokenValues"/>. Earlier releases refuse such messages, and are never sent any.
 /// The same holds for images. A request with <see cref="AboutImage"/> as its position goes on with an <see cref="ImageStep"/>. Its reply ends with the tokens
 /// (varint count, varints) or the fault (varint length, UTF-8), where its status has those.
-/// It also holds for a request with a <see cref="CacheScope"/>, which has <see cref="Extended"/> added to its drafts. <see cref="CacheScope.Packed"/> (u64) and the position (varint) follow them.
+/// It also holds for a request with a <see cref="CacheScope"/>,
+/// which has <see cref="Extended"/> added to its drafts. <see cref="CacheScope.Packed"/> (u64) and the position (varint) follow them.
 /// With <see cref="AboutStates"/> as its position, a request goes on with a <see cref="StateStep"/>. Its reply ends with a length and bytes.
 /// A request may have a <see cref="StepSampling"/> before it.
 /// </summary>

@@ -88,7 +88,8 @@ public sealed class DoorAccessTests
         }), $"--Mesh:ApiKeysFile={keys.File}");
         await using var line = await DoorLine.StartAsync(router);
         line.Client.DefaultRequestHeaders.Add("api-key", keys.Key);
-        foreach (var name in "x-mesh-via x-mesh-door x-mesh-caller Authorization x-api-key Cookie dapr-api-token dapr-app-id Forwarded X-Forwarded-Prefix X-Forwarded-Host".Split(' '))
+        foreach (var name in
+            "x-mesh-via x-mesh-door x-mesh-caller Authorization x-api-key Cookie dapr-api-token dapr-app-id Forwarded X-Forwarded-Prefix X-Forwarded-Host".Split(' '))
             line.Client.DefaultRequestHeaders.TryAddWithoutValidation(name, "given");
         using var response = await line.Client.GetAsync("/v1/echo");
         Assert.Equal("x-mesh-via", await response.Content.ReadAsStringAsync());

@@ -12,7 +12,7 @@ export const folderOf = id => `of/${encodeURIComponent(id)}/`;
 /** With the ids of those who were joined to the user. A machine that was alone at its first visit could not learn its id. */
 export const idsOf = ({ id, ids, credential }) => [...new Set([id, ...ids, ...isDoor && credential?.startsWith("machine ") ? ["anybody:"] : []])];
 
-// Earlier releases kept these for the whole browser. They belong to its last user, which must be read before the next one is noted.
+// Migrates to format 44: what is stored without a user goes to the browser's last one, who must be read before the next is noted.
 export const lastUser = [read("user", "sessionStorage")?.id, read("user")?.id, [read("chats-users")].flat().at(-1)].find(id => typeof id === "string");
 if (lastUser) handOver("", folderOf(lastUser));
 
