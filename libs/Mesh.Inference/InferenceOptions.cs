@@ -9,6 +9,13 @@ namespace Mesh.Inference;
 /// <summary>Compiles a <see cref="Contracts.Steps.StepSampling.Form"/>. The result makes a constraint at the answer's start.</summary>
 public delegate Func<ITokenConstraint?> FormCompiler(ITokenizer tokenizer, byte[] form);
 
+/// <summary>Whose kernels compute on the CPU.</summary>
+public enum KernelSource
+{
+    Auto,
+    Ggml,
+}
+
 /// <summary>How experts are loaded and decoded. Section <c>Mesh:Inference</c>.</summary>
 public sealed record InferenceOptions
 {
@@ -40,6 +47,9 @@ public sealed record InferenceOptions
     /// <summary><c>f16</c>, or <c>q8_0</c> for a KV cache of about half the size. Default: <c>f16</c>, unless the model nearly fills its GPU.</summary>
     /// <remarks>A model whose heads are no multiple of 32 numbers long keeps <c>f16</c>, and the log says so.</remarks>
     public string? CacheType { get; init; }
+
+    /// <summary>CPU kernels: <c>Auto</c> (the mesh's own where they serve a model) or <c>Ggml</c> (only llama.cpp's).</summary>
+    public KernelSource Kernels { get; init; } = KernelSource.Auto;
 
     /// <summary>With what people voted for this model.</summary>
     public InferenceOptions For(ExpertSpec spec) =>
@@ -123,6 +133,7 @@ public sealed record InferenceOptions
         Check(MaxSequences is >= 1 and <= 255, $"MaxSequences is {MaxSequences}; give 1 to 255");
         Check(CacheBytes >= 0, $"CacheBytes is {CacheBytes}; give 0 or more");
         Check(CacheType is null or "f16" or "q8_0", $"CacheType is '{CacheType}'; give f16 or q8_0");
+        Check(Enum.IsDefined(Kernels), $"Kernels is {Kernels}; give Auto or Ggml");
         Check(MemoryBudget >= 0, $"MemoryBudget is {MemoryBudget}; give 0 or more");
         Check(GpuBudget >= 0, $"GpuBudget is {GpuBudget}; give 0 or more");
         Check(PromptCacheBytes >= 0, $"PromptCacheBytes is {PromptCacheBytes}; give 0 or more");

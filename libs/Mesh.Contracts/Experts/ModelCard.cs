@@ -106,6 +106,10 @@ public sealed record ModelCard
 
     public int Threads { get; init; }
 
+    /// <summary>Whose kernels its layers on the CPU use, such as <c>mesh avx512</c> or <c>ggml zen4</c>. Null until it is loaded, and without such layers.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Kernels { get; init; }
+
     /// <summary>Where it computes. Null until it is loaded, and from a worker of an earlier release.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public Offload? Offload { get; init; }

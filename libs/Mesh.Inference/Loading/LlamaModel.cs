@@ -25,7 +25,8 @@ public sealed class LlamaModel : IDisposable
         {
             LlamaLibrary.EnsureLoaded();
             LlamaLog.Logger = logger;
-            _weights = SharedWeights.Take(Spec.ModelPath, gpu, plan.LoadsHeadLayer, Plan.Rope, progress);
+            var kernels = KernelChoice.For(Spec.ModelPath, Options.Kernels);
+            _weights = SharedWeights.Take(Spec.ModelPath, kernels, gpu, plan.LoadsHeadLayer, Plan.Rope, progress);
             if (!Weights.HasDecoder)
                 throw new ModelLoadException($"A model of architecture '{Plan.Facts.Architecture}' does not generate text.");
             if (FileStamp.Of(Spec.ModelPath).Id != Plan.Header.Weights.Id)
@@ -52,6 +53,7 @@ public sealed class LlamaModel : IDisposable
         Card = plan.Card with
         {
             Threads = Math.Max(Plan.Lanes, Plan.Threads),
+            Kernels = offload.IsWhole ? null : Weights.Kernels.Name,
             Offload = offload with { GpuBytes = offload.GpuBytes + (Draft?.Card.Offload!.GpuBytes ?? 0) },
         };
     }

@@ -21,10 +21,10 @@ internal sealed class SharedWeights : IDisposable
     /// <summary>Waits while another user loads the same file.</summary>
     /// <param name="progress">Gets 0 to 1; answering false cancels.</param>
     /// <exception cref="ModelLoadException">llama.cpp refused the file, or loading was cancelled.</exception>
-    public static SharedWeights Take(string path, GpuLoad load, bool withHead, LongRope? rope, Func<float, bool> progress)
+    public static SharedWeights Take(string path, KernelSet kernels, GpuLoad load, bool withHead, LongRope? rope, Func<float, bool> progress)
     {
         // A file that was replaced is another one.
-        var key = new Key(FileStamp.Of(path).Id, load.Wish.Max, load.Wish.IsExact, load.Wish.LeavesExperts, withHead, rope);
+        var key = new Key(FileStamp.Of(path).Id, kernels, load.Wish.Max, load.Wish.IsExact, load.Wish.LeavesExperts, withHead, rope);
         SharedWeights? weights;
         lock (All)
         {
@@ -39,8 +39,7 @@ internal sealed class SharedWeights : IDisposable
                 {
                     weights._place?.Dispose();
                     weights._place = load.PlaceWeights();
-                    weights._model = ModelHandle.Load(
-                        path, KernelChoice.For(path), Releasing(path, progress), weights._place.Split, withHead, rope);
+                    weights._model = ModelHandle.Load(path, kernels, Releasing(path, progress), weights._place.Split, withHead, rope);
                 }
             load.Join(weights._place!);
             return weights;
@@ -82,5 +81,5 @@ internal sealed class SharedWeights : IDisposable
         };
     }
 
-    private sealed record Key(string File, int GpuLayers, bool IsExact, bool LeavesExperts, bool WithHead, LongRope? Rope);
+    private sealed record Key(string File, KernelSet Kernels, int GpuLayers, bool IsExact, bool LeavesExperts, bool WithHead, LongRope? Rope);
 }

@@ -15,7 +15,7 @@ internal static partial class Adapter
     /// <exception cref="ModelLoadException">The file is no adapter for this model.</exception>
     public static nint Load(ModelHandle model, string path)
     {
-        using var use = CpuKernels.Enter(model.Kernels);
+        using var use = CpuKernels.Enter(model.Kernels.Variant);
         nint adapter;
         LlamaLog.TakeErrors();
         // A model that several experts share keeps a list of its adapters, and no lock.

@@ -8,6 +8,7 @@ internal sealed unsafe partial class ContextHandle() : SafeHandle(0, ownsHandle:
     public const int AllSequences = -1;
 
     private ModelHandle? _model;
+    private KernelTap? _kernels;
 
     public override bool IsInvalid => handle == 0;
 
@@ -19,18 +20,20 @@ internal sealed unsafe partial class ContextHandle() : SafeHandle(0, ownsHandle:
         // The header's value was replaced, and YaRN still needs it.
         if (model.Rope is { } rope)
             parameters.YarnOriginalContext = (uint)rope.OriginalContext;
+        var kernels = model.Kernels.Own is { } instructions ? new KernelTap(instructions, ref parameters) : null;
         var held = false;
         model.DangerousAddRef(ref held);
-        using var use = CpuKernels.Enter(model.Kernels);
+        using var use = CpuKernels.Enter(model.Kernels.Variant);
         using var work = model.Crashes?.Enter() ?? default;
         LlamaLog.TakeErrors();
         var context = llama_init_from_model(model, LlamaLibrary.Layout.Write(parameters));
         if (!context.IsInvalid)
         {
-            context._model = model;
+            (context._model, context._kernels) = (model, kernels);
             return context;
         }
         context.Dispose();
+        kernels?.Dispose();
         model.DangerousRelease();
         throw new ModelLoadException($"llama.cpp cannot make a context: {LlamaLog.TakeErrors() ?? "no reason given"}.");
     }
@@ -58,7 +61,7 @@ internal sealed unsafe partial class ContextHandle() : SafeHandle(0, ownsHandle:
         var result = _model.BeforeDecode?.Invoke(this, batch) ?? llama_decode(this, batch);
         if (_model.IsOnGpu)
             llama_synchronize(this);
-        HasFailed |= result < DecodeResult.InvalidBatch || LlamaLog.GpuFailures != failures;
+        HasFailed |= result < DecodeResult.InvalidBatch || LlamaLog.GpuFailures != failures || _kernels is { HasFailed: true };
         return HasFailed ? DecodeResult.ComputeFailed : result;
     }
 
@@ -148,6 +151,7 @@ internal sealed unsafe partial class ContextHandle() : SafeHandle(0, ownsHandle:
     {
         Head?.Dispose();
         llama_free(handle);
+        _kernels?.Dispose();
         _model?.DangerousRelease();
         return true;
     }

@@ -33,7 +33,7 @@ internal sealed unsafe partial class HiddenTap : IDisposable
 
     /// <summary>For each context whose decodes it shall see. None of them may decode after this is disposed.</summary>
     public ContextParams Attach(ContextParams parameters) =>
-        parameters with { EvalCallback = (nint)(delegate* unmanaged[Cdecl]<Tensor*, byte, nint, byte>)&OnTensor, EvalUser = GCHandle.ToIntPtr(_self) };
+        parameters with { EvalCallback = (nint)(delegate* unmanaged[Cdecl]<GraphNode*, byte, nint, byte>)&OnTensor, EvalUser = GCHandle.ToIntPtr(_self) };
 
     /// <summary>Before each decode.</summary>
     public void Begin() => (_copied, _numbered, _isBroken) = (0, 0, false);
@@ -59,7 +59,7 @@ internal sealed unsafe partial class HiddenTap : IDisposable
 
     /// <summary>Called first to ask whether a tensor is wanted, and again when a wanted one is computed.</summary>
     [UnmanagedCallersOnly(CallConvs = [typeof(CallConvCdecl)])]
-    private static byte OnTensor(Tensor* tensor, byte asks, nint user)
+    private static byte OnTensor(GraphNode* tensor, byte asks, nint user)
     {
         var tap = (HiddenTap)GCHandle.FromIntPtr(user).Target!;
         var name = MemoryMarshal.CreateReadOnlySpanFromNullTerminated(ggml_get_name(tensor));
@@ -70,7 +70,7 @@ internal sealed unsafe partial class HiddenTap : IDisposable
         return 1;
     }
 
-    private bool Copy(Tensor* tensor)
+    private bool Copy(GraphNode* tensor)
     {
         var rows = RowsOf(tensor, _width);
         if (rows <= 0 || rows > _capacity - _copied || _copied != _numbered)
@@ -81,7 +81,7 @@ internal sealed unsafe partial class HiddenTap : IDisposable
         return true;
     }
 
-    private bool Number(Tensor* tensor)
+    private bool Number(GraphNode* tensor)
     {
         var rows = RowsOf(tensor, Vocabulary);
         if (rows <= 0 || rows != _copied - _numbered)
@@ -93,20 +93,11 @@ internal sealed unsafe partial class HiddenTap : IDisposable
     }
 
     /// <returns>0: it is no dense matrix of this width in single precision.</returns>
-    private static long RowsOf(Tensor* tensor, int width) =>
+    private static long RowsOf(GraphNode* tensor, int width) =>
         tensor->Type == 0 && tensor->Shape[0] == width && tensor->Shape[2] * tensor->Shape[3] == 1 && ggml_is_contiguous(tensor) != 0 ? tensor->Shape[1] : 0;
 
-    /// <summary>The start of ggml_tensor.</summary>
-    [StructLayout(LayoutKind.Sequential)]
-    private struct Tensor
-    {
-        public int Type;
-        public nint Buffer;
-        public fixed long Shape[4];
-    }
-
-    [LibraryImport(LlamaLibrary.GgmlBase)] private static partial byte* ggml_get_name(Tensor* tensor);
-    [LibraryImport(LlamaLibrary.GgmlBase)] private static partial byte ggml_is_contiguous(Tensor* tensor);
-    [LibraryImport(LlamaLibrary.GgmlBase)] private static partial void ggml_backend_tensor_get(Tensor* tensor, float* data, nuint offset, nuint bytes);
-    [LibraryImport(LlamaLibrary.GgmlBase)] private static partial void ggml_backend_tensor_set(Tensor* tensor, float* data, nuint offset, nuint bytes);
+    [LibraryImport(LlamaLibrary.GgmlBase)] private static partial byte* ggml_get_name(GraphNode* tensor);
+    [LibraryImport(LlamaLibrary.GgmlBase)] private static partial byte ggml_is_contiguous(GraphNode* tensor);
+    [LibraryImport(LlamaLibrary.GgmlBase)] private static partial void ggml_backend_tensor_get(GraphNode* tensor, float* data, nuint offset, nuint bytes);
+    [LibraryImport(LlamaLibrary.GgmlBase)] private static partial void ggml_backend_tensor_set(GraphNode* tensor, float* data, nuint offset, nuint bytes);
 }

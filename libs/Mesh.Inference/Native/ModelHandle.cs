@@ -14,8 +14,8 @@ internal sealed unsafe partial class ModelHandle() : SafeHandle(0, ownsHandle: t
 
     public override bool IsInvalid => handle == 0;
 
-    /// <summary>The CPU kernels it computes with; null where the build has one set.</summary>
-    public CpuVariant? Kernels { get; private set; }
+    /// <summary>What it computes with on the CPU.</summary>
+    public KernelSet Kernels { get; private set; } = KernelSet.Any;
 
     public static ModelParams DefaultParams() => LlamaLibrary.Layout.Read(llama_model_default_params());
 
@@ -35,7 +35,7 @@ internal sealed unsafe partial class ModelHandle() : SafeHandle(0, ownsHandle: t
     /// <param name="split">Null: all stays with the CPU.</param>
     /// <exception cref="ModelLoadException">llama.cpp refused the file, or loading was cancelled.</exception>
     public static ModelHandle Load(
-        string path, CpuVariant? kernels, Func<float, bool>? progress = null, WeightsSplit? split = null, bool withHead = false,
+        string path, KernelSet kernels, Func<float, bool>? progress = null, WeightsSplit? split = null, bool withHead = false,
         LongRope? rope = null)
     {
         var model = Load(path, vocabularyOnly: false, kernels, progress, split, rope?.Override, withHead: withHead);
@@ -46,14 +46,14 @@ internal sealed unsafe partial class ModelHandle() : SafeHandle(0, ownsHandle: t
     /// <param name="preTokenizer">In place of the one that the file names.</param>
     /// <exception cref="ModelLoadException">llama.cpp refused the file.</exception>
     public static ModelHandle LoadVocabulary(string path, string? preTokenizer) => Load(
-        path, vocabularyOnly: true, kernels: null, progress: null, split: null, preTokenizer is null ? null : new("tokenizer.ggml.pre", preTokenizer));
+        path, vocabularyOnly: true, KernelSet.Any, progress: null, split: null, preTokenizer is null ? null : new("tokenizer.ggml.pre", preTokenizer));
 
     /// <summary>The vocabulary and the shapes, without memory for the weights.</summary>
     /// <exception cref="ModelLoadException">llama.cpp refused the file.</exception>
-    public static ModelHandle LoadShapes(string path) => Load(path, vocabularyOnly: false, kernels: null, progress: null, split: null, replaced: null, shapesOnly: true);
+    public static ModelHandle LoadShapes(string path) => Load(path, vocabularyOnly: false, KernelSet.Any, progress: null, split: null, replaced: null, shapesOnly: true);
 
     private static ModelHandle Load(
-        string path, bool vocabularyOnly, CpuVariant? kernels, Func<float, bool>? progress, WeightsSplit? split, HeaderOverride? replaced,
+        string path, bool vocabularyOnly, KernelSet kernels, Func<float, bool>? progress, WeightsSplit? split, HeaderOverride? replaced,
         bool shapesOnly = false, bool withHead = false)
     {
         LlamaLibrary.EnsureLoaded();
@@ -65,6 +65,9 @@ internal sealed unsafe partial class ModelHandle() : SafeHandle(0, ownsHandle: t
         for (var i = 0; i < gpus.Count; i++)
             (lists->Devices[i], lists->Shares[i]) = (gpus[i].Device.Handle, gpus[i].Layers);
         var parameters = DefaultParams();
+        // A callback makes llama.cpp wait for the GPU, and the CPU would have nothing to compute.
+        kernels = split.IsWhole ? new(kernels.Variant) : kernels;
+        parameters.UseExtraBuffers = kernels.Repacks ? (byte)1 : (byte)0;
         parameters.LoadMtp = withHead ? (byte)1 : (byte)0;
         parameters.VocabOnly = vocabularyOnly ? (byte)1 : (byte)0;
         (parameters.GpuLayers, parameters.Devices, parameters.TensorSplit) = (gpus.Sum(gpu => gpu.Layers), (nint)lists->Devices, (nint)lists->Shares);
@@ -89,7 +92,7 @@ internal sealed unsafe partial class ModelHandle() : SafeHandle(0, ownsHandle: t
                 parameters.ProgressCallback = &OnProgress;
                 parameters.ProgressUser = GCHandle.ToIntPtr(user);
             }
-            using var use = CpuKernels.Enter(kernels);
+            using var use = CpuKernels.Enter(kernels.Variant);
             using var change = ResidentMemory.BeginChange();
             LlamaLog.TakeErrors();
             var model = llama_model_load_from_file(path, LlamaLibrary.Layout.Write(parameters));

@@ -14,7 +14,7 @@ internal sealed unsafe partial class ThreadPoolHandle() : SafeHandle(0, ownsHand
     /// <param name="polls">All its threads spin for 2 to 4 ms after every graph before they sleep, also those that the graph did not use.</param>
     public static ThreadPoolHandle? TryCreate(ModelHandle model, int threads, bool polls = false)
     {
-        using var use = CpuKernels.Enter(model.Kernels);
+        using var use = CpuKernels.Enter(model.Kernels.Variant);
         var registry = ggml_backend_dev_backend_reg(ggml_backend_dev_by_type(CpuDevice));
         var create = (delegate* unmanaged[Cdecl]<ThreadPoolParams*, nint>)ggml_backend_reg_get_proc_address(registry, "ggml_threadpool_new");
         var free = (delegate* unmanaged[Cdecl]<nint, void>)ggml_backend_reg_get_proc_address(registry, "ggml_threadpool_free");
