@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 namespace Mesh.Inference.Native;
 
 /// <summary>The numbers of operations in the loaded build, which change from one to the next. -1: it has none of that name.</summary>
-internal sealed unsafe partial record GraphOperations(int Custom, int Product, int ExpertProduct, int Attention)
+internal sealed unsafe partial record GraphOperations(int Custom, int Product, int ExpertProduct, int Attention, int Convolution, int DeltaRule)
 {
     private static readonly Lazy<GraphOperations?> Found = new(Find);
 
@@ -28,7 +28,10 @@ internal sealed unsafe partial record GraphOperations(int Custom, int Product, i
                 return null;
             // Those that the kernels serve come before it, and a greater number could lie beyond the table of names.
             string[] names = [.. Enumerable.Range(0, node->Operation).Select(number => LlamaLibrary.Text(ggml_op_name(number)))];
-            return new(node->Operation, names.IndexOf("MUL_MAT"), names.IndexOf("MUL_MAT_ID"), names.IndexOf("FLASH_ATTN_EXT"));
+            // Where the delta rule puts its states differs between builds.
+            var deltaRule = LlamaLibrary.Layout == LlamaLayout.Ggml029 ? names.IndexOf("GATED_DELTA_NET") : -1;
+            return new(
+                node->Operation, names.IndexOf("MUL_MAT"), names.IndexOf("MUL_MAT_ID"), names.IndexOf("FLASH_ATTN_EXT"), names.IndexOf("SSM_CONV"), deltaRule);
         }
         finally
         {

@@ -1,7 +1,5 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
-using Mesh.Kernels.Attending;
-using Mesh.Kernels.Products;
 using Mesh.Kernels.Vectors;
 using Mesh.Kernels.Work;
 using unsafe Compute = delegate* unmanaged[Cdecl]<Mesh.Inference.Native.GraphNode*, int, int, nint, void>;
@@ -58,53 +56,31 @@ internal sealed unsafe partial class KernelTap : IDisposable
         return tap._next is null ? (byte)0 : tap._next(node, asks, tap._nextUser);
     }
 
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    [MethodImpl(Optimized)]
     private Compute KernelFor(GraphNode* node) =>
-        node->Operation == _operations.Product || node->Operation == _operations.ExpertProduct ? IsProduct(node) ? &Multiply : null
-        : node->Operation == _operations.Attention && IsAttention(node) ? &Attend
+        node->Operation == _operations.Product || node->Operation == _operations.ExpertProduct ? NodeOperations.IsProduct(node) ? &Multiply : null
+        : node->Operation == _operations.Attention && NodeOperations.IsAttention(node) ? &Attend
+        : node->Operation == _operations.Convolution && NodeOperations.IsConvolution(node) ? &Convolve
+        : node->Operation == _operations.DeltaRule && NodeOperations.IsDeltaRule(node) ? &Recur
         : null;
 
     private static bool IsInMainMemory(GraphNode* node) => node->Buffer != 0 && ggml_backend_buffer_is_host(node->Buffer) != 0;
 
-    private static bool IsProduct(GraphNode* node) =>
-        Product.Serves((WeightType)node->Source(0)->Type) && node->Source(1)->HasRowsOf(GraphNode.F32) && node->HasRowsOf(GraphNode.F32)
-        && node->Shape[3] == 1;
-
-    /// <summary>Not with ALiBi, capped scores, a mask for each head, chosen cells, or a quantized cache.</summary>
-    private static bool IsAttention(GraphNode* node)
-    {
-        GraphNode* keys = node->Source(1), values = node->Source(2), mask = node->Source(3);
-        return node->Parameters[1] == 0 && node->Parameters[2] == 0 && node->Source(5) is null && node->Source(0)->HasRowsOf(GraphNode.F32)
-            && keys->HasRowsOf(GraphNode.F16) && values->HasRowsOf(GraphNode.F16) && (keys->Shape[0] | values->Shape[0]) % Attention.HeadUnit == 0
-            && keys->Shape[2] == values->Shape[2] && keys->Shape[3] == values->Shape[3]
-            && mask is not null && mask->HasRowsOf(GraphNode.F16) && mask->Shape[2] == 1;
-    }
+    [UnmanagedCallersOnly(CallConvs = [typeof(CallConvCdecl)]), MethodImpl(Optimized)]
+    private static void Multiply(GraphNode* node, int thread, int threads, nint user) => Of(user).Run(NodeOperations.ProductOf(node), thread, threads);
 
     [UnmanagedCallersOnly(CallConvs = [typeof(CallConvCdecl)]), MethodImpl(Optimized)]
-    private static void Multiply(GraphNode* node, int thread, int threads, nint user) => Of(user).Run(thread, threads, new Product
-    {
-        Type = (WeightType)node->Source(0)->Type,
-        Weights = node->Source(0)->View,
-        Inputs = node->Source(1)->View,
-        Choices = node->Source(2) is null ? default : node->Source(2)->View,
-        Outputs = node->View,
-    });
+    private static void Attend(GraphNode* node, int thread, int threads, nint user) => Of(user).Run(NodeOperations.AttentionOf(node), thread, threads);
 
     [UnmanagedCallersOnly(CallConvs = [typeof(CallConvCdecl)]), MethodImpl(Optimized)]
-    private static void Attend(GraphNode* node, int thread, int threads, nint user) => Of(user).Run(thread, threads, new Attention
-    {
-        Queries = node->Source(0)->View,
-        Keys = node->Source(1)->View,
-        Values = node->Source(2)->View,
-        Mask = node->Source(3)->View,
-        Sinks = node->Source(4) is null ? null : (float*)node->Source(4)->Data,
-        Scale = *(float*)node->KeptParameters,
-        Outputs = node->View,
-    });
+    private static void Convolve(GraphNode* node, int thread, int threads, nint user) => Of(user).Run(NodeOperations.ConvolutionOf(node), thread, threads);
+
+    [UnmanagedCallersOnly(CallConvs = [typeof(CallConvCdecl)]), MethodImpl(Optimized)]
+    private static void Recur(GraphNode* node, int thread, int threads, nint user) => Of(user).Run(NodeOperations.DeltaRuleOf(node), thread, threads);
 
     /// <summary>An exception that reached native code would end the process.</summary>
     [MethodImpl(Optimized)]
-    private void Run<T>(int thread, int threads, in T operation) where T : struct, IOperation
+    private void Run<T>(in T operation, int thread, int threads) where T : struct, IOperation
     {
         try
         {

@@ -17,6 +17,9 @@ public unsafe struct Attention : IOperation
     /// <summary>In half precision, what is added to each token's score of each cell, for all heads. Minus infinity hides the cell.</summary>
     public View Mask;
 
+    /// <summary>For each stream, a row with the 32-bit cell of each column of the mask. Without it, the columns are the cells.</summary>
+    public View Cells;
+
     /// <summary>Here a row is a head, and a matrix a token.</summary>
     public View Outputs;
 

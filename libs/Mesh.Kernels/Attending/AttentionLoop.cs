@@ -56,7 +56,7 @@ internal static unsafe class AttentionLoop<V> where V : unmanaged, IVector<V>
     private static void Allocate(in Attention attention, ref Arena arena, out QueryBlock<V> block, out CellSet seen, out CellSet joined)
     {
         block = new(attention, ref arena);
-        seen = new(attention.Keys.Rows, ref arena);
-        joined = new(attention.Keys.Rows, ref arena);
+        seen = new(attention.Mask.Columns, ref arena);
+        joined = new(attention.Mask.Columns, ref arena);
     }
 }

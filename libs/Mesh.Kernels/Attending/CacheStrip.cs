@@ -13,7 +13,7 @@ internal static unsafe class CacheStrip<V> where V : unmanaged, IVector<V>
     [MethodImpl(Kernel)]
     public static void OfKeys(byte** keys, nint offset, nint length, Pair<V>* strip, byte** values)
     {
-        Unsafe.SkipInit(out Words scratch);
+        Unsafe.SkipInit(out InlineArray8<V> scratch);
         var words = (V*)&scratch;
         for (nint half = 0; half < 2; half++, keys += V.Lanes, values += V.Lanes)
         {
@@ -43,11 +43,5 @@ internal static unsafe class CacheStrip<V> where V : unmanaged, IVector<V>
             var from = (short*)(values[cell] + offset);
             strip[cell] = new(Floats<V>.LoadHalves(from), Floats<V>.LoadHalves(from + V.Lanes));
         }
-    }
-
-    [InlineArray(8)]
-    private struct Words
-    {
-        private V _word;
     }
 }

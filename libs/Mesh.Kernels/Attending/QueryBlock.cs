@@ -18,7 +18,7 @@ internal readonly unsafe struct QueryBlock<V> where V : unmanaged, IVector<V>
     private readonly V* _sums;
     private readonly Pair<V>* _strip;
     private readonly byte** _keys, _values;
-    private readonly int* _cells;
+    private readonly int* _columns, _cells;
     private readonly short* _mask;
     private readonly int _keyLength, _valueLength;
 
@@ -36,7 +36,8 @@ internal readonly unsafe struct QueryBlock<V> where V : unmanaged, IVector<V>
         _values = (byte**)arena.Take<nint>(Tile);
         _bias = arena.Take<float>(Tile);
         _mask = arena.Take<short>(Tile);
-        _cells = arena.Take<int>(attention.Keys.Rows);
+        _columns = arena.Take<int>(attention.Mask.Columns);
+        _cells = attention.Cells.Data is null ? _columns : arena.Take<int>(attention.Mask.Columns);
     }
 
     /// <param name="heads">They share a head of keys.</param>
@@ -47,7 +48,9 @@ internal readonly unsafe struct QueryBlock<V> where V : unmanaged, IVector<V>
         var rows = tokens.Count * heads.Count;
         for (var row = 0; row < rows; row++)
             Begin(attention, row, heads.First + row % heads.Count, tokens.First + row / heads.Count, stream);
-        seen.List(_cells);
+        seen.List(_columns);
+        if (attention.Cells.Data is not null)
+            Translate((int*)attention.Cells.Row(stream), count);
         var (head, batch) = (heads.First * attention.Keys.Matrices / attention.Queries.Matrices, stream * attention.Keys.Batches / attention.Queries.Batches);
         byte* keys = attention.Keys.Row(0, head, batch), values = attention.Values.Row(0, head, batch);
         for (var first = 0; first < count; first += Tile)
@@ -59,7 +62,7 @@ internal readonly unsafe struct QueryBlock<V> where V : unmanaged, IVector<V>
             Score(rows, cells);
             for (var token = 0; token < tokens.Count; token++)
             {
-                ReadMask((short*)attention.Mask.Row(tokens.First + token, 0, stream % attention.Mask.Batches), _cells + first, cells);
+                ReadMask((short*)attention.Mask.Row(tokens.First + token, 0, stream % attention.Mask.Batches), _columns + first, cells);
                 Weigh(token * heads.Count, heads.Count, cells);
             }
             Point(_keys, keys, attention.Keys.RowStride, first + Tile, count);
@@ -86,6 +89,13 @@ internal readonly unsafe struct QueryBlock<V> where V : unmanaged, IVector<V>
         _sums[row] = default;
         _greatest[row] = attention.Sinks is null ? float.MinValue : attention.Sinks[head] * Log2E;
         *(float*)(_sums + row) = attention.Sinks is null ? 0 : 1;
+    }
+
+    [MethodImpl(Kernel)]
+    private void Translate(int* cellOfColumn, int count)
+    {
+        for (nint i = 0; i < count; i++)
+            _cells[i] = cellOfColumn[_columns[i]];
     }
 
     /// <summary>Beyond the last cell, a tile repeats it.</summary>

@@ -1,3 +1,4 @@
+using System.Runtime.Intrinsics.X86;
 using Mesh.Kernels.Products.Formats;
 using Mesh.Kernels.Vectors;
 using Mesh.Kernels.Work;
@@ -11,7 +12,7 @@ namespace Mesh.Kernels.Products;
 internal unsafe struct ProductLoop<V, F> where V : unmanaged, IVector<V> where F : struct, IFormat
 {
     /// <summary>A pass's rounded inputs should stay in the second cache. With too few tokens, unpacking would count.</summary>
-    private const int PassBytes = 384 << 10, MinPassTokens = 64, MaxPassTokens = 256;
+    private const int PassBytes = 512 << 10, MinPassTokens = 128, MaxPassTokens = 256;
 
     /// <summary>Up to so many panels of inputs, each thread rounds them all. That is quicker than waiting for each other.</summary>
     private const int FewInputs = 64;
@@ -115,15 +116,10 @@ internal unsafe struct ProductLoop<V, F> where V : unmanaged, IVector<V> where F
         for (var token = 0; token < pass.Count; token++)
             _totals[token] = default;
 
-        for (var panel = 0; panel < _panels; panel++)
-        {
-            var (blocks, offset) = (GroupsOf(panel) / F.Groups, panel * (Panel.Groups / F.Groups * F.BlockBytes));
-            var end = ahead + Pair<V>.Lanes * blocks * F.BlockBytes;
-            ahead = Unpacking<V, F>.Fill(_rows, offset, blocks, _words, (V*)_panel, ahead);
-            ahead = Unpacking<V, F>.Fill(_rows + V.Lanes, offset, blocks, _words, (V*)_panel + 1, ahead);
-            Tile<V, F>.Multiply(_panel, GroupsOf(panel), InputsOf(panel, pass.First), pass.Count, _totals, _sums, ahead, (nint)(end - ahead));
-            ahead = end;
-        }
+        if (pass.Count == 1)
+            MultiplyOne(InputsOf(0, pass.First), ahead);
+        else
+            MultiplySeveral(pass, firstRow, ahead);
 
         for (var token = 0; token < pass.Count; token++)
         {
@@ -132,6 +128,45 @@ internal unsafe struct ProductLoop<V, F> where V : unmanaged, IVector<V> where F
                 *(Pair<V>*)outputs = _totals[token];
             else
                 Unsafe.CopyBlockUnaligned(outputs, _totals + token, (uint)(rows * sizeof(float)));
+        }
+    }
+
+    [MethodImpl(Kernel)]
+    private readonly void MultiplyOne(RoundedInputs* inputs, byte* ahead)
+    {
+        for (nint left = _groups, offset = 0; left > 0; left -= Panel.Groups, offset += Unpacking<V, F>.PanelBytes, inputs += _plan.TokenCount)
+        {
+            var groups = Math.Min(left, Panel.Groups);
+            var bytes = F.Groups > 1 ? F.BlockBytes : groups * F.BlockBytes;
+            for (nint half = 0; half < 2; half++, ahead += V.Lanes * bytes)
+            {
+                var rest = Unpacking<V, F>.Transpose(_rows + half * V.Lanes, offset, bytes, _words, ahead);
+                SingleToken<V, F>.Multiply(_words, groups, new((V*)_panel), inputs, (V*)_totals + half, rest);
+            }
+        }
+    }
+
+    [MethodImpl(Kernel)]
+    private readonly void MultiplySeveral(ProductPlan.Pass pass, int firstRow, byte* ahead)
+    {
+        for (var (panel, token) = (0, 0); panel < _panels; panel++)
+        {
+            var bytes = GroupsOf(panel) / F.Groups * F.BlockBytes;
+            var end = ahead + Pair<V>.Lanes * bytes;
+            for (nint half = 0; half < 2; half++)
+            {
+                ahead = Unpacking<V, F>.Transpose(_rows + half * V.Lanes, panel * Unpacking<V, F>.PanelBytes, bytes, _words, ahead);
+                PanelWriter<V, F>.Fill(_words, GroupsOf(panel), new((V*)_panel + half));
+            }
+            // The outputs lie a row apart, where the processor does not foresee them.
+            for (; token * _panels < pass.Count * (panel + 1); token++)
+            {
+                var outputs = _plan.Tokens[pass.First + token].Outputs + firstRow;
+                Sse.Prefetch1(outputs);
+                Sse.Prefetch1(outputs + Pair<V>.Lanes - 1);
+            }
+            Tile<V, F>.Multiply(_panel, GroupsOf(panel), InputsOf(panel, pass.First), pass.Count, _totals, _sums, ahead, (nint)(end - ahead));
+            ahead = end;
         }
     }
 

@@ -47,7 +47,7 @@ internal unsafe struct RoundedInputs
                     to->Sums[group] = delta * Sse2.MultiplyAddAdjacent(whole, Vector128<short>.One).ToScalar();
                 if (F.Steps == 4)
                     (to->Starts[2 * group], to->Starts[2 * group + 1]) = (Start<V>(halves.GetLower(), F.Zero), Start<V>(halves.GetUpper(), F.Zero));
-                else if (F.IsWide && !V.HasVnni)
+                else if (typeof(F).IsAssignableTo(typeof(IWideFormat)) && !V.HasVnni)
                     (to->Starts[2 * group], to->Starts[2 * group + 1]) = (Start<V>(whole, F.Zero / 16), 0);
                 else if (F.Zero != 0)
                     to->Starts[2 * group] = Start<V>(whole, F.Zero);

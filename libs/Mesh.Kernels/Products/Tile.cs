@@ -8,7 +8,7 @@ namespace Mesh.Kernels.Products;
 internal static unsafe class Tile<V, F> where V : unmanaged, IVector<V> where F : struct, IFormat
 {
     /// <summary>Of a group: its halves, or the high and the low bits of its codes.</summary>
-    private static int Runs { [MethodImpl(Inline)] get => F.Steps == 4 || (F.IsWide && !V.HasVnni) ? 2 : 1; }
+    private static int Runs { [MethodImpl(Inline)] get => F.Steps == 4 || (typeof(F).IsAssignableTo(typeof(IWideFormat)) && !V.HasVnni) ? 2 : 1; }
 
     /// <summary>Adds a panel's share to each token's totals, and meanwhile prefetches the weights that come next.</summary>
     /// <param name="sums">Scratch for a tile, all zero before and after.</param>
@@ -83,14 +83,11 @@ internal static unsafe class Tile<V, F> where V : unmanaged, IVector<V> where F 
         tile.Each(new Store(totals));
     }
 
+    /// <summary>For a type without factors: 16 for the high bits of wide codes, and otherwise 1.</summary>
+    [MethodImpl(Inline)] public static V PlainFactor(nint run) => V.All(Runs == 2 && run == 0 ? 0x0010_0010 : 0x0001_0001);
+
     [MethodImpl(Inline)]
-    private static Pair<V> Factor(Pair<V>* group, nint run)
-    {
-        if (F.Groups > 1)
-            return group[Panel.Factors + run];
-        var factor = V.All(Runs == 2 && run == 0 ? 0x0010_0010 : 0x0001_0001);
-        return new(factor, factor);
-    }
+    private static Pair<V> Factor(Pair<V>* group, nint run) => F.Groups > 1 ? group[Panel.Factors + run] : new(PlainFactor(run), PlainFactor(run));
 
     [method: MethodImpl(Inline)]
     private readonly struct Start(int* starts) : IRowStep<V>

@@ -4,17 +4,28 @@ using Mesh.Kernels.Vectors;
 
 namespace Mesh.Kernels.Products;
 
-/// <summary>Turns blocks as a file has them into half of a panel. Loops are written out, so that offsets and shifts are constants.</summary>
+/// <summary>Takes the codes of unpacked groups, in their order.</summary>
+internal interface IGroupSink<V> where V : unmanaged, IVector<V>
+{
+    /// <param name="group">Its place in the panel, where its block's head is unpacked already.</param>
+    void Take(Panel<V> group, V c0, V c1, V c2, V c3, V c4, V c5, V c6, V c7);
+
+    /// <param name="block">The place of its first group.</param>
+    void EndBlock(Panel<V> block);
+}
+
+/// <summary>Turns blocks as a file has them into half of a panel.</summary>
 internal static unsafe class Unpacking<V, F> where V : unmanaged, IVector<V> where F : struct, IFormat
 {
+    /// <summary>Of each row, for a whole panel.</summary>
+    public static int PanelBytes { [MethodImpl(Inline)] get => Panel.Groups / F.Groups * F.BlockBytes; }
+
     /// <summary>It also prefetches half as many bytes as it reads, from <paramref name="ahead"/> on.</summary>
-    /// <param name="words">Scratch.</param>
     /// <returns>Where prefetching goes on.</returns>
     [MethodImpl(Kernel)]
-    public static byte* Fill(byte** rows, nint offset, nint blocks, V* words, V* half, byte* ahead)
+    public static byte* Transpose(byte** rows, nint offset, nint bytes, V* words, byte* ahead)
     {
-        var to = words;
-        for (var end = offset + blocks * F.BlockBytes; offset < end; offset += 2 * V.Lanes, to += V.Lanes / 2, ahead += V.Lanes * V.Lanes)
+        for (var end = offset + bytes; offset < end; offset += 2 * V.Lanes, words += V.Lanes / 2, ahead += V.Lanes * V.Lanes)
         {
             Sse.Prefetch1(ahead);
             if (V.Lanes == 16)
@@ -23,47 +34,61 @@ internal static unsafe class Unpacking<V, F> where V : unmanaged, IVector<V> whe
                 Sse.Prefetch1(ahead + 128);
                 Sse.Prefetch1(ahead + 192);
             }
-            V.Transpose(rows, offset, to);
+            V.Transpose(rows, offset, words);
         }
-
-        if (F.Groups > 1)
-            Unpack(new(words), new(half));
-        else
-            UnpackSmall(words, new(half), blocks);
         return ahead;
     }
 
-    /// <summary>Up to four blocks lie between two that begin at a word. What it unpacks beyond the last block is never read.</summary>
-    [MethodImpl(Kernel)]
-    private static void UnpackSmall(V* words, Panel<V> panel, nint blocks)
+    /// <summary>The compiler inlines only so much into one method, and the greatest formats come near that. A test holds it.</summary>
+    [MethodImpl(Inline)]
+    public static void Unpack<TSink>(V* words, nint groups, Panel<V> panel, TSink sink) where TSink : struct, IGroupSink<V>
     {
-        var period = F.BlockBytes % 4 == 0 ? 1 : F.BlockBytes % 2 == 0 ? 2 : 4;
-        for (; blocks > 0; blocks -= period, words += period * F.BlockBytes / 4, panel = panel.Skip(period))
+        if (F.Groups > 1)
+            F.UnpackHead(words, 0, panel);
+        var place = panel;
+        for (nint group = 0; group < groups; group++, place = place.Skip(1))
         {
-            Unpack(new(words), panel);
-            if (F.BlockBytes % 4 != 0)
-                Unpack(new(words, F.BlockBytes), panel.Skip(1));
-            if (F.BlockBytes % 2 != 0)
-            {
-                Unpack(new(words, 2 * F.BlockBytes), panel.Skip(2));
-                Unpack(new(words, 3 * F.BlockBytes), panel.Skip(3));
-            }
+            if (F.Groups == 1)
+                F.UnpackHead(words, group, place);
+            sink.Take(
+                place, F.Codes(words, group, 0), F.Codes(words, group, 1), F.Codes(words, group, 2), F.Codes(words, group, 3),
+                F.Codes(words, group, 4), F.Codes(words, group, 5), F.Codes(words, group, 6), F.Codes(words, group, 7));
+            if (F.Groups == 1 || group == F.Groups - 1)
+                sink.EndBlock(F.Groups == 1 ? place : panel);
         }
     }
+}
+
+/// <summary>Stores the codes in the panel, for <see cref="Tile{V, F}"/>.</summary>
+internal readonly struct PanelWriter<V, F> : IGroupSink<V> where V : unmanaged, IVector<V> where F : struct, IFormat
+{
+    [MethodImpl(Kernel)]
+    public static unsafe void Fill(V* words, nint groups, Panel<V> panel) => Unpacking<V, F>.Unpack(words, groups, panel, new PanelWriter<V, F>());
 
     [MethodImpl(Inline)]
-    private static void Unpack(Words<V> block, Panel<V> panel)
+    public void Take(Panel<V> group, V c0, V c1, V c2, V c3, V c4, V c5, V c6, V c7)
     {
-        F.UnpackHead(block, panel);
-        nint part = 0;
-        do
+        Put(group, 0, c0);
+        Put(group, 1, c1);
+        Put(group, 2, c2);
+        Put(group, 3, c3);
+        Put(group, 4, c4);
+        Put(group, 5, c5);
+        Put(group, 6, c6);
+        Put(group, 7, c7);
+    }
+
+    [MethodImpl(Inline)] public void EndBlock(Panel<V> block) { }
+
+    [MethodImpl(Inline)]
+    private static void Put(Panel<V> group, int step, V codes)
+    {
+        if (typeof(F).IsAssignableTo(typeof(IWideFormat)) && !V.HasVnni)
         {
-            F.UnpackCodes(block, part, 0, panel);
-            F.UnpackCodes(block, part, 1, panel);
-            F.UnpackCodes(block, part, 2, panel);
-            F.UnpackCodes(block, part, 3, panel);
-            panel = panel.Skip(F.GroupsOfPart);
+            group[Panel.Codes + step] = V.Bits(codes, 4, Words<V>.Nibbles);
+            group[Panel.Codes + 8 + step] = V.Bits(codes, 0, Words<V>.Nibbles);
         }
-        while (F.Groups > 1 && ++part < F.Groups / F.GroupsOfPart);
+        else
+            group[Panel.Codes + step] = codes;
     }
 }

@@ -27,6 +27,12 @@ internal unsafe interface IVector<V> where V : unmanaged, IVector<V>
     static abstract V operator >>(V a, int bits);
     static abstract V operator >>>(V a, int bits);
 
+    /// <summary><c>word >>> shift &amp; mask</c>, for a shift that is no constant.</summary>
+    static abstract V Bits(V word, int shift, int mask);
+
+    /// <summary>The 32 bits from this one on, of two adjacent words.</summary>
+    static abstract V Across(V* words, int bit);
+
     /// <summary>These 16 bytes, as often as they fit.</summary>
     static abstract V Table(ulong low, ulong high);
 
@@ -35,9 +41,6 @@ internal unsafe interface IVector<V> where V : unmanaged, IVector<V>
 
     /// <summary>Adds the products of each lane's four unsigned weights and four signed inputs.</summary>
     static abstract V Dot(V sums, V weights, V inputs);
-
-    /// <summary>The first <see cref="Dot"/> of a sum.</summary>
-    static abstract V Dot(V weights, V inputs);
 
     /// <summary>The sums of <see cref="Dot"/> as one integer in each lane, times a factor. Sums of 16 bits each have their own.</summary>
     static abstract V Widen(V sums, V factor);

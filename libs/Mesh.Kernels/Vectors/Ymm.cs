@@ -39,6 +39,15 @@ internal readonly unsafe struct Ymm<TVnni>(Vector256<int> bits) : IVector<Ymm<TV
     [MethodImpl(Inline)] public static Ymm<TVnni> operator >>(Ymm<TVnni> a, int bits) => new(a._bits >> bits);
     [MethodImpl(Inline)] public static Ymm<TVnni> operator >>>(Ymm<TVnni> a, int bits) => new(a._bits >>> bits);
 
+    [MethodImpl(Inline)]
+    public static Ymm<TVnni> Bits(Ymm<TVnni> word, int shift, int mask) =>
+        new(Avx2.ShiftRightLogicalVariable(word._bits, Vector256.Create((uint)shift)) & Vector256.Create(mask));
+
+    [MethodImpl(Inline)]
+    public static Ymm<TVnni> Across(Ymm<TVnni>* words, int bit) => new(
+        Avx2.ShiftRightLogicalVariable(words[0]._bits, Vector256.Create((uint)bit))
+        | Avx2.ShiftLeftLogicalVariable(words[1]._bits, Vector256.Create((uint)(32 - bit))));
+
     [MethodImpl(Inline)] public static Ymm<TVnni> Table(ulong low, ulong high) => new(Vector256.Create(low, high, low, high).AsInt32());
 
     [MethodImpl(Inline)]
@@ -48,11 +57,6 @@ internal readonly unsafe struct Ymm<TVnni>(Vector256<int> bits) : IVector<Ymm<TV
     public static Ymm<TVnni> Dot(Ymm<TVnni> sums, Ymm<TVnni> weights, Ymm<TVnni> inputs) => typeof(TVnni) == typeof(N1)
         ? new(AvxVnni.MultiplyWideningAndAdd(sums._bits, weights._bits.AsByte(), inputs._bits.AsSByte()))
         : new((sums._bits.AsInt16() + Avx2.MultiplyAddAdjacent(weights._bits.AsByte(), inputs._bits.AsSByte())).AsInt32());
-
-    [MethodImpl(Inline)]
-    public static Ymm<TVnni> Dot(Ymm<TVnni> weights, Ymm<TVnni> inputs) => typeof(TVnni) == typeof(N1)
-        ? new(AvxVnni.MultiplyWideningAndAdd(Vector256<int>.Zero, weights._bits.AsByte(), inputs._bits.AsSByte()))
-        : new(Avx2.MultiplyAddAdjacent(weights._bits.AsByte(), inputs._bits.AsSByte()).AsInt32());
 
     [MethodImpl(Inline)]
     public static Ymm<TVnni> Widen(Ymm<TVnni> sums, Ymm<TVnni> factor) => typeof(TVnni) == typeof(N1)

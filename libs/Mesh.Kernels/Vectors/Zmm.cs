@@ -37,15 +37,21 @@ internal readonly unsafe struct Zmm(Vector512<int> bits) : IVector<Zmm>
     [MethodImpl(Inline)] public static Zmm operator >>(Zmm a, int bits) => new(a._bits >> bits);
     [MethodImpl(Inline)] public static Zmm operator >>>(Zmm a, int bits) => new(a._bits >>> bits);
 
+    [MethodImpl(Inline)]
+    public static Zmm Bits(Zmm word, int shift, int mask) =>
+        new(Avx512F.ShiftRightLogicalVariable(word._bits, Vector512.Create((uint)shift)) & Vector512.Create(mask));
+
+    [MethodImpl(Inline)]
+    public static Zmm Across(Zmm* words, int bit) => new(
+        Avx512F.ShiftRightLogicalVariable(words[0]._bits, Vector512.Create((uint)bit))
+        | Avx512F.ShiftLeftLogicalVariable(words[1]._bits, Vector512.Create((uint)(32 - bit))));
+
     [MethodImpl(Inline)] public static Zmm Table(ulong low, ulong high) => new(Vector512.Create(low, high, low, high, low, high, low, high).AsInt32());
     [MethodImpl(Inline)] public static Zmm Lookup(Zmm table, Zmm indices) => new(Avx512BW.Shuffle(table._bits.AsByte(), indices._bits.AsByte()).AsInt32());
 
     [MethodImpl(Inline)]
     public static Zmm Dot(Zmm sums, Zmm weights, Zmm inputs) =>
         new((sums._bits.AsInt16() + Avx512BW.MultiplyAddAdjacent(weights._bits.AsByte(), inputs._bits.AsSByte())).AsInt32());
-
-    [MethodImpl(Inline)]
-    public static Zmm Dot(Zmm weights, Zmm inputs) => new(Avx512BW.MultiplyAddAdjacent(weights._bits.AsByte(), inputs._bits.AsSByte()).AsInt32());
 
     [MethodImpl(Inline)] public static Zmm Widen(Zmm sums, Zmm factor) => new(Avx512BW.MultiplyAddAdjacent(sums._bits.AsInt16(), factor._bits.AsInt16()));
 

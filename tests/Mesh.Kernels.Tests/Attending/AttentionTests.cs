@@ -58,6 +58,8 @@ public sealed unsafe class AttentionTests
             using var memory = new GuardedMemory();
             var group = seed % 59 == 58 ? 130 : random.GetItems([1, 2, 3, 4, 7], 1)[0];
             var attention = Draw(memory, random, lengths, random.Next(1, 3), group, group > 7 ? 2 : tokens, cells, random.Next(1, 3), sees);
+            if (seed % 3 == 0)
+                PickCells(ref attention, memory, random);
             var exact = Exact(attention);
             Team.WithEach(team => Assert.Equal(exact, Run(team, attention, random.Next(1, 6)), (a, b) => Math.Abs(a - b) < 2e-5));
         }
@@ -93,6 +95,15 @@ public sealed unsafe class AttentionTests
         }
     }
 
+    /// <summary>All streams then share the first one's cache, each with cells in an order of its own.</summary>
+    private static void PickCells(ref Attention attention, GuardedMemory memory, Random random)
+    {
+        var (cells, streams) = (attention.Keys.Rows, attention.Keys.Batches);
+        var picked = memory.Copy<int>([.. Enumerable.Range(0, cells * streams).Select(_ => random.Next(cells))]);
+        attention.Cells = Views.Dense(picked, cells, 4 * cells, streams);
+        attention.Keys.Batches = attention.Values.Batches = 1;
+    }
+
     private static float[] Run(Team team, Attention attention, int threads)
     {
         var outputs = new Span<float>(attention.Outputs.Data, attention.Outputs.Columns * attention.Outputs.Rows * attention.Outputs.Matrices * attention.Outputs.Batches);
@@ -114,15 +125,16 @@ public sealed unsafe class AttentionTests
     {
         var (keyHead, outputs) = (head / (attention.Queries.Matrices / attention.Keys.Matrices), new double[attention.Values.Columns]);
         var sum = attention.Sinks is null ? 0 : Math.Exp(attention.Sinks[head]);
-        for (var cell = 0; cell < attention.Keys.Rows; cell++)
+        for (var place = 0; place < attention.Mask.Columns; place++)
         {
+            var (cell, batch) = attention.Cells.Data is null ? (place, stream) : (((int*)attention.Cells.Row(stream))[place], 0);
             var score = 0.0;
             for (var column = 0; column < attention.Keys.Columns; column++)
-                score += ((float*)attention.Queries.Row(token, head, stream))[column] * (double)((Half*)attention.Keys.Row(cell, keyHead, stream))[column];
-            var weight = Math.Exp(score * attention.Scale + (double)((Half*)attention.Mask.Row(token, 0, stream))[cell]);
+                score += ((float*)attention.Queries.Row(token, head, stream))[column] * (double)((Half*)attention.Keys.Row(cell, keyHead, batch))[column];
+            var weight = Math.Exp(score * attention.Scale + (double)((Half*)attention.Mask.Row(token, 0, stream))[place]);
             sum += weight;
             for (var column = 0; column < outputs.Length; column++)
-                outputs[column] += weight * (double)((Half*)attention.Values.Row(cell, keyHead, stream))[column];
+                outputs[column] += weight * (double)((Half*)attention.Values.Row(cell, keyHead, batch))[column];
         }
         return outputs.Select(output => sum == 0 ? 0 : output / sum);
     }

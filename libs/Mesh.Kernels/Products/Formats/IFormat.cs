@@ -21,16 +21,15 @@ internal interface IFormat
     /// <summary>Of four weights each. A run's <c>2 * Steps</c> products of <c>code - Zero</c> and 127 must fit 16 bits.</summary>
     static virtual int Steps => 8;
 
-    /// <summary>Its codes take all eight bits; see <see cref="Panel{V}.PutWide"/>.</summary>
-    static virtual bool IsWide => false;
+    /// <summary>Unpacks the delta, factors and offsets of the block that begins with a panel's group.</summary>
+    /// <param name="words">The transposed bytes of several rows: each lane has four adjacent bytes of one row.</param>
+    static abstract unsafe void UnpackHead<V>(V* words, nint group, Panel<V> panel) where V : unmanaged, IVector<V>;
 
-    /// <summary>So many groups share the bytes of their codes. They are a part of the block.</summary>
-    static virtual int GroupsOfPart => 1;
-
-    /// <summary>Unpacks the delta, factors and offsets.</summary>
-    static abstract void UnpackHead<V>(Words<V> block, Panel<V> panel) where V : unmanaged, IVector<V>;
-
-    /// <summary>Unpacks two steps of each group of a part: this one, from 0 to 3, and the one 4 later.</summary>
-    /// <param name="panel">From the part's first group on.</param>
-    static abstract void UnpackCodes<V>(Words<V> block, nint part, nint step, Panel<V> panel) where V : unmanaged, IVector<V>;
+    /// <summary>The codes of four weights of a panel's group, one in each byte.</summary>
+    /// <param name="step">A constant from 0 to 7.</param>
+    static abstract unsafe V Codes<V>(V* words, nint group, int step) where V : unmanaged, IVector<V>;
 }
+
+/// <summary>Its codes take all eight bits. Two such products overflow 16 bits, so without VNNI the high and the low four each get a run.</summary>
+/// <remarks>It is a type and no property, because the compiler inlines nothing into a branch that a test of types rules out.</remarks>
+internal interface IWideFormat : IFormat;

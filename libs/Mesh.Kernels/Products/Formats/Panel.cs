@@ -12,10 +12,12 @@ internal static class Panel
     public const int Delta = 0, Offset = 1, Factors = 2, Codes = 4, GroupLength = Codes + 17;
 }
 
-/// <summary>Writes the first or the second vectors of a panel's pairs, from one of its groups on.</summary>
+/// <summary>The first or the second vectors of a panel's pairs, from one of its groups on.</summary>
 [method: MethodImpl(Inline)]
 internal readonly unsafe struct Panel<V>(V* half) where V : unmanaged, IVector<V>
 {
+    public ref V this[nint part] { [MethodImpl(Inline)] get => ref half[2 * part]; }
+
     [MethodImpl(Inline)] public Panel<V> Skip(nint groups) => new(half + groups * (2 * Panel.GroupLength));
 
     [MethodImpl(Inline)] public void PutDelta(V delta) => half[2 * Panel.Delta] = delta;
@@ -27,18 +29,7 @@ internal readonly unsafe struct Panel<V>(V* half) where V : unmanaged, IVector<V
     public void PutFactor(nint run, V factor) =>
         half[2 * (Panel.Factors + run)] = V.HasVnni ? factor : V.Lookup(factor, V.Table(0x0504_0504_0100_0100, 0x0d0c_0d0c_0908_0908));
 
-    /// <summary>The codes of four weights, one in each byte.</summary>
-    [MethodImpl(Inline)] public void Put(nint step, V codes, nint group = 0) => half[2 * (group * Panel.GroupLength + Panel.Codes + step)] = codes;
-
-    /// <summary>Two products of whole bytes overflow 16 bits. So without VNNI, the high and the low four bits each get a run.</summary>
-    [MethodImpl(Inline)]
-    public void PutWide(nint step, V codes)
-    {
-        Put(step, V.HasVnni ? codes : Words<V>.High(codes));
-        if (!V.HasVnni)
-            Put(step + 8, Words<V>.Low(codes));
-    }
-
+    /// <summary>See <see cref="IWideFormat"/>.</summary>
     [MethodImpl(Inline)]
     public void PutWideFactor(V factor)
     {

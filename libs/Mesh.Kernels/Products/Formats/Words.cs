@@ -2,33 +2,21 @@ using Mesh.Kernels.Vectors;
 
 namespace Mesh.Kernels.Products.Formats;
 
-/// <summary>The transposed bytes of several rows. Each lane of a vector has four adjacent bytes of one row.</summary>
-/// <param name="start">A constant offset in bytes, for a block that does not begin at a word.</param>
-[method: MethodImpl(Inline)]
-internal readonly unsafe struct Words<V>(V* words, nint start = 0) where V : unmanaged, IVector<V>
+/// <summary>Reads the fields of transposed blocks, which need not begin at a word. Offsets are in bytes.</summary>
+internal static unsafe class Words<V> where V : unmanaged, IVector<V>
 {
-    /// <summary>For a block that begins at a word.</summary>
-    public V this[nint word] { [MethodImpl(Inline)] get => words[word]; }
+    public const int Nibbles = 0x0f0f0f0f;
 
-    [MethodImpl(Inline)] public Words<V> Skip(nint count) => new(words + count);
-
-    /// <summary>The four bytes from any offset on.</summary>
+    /// <summary>The four bytes from an offset on, or those so many words later.</summary>
     [MethodImpl(Inline)]
-    public V At(nint offset)
-    {
-        var (word, bits) = ((start + offset) >> 2, 8 * (int)((start + offset) & 3));
-        return bits == 0 ? words[word] : words[word] >>> bits | words[word + 1] << (32 - bits);
-    }
+    public static V At(V* words, nint offset, int later = 0) => V.Across(words + (offset >> 2) + later, 8 * (int)(offset & 3));
 
     /// <summary>A half-precision number. That of a damaged file stays infinite, so that the results are no numbers either.</summary>
     [MethodImpl(Inline)]
-    public V HalfAt(nint offset)
-    {
-        var word = words[(start + offset) >> 2];
-        return Floats<V>.WithInfinities(Floats<V>.HighHalf(((start + offset) & 2) == 0 ? word << 16 : word));
-    }
+    public static V Half(V* words, nint offset) =>
+        Floats<V>.WithInfinities(Floats<V>.LowHalf(V.Bits(words[offset >> 2], 8 * (int)(offset & 2), -1)));
 
-    [MethodImpl(Inline)] public static V Low(V word) => word & V.All(0x0f0f0f0f);
-
-    [MethodImpl(Inline)] public static V High(V word) => word >>> 4 & V.All(0x0f0f0f0f);
+    /// <summary>Of the 16 bytes at an offset, the low halves are the first four steps, and the high halves the others.</summary>
+    [MethodImpl(Inline)]
+    public static V Nibble(V* words, nint offset, int step) => V.Bits(At(words, offset, step % 4), step / 4 * 4, Nibbles);
 }
