@@ -1,7 +1,6 @@
 using Mesh.Bench.Busy;
 using Mesh.Bench.Bytes;
 using Mesh.Bench.Checks;
-using Mesh.Bench.Decoding;
 using Mesh.Bench.Distance;
 using Mesh.Bench.Durability;
 using Mesh.Bench.Failover;
@@ -22,6 +21,7 @@ using Mesh.Bench.Size.Players;
 using Mesh.Bench.Split;
 using Mesh.Bench.Together;
 using Mesh.Bench.Transports;
+using Mesh.Bench.Turns;
 
 namespace Mesh.Bench;
 
@@ -30,10 +30,10 @@ internal static class Program
 {
     private static readonly Verb[] Verbs =
     [
-        new("peer", "[rounds] [model...] [--quick] [--gpu]",
-            "The mesh with one expert and llama-server with the same model, started in turns.", PeerBench.Help, PeerBench.RunAsync),
-        new("overhead", "[rounds] [part...]", "A token's own cost, the first answer and several users, beside llama-server.",
-            OverheadBench.Help, OverheadBench.RunAsync),
+        new("peer", TurnOptions.Usage, "mesh serve and llama-server in turns. A ratio above 1 means that the mesh is better.",
+            PeerBench.Help, PeerBench.RunAsync),
+        new("interfaces", TurnOptions.Usage, "Each interface beside llama-server, in turns. A ratio above 1 means that the mesh is faster.",
+            InterfacesBench.Help, InterfacesBench.RunAsync),
         new("distance", "[rounds]", "A model on a distant machine, beside llama-server at the same distance.",
             DistanceBench.Help, DistanceBench.RunAsync),
         new("workday", "[model...]", "Long conversations beside llama-server, with its defaults and tuned: -b 32 and a restored slot.",
@@ -51,9 +51,6 @@ internal static class Program
         new("ensemble", "[rounds] [model]", "Four experts that answer together, against four bare libllama loops.", EnsembleBench.Help, EnsembleBench.RunAsync),
         new("adapter", "[rounds]", "A model with a LoRA adapter, against the model alone.", AdapterBench.Help, AdapterBench.RunAsync),
         new("idle", "[experts...]", "CPU time and memory of an idle mesh over one minute.", IdleBench.Help, IdleBench.RunAsync),
-        new("decode", "[rounds] [model...]", "One and eight sessions through router and worker, against a bare libllama loop.", DecodeBench.Help, DecodeBench.RunAsync),
-        new("order", "[model...]", "Bare libllama speed of models that one process loads in the given order.", OrderBench.Help, args => Task.FromResult(OrderBench.Run(args))),
-        new("batch", "[model]", "The time of llama_decode by batch size and context settings.", BatchBench.Help, args => Task.FromResult(BatchBench.Run(args))),
         new("bytes", "[texts]", "Bytes that an expert sends per token, and the perplexity that truncating them costs.", BytesBench.Help, BytesBench.RunAsync),
         new("router", "[rounds]", "The router's time per token by transport, with four experts that answer instantly.", RouterBench.Help, RouterBench.RunAsync),
         new("rows", "", "The time and allocations of top-256 and log-sum-exp over a row of logits.", RowBench.Help, _ => Task.FromResult(RowBench.Run())),

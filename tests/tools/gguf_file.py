@@ -13,8 +13,8 @@ from numpy.typing import NDArray
 UINT32, INT32, FLOAT32, BOOL, STRING, ARRAY, UINT64 = 4, 5, 6, 7, 8, 9, 10
 FORMS = dict(zip((0, 1, 2, 3, 4, 5, 6, 7, 10, 11, 12), "BbHhIif?Qqd", strict=True))
 # The types of tensors, each with the weights and the bytes of a block.
-F32, F16, Q4_K = 0, 1, 12
-BLOCKS = {F32: (1, 4), F16: (1, 2), Q4_K: (256, 144)}
+F32, F16, Q5_0, Q8_0, Q4_K, Q6_K = 0, 1, 6, 8, 12, 14
+BLOCKS = {F32: (1, 4), F16: (1, 2), Q5_0: (32, 22), Q8_0: (32, 34), Q4_K: (256, 144), Q6_K: (256, 210)}
 ALIGNMENT = 32
 
 

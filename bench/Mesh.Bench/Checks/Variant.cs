@@ -78,5 +78,5 @@ internal sealed record Variant(string Id, Func<GgufFile, string, Task> WriteAsyn
     }
 
     private static Task<string> QuantizeAsync(params string[] words) => Commands.RunAsync(
-        [.. PeerBench.Command.Replace("llama-server", "llama-quantize").Split(' ', StringSplitOptions.RemoveEmptyEntries), .. words]);
+        [.. PeerServer.Command.Replace("llama-server", "llama-quantize").Split(' ', StringSplitOptions.RemoveEmptyEntries), .. words]);
 }

@@ -31,12 +31,12 @@ internal static class DistanceBench
     public static async Task<int> RunAsync(string[] args)
     {
         var (rounds, model, table) = (args.Number(0, "rounds", 1, 9, 2), Models.Larger, new Comparison());
-        await PeerServer.CheckAsync(PeerBench.Command);
+        await PeerServer.CheckAsync(PeerServer.Command);
         await Server.BuildAsync();
         for (var round = 0; round < rounds; round++)
         {
             await MeshAsync(model, table);
-            await using var peer = new Server(port => PeerServer.CommandOf(PeerBench.Command, model, port, gpu: false), model);
+            await using var peer = new Server(port => PeerServer.CommandOf(PeerServer.Command, model, port, gpu: false), model);
             await peer.FirstAnswerAsync();
             using var link = new SlowLink(peer.Client.BaseAddress!.Port);
             using var client = new HttpClient { BaseAddress = new($"http://127.0.0.1:{link.Port}") };
@@ -65,7 +65,7 @@ internal static class DistanceBench
     private static async Task<Server> JoinAsync(Server home, string name, string model)
     {
         var token = await SplitMesh.InviteAsync(home, name);
-        var machine = new Server(_ => [Server.Mesh(0)[0], "join", token, "--models", model], models: "", line => Progress.Say($"{name}: {line}"));
+        var machine = new Server(_ => [.. Server.MeshCommand, "join", token, "--models", model], models: "", line => Progress.Say($"{name}: {line}"));
         try
         {
             await Eventually.HoldsAsync(AnswersAsync, $"the machine '{name}' answers", TimeSpan.FromMinutes(2));

@@ -17,7 +17,6 @@ namespace Mesh.Bench.Hosting;
 /// </summary>
 internal sealed class RouterMesh : IAsyncDisposable
 {
-    private static readonly HashSet<int> NoEnd = [];
     private readonly WorkerHost _worker;
     private readonly ExpertMetrics _metrics = new();
     private readonly List<DirectExpertChannel> _channels = [];
@@ -45,24 +44,6 @@ internal sealed class RouterMesh : IAsyncDisposable
 
     public EnsembleTokenLoop Loop(EnsembleOptions options, params ExpertId[] experts) =>
         new(new FixedPool([.. experts.Select(id => _peers[id])]), options, TimeProvider.System, NullLogger<EnsembleTokenLoop>.Instance);
-
-    /// <summary>Runs so many greedy sessions at once; tokens of all of them per second.</summary>
-    public static async Task<double> TokensPerSecondAsync(EnsembleTokenLoop loop, int sessions, int tokens)
-    {
-        var start = System.Diagnostics.Stopwatch.GetTimestamp();
-        await Task.WhenAll(Enumerable.Range(0, sessions).Select(n => Task.Run(() => SessionAsync(loop, 5 + n, tokens))));
-        return sessions * tokens / System.Diagnostics.Stopwatch.GetElapsedTime(start).TotalSeconds;
-    }
-
-    private static async Task SessionAsync(EnsembleTokenLoop loop, int token, int tokens)
-    {
-        var request = new GenerationRequest { Prompt = new[] { token }, EndTokens = NoEnd, MaxTokens = tokens, Sampling = new SamplingOptions { Temperature = 0 } };
-        var generated = 0;
-        await foreach (var _ in loop.RunAsync(request))
-            generated++;
-        if (generated != tokens)
-            throw new InvalidOperationException($"{generated} tokens came instead of {tokens}.");
-    }
 
     public async ValueTask DisposeAsync()
     {

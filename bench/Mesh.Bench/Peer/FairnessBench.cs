@@ -27,7 +27,7 @@ internal static class FairnessBench
         if (options.Chunk(2).FirstOrDefault(pair => pair is not [Requests or Tokens, _]) is { } wrong)
             throw new BenchException($"'{wrong[0]}' is no option with a number; give {Requests} N, {Tokens} N or {NoBuild}.");
         var (flood, model) = (new Flood(Number(Requests, 1, 500, 48), Number(Tokens, 2, 250, 200)), Models.Larger);
-        await PeerServer.CheckAsync(PeerBench.Command);
+        await PeerServer.CheckAsync(PeerServer.Command);
         if (!arguments.Contains(NoBuild))
             await Server.BuildAsync();
         Print(model, await MeasureAsync(flood, model, isMesh: true), await MeasureAsync(flood, model, isMesh: false));
@@ -47,7 +47,7 @@ internal static class FairnessBench
             var (script, person) = (new ApiKeyFile(keys).Add("script", ApiKeyRole.User), new ApiKeyFile(keys).Add("person", ApiKeyRole.User));
             await using var server = new Server(port => isMesh
                 ? [.. Server.Mesh(port), "--Mesh:Gpu=off", $"--Mesh:ApiKeysFile={keys}"]
-                : [.. PeerServer.CommandOf(PeerBench.Command, model, port, gpu: false), "-np", $"{Slots}"], model);
+                : [.. PeerServer.CommandOf(PeerServer.Command, model, port, gpu: false), "-np", $"{Slots}"], model);
             server.Client.DefaultRequestHeaders.Authorization = new("Bearer", script);
             await server.FirstAnswerAsync();
             if (isMesh)

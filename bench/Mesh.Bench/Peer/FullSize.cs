@@ -2,24 +2,28 @@ using Mesh.Bench.Running;
 
 namespace Mesh.Bench.Peer;
 
-/// <summary>Models of a real size with random weights, made by tests/tools/full-size or <see cref="RandomModel"/>, and kept in artifacts/.</summary>
+/// <summary>Models of a real size with random weights, made by tests/tools/full-size, and kept in artifacts/.</summary>
 internal static class FullSize
 {
+    public const string Hybrid = "qwen35-2b";
+
+    public static string[] Shapes { get; } = ["llama-1b", "llama-8b", "qwen-0.6b", "qwen-4b", Hybrid, "gemma3-1b", "granite-3b"];
+
     public static string Folder { get; } = Path.Combine(Models.Root, "artifacts", "models");
+
+    /// <param name="name">A file or a shape.</param>
+    public static async Task<string> ModelAsync(string name) => Shapes.Contains(name) ? await MakeAsync(name) : Arguments.File(name);
 
     /// <param name="shape">Such as llama-1b.</param>
     /// <exception cref="BenchException">The script fails.</exception>
     public static async Task<string> MakeAsync(string shape)
     {
-        var model = Path.Combine(Folder, shape + ".gguf");
+        var model = Path.Combine(Folder, shape + ".Q4_K_M.gguf");
         if (File.Exists(model))
             return model;
         Progress.Say($"making {shape}");
         Directory.CreateDirectory(Folder);
-        if (shape is RandomModel.Hybrid or RandomModel.Sliding)
-            RandomModel.Write(shape, model + ".new");
-        else
-            await RunScriptAsync(shape, model + ".new");
+        await RunScriptAsync(shape, model + ".new");
         File.Move(model + ".new", model);
         return model;
     }

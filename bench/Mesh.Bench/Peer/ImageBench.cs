@@ -19,8 +19,8 @@ internal static class ImageBench
 
     public static async Task<int> RunAsync(string[] arguments)
     {
-        var (rounds, model) = (arguments.Number(0, "rounds", 1, 50, 3), await PeerBench.ModelAsync(RandomModel.Hybrid));
-        await PeerServer.CheckAsync(PeerBench.Command);
+        var (rounds, model) = (arguments.Number(0, "rounds", 1, 50, 3), await FullSize.ModelAsync(FullSize.Hybrid));
+        await PeerServer.CheckAsync(PeerServer.Command);
         await Server.BuildAsync();
         var folder = Directory.CreateTempSubdirectory("mesh-bench-");
         try
@@ -32,7 +32,7 @@ internal static class ImageBench
             {
                 Progress.Say($"round {round} of {rounds}");
                 ours.Add(await MeasureAsync(Server.Mesh, catalogue));
-                theirs.Add(await MeasureAsync(port => [.. PeerServer.CommandOf(PeerBench.Command, model, port, gpu: false), "--mmproj", projector], ""));
+                theirs.Add(await MeasureAsync(port => [.. PeerServer.CommandOf(PeerServer.Command, model, port, gpu: false), "--mmproj", projector], ""));
             }
             Console.WriteLine($"| {rounds} rounds | mesh | llama-server | ratio | target |\n| --- | --- | --- | --- | --- |");
             foreach (var (i, wait) in Waits.Index())

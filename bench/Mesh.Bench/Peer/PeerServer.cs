@@ -6,6 +6,10 @@ namespace Mesh.Bench.Peer;
 /// <summary>llama.cpp's own server.</summary>
 internal static class PeerServer
 {
+    public const string Variable = "MESH_PEER";
+
+    public static string Command => Environment.GetEnvironmentVariable(Variable) is { Length: > 0 } command ? command : "llama-server";
+
     /// <summary>Its defaults, with the mesh's limit of the context: else it takes memory for all that the model was trained for.</summary>
     /// <param name="command">The program, perhaps with words before it that start it.</param>
     public static string[] CommandOf(string command, string model, int port, bool gpu) =>

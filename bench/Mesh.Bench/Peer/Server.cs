@@ -55,19 +55,27 @@ internal sealed class Server : IAsyncDisposable
     /// <summary>The mesh's data folder.</summary>
     public string Data => Path.Combine(_data.FullName, "mesh");
 
-    /// <summary><c>mesh serve</c> as <see cref="BuildAsync"/> builds it. The Debug build is optimized and compiled ahead of time too.</summary>
-    public static string[] Mesh(int port) => [Path.Combine(Models.Root, "tools", "mesh", "bin", "Debug", "net10.0", "mesh"), "serve"];
+    /// <summary>The command in MESH, else what <see cref="BuildAsync"/> builds. The Debug build is optimized and compiled ahead of time too.</summary>
+    public static string[] MeshCommand => OtherMesh ?? [Path.Combine(Models.Root, "tools", "mesh", "bin", "Debug", "net10.0", "mesh")];
 
-    /// <summary>Builds the mesh. The compiler's server would stay and take memory, so there is none.</summary>
+    private static string[]? OtherMesh =>
+        Environment.GetEnvironmentVariable("MESH")?.Split(' ', StringSplitOptions.RemoveEmptyEntries) is [_, ..] words ? words : null;
+
+    public static string[] Mesh(int port) => [.. MeshCommand, "serve"];
+
+    /// <summary>Builds the mesh, unless MESH names another. The compiler's server would stay and take memory, so there is none.</summary>
     /// <exception cref="BenchException">It does not build.</exception>
-    public static async Task BuildAsync(string project = "tools/mesh")
+    public static async Task BuildAsync()
     {
-        Progress.Say($"building {project}");
-        using var build = Start(["dotnet", "build", project, "-v", "q", "--disable-build-servers"], []);
+        const string Project = "tools/mesh";
+        if (OtherMesh is not null)
+            return;
+        Progress.Say($"building {Project}");
+        using var build = Start(["dotnet", "build", Project, "-v", "q", "--disable-build-servers"], []);
         var output = await build.StandardOutput.ReadToEndAsync();
         await build.WaitForExitAsync();
         if (build.ExitCode != 0)
-            throw new BenchException($"{project} does not build: {output}");
+            throw new BenchException($"{Project} does not build: {output}");
     }
 
     /// <summary>How many of the mesh's experts are ready.</summary>
@@ -79,14 +87,15 @@ internal sealed class Server : IAsyncDisposable
             .Select(e => e.GetProperty("model").GetProperty("memory_bytes").GetInt64())];
 
     /// <summary>Seconds from its start to its first token.</summary>
+    /// <param name="ask">The request; by default a greeting.</param>
     /// <exception cref="BenchException">It ends, or does not answer.</exception>
-    public async Task<double> FirstAnswerAsync()
+    public async Task<double> FirstAnswerAsync(Func<Task>? ask = null)
     {
         while (true)
         {
             try
             {
-                await AskAsync("Hi", 1);
+                await (ask?.Invoke() ?? AskAsync("Hi", 1));
                 return _clock.Elapsed.TotalSeconds;
             }
             catch (HttpRequestException fault)
@@ -115,11 +124,18 @@ internal sealed class Server : IAsyncDisposable
         (await AskAsync<string>(system is null ? [("user", text)] : [("system", system), ("user", text)], tokens, drafts, model, keepAlive)).Seconds;
 
     /// <summary>The same for a conversation, with the tokens of its prompt that were not cached.</summary>
+    /// <param name="samples">Draws among the best 40 tokens at temperature 1, and asks for no reasoning.</param>
     public async Task<(double Seconds, int Computed)> AskAsync<TContent>(
-        IReadOnlyList<(string Role, TContent Content)> conversation, int tokens, bool drafts = true, string? model = null, int? keepAlive = null)
+        IReadOnlyList<(string Role, TContent Content)> conversation, int tokens, bool drafts = true, string? model = null, int? keepAlive = null,
+        bool samples = false)
     {
         var messages = conversation.Select(message => new { role = message.Role, content = message.Content });
         var request = new Dictionary<string, object> { ["temperature"] = 0, ["max_tokens"] = tokens, ["ignore_eos"] = true, ["messages"] = messages };
+        if (samples)
+        {
+            (request["temperature"], request["top_k"], request["top_p"], request["min_p"]) = (1, 40, 1, 0);
+            request["chat_template_kwargs"] = new { enable_thinking = false };
+        }
         if (model is not null)
             request["model"] = model;
         if (keepAlive is not null)
@@ -137,15 +153,16 @@ internal sealed class Server : IAsyncDisposable
             : throw new BenchException($"{_client.BaseAddress} made {made} tokens instead of {tokens}.");
     }
 
-    /// <summary>Private megabytes (Pss_Anon) and processor seconds of all its processes. Only Linux tells; elsewhere they are NaN.</summary>
-    public (double Megabytes, double Seconds) Use()
+    /// <summary>Megabytes and processor seconds of all its processes. Only Linux tells; elsewhere they are NaN.</summary>
+    /// <param name="memory">The line of smaps_rollup. The default leaves out mapped files.</param>
+    public (double Megabytes, double Seconds) Use(string memory = "Pss_Anon")
     {
         var (megabytes, seconds) = OperatingSystem.IsLinux() ? (0.0, 0.0) : (double.NaN, double.NaN);
         foreach (var pid in Processes())
             try
             {
                 using var process = Process.GetProcessById(pid);
-                var line = File.ReadLines($"/proc/{pid}/smaps_rollup").First(l => l.StartsWith("Pss_Anon:", StringComparison.Ordinal));
+                var line = File.ReadLines($"/proc/{pid}/smaps_rollup").First(l => l.StartsWith($"{memory}:", StringComparison.Ordinal));
                 megabytes += double.Parse(line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[1], CultureInfo.InvariantCulture) / 1024;
                 seconds += process.TotalProcessorTime.TotalSeconds;
             }
@@ -169,9 +186,10 @@ internal sealed class Server : IAsyncDisposable
     }
 
     /// <exception cref="BenchException">There is no such program.</exception>
-    public static Process Start(string[] command, Dictionary<string, string> variables)
+    public static Process Start(string[] command, Dictionary<string, string> variables, bool hasInput = false)
     {
         var start = new ProcessStartInfo(command[0], command[1..]) { WorkingDirectory = Models.Root, RedirectStandardError = true, RedirectStandardOutput = true };
+        start.RedirectStandardInput = hasInput;
         foreach (var (name, value) in variables)
             start.Environment[name] = value;
         try
@@ -181,7 +199,7 @@ internal sealed class Server : IAsyncDisposable
         catch (Win32Exception fault)
         {
             throw new BenchException(
-                $"'{command[0]}' cannot be started: {fault.Message} For llama-server, install llama.cpp or set {PeerBench.Variable} to the command that starts it.");
+                $"'{command[0]}' cannot be started: {fault.Message} For llama-server, install llama.cpp or set {PeerServer.Variable} to the command that starts it.");
         }
     }
 

@@ -20,8 +20,8 @@ internal static class SwitchBench
     public static async Task<int> RunAsync(string[] arguments)
     {
         var rounds = arguments.Number(0, "rounds", 1, 50, 5);
-        string[] models = [await PeerBench.ModelAsync(arguments.ElementAtOrDefault(1) ?? "llama-1b"), await PeerBench.ModelAsync(arguments.ElementAtOrDefault(2) ?? "qwen-4b")];
-        await PeerServer.CheckAsync(PeerBench.Command);
+        string[] models = [await FullSize.ModelAsync(arguments.ElementAtOrDefault(1) ?? "llama-1b"), await FullSize.ModelAsync(arguments.ElementAtOrDefault(2) ?? "qwen-4b")];
+        await PeerServer.CheckAsync(PeerServer.Command);
         await Server.BuildAsync();
         var catalogue = Path.Combine(Path.GetTempPath(), $"{Guid.NewGuid():N}.json");
         await File.WriteAllTextAsync(catalogue, JsonSerializer.Serialize(new { experts = Names.Zip(models, (name, path) => new { name, path }) }));
@@ -83,7 +83,7 @@ internal static class SwitchBench
         for (var turn = 1; turn <= 2 * rounds; turn++)
         {
             Progress.Say($"llama-server: start {turn} of {2 * rounds}");
-            await using var peer = new Server(port => PeerServer.CommandOf(PeerBench.Command, models[turn % 2], port, gpu: false), "");
+            await using var peer = new Server(port => PeerServer.CommandOf(PeerServer.Command, models[turn % 2], port, gpu: false), "");
             seconds[turn % 2].Add(await peer.FirstAnswerAsync());
         }
         return seconds;
@@ -108,6 +108,12 @@ internal static class SwitchBench
     internal static void Print(string figure, double[] ours, double[] other, string target, Func<double, bool> isMet)
     {
         var ratio = ours.Median() / other.Median();
-        Console.WriteLine($"| {figure} | {PeerBench.Spread(ours)} | {PeerBench.Spread(other)} | {ratio:0.00} | {target}: {(isMet(ratio) ? "met" : "missed")} |");
+        Console.WriteLine($"| {figure} | {Spread(ours)} | {Spread(other)} | {ratio:0.00} | {target}: {(isMet(ratio) ? "met" : "missed")} |");
+    }
+
+    private static string Spread(double[] values)
+    {
+        var format = values.Median() < 50 ? "0.0" : "0";
+        return values.Median().ToString(format) + (values.Length > 1 ? $" ({values.Min().ToString(format)} to {values.Max().ToString(format)})" : "");
     }
 }

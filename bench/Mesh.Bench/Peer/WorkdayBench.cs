@@ -22,9 +22,9 @@ internal static class WorkdayBench
         string[] names = [.. arguments.Where(word => word != NoBuild)];
         var isNamed = Environment.GetEnvironmentVariable(Models.Variable) is { Length: > 0 };
         var models = new List<string>();
-        foreach (var name in names.Length > 0 ? names : isNamed ? [Models.Larger] : [Models.Larger, RandomModel.Hybrid])
-            models.Add(await PeerBench.ModelAsync(name));
-        await PeerServer.CheckAsync(PeerBench.Command);
+        foreach (var name in names.Length > 0 ? names : isNamed ? [Models.Larger] : [Models.Larger, FullSize.Hybrid])
+            models.Add(await FullSize.ModelAsync(name));
+        await PeerServer.CheckAsync(PeerServer.Command);
         if (!arguments.Contains(NoBuild))
             await Server.BuildAsync();
         foreach (var model in models)
@@ -44,7 +44,7 @@ internal static class WorkdayBench
         {
             await using var server = new Server(port => isMesh
                 ? [.. Server.Mesh(port), "--Mesh:Gpu=off"]
-                : [.. PeerServer.CommandOf(PeerBench.Command, model, port, gpu: false), .. tuning], model);
+                : [.. PeerServer.CommandOf(PeerServer.Command, model, port, gpu: false), .. tuning], model);
             return await new Workday(server, file.Length > LargeModel ? 800 : 1500, isMesh, savesSlots: isTuned).RunAsync();
         }
         finally

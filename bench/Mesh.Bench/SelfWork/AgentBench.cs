@@ -23,7 +23,6 @@ internal sealed class AgentBench(string model, string folder)
         """;
 
     private const int Requests = 8, Tokens = 16;
-    private static readonly string Program = Server.Mesh(0)[0];
     private readonly Results _results = new("cause");
 
     /// <summary>Each question is new, so that the second round finds no more in the cache than the first.</summary>
@@ -34,7 +33,7 @@ internal sealed class AgentBench(string model, string folder)
         var folder = Directory.CreateTempSubdirectory("mesh-bench-");
         try
         {
-            var bench = new AgentBench(await PeerBench.ModelAsync(arguments.FirstOrDefault("llama-1b")), folder.FullName);
+            var bench = new AgentBench(await FullSize.ModelAsync(arguments.FirstOrDefault("llama-1b")), folder.FullName);
             var parts = new Dictionary<string, Func<Task>>
             {
                 ["eviction"] = bench.EvictionAsync,
@@ -128,7 +127,7 @@ internal sealed class AgentBench(string model, string folder)
         var catalogue = Path.Combine(folder, "models.json");
         await File.WriteAllTextAsync(catalogue, JsonSerializer.Serialize(new { experts }));
         string[] settings = ["--Mesh:Gateway:Address=127.0.0.1", $"--Mesh:Gateway:Port={Ports.Free(1)[0]}", "--Mesh:SelfPrompt:Interval=00:00:00"];
-        var mesh = new Server(_ => [.. launcher, Program, "serve", .. settings], catalogue);
+        var mesh = new Server(_ => [.. launcher, .. Server.MeshCommand, "serve", .. settings], catalogue);
         await mesh.FirstAnswerAsync();
         await Task.Delay(Server.Settling);
         return mesh;
@@ -138,7 +137,7 @@ internal sealed class AgentBench(string model, string folder)
     private static async Task<Server> JoinAsync(Server mesh, string[] launcher)
     {
         var token = JsonElement.Parse(await RunAsync(mesh, "invite", "--name", "laptop", "--own", "--json")).GetProperty("token").GetString()!;
-        var laptop = new Server(_ => [.. launcher, Program, "join", token, "--models", Models.Arithmetic], models: "");
+        var laptop = new Server(_ => [.. launcher, .. Server.MeshCommand, "join", token, "--models", Models.Arithmetic], models: "");
         await Eventually.HoldsAsync(
             async () => (await mesh.Client.GetStringAsync("/v1/models")).Contains("laptop", StringComparison.Ordinal), "it joins");
         return laptop;
@@ -146,7 +145,7 @@ internal sealed class AgentBench(string model, string folder)
 
     private static async Task<string> RunAsync(Server mesh, params string[] words)
     {
-        using var tool = Server.Start([Program, .. words], new() { ["Mesh__Data"] = mesh.Data });
+        using var tool = Server.Start([.. Server.MeshCommand, .. words], new() { ["Mesh__Data"] = mesh.Data });
         var said = await Task.WhenAll(tool.StandardOutput.ReadToEndAsync(), tool.StandardError.ReadToEndAsync());
         await tool.WaitForExitAsync();
         return tool.ExitCode != 0 ? throw new BenchException($"mesh {words[0]} failed: {string.Concat(said)}")

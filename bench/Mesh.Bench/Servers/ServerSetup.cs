@@ -52,7 +52,7 @@ internal sealed class ServerSetup : IAsyncDisposable
     private async Task<ModelClient> LlamaAsync(string model, string name, int? core = null)
     {
         string[] launcher = core is null ? [] : ["taskset", "-c", $"{core}"], threads = core is null ? [] : ["-t", "1"];
-        var server = Start(port => [.. launcher, .. PeerServer.CommandOf(PeerBench.Command, model, port, gpu: false), "--alias", name, .. threads]);
+        var server = Start(port => [.. launcher, .. PeerServer.CommandOf(PeerServer.Command, model, port, gpu: false), "--alias", name, .. threads]);
         await server.FirstAnswerAsync();
         return new(server.Client, name);
     }

@@ -32,7 +32,7 @@ internal sealed class SplitBench(string model, long budget)
     {
         if (HomeNetwork.Missing is { } missing)
             throw new BenchException(missing);
-        var bench = new SplitBench(await PeerBench.ModelAsync(arguments.FirstOrDefault("llama-8b")), arguments.Number(1, "MB", 1, 1 << 20, 3500) * 1_000_000L);
+        var bench = new SplitBench(await FullSize.ModelAsync(arguments.FirstOrDefault("llama-8b")), arguments.Number(1, "MB", 1, 1 << 20, 3500) * 1_000_000L);
         var parts = new Dictionary<string, Func<Task>> { ["loopback"] = bench.LoopbackAsync, ["cores"] = bench.CoresAsync, ["delay"] = bench.DelayAsync };
         if (arguments.Skip(2).Except(parts.Keys).FirstOrDefault() is { } unknown)
             throw new BenchException($"'{unknown}' is not a part. The parts are {string.Join(", ", parts.Keys)}.");
@@ -80,7 +80,7 @@ internal sealed class SplitBench(string model, long budget)
         Target.AtLeast("one user, against the whole model", 0.9, split / whole);
         Target.AtLeast("one user, against RPC", 1, split / rpc);
 
-        string[] Peer(int port) => PeerServer.CommandOf(PeerBench.Command, model, port, gpu: false);
+        string[] Peer(int port) => PeerServer.CommandOf(PeerServer.Command, model, port, gpu: false);
 
         async Task<double> AloneAsync(string name, Func<int, string[]> command)
         {

@@ -23,14 +23,14 @@ internal sealed class SplitMesh(Server mesh) : IAsyncDisposable
     /// <param name="home">Where the machine is; each side then has a core of its own. Null: on loopback, and both have all cores.</param>
     public static async Task<SplitMesh> StartAsync(string models, long budget, HomeNetwork? home)
     {
-        var (program, gateway) = (Server.Mesh(0)[0], Ports.Free(1)[0]);
+        var (program, gateway) = (Server.MeshCommand, Ports.Free(1)[0]);
         var split = new SplitMesh(new(
-            _ => [.. Launcher(0), program, "serve", $"--Mesh:Gateway:Address={home?.Gateway ?? "127.0.0.1"}", $"--Mesh:Gateway:Port={gateway}"], models));
+            _ => [.. Launcher(0), .. program, "serve", $"--Mesh:Gateway:Address={home?.Gateway ?? "127.0.0.1"}", $"--Mesh:Gateway:Port={gateway}"], models));
         try
         {
             var token = await InviteAsync(split.Server, "sam");
             var clock = System.Diagnostics.Stopwatch.StartNew();
-            split._machine = new(_ => [.. home?.Launcher ?? [], .. Launcher(1), program, "join", token], models: "");
+            split._machine = new(_ => [.. home?.Launcher ?? [], .. Launcher(1), .. program, "join", token], models: "");
             await split.Server.FirstAnswerAsync();
             split.JoinSeconds = clock.Elapsed.TotalSeconds;
             return (await split.StagesAsync()).Length == 2 ? split : throw new BenchException("The model is not in two stages. Give a budget that holds more than half of it.");
@@ -69,7 +69,7 @@ internal sealed class SplitMesh(Server mesh) : IAsyncDisposable
     private static async Task<string?> TryInviteAsync(Server home, string name)
     {
         using var invite = Server.Start(
-            [Server.Mesh(0)[0], "invite", "--name", name, "--own", "--json", "--url", $"{home.Client.BaseAddress}"],
+            [.. Server.MeshCommand, "invite", "--name", name, "--own", "--json", "--url", $"{home.Client.BaseAddress}"],
             new() { ["Mesh__Data"] = home.Data });
         var said = await invite.StandardOutput.ReadToEndAsync();
         await invite.WaitForExitAsync();

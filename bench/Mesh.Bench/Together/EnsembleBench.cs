@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Mesh.Bench.Decoding;
 using Mesh.Bench.Hosting;
 using Mesh.Bench.Running;
 

@@ -1,7 +1,8 @@
+using Mesh.Bench.Peer;
 using Mesh.Bench.Running;
 using Mesh.Inference.Gpus;
 
-namespace Mesh.Bench.Peer;
+namespace Mesh.Bench.Turns;
 
 /// <summary>Both sides go on with the CPU where they find no GPU; their figures would then stand under a false name.</summary>
 internal static class PeerGpu
@@ -18,7 +19,7 @@ internal static class PeerGpu
         Progress.Say($"the mesh uses {string.Join(", ", survey.Hardware.Gpus.Select(gpu => $"{gpu.Name}: {gpu.Description}"))}");
         var gpus = await PeerServer.GpusAsync(peer);
         if (gpus.Length == 0)
-            throw new BenchException($"llama-server has no GPU: '{peer} --list-devices' names none. Set {PeerBench.Variable} to one that is built for this GPU.");
+            throw new BenchException($"llama-server has no GPU: '{peer} --list-devices' names none. Set {PeerServer.Variable} to one that is built for this GPU.");
         Progress.Say($"llama-server uses {string.Join(", ", gpus)}");
     }
 }

@@ -3,7 +3,7 @@ using Mesh.Inference.Decoding;
 using Mesh.Inference.Loading;
 using Mesh.Inference.Native;
 
-namespace Mesh.Bench.Decoding;
+namespace Mesh.Bench.Together;
 
 /// <summary>Nothing but libllama: decode one token, take the best of the row, decode that.</summary>
 internal sealed class BareLoop : IDisposable
@@ -25,9 +25,6 @@ internal sealed class BareLoop : IDisposable
             _context.Attach(_pool);
         _vocabulary = Vocabulary.llama_vocab_n_tokens(_model.Vocabulary);
     }
-
-    /// <summary>Null where the build has one set.</summary>
-    public string? Kernels => _model.Kernels?.Name;
 
     public double TokensPerSecond(int tokens)
     {
