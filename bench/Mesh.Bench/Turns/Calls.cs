@@ -15,7 +15,11 @@ internal static partial class Calls
 
     public static Task ChatAsync(Server server, string label, int characters) => StreamAsync(server, "/v1/chat/completions", new
     {
-        model = ChatModel, messages = Messages(label, characters), max_tokens = Tokens, temperature = 0, stream = true,
+        model = ChatModel,
+        messages = Messages(label, characters),
+        max_tokens = Tokens,
+        temperature = 0,
+        stream = true,
         stream_options = new { include_usage = true },
     });
 

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Numerics;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Runtime.Intrinsics;
@@ -10,7 +9,7 @@ namespace Mesh.Bench.Turns;
 /// <summary>What all processors together can do at best: read main memory, and multiply and add 8-bit numbers.</summary>
 internal sealed record MachineLimit(double BytesPerSecond, double ProductsPerSecond)
 {
-    private const int Attempts = 7, Streams = 4, Sums = 6, Rounds = 100_000, CachedBytes = 8192;
+    private const int Attempts = 7, Sums = 6, Rounds = 100_000, CachedBytes = 8192;
 
     /// <summary>Far larger than a processor's caches. It is filled, because untouched pages all share one page of zeros.</summary>
     private static readonly Lazy<long[]> Memory = new(() => [.. Enumerable.Repeat(1L, (1 << 30) / sizeof(long))]);
@@ -36,15 +35,20 @@ internal sealed record MachineLimit(double BytesPerSecond, double ProductsPerSec
         return clock.Elapsed.TotalSeconds;
     });
 
-    /// <summary>Several streams keep more cache lines on their way than one does.</summary>
+    /// <summary>One number of a cache line fetches all of it. Two streams and prefetching keep more lines on their way.</summary>
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
-    private static long Read(ReadOnlySpan<long> memory)
+    private static unsafe long Read(ReadOnlySpan<long> memory)
     {
-        var vectors = MemoryMarshal.Cast<long, Vector<long>>(memory);
-        var (sum, length) = (Vector<long>.Zero, vectors.Length / Streams);
-        for (var i = 0; i < length; i++)
-            sum += vectors[i] + vectors[length + i] + (vectors[2 * length + i] + vectors[3 * length + i]);
-        return Vector.Sum(sum);
+        const int Line = 8, Ahead = 1024;
+        var (sum, half) = (0L, memory.Length / 2);
+        fixed (long* start = memory)
+            for (var at = start; at < start + half; at += Line)
+            {
+                Sse.Prefetch1(at + Ahead);
+                Sse.Prefetch1(at + half + Ahead);
+                sum += at[0] + at[half];
+            }
+        return sum;
     }
 
     /// <summary>Each sum has its own factor, and the bytes come from memory, so that the compiler can drop no product.</summary>

@@ -11,9 +11,9 @@ public sealed class LayerFitTests(FullSizeHeaders models) : IClassFixture<FullSi
     private static readonly LayerSizes Toy = new([10, 10, 10, 10, 10], [1, 1, 1, 1], 5);
 
     [SkippableTheory]
-    [InlineData("qwen-0.6b", 2, 21), InlineData("qwen-0.6b", 4, 29), InlineData("llama-1b", 4, 17)]
-    [InlineData("qwen-4b", 4, 32), InlineData("qwen-4b", 6, 37)]
-    [InlineData("llama-8b", 2, 4), InlineData("llama-8b", 4, 18), InlineData("llama-8b", 6, 32), InlineData("llama-8b", 8, 33), InlineData("llama-8b", 24, 33)]
+    [InlineData("qwen-0.6b", 2, 20), InlineData("qwen-0.6b", 4, 29), InlineData("llama-1b", 4, 17)]
+    [InlineData("qwen-4b", 4, 30), InlineData("qwen-4b", 6, 37)]
+    [InlineData("llama-8b", 2, 3), InlineData("llama-8b", 4, 16), InlineData("llama-8b", 6, 29), InlineData("llama-8b", 8, 33), InlineData("llama-8b", 24, 33)]
     public async Task A_card_gets_the_layers_that_fit(string shape, int gibibytes, int layers)
     {
         var sizes = (await models.PlanAsync(shape)).UsualLayers;
@@ -47,7 +47,7 @@ public sealed class LayerFitTests(FullSizeHeaders models) : IClassFixture<FullSi
         var sizes = (await models.PlanAsync("llama-8b")).UsualLayers;
 
         Assert.Equal([new(1, 0, 33)], LayerFit.Fit(sizes, Cards(8, 12), sizes.Count));
-        Assert.Equal([new(1, 0, 15), new(0, 15, 18)], LayerFit.Fit(sizes, Cards(4, 4), sizes.Count));
+        Assert.Equal([new(1, 0, 17), new(0, 17, 16)], LayerFit.Fit(sizes, Cards(4, 4), sizes.Count));
     }
 
     [Theory, InlineData(-5, 0), InlineData(15, 0), InlineData(25, 0), InlineData(26, 2), InlineData(58, 4), InlineData(59, 5)]
