@@ -62,7 +62,8 @@ internal static partial class Calls
 
     private static object[] Messages(string label, int characters) => [new { role = "user", content = Prompt(label, characters) }];
 
-    private static string[] Documents(string label, int count) => [.. Enumerable.Range(0, count).Select(n => Texts.Of($"{label} {n}", TextLength))];
+    private static string[] Documents(string label, int count) =>
+        [.. Enumerable.Range(0, count).Select(n => Texts.Of($"{label} {n}", TextLength))];
 
     private static async Task StreamAsync(Server server, string route, object body) => Expect($"tokens from {route}", Tokens,
         WrittenTokens().Matches(await PostAsync(server, route, body)) is [.., var last] ? int.Parse(last.Groups[1].ValueSpan) : 0);
