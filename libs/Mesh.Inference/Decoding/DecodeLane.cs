@@ -67,7 +67,6 @@ internal sealed class DecodeLane : IDisposable
         {
             Faults = _faults,
             Images = images,
-            Fit = cost == BatchCost.Proportional && !plan.IsExact && stage is null ? new(_context, sequences, batches) : null,
             Stage = stage is null ? null
                 : new(stage, stage.Facts.IsFirst ? TokenTable.Open(plan.File) : null, batches.Batch, plan.IsExact, model.HasGridPositions),
         };

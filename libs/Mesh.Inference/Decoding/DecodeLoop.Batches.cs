@@ -36,7 +36,6 @@ internal sealed partial class DecodeLoop
         // A larger cache may have left room only for smaller batches.
         if (!_context.HasFailed && _batch.Count > _context.BatchTokens)
             return;
-        var tokens = Fit?.Resize(_running) ?? _batch.Count;
         foreach (var work in _running)
             work.InBatch = work.BatchCount > 0;
         // Before the count: a cancellation that comes between is handled after this batch, a spurious abort only repeats it.
@@ -52,8 +51,8 @@ internal sealed partial class DecodeLoop
         switch (result)
         {
             case DecodeResult.Ok:
-                _metrics.End(begun, tokens);
-                _decodedTokens += tokens;
+                _metrics.End(begun, _batch.Count);
+                _decodedTokens += _batch.Count;
                 Collect();
                 _plan.OnComputed();
                 Volatile.Write(ref _allocatedBytes, GC.GetAllocatedBytesForCurrentThread());
@@ -79,13 +78,10 @@ internal sealed partial class DecodeLoop
     {
         foreach (var work in _running)
             _context.ExpectDrafts(work);
-        using var fillers = Fit?.Fill();
         var (sequence, isPinned) = (_running.Find(static work => work.InBatch)!.Sequence!.Id, _sequences.PinDraftWindows(_batch.Count));
         var result = _context.Decode(_batch, _plan.Works, sequence);
         if (isPinned)
             _context.Unpin();
-        if (result == DecodeResult.Ok)
-            Fit?.OnComputed();
         while (result == DecodeResult.NoRoom && _sequences.NewestSpare() is null && _sequences.Evict())
             result = _context.Decode(_batch, _plan.Works, sequence);
         return result;

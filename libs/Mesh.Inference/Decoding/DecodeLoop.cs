@@ -55,9 +55,6 @@ internal sealed partial class DecodeLoop : IDisposable
     /// <summary>Null where the expert is a whole model.</summary>
     public StageBatches? Stage { get; init; }
 
-    /// <summary>Null where no size of a batch is special.</summary>
-    public BatchFit? Fit { get; init; }
-
     public int ActiveSessions => _sequences.Active;
 
     public long DecodedTokens => Volatile.Read(ref _decodedTokens) + _context.RereadTokens;

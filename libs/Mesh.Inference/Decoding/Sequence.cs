@@ -54,9 +54,6 @@ internal sealed class Sequence(int id, int number, int capacity, int vocabulary)
     /// <summary>Null until a step of its session needs them.</summary>
     public SessionDraws? Draws { get; set; }
 
-    /// <summary>Grows whenever a batch is cut without it.</summary>
-    public long SatOut { get; set; }
-
     /// <summary>Grows with every use; the least is evicted first.</summary>
     public long LastUse { get; set; }
 

@@ -27,27 +27,6 @@ internal sealed partial class SequenceTable
             || (_context.Growth.Rounded(needed) is var cells && cells >= needed && TryGrowSpare(cells, _context.Sequences));
     }
 
-    /// <summary>How many sequences could each add a token to a batch. They make no cache grow, and take no text away for background work.</summary>
-    /// <param name="coming">Tokens that need cells first.</param>
-    public int Fillers(int coming)
-    {
-        var (free, cells, isForPeople) = (0, _context.Cells - coming, Array.Exists(_sequences, IsPersonAtWork));
-        foreach (var sequence in _sequences.AsSpan(0, _context.Sequences))
-        {
-            cells -= sequence.Length;
-            free += IsFinished(sequence) && (isForPeople || !HasPersonsText(sequence)) ? 1 : 0;
-        }
-        return Math.Min(free, cells);
-    }
-
-    /// <summary>One of the <see cref="Fillers"/>, emptied. Its text goes to the store.</summary>
-    public Sequence TakeFiller(List<Sequence> except)
-    {
-        var filler = OldestFinished(except)!;
-        Empty(filler);
-        return filler;
-    }
-
     private static bool IsFinished(Sequence sequence) => sequence is { Session.Value: 0, IsBusy: false };
 
     private static bool IsPersonAtWork(Sequence sequence) => sequence is { Session.Value: not 0, Scope.IsBackground: false };
@@ -126,11 +105,11 @@ internal sealed partial class SequenceTable
         return oldest;
     }
 
-    private Sequence? OldestFinished(List<Sequence>? except = null)
+    private Sequence? OldestFinished()
     {
         Sequence? oldest = null;
         foreach (var sequence in _sequences.AsSpan(0, _context.Sequences))
-            if (IsFinished(sequence) && except?.Contains(sequence) != true && (oldest is null || Rank(sequence).CompareTo(Rank(oldest)) < 0))
+            if (IsFinished(sequence) && (oldest is null || Rank(sequence).CompareTo(Rank(oldest)) < 0))
                 oldest = sequence;
         return oldest;
 
