@@ -9,37 +9,40 @@ namespace Mesh.Ensemble.Experts;
 /// </summary>
 internal sealed class DraftCosts(ModelCard card)
 {
-    /// <summary>The parts of a step. All lengths share the first two, so one measured length says something of the others.</summary>
-    private const int PerDraft = 0, PerLooseRow = 1, PerContinued = 2, ShortRejection = 3, LongRejection = 4, OwnLengths = 5;
+    /// <summary>The parts of a step. All lengths share the first, so one measured length says something of the others.</summary>
+    private const int PerDraft = 0, PerContinued = 1, ShortRejection = 2, LongRejection = 3, OwnLengths = 4;
 
     private const int Parts = OwnLengths + StepLimits.Drafts;
 
-    /// <summary>llama.cpp's repacked kernels take so many rows at once, and the rest one by one. Its snapshots reach as far.</summary>
-    private const int Rows = 4;
+    /// <summary>So many drafts llama.cpp's snapshots of a recurrent state can take back.</summary>
+    private const int SnapshotReach = 3;
 
     private const double MinCost = 0.01;
 
     /// <summary>In standard deviations.</summary>
-    private const double MaxOptimism = 1.3;
+    private const double MaxOptimism = 1.3, SharedPessimism = 0.5;
 
     /// <summary>Trials may take this share of the time, and what drafts have saved, up to so many rounds.</summary>
     private const double TrialShare = 0.015, MaxCredit = 6;
+
+    /// <summary>In rounds. So much at most is lost to round trips when drafts stop paying.</summary>
+    private const double MaxLead = 3;
 
     private const int MinPlainInterval = 8, MaxPlainInterval = 128;
 
     private readonly Lock _gate = new();
     private readonly CostFilter _filter = new(
     [
-        card.Offload is { IsWhole: true } ? (0.1, 0.2) : (0.35, 0.2),
-        card.Offload is { IsWhole: true } ? (0, 0.1) : (0.2, 0.3),
+        card.Offload is { IsWhole: true } ? (0.1, 0.2) : (0.2, 0.1),
         // A small model takes longer than its size suggests.
         card.DraftCost > 0 ? (Math.Min(1, 1.5 * card.DraftCost), 0.05 + card.DraftCost) : (1, 0.3),
         card.DraftCost > 0 ? (0.2, 0.5) : (0.9, 0.2),
         (0.9, 0.2),
-        .. Enumerable.Range(1, StepLimits.Drafts).Select(drafts => (0.0, 0.1 + 0.03 * drafts)),
+        // A length can lie far off the line where kernels take rows in groups, as ggml's do.
+        .. Enumerable.Range(1, StepLimits.Drafts).Select(drafts => (0.0, Math.Max(0.3, 0.03 * drafts))),
     ]);
 
-    private double _credit = 1;
+    private double _credit = 1, _lead;
     private int _untilPlain, _plainSteps, _plainInterval = MinPlainInterval;
 
     /// <summary>Of the continuations of its draft model, where it answers alone.</summary>
@@ -50,6 +53,9 @@ internal sealed class DraftCosts(ModelCard card)
 
     /// <summary>The time to spare for what may not pay, in rounds; below 0 after losses.</summary>
     public double Credit => _credit;
+
+    /// <summary>What drafts have lately saved beyond the round trips that a stream would have spared, in rounds. Never below 0.</summary>
+    public double LeadOverStream => _lead;
 
     /// <summary>Only a step without drafts shows what drafts save.</summary>
     public bool WantsPlainStep => _untilPlain <= 0;
@@ -66,6 +72,19 @@ internal sealed class DraftCosts(ModelCard card)
         lock (_gate)
             for (var drafts = 0; drafts < costs.Length; drafts++)
                 costs[drafts] = Batch(drafts, deviations: -MaxOptimism * Math.Clamp(0.3 + _credit / MaxCredit, 0, 1));
+    }
+
+    /// <summary>What one more row adds to a batch of several sessions. Such batches teach nothing, so an uncertain cost counts higher.</summary>
+    public double SharedRow()
+    {
+        lock (_gate)
+            return Batch(StepLimits.Drafts, deviations: SharedPessimism) / StepLimits.Drafts;
+    }
+
+    public void AddLead(double rounds)
+    {
+        lock (_gate)
+            _lead = Math.Clamp(_lead + rounds, 0, MaxLead);
     }
 
     /// <summary>A round has brought so many tokens. Each but the first has saved a round.</summary>
@@ -115,12 +134,12 @@ internal sealed class DraftCosts(ModelCard card)
         }
     }
 
-    private static int RejectionOf(int drafts) => drafts < Rows ? ShortRejection : LongRejection;
+    private static int RejectionOf(int drafts) => drafts <= SnapshotReach ? ShortRejection : LongRejection;
 
     private static void AddBatch(Span<double> amounts, int drafts)
     {
         if (drafts > 0)
-            (amounts[PerDraft], amounts[PerLooseRow], amounts[OwnLengths + drafts - 1]) = (drafts, (drafts + 1) % Rows - 1, 1);
+            (amounts[PerDraft], amounts[OwnLengths + drafts - 1]) = (drafts, 1);
     }
 
     private double Batch(int drafts, double deviations)

@@ -13,6 +13,9 @@ internal sealed class Drafting(SessionRouting routing, SessionText text, Streami
     /// <summary>A lookup of so many tokens replaces an expert's own continuation, and that of a draft model.</summary>
     private const int SureLookup = 3, LongLookup = 7;
 
+    /// <summary>A lookup ends a stream only if it promises so many right tokens: its own chance is over before the credit has run out.</summary>
+    private const double MinPromise = 1;
+
     /// <summary>A draft model reads so many tokens in about the time of one.</summary>
     private const int FewUnread = 4;
 
@@ -28,6 +31,9 @@ internal sealed class Drafting(SessionRouting routing, SessionText text, Streami
 
     /// <summary>The first tokens of the draft that experts foresaw, sent or not.</summary>
     private int _foreseen;
+
+    /// <summary>The round's drafts, also where a stream kept them from being sent.</summary>
+    private int _wanted;
 
     /// <summary>Tokens since the last continuation.</summary>
     private int _unread = text.Count;
@@ -97,8 +103,9 @@ internal sealed class Drafting(SessionRouting routing, SessionText text, Streami
         _wantsContinuations &= !isPlain;
         if (limit > 0 && !isPlain && (!IsOfExperts || lanes.Count == 1))
             Look(limit, isAlone: lanes.Count == 1);
-        _restCount = 0;
-        if (streaming.Lane is { } lone && !streaming.Choose(wantsDrafts: Count > 0 || ContinuationOf(lone) > 1))
+        (_restCount, _wanted) = (0, Count);
+        var wantsDrafts = Count > 0 && (IsOfExperts || !streaming.IsAhead || _lookup.Promise >= MinPromise);
+        if (streaming.Lane is { } lone && !streaming.Choose(wantsDrafts || ContinuationOf(lone) > 1, mayDraft: isPossible))
             (Count, IsOfExperts, _wantsContinuations) = (0, false, false);
     }
 
@@ -106,7 +113,9 @@ internal sealed class Drafting(SessionRouting routing, SessionText text, Streami
     public void OnVerified(List<Lane> lanes, int drawn, int accepted)
     {
         _lookup.Learn(text.Tokens[^drawn..]);
-        streaming.OnVerified(accepted);
+        // A stream shows only whether the first draft was right.
+        var (right, tried) = Count < _wanted ? (_draft[0] == text.Last ? 1 : 0, 1) : (accepted, Count);
+        streaming.OnVerified(saved: right - _costs.Of(tried));
         var isRejected = accepted < Math.Min(drawn, Count);
         for (var i = 0; i < accepted; i++)
             _goesOn += 0.2 * ((i + 1 < drawn ? 1 : 0) - _goesOn);

@@ -1,25 +1,35 @@
-using System.Numerics;
 using Mesh.Contracts.Images;
+using Mesh.Contracts.Steps;
 
 namespace Mesh.Ensemble.TokenLoop;
 
 /// <summary>
-/// Drafts what followed the newest tokens where they last stood in the prompt or the answer (Saxena, "Prompt Lookup Decoding", 2023). The longer the match, the more often
-/// that is right. How often is counted for each session, also for guesses that were not sent: so free writing pays next to nothing.
+/// Drafts what followed the newest tokens where they stood earlier in the prompt or the answer (Saxena, "Prompt Lookup Decoding", 2023).
+/// Each token gets a chance from its <see cref="MatchVote"/>. A session corrects these chances by how often its guesses were right, sent or
+/// not: so free writing pays next to nothing.
 /// </summary>
 internal sealed class PromptLookup
 {
-    private const int MinMatch = 2, MaxMatch = 32, MaxCandidates = 64;
+    /// <summary>How far one wrong forecast moves the log-odds of the session's later ones.</summary>
+    private const double LearningRate = 0.15;
 
-    /// <summary>The chances that a session begins with count as the first number of tries; older tries fade beyond the second.</summary>
-    private const int PriorTries = 3, MaxTries = 32;
+    /// <summary>A long copy goes on: each right guess since the last wrong one adds this to the log-odds, up to a limit.</summary>
+    private const double RunOdds = 0.02, MaxRunOdds = 2;
 
-    /// <summary>That the next token is right, by <see cref="ClassOf"/> the match.</summary>
-    private readonly double[] _chances = [0.1, 0.3, 0.45, 0.6, 0.8, 0.9, 0.95];
+    /// <summary>The log-odds that the last draft goes on behind the token that did not fit.</summary>
+    private const double RestOdds = -1;
 
-    private readonly int[] _tries = new int[7];
-    private readonly int[] _guess = new int[Contracts.Steps.StepLimits.Drafts];
-    private int _count, _match;
+    /// <summary>A guess ends where it is right less often than this.</summary>
+    private const double MinChance = 0.02;
+
+    private readonly TextMatches _matches = new();
+    private readonly int[] _guess = new int[StepLimits.Drafts];
+    private readonly double[] _chances = new double[StepLimits.Drafts];
+    private int _count, _run;
+    private double _correction;
+
+    /// <summary>How many tokens of the last guess are right on average.</summary>
+    public double Promise { get; private set; }
 
     /// <summary>The tokens that are worth sending; valid until the next call.</summary>
     /// <param name="rest">What was left of the last draft behind the token that did not fit: the guess where nothing matches.</param>
@@ -27,18 +37,19 @@ internal sealed class PromptLookup
     /// <param name="goesOn">The chance that a round goes on behind a right draft, 0 to 1.</param>
     public ReadOnlySpan<int> Guess(ReadOnlySpan<int> text, ReadOnlySpan<int> rest, int limit, RoundCosts costs, double goesOn = 1)
     {
-        (var next, _match) = Find(text);
-        if (_match == 0)
-            rest[..(_count = Math.Min(rest.Length, limit))].CopyTo(_guess);
-        else
-            // A match near the end repeats itself.
-            for (_count = 0; _count < limit; _count++)
-                _guess[_count] = next + _count < text.Length ? text[next + _count] : _guess[next + _count - text.Length];
-
+        _matches.Find(text);
+        limit = _matches.IsEmpty ? Math.Min(rest.Length, limit) : limit;
+        (_count, Promise) = (0, 0);
+        for (var allRight = 1.0; _count < limit && allRight >= MinChance; _count++)
+        {
+            (_guess[_count], var odds) = _matches.IsEmpty ? (rest[_count], RestOdds + Math.Log(1 + _count)) : Next(text);
+            _chances[_count] = 1 / (1 + Math.Exp(-odds - _correction - Math.Min(RunOdds * _run, MaxRunOdds)));
+            Promise += allRight *= _chances[_count];
+        }
         _count = ImageCells.Start(_guess.AsSpan(0, _count));
         Span<double> chances = stackalloc double[_count];
         for (var i = 0; i < _count; i++)
-            chances[i] = goesOn * _chances[ClassOf(_match + i)];
+            chances[i] = goesOn * _chances[i];
         return _guess.AsSpan(0, costs.BestCount(chances));
     }
 
@@ -47,32 +58,17 @@ internal sealed class PromptLookup
     {
         for (var i = 0; i < Math.Min(_count, drawn.Length) && (i == 0 || drawn[i - 1] == _guess[i - 1]); i++)
         {
-            var kind = ClassOf(_match + i);
-            _tries[kind] = Math.Min(_tries[kind] + 1, MaxTries);
-            _chances[kind] += ((drawn[i] == _guess[i] ? 1 : 0) - _chances[kind]) / (PriorTries + _tries[kind]);
+            var isRight = drawn[i] == _guess[i];
+            _correction += LearningRate * ((isRight ? 1 : 0) - _chances[i]);
+            _run = isRight ? _run + 1 : 0;
         }
         _count = 0;
     }
 
-    /// <summary>Matches of 0 or 1 tokens, 2, 3, 4 to 7, 8 to 15, 16 to 31, and more.</summary>
-    private static int ClassOf(int match) => match < 4 ? Math.Max(0, match - 1) : Math.Min(6, BitOperations.Log2((uint)match) + 1);
-
-    /// <summary>The longest match of the text's end, the newest of equals: the position behind it, and its length. The length is 0 without one.</summary>
-    private static (int Next, int Length) Find(ReadOnlySpan<int> text)
+    /// <remarks>The factors are a logistic regression on recorded sessions of coding and support agents.</remarks>
+    private (int Token, double LogOdds) Next(ReadOnlySpan<int> text)
     {
-        var (best, longest, before) = (0, 0, text.Length - 1);
-        for (var tried = 0; tried < MaxCandidates && longest < MaxMatch && before >= MinMatch; tried++)
-        {
-            var found = text[..before].LastIndexOf(text[^MinMatch..]);
-            if (found < 0)
-                break;
-            var (next, length) = (found + MinMatch, MinMatch);
-            while (length < Math.Min(next, MaxMatch) && text[next - length - 1] == text[^(length + 1)])
-                length++;
-            if (length > longest)
-                (best, longest) = (next, length);
-            before = next - 1;
-        }
-        return (best, longest);
+        var vote = _matches.Vote(text, _guess.AsSpan(0, _count));
+        return (vote.Token, -2.85 + 0.45 * Math.Log(vote.Length * vote.Alike) + 3.6 * vote.Share - 1.45 / vote.Places);
     }
 }

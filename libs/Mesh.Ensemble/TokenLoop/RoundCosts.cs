@@ -42,11 +42,12 @@ internal sealed class RoundCosts
         {
             var (share, others) = (DecodeShare(lane), OthersAt(lane));
             lane.Pace.Costs.Batches(batches);
+            var sharedRow = others > 0 ? lane.Pace.Costs.SharedRow() : 0;
             _decode = Math.Max(_decode, share * (1 + others));
             for (var drafts = 1; drafts < batches.Length; drafts++)
             {
                 // Sessions at one expert share its batches. So no length is special, and a draft weighs more the more they are.
-                var each = share * Math.Max(batches[drafts] / drafts, others > 0 ? batches[1] : 0);
+                var each = share * (others > 0 ? sharedRow : batches[drafts] / drafts);
                 _batches[drafts] = Math.Max(_batches[drafts], drafts * (each < 1 ? each / (each + (1 - each) / (1 + others)) : each));
                 _rereading[drafts] = Math.Max(_rereading[drafts], lane.Pace.Costs.Rereading(others > 0 ? StepLimits.Drafts : drafts));
             }
@@ -63,6 +64,9 @@ internal sealed class RoundCosts
     /// <summary>Of one more token of continuation. A draft model works for one session at a time, while all the others wait.</summary>
     public double Drafting(Lane lane) =>
         lane.Pace.Costs.Drafting * DecodeShare(lane) * (lane.Peer.Card.DraftCost > 0 ? 1 + OthersAt(lane) : 1);
+
+    /// <summary>What so many drafts add to the round.</summary>
+    public double Of(int drafts) => _batches[drafts];
 
     /// <summary>The number of drafts that promises the most tokens a second; 0 where none pays.</summary>
     /// <param name="chances">That each draft is right if those before it are.</param>

@@ -17,8 +17,8 @@ internal sealed class Streaming(SessionRouting routing, SessionText text, Shared
     /// <summary>A stream goes on despite so many wrong tokens, and one more in every so many.</summary>
     private const int FirstCorrections = 2, TokensPerCorrection = 8;
 
-    /// <summary>Drafts come in runs, which a new stream would delay. So at most this many plain steps follow a draft that paid.</summary>
-    private const int MaxPause = 16;
+    /// <summary>So much of what drafts save may be spent on round trips while the next ones are awaited.</summary>
+    private const double Trust = 0.5;
 
     /// <summary>An edit breaks a lookup's match for so many tokens. The credit must keep running out meanwhile.</summary>
     private const int EditPause = 3;
@@ -49,20 +49,19 @@ internal sealed class Streaming(SessionRouting routing, SessionText text, Shared
             lane.Pace.Costs.Charge(1 - lane.Pace.DecodeShare);
     }
 
+    /// <summary>Drafts come in runs, which a new stream would delay. So none begins while drafts have the lead at this replica.</summary>
+    /// <param name="mayDraft">The session can have drafts at all.</param>
     /// <returns>Whether the round can have drafts.</returns>
-    public bool Choose(bool wantsDrafts)
+    public bool Choose(bool wantsDrafts, bool mayDraft)
     {
-        _givesCredit = !wantsDrafts && _pause == 0;
+        _givesCredit = !wantsDrafts && _pause == 0 && !(mayDraft && Lane is { Pace.Costs.LeadOverStream: > 0 });
         _pause = Math.Max(wantsDrafts && IsAhead ? EditPause : 0, _pause - 1);
         return !IsAhead;
     }
 
-    /// <summary>A round has ended with so many accepted drafts.</summary>
-    public void OnVerified(int accepted)
-    {
-        if (Lane is { Pace.DecodeShare: var share } && accepted > 1)
-            _pause = (int)Math.Min(MaxPause, share / (1 - share + 1e-9));
-    }
+    /// <summary>A round has ended.</summary>
+    /// <param name="saved">The rounds that its drafts have saved, or would have without the stream, less their cost.</param>
+    public void OnVerified(double saved) => Lane?.Pace.Costs.AddLead(Trust * saved - (1 - Lane.Pace.DecodeShare));
 
     /// <summary>Makes a voter's step one of the stream, if it is to be.</summary>
     /// <param name="room">Tokens that the text may still get after the next one.</param>

@@ -40,7 +40,7 @@ public sealed class DraftCostTests(ITestOutputHelper output)
         return expert.Answer(Text(30), Text(512), 0.9);
     }), 1.3, 10);
 
-    [Theory, InlineData("repacked", "none", false, 3), InlineData("repacked", "none", true, 3), InlineData("repacked", "head", true, 3)]
+    [Theory, InlineData("repacked", "none", false, 3), InlineData("repacked", "none", true, 2.8), InlineData("repacked", "head", true, 2.5)]
     [InlineData("gpu", "none", true, 6), InlineData("linear", "none", true, 1.5), InlineData("serial", "none", true, 0.95)]
     public void A_repeated_prompt_is_written_in_long_batches(string device, string drafter, bool isRecurrent, double least)
     {

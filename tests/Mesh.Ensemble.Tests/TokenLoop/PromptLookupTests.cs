@@ -4,12 +4,27 @@ namespace Mesh.Ensemble.Tests.TokenLoop;
 
 public sealed class PromptLookupTests
 {
-    /// <summary>Of a draft token on a CPU.</summary>
+    /// <summary>Of a draft token with ggml's kernels on a CPU.</summary>
     private const double Cost = 0.55;
 
     [Fact]
     public void The_longest_match_wins_over_the_newest() =>
         Assert.Equal([5, 6], new PromptLookup().Guess([1, 2, 3, 4, 5, 6, 9, 3, 4, 7, 8, 1, 2, 3, 4], [], limit: 2, new(0)).ToArray());
+
+    [Fact]
+    public void Of_equal_matches_the_usual_sequel_wins_over_the_newest() =>
+        Assert.Equal([5], new PromptLookup().Guess([10, 1, 5, 11, 1, 5, 12, 1, 6, 13, 1], [], limit: 1, new(0)).ToArray());
+
+    [Fact]
+    public void A_copy_is_found_again_one_token_behind_a_change() =>
+        Assert.Equal([7, 8], new PromptLookup().Guess([1, 2, 3, 4, 5, 6, 7, 8, 6, 20, 1, 2, 3, 4, 50, 6], [], limit: 2, new(0)).ToArray());
+
+    [Fact]
+    public void A_match_of_one_token_is_drafted_only_where_rows_are_cheap()
+    {
+        Assert.NotEmpty(new PromptLookup().Guess([1, 2, 3, 1], [], limit: 8, new(0.1)).ToArray());
+        Assert.Empty(new PromptLookup().Guess([1, 2, 3, 1], [], limit: 8, new(Cost)).ToArray());
+    }
 
     [Fact]
     public void Nothing_is_drafted_where_rounds_seldom_go_on_behind_a_draft()
