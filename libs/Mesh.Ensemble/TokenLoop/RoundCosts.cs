@@ -48,7 +48,7 @@ internal sealed class RoundCosts
             {
                 // Sessions at one expert share its batches. So no length is special, and a draft weighs more the more they are.
                 var each = share * (others > 0 ? sharedRow : batches[drafts] / drafts);
-                _batches[drafts] = Math.Max(_batches[drafts], drafts * (each < 1 ? each / (each + (1 - each) / (1 + others)) : each));
+                _batches[drafts] = Math.Max(_batches[drafts], drafts * Shared(each, others));
                 _rereading[drafts] = Math.Max(_rereading[drafts], lane.Pace.Costs.Rereading(others > 0 ? StepLimits.Drafts : drafts));
             }
         }
@@ -85,6 +85,10 @@ internal sealed class RoundCosts
         }
         return best;
     }
+
+    /// <summary>Once the others' rows take as long as a decode, arithmetic bounds the batch, and a draft costs a whole token.</summary>
+    private static double Shared(double row, int others) =>
+        row < 1 ? Math.Max(Math.Min(1, row * others), row / (row + (1 - row) / (1 + others))) : row;
 
     private static int OthersAt(Lane lane) => Math.Max(lane.Peer.Load.Outstanding, lane.Peer.Load.AllSessions - 1);
 }

@@ -9,21 +9,21 @@ public sealed class ReplayTests(ITestOutputHelper output)
     private const int FirstCalls = 12;
 
     [SkippableTheory, Trait("Suite", "Full")]
-    [InlineData("own", "airline", 1, 1), InlineData("own", "airline", 3, 1), InlineData("own", "airline", 8, 0.9)]
-    [InlineData("own", "coding", 1, 1), InlineData("own", "coding", 3, 1), InlineData("own", "coding", 8, 0.9)]
-    [InlineData("ggml", "airline", 1, 1), InlineData("ggml", "airline", 3, 1), InlineData("ggml", "airline", 8, 0.9)]
-    [InlineData("ggml", "coding", 1, 1), InlineData("ggml", "coding", 3, 1), InlineData("ggml", "coding", 8, 0.9)]
+    [InlineData("own", "airline", 1, 1.33), InlineData("own", "airline", 3, 1.15), InlineData("own", "airline", 8, 0.98)]
+    [InlineData("own", "coding", 1, 1.95), InlineData("own", "coding", 3, 1.4), InlineData("own", "coding", 8, 0.98)]
+    [InlineData("ggml", "airline", 1, 1.06), InlineData("ggml", "airline", 3, 1.05), InlineData("ggml", "airline", 8, 0.98)]
+    [InlineData("ggml", "coding", 1, 1.3), InlineData("ggml", "coding", 3, 1.2), InlineData("ggml", "coding", 8, 0.98)]
     public void Drafts_speed_up_the_first_calls_of_agents(string kernels, string set, int users, double least) =>
         Assert.InRange(Gain(kernels, [.. RecordedSessions.KeptBack(set).SelectMany(calls => calls.Take(FirstCalls))], users), least, 17);
 
     [SkippableTheory, Trait("Suite", "Full")]
-    [InlineData("own", "airline", 1), InlineData("own", "coding", 1), InlineData("ggml", "airline", 1), InlineData("ggml", "coding", 1)]
+    [InlineData("own", "airline", 1.37), InlineData("own", "coding", 2.45), InlineData("ggml", "airline", 1.07), InlineData("ggml", "coding", 1.52)]
     public void Drafts_speed_up_whole_sessions(string kernels, string set, double least) =>
         Assert.InRange(Gain(kernels, [.. RecordedSessions.KeptBack(set).SelectMany(calls => calls)], users: 1), least, 17);
 
     [SkippableFact]
     public void Drafts_speed_up_a_coding_session_from_its_start() =>
-        Assert.InRange(Gain("own", RecordedSessions.KeptBack("coding")[0][..FirstCalls], users: 1), 1, 17);
+        Assert.InRange(Gain("own", RecordedSessions.KeptBack("coding")[0][..FirstCalls], users: 1), 1.9, 17);
 
     /// <summary>Among 40 tokens there is nearly always a match, and it says nothing.</summary>
     [Theory]

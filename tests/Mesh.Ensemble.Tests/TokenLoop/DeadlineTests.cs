@@ -79,7 +79,7 @@ public sealed class DeadlineTests : DelayedExperts
     {
         var a = Add("a", Always(20));
         var asked = new List<int>();
-        Run(new(), tokens: 10, reading: async _ =>
+        Run(new() { Speculation = 0 }, tokens: 10, reading: async _ =>
         {
             await Task.Delay(TimeSpan.FromSeconds(1), _time);
             asked.Add(a.Asked);

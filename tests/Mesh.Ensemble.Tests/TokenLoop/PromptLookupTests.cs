@@ -13,7 +13,7 @@ public sealed class PromptLookupTests
 
     [Fact]
     public void Of_equal_matches_the_usual_sequel_wins_over_the_newest() =>
-        Assert.Equal([5], new PromptLookup().Guess([10, 1, 5, 11, 1, 5, 12, 1, 6, 13, 1], [], limit: 1, new(0)).ToArray());
+        Assert.Equal([5], new PromptLookup().Guess([1, 5, 1, 5, 10, 11, 12, 1, 6, 13, 14, 15, 16, 17, 18, 19, 1], [], limit: 1, new(0)).ToArray());
 
     [Fact]
     public void A_copy_is_found_again_one_token_behind_a_change() =>
