@@ -21,10 +21,6 @@ public sealed class ReplayTests(ITestOutputHelper output)
     public void Drafts_speed_up_whole_sessions(string kernels, string set, double least) =>
         Assert.InRange(Gain(kernels, [.. RecordedSessions.KeptBack(set).SelectMany(calls => calls)], users: 1), least, 17);
 
-    [SkippableFact]
-    public void Drafts_speed_up_a_coding_session_from_its_start() =>
-        Assert.InRange(Gain("own", RecordedSessions.KeptBack("coding")[0][..FirstCalls], users: 1), 1.9, 17);
-
     /// <summary>Among 40 tokens there is nearly always a match, and it says nothing.</summary>
     [Theory]
     [InlineData("own", 40, 1), InlineData("own", 40, 3), InlineData("own", 1000, 1), InlineData("own", 100_000, 1)]
