@@ -4,16 +4,19 @@ using Mesh.Kernels.Work;
 namespace Mesh.Kernels.Tests;
 
 /// <summary>Runs operations one after the other as ggml does, on threads that share a workspace.</summary>
-internal sealed class Team(InstructionSet instructions) : IDisposable
+internal sealed class Team(Workspace workspace) : IDisposable
 {
-    public Workspace Workspace { get; } = new(instructions);
+    public Workspace Workspace => workspace;
 
-    /// <summary>One for each instruction set of this processor.</summary>
+    /// <summary>One for each instruction set of this processor, and one for AVX-512 as processors without AVX-VNNI have it.</summary>
     public static void WithEach(Action<Team> test)
     {
-        foreach (var instructions in InstructionSets.Supported)
+        var workspaces = InstructionSets.Supported.Select(instructions => new Workspace(instructions)).ToList();
+        if (workspaces is [.., { Instructions: InstructionSet.Avx512, UsesVnni: true }])
+            workspaces.Add(new(InstructionSet.Avx512) { UsesVnni = false });
+        foreach (var workspace in workspaces)
         {
-            using var team = new Team(instructions);
+            using var team = new Team(workspace);
             test(team);
         }
     }

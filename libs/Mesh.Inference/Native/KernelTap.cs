@@ -58,7 +58,8 @@ internal sealed unsafe partial class KernelTap : IDisposable
 
     [MethodImpl(Optimized)]
     private Compute KernelFor(GraphNode* node) =>
-        node->Operation == _operations.Product || node->Operation == _operations.ExpertProduct ? NodeOperations.IsProduct(node) ? &Multiply : null
+        node->Operation == _operations.Product || node->Operation == _operations.ExpertProduct
+            ? NodeOperations.IsProduct(node) && !NodeOperations.IsFasterInGgml(node, _workspace.Instructions) ? &Multiply : null
         : node->Operation == _operations.Attention && NodeOperations.IsAttention(node) ? &Attend
         : node->Operation == _operations.Convolution && NodeOperations.IsConvolution(node) ? &Convolve
         : node->Operation == _operations.DeltaRule && NodeOperations.IsDeltaRule(node) ? &Recur

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Mesh.Kernels.Attending;
 using Mesh.Kernels.Products;
 using Mesh.Kernels.Recurrent;
+using Mesh.Kernels.Vectors;
 using static Mesh.Inference.Native.GraphNode;
 
 namespace Mesh.Inference.Native;
@@ -13,6 +14,11 @@ internal static unsafe class NodeOperations
 
     public static bool IsProduct(GraphNode* node) =>
         Product.Serves((WeightType)node->Source(0)->Type) && node->Source(1)->HasRowsOf(F32) && node->HasRowsOf(F32) && node->Shape[3] == 1;
+
+    /// <summary>With 512-bit VNNI, which .NET lacks, ggml reads a prompt a tenth faster in this one type.</summary>
+    public static bool IsFasterInGgml(GraphNode* product, InstructionSet instructions) =>
+        product->Source(0)->Type == (int)WeightType.IQ4_XS && instructions == InstructionSet.Avx512
+        && product->Shape[1] >= 128 && LlamaLibrary.Layout == LlamaLayout.Ggml029;
 
     [MethodImpl(Inline)]
     public static Product ProductOf(GraphNode* node) => new()

@@ -1,4 +1,5 @@
 using Mesh.Kernels.Products.Formats;
+using Mesh.Kernels.Vectors;
 using Mesh.Kernels.Work;
 
 namespace Mesh.Kernels.Products;
@@ -50,14 +51,24 @@ public struct Product : IOperation
             case WeightType.Q4_0: ProductLoop<V, Q4_0>.Run(this, workspace, thread, threads); break;
             case WeightType.Q4_1: ProductLoop<V, Q4_1>.Run(this, workspace, thread, threads); break;
             case WeightType.Q5_0: ProductLoop<V, Q5_0>.Run(this, workspace, thread, threads); break;
-            case WeightType.Q8_0: ProductLoop<V, Q8_0>.Run(this, workspace, thread, threads); break;
+            case WeightType.Q8_0: RunWide<V, Q8_0>(workspace, thread, threads); break;
             case WeightType.Q4_K: ProductLoop<V, Q4_K>.Run(this, workspace, thread, threads); break;
             case WeightType.Q5_K: ProductLoop<V, Q5_K>.Run(this, workspace, thread, threads); break;
             case WeightType.Q6_K: ProductLoop<V, Q6_K>.Run(this, workspace, thread, threads); break;
-            case WeightType.IQ4_NL: ProductLoop<V, IQ4_NL>.Run(this, workspace, thread, threads); break;
-            case WeightType.IQ4_XS: ProductLoop<V, IQ4_XS>.Run(this, workspace, thread, threads); break;
+            case WeightType.IQ4_NL: RunWide<V, IQ4_NL>(workspace, thread, threads); break;
+            case WeightType.IQ4_XS: RunWide<V, IQ4_XS>(workspace, thread, threads); break;
             case WeightType.MXFP4: ProductLoop<V, MXFP4>.Run(this, workspace, thread, threads); break;
             default: throw new NotSupportedException("No kernel has this type of weights.");
         }
+    }
+
+    /// <summary>For codes of eight bits, VNNI at half the width beats two runs at the full one, unless unpacking is most of the work.</summary>
+    [MethodImpl(Kernel)]
+    private readonly void RunWide<V, F>(Workspace workspace, int thread, int threads) where V : unmanaged, IVector<V> where F : struct, IFormat
+    {
+        if (workspace.UsesVnni && Outputs.Rows * Outputs.Matrices > 3 * Weights.Matrices)
+            ProductLoop<Ymm<N1>, F>.Run(this, workspace, thread, threads);
+        else
+            ProductLoop<V, F>.Run(this, workspace, thread, threads);
     }
 }

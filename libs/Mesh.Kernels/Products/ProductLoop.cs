@@ -149,13 +149,17 @@ internal unsafe struct ProductLoop<V, F> where V : unmanaged, IVector<V> where F
     [MethodImpl(Kernel)]
     private readonly void MultiplySeveral(ProductPlan.Pass pass, int firstRow, byte* ahead)
     {
+        // Many tiles have time for that, where transposing would wait for memory. It then gets an address that is cached.
+        var tilesPrefetchAll = pass.Count > 3 * V.MaxTile;
         for (var (panel, token) = (0, 0); panel < _panels; panel++)
         {
             var bytes = GroupsOf(panel) / F.Groups * F.BlockBytes;
             var end = ahead + Pair<V>.Lanes * bytes;
             for (nint half = 0; half < 2; half++)
             {
-                ahead = Unpacking<V, F>.Transpose(_rows + half * V.Lanes, panel * Unpacking<V, F>.PanelBytes, bytes, _words, ahead);
+                var from = tilesPrefetchAll ? (byte*)_words : ahead;
+                var rest = Unpacking<V, F>.Transpose(_rows + half * V.Lanes, panel * Unpacking<V, F>.PanelBytes, bytes, _words, from);
+                ahead = tilesPrefetchAll ? ahead : rest;
                 PanelWriter<V, F>.Fill(_words, GroupsOf(panel), new((V*)_panel + half));
             }
             // The outputs lie a row apart, where the processor does not foresee them.

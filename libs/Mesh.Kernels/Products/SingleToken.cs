@@ -41,15 +41,15 @@ internal unsafe struct SingleToken<V, F> : IGroupSink<V> where V : unmanaged, IV
         Prefetch(3);
         if (typeof(F).IsAssignableTo(typeof(IWideFormat)) && typeof(V) != typeof(Ymm<N1>))
         {
-            Keep(group, 0, Four(Four(Start(0), 0, High(c0), High(c1), High(c2), High(c3)), 4, High(c4), High(c5), High(c6), High(c7)));
-            Keep(group, 1, Four(Four(default, 0, Low(c0), Low(c1), Low(c2), Low(c3)), 4, Low(c4), Low(c5), Low(c6), Low(c7)));
+            Keep(group, 0, Four(Four(Start(0), 0, CodeBits.High, c0, c1, c2, c3), 4, CodeBits.High, c4, c5, c6, c7));
+            Keep(group, 1, Four(Four(default, 0, CodeBits.Low, c0, c1, c2, c3), 4, CodeBits.Low, c4, c5, c6, c7));
         }
         else
         {
-            var first = Four(Start(0), 0, c0, c1, c2, c3);
+            var first = Four(Start(0), 0, CodeBits.All, c0, c1, c2, c3);
             if (F.Steps == 4)
                 Keep(group, 0, first);
-            Keep(group, F.Steps == 4 ? 1 : 0, Four(F.Steps == 4 ? Start(1) : first, 4, c4, c5, c6, c7));
+            Keep(group, F.Steps == 4 ? 1 : 0, Four(F.Steps == 4 ? Start(1) : first, 4, CodeBits.All, c4, c5, c6, c7));
         }
         _codes += 8;
         _starts += 2;
@@ -67,15 +67,16 @@ internal unsafe struct SingleToken<V, F> : IGroupSink<V> where V : unmanaged, IV
         _block++;
     }
 
-    [MethodImpl(Inline)] private static V High(V codes) => V.Bits(codes, 4, Words<V>.Nibbles);
-
-    [MethodImpl(Inline)] private static V Low(V codes) => V.Bits(codes, 0, Words<V>.Nibbles);
-
     [MethodImpl(Inline)] private readonly V Start(int run) => F.Zero == 0 ? default : V.All(_starts[run]);
 
     [MethodImpl(Inline)]
-    private readonly V Four(V sums, int step, V a, V b, V c, V d) => V.Dot(
-        V.Dot(V.Dot(V.Dot(sums, a, V.All(_codes[step])), b, V.All(_codes[step + 1])), c, V.All(_codes[step + 2])), d, V.All(_codes[step + 3]));
+    private readonly V Four(V sums, int step, CodeBits bits, V a, V b, V c, V d)
+    {
+        sums = V.Dot(sums, F.Decode(a, bits), V.All(_codes[step]));
+        sums = V.Dot(sums, F.Decode(b, bits), V.All(_codes[step + 1]));
+        sums = V.Dot(sums, F.Decode(c, bits), V.All(_codes[step + 2]));
+        return V.Dot(sums, F.Decode(d, bits), V.All(_codes[step + 3]));
+    }
 
     [MethodImpl(Inline)]
     private void Keep(Panel<V> group, int run, V sums) =>
@@ -86,7 +87,7 @@ internal unsafe struct SingleToken<V, F> : IGroupSink<V> where V : unmanaged, IV
     {
         if (number >= Prefetches)
             return;
-        Sse.Prefetch1(_ahead);
+        Sse.Prefetch0(_ahead);
         _ahead += Math.Min(64, V.Lanes * Unpacking<V, F>.PanelBytes / (2 * Panel.Groups * Prefetches));
     }
 }

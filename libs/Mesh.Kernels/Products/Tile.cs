@@ -16,8 +16,9 @@ internal static unsafe class Tile<V, F> where V : unmanaged, IVector<V> where F 
     public static void Multiply(
         Pair<V>* panel, int groups, RoundedInputs* inputs, int tokens, Pair<V>* totals, Pair<V>* sums, byte* ahead, nint aheadBytes)
     {
-        var stride = aheadBytes / (Panel.Groups * Runs * F.Steps) + 1;
-        for (; tokens > 0; tokens -= V.MaxTile, inputs += V.MaxTile, totals += V.MaxTile, stride = 0)
+        var steps = Panel.Groups * Runs * F.Steps;
+        var stride = (int)aheadBytes / (steps * ((tokens + V.MaxTile - 1) / V.MaxTile)) + 1;
+        for (; tokens > 0; tokens -= V.MaxTile, inputs += V.MaxTile, totals += V.MaxTile, ahead += steps * stride)
             switch (Math.Min(tokens, V.MaxTile))
             {
                 case 1: Multiply<N1>(panel, groups, inputs, totals, sums, ahead, stride); break;
@@ -37,8 +38,11 @@ internal static unsafe class Tile<V, F> where V : unmanaged, IVector<V> where F 
     {
         Unsafe.SkipInit(out Accumulators<V, N> tile);
         var part = panel;
-        for (nint group = 0; group < groups; group++, part += Panel.GroupLength)
+        var coming = (byte*)(inputs + V.MaxTile);
+        for (nint group = 0; group < groups; group++, part += Panel.GroupLength, coming += V.MaxTile * sizeof(RoundedInputs) / Panel.Groups)
         {
+            if (N.Value == V.MaxTile)
+                PrefetchInputs(coming);
             nint run = 0;
             do
             {
@@ -81,6 +85,20 @@ internal static unsafe class Tile<V, F> where V : unmanaged, IVector<V> where F 
             for (nint group = 0; group < Panel.Groups; group++, panel += Panel.GroupLength)
                 tile.Each(new AddOffset(panel[Panel.Offset], (float*)inputs + RoundedInputs.SumsAt + group));
         tile.Each(new Store(totals));
+    }
+
+    /// <summary>An eighth of the next tile's. The processor does not foresee them, because a tile reads its tokens side by side.</summary>
+    [MethodImpl(Inline)]
+    private static void PrefetchInputs(byte* from)
+    {
+        Sse.Prefetch0(from);
+        Sse.Prefetch0(from + 64);
+        Sse.Prefetch0(from + 128);
+        if (V.MaxTile == 4)
+            return;
+        Sse.Prefetch0(from + 192);
+        Sse.Prefetch0(from + 256);
+        Sse.Prefetch0(from + 320);
     }
 
     /// <summary>For a type without factors: 16 for the high bits of wide codes, and otherwise 1.</summary>

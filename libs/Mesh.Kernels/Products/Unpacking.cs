@@ -27,12 +27,12 @@ internal static unsafe class Unpacking<V, F> where V : unmanaged, IVector<V> whe
     {
         for (var end = offset + bytes; offset < end; offset += 2 * V.Lanes, words += V.Lanes / 2, ahead += V.Lanes * V.Lanes)
         {
-            Sse.Prefetch1(ahead);
+            Sse.Prefetch0(ahead);
             if (V.Lanes == 16)
             {
-                Sse.Prefetch1(ahead + 64);
-                Sse.Prefetch1(ahead + 128);
-                Sse.Prefetch1(ahead + 192);
+                Sse.Prefetch0(ahead + 64);
+                Sse.Prefetch0(ahead + 128);
+                Sse.Prefetch0(ahead + 192);
             }
             V.Transpose(rows, offset, words);
         }
@@ -83,12 +83,12 @@ internal readonly struct PanelWriter<V, F> : IGroupSink<V> where V : unmanaged, 
     [MethodImpl(Inline)]
     private static void Put(Panel<V> group, int step, V codes)
     {
-        if (typeof(F).IsAssignableTo(typeof(IWideFormat)) && !V.HasVnni)
+        if (typeof(F).IsAssignableTo(typeof(IWideFormat)) && typeof(V) != typeof(Ymm<N1>))
         {
-            group[Panel.Codes + step] = V.Bits(codes, 4, Words<V>.Nibbles);
-            group[Panel.Codes + 8 + step] = V.Bits(codes, 0, Words<V>.Nibbles);
+            group[Panel.Codes + step] = F.Decode(codes, CodeBits.High);
+            group[Panel.Codes + 8 + step] = F.Decode(codes, CodeBits.Low);
         }
         else
-            group[Panel.Codes + step] = codes;
+            group[Panel.Codes + step] = F.Decode(codes, CodeBits.All);
     }
 }

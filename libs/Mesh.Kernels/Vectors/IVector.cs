@@ -30,6 +30,9 @@ internal unsafe interface IVector<V> where V : unmanaged, IVector<V>
     /// <summary><c>word >>> shift &amp; mask</c>, for a shift that is no constant.</summary>
     static abstract V Bits(V word, int shift, int mask);
 
+    /// <summary>The high or the low four bits of each byte.</summary>
+    static abstract V Nibbles(V word, bool areHigh);
+
     /// <summary>The 32 bits from this one on, of two adjacent words.</summary>
     static abstract V Across(V* words, int bit);
 

@@ -44,6 +44,9 @@ internal readonly unsafe struct Ymm<TVnni>(Vector256<int> bits) : IVector<Ymm<TV
         new(Avx2.ShiftRightLogicalVariable(word._bits, Vector256.Create((uint)shift)) & Vector256.Create(mask));
 
     [MethodImpl(Inline)]
+    public static Ymm<TVnni> Nibbles(Ymm<TVnni> word, bool areHigh) => new((areHigh ? word._bits >>> 4 : word._bits) & Vector256.Create(0x0f0f0f0f));
+
+    [MethodImpl(Inline)]
     public static Ymm<TVnni> Across(Ymm<TVnni>* words, int bit) => new(
         Avx2.ShiftRightLogicalVariable(words[0]._bits, Vector256.Create((uint)bit))
         | Avx2.ShiftLeftLogicalVariable(words[1]._bits, Vector256.Create((uint)(32 - bit))));

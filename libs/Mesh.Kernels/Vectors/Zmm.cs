@@ -42,6 +42,9 @@ internal readonly unsafe struct Zmm(Vector512<int> bits) : IVector<Zmm>
         new(Avx512F.ShiftRightLogicalVariable(word._bits, Vector512.Create((uint)shift)) & Vector512.Create(mask));
 
     [MethodImpl(Inline)]
+    public static Zmm Nibbles(Zmm word, bool areHigh) => new((areHigh ? word._bits >>> 4 : word._bits) & Vector512.Create(0x0f0f0f0f));
+
+    [MethodImpl(Inline)]
     public static Zmm Across(Zmm* words, int bit) => new(
         Avx512F.ShiftRightLogicalVariable(words[0]._bits, Vector512.Create((uint)bit))
         | Avx512F.ShiftLeftLogicalVariable(words[1]._bits, Vector512.Create((uint)(32 - bit))));

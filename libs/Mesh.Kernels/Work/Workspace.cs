@@ -21,11 +21,17 @@ public sealed unsafe class Workspace : IDisposable
     private Counters _counters;
 
     /// <exception cref="PlatformNotSupportedException">The processor lacks these instructions.</exception>
-    public Workspace(InstructionSet instructions) => Instructions = InstructionSets.Supported.Contains(instructions)
-        ? instructions
-        : throw new PlatformNotSupportedException($"This processor has no {instructions}.");
+    public Workspace(InstructionSet instructions)
+    {
+        if (!InstructionSets.Supported.Contains(instructions))
+            throw new PlatformNotSupportedException($"This processor has no {instructions}.");
+        (Instructions, UsesVnni) = (instructions, instructions != InstructionSet.Avx2 && InstructionSets.Supported.Contains(InstructionSet.AvxVnni));
+    }
 
     public InstructionSet Instructions { get; }
+
+    /// <summary>Some processors with AVX-512 also have AVX-VNNI.</summary>
+    internal bool UsesVnni { get; init; }
 
     /// <summary>Computes this thread's part of an operation.</summary>
     /// <exception cref="OutOfMemoryException">There is no room for scratch memory. The other threads still return.</exception>

@@ -25,11 +25,21 @@ internal interface IFormat
     /// <param name="words">The transposed bytes of several rows: each lane has four adjacent bytes of one row.</param>
     static abstract unsafe void UnpackHead<V>(V* words, nint group, Panel<V> panel) where V : unmanaged, IVector<V>;
 
-    /// <summary>The codes of four weights of a panel's group, one in each byte.</summary>
+    /// <summary>The codes of four weights of a panel's group, one in each byte. A wide format gives what it has stored for them.</summary>
     /// <param name="step">A constant from 0 to 7.</param>
     static abstract unsafe V Codes<V>(V* words, nint group, int step) where V : unmanaged, IVector<V>;
+
+    /// <summary>Turns what a wide format has stored into its codes, or into some of their bits.</summary>
+    [MethodImpl(Inline)] static virtual V Decode<V>(V stored, CodeBits bits) where V : unmanaged, IVector<V> => stored;
 }
 
 /// <summary>Its codes take all eight bits. Two such products overflow 16 bits, so without VNNI the high and the low four each get a run.</summary>
 /// <remarks>It is a type and no property, because the compiler inlines nothing into a branch that a test of types rules out.</remarks>
 internal interface IWideFormat : IFormat;
+
+internal enum CodeBits
+{
+    All,
+    High,
+    Low,
+}

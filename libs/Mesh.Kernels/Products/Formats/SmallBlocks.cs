@@ -37,7 +37,7 @@ internal unsafe struct Q4_1 : IFormat
 
     [MethodImpl(Inline)]
     public static V Codes<V>(V* words, nint group, int step) where V : unmanaged, IVector<V> =>
-        V.Bits((words + 5 * group)[1 + step % 4], step / 4 * 4, Words<V>.Nibbles);
+        V.Nibbles((words + 5 * group)[1 + step % 4], areHigh: step > 3);
 }
 
 /// <summary>A delta, a word with the fifth bit of each weight, and their low 4 bits.</summary>
@@ -71,7 +71,13 @@ internal unsafe struct Q8_0 : IWideFormat
 
     [MethodImpl(Inline)]
     public static V Codes<V>(V* words, nint group, int step) where V : unmanaged, IVector<V> =>
-        Words<V>.At(words, 34 * group + 2, step) ^ V.All(unchecked((int)0x80808080));
+        Words<V>.At(words, 34 * group + 2, step);
+
+    [MethodImpl(Inline)]
+    public static V Decode<V>(V stored, CodeBits bits) where V : unmanaged, IVector<V> =>
+        bits == CodeBits.All ? stored ^ V.All(unchecked((int)0x80808080))
+        : bits == CodeBits.High ? V.Nibbles(stored, areHigh: true) ^ V.All(0x08080808)
+        : V.Nibbles(stored, areHigh: false);
 }
 
 /// <summary>A delta, and for each weight one of 16 uneven levels.</summary>
@@ -87,12 +93,19 @@ internal unsafe struct IQ4_NL : IWideFormat
 
     [MethodImpl(Inline)]
     public static V Codes<V>(V* words, nint group, int step) where V : unmanaged, IVector<V> =>
-        Level(Words<V>.Nibble(words, 18 * group + 2, step));
+        Words<V>.Nibble(words, 18 * group + 2, step);
 
     /// <summary>The levels are -127, -104, -83, -65, -49, -35, -22, -10, 1, 13, 25, 38, 53, 69, 89 and 113.</summary>
     [MethodImpl(Inline)]
-    public static V Level<V>(V indices) where V : unmanaged, IVector<V> =>
-        V.Lookup(V.Table(0x76_6a_5d_4f_3f_2d_18_01, 0xf1_d9_c5_b5_a6_99_8d_81), indices);
+    public static V Decode<V>(V stored, CodeBits bits) where V : unmanaged, IVector<V>
+    {
+        const ulong First = 0x76_6a_5d_4f_3f_2d_18_01, Last = 0xf1_d9_c5_b5_a6_99_8d_81, Low = 0x0f0f_0f0f_0f0f_0f0f;
+        return V.Lookup(
+            bits == CodeBits.All ? V.Table(First, Last)
+            : bits == CodeBits.High ? V.Table(First >> 4 & Low, Last >> 4 & Low)
+            : V.Table(First & Low, Last & Low),
+            stored);
+    }
 }
 
 /// <summary>A power of two in one byte, and 4 bits for each weight: a sign, and 0, 1, 2, 3, 4, 6, 8 or 12 halves.</summary>

@@ -17,15 +17,15 @@ internal unsafe struct Q4_K : IFormat
 
     [MethodImpl(Inline)]
     public static V Codes<V>(V* words, nint group, int step) where V : unmanaged, IVector<V> =>
-        V.Bits((words + 8 * (group >> 1))[4 + step], 4 * (int)(group & 1), Words<V>.Nibbles);
+        V.Bits((words + 8 * (group >> 1))[4 + step], 4 * (int)(group & 1), 0x0f0f0f0f);
 
     /// <summary>The last four groups have their low bits in the third word, and their high bits above those of the first four.</summary>
     [MethodImpl(Kernel)]
     public static void UnpackHead<V, F>(V* words, Panel<V> panel) where V : unmanaged, IVector<V> where F : struct, IFormat
     {
         V delta = Words<V>.Half(words, 0), minimumDelta = Words<V>.Half(words, 2) ^ V.All(int.MinValue), factors = words[1], minima = words[2];
-        V lastFactors = words[3] & V.All(Words<V>.Nibbles) | factors >>> 2 & V.All(0x30303030);
-        V lastMinima = words[3] >>> 4 & V.All(Words<V>.Nibbles) | minima >>> 2 & V.All(0x30303030);
+        V lastFactors = V.Nibbles(words[3], areHigh: false) | factors >>> 2 & V.All(0x30303030);
+        V lastMinima = V.Nibbles(words[3], areHigh: true) | minima >>> 2 & V.All(0x30303030);
         panel.PutDelta(delta);
         delta = V.Multiply(delta, V.All((float)F.Zero));
         for (var group = 0; group < 4; group++, panel = panel.Skip(1))
@@ -87,7 +87,7 @@ internal unsafe struct Q6_K : IFormat
 
     [MethodImpl(Inline)]
     public static V Codes<V>(V* words, nint group, int step) where V : unmanaged, IVector<V> =>
-        V.Bits((words + 4 * (group & 4) + 8 * (group & 1))[step], 2 * (int)(group & 2), Words<V>.Nibbles)
+        V.Bits((words + 4 * (group & 4) + 8 * (group & 1))[step], 2 * (int)(group & 2), 0x0f0f0f0f)
         | V.Bits((words + 2 * (group & 4))[32 + step], 2 * (int)(group & 3), 0x03030303) << 4;
 }
 
@@ -109,5 +109,7 @@ internal unsafe struct IQ4_XS : IWideFormat
 
     [MethodImpl(Inline)]
     public static V Codes<V>(V* words, nint group, int step) where V : unmanaged, IVector<V> =>
-        IQ4_NL.Level(V.Bits((words + 4 * group)[2 + step % 4], step / 4 * 4, Words<V>.Nibbles));
+        V.Nibbles((words + 4 * group)[2 + step % 4], areHigh: step > 3);
+
+    [MethodImpl(Inline)] public static V Decode<V>(V stored, CodeBits bits) where V : unmanaged, IVector<V> => IQ4_NL.Decode(stored, bits);
 }

@@ -5,8 +5,6 @@ namespace Mesh.Kernels.Products.Formats;
 /// <summary>Reads the fields of transposed blocks, which need not begin at a word. Offsets are in bytes.</summary>
 internal static unsafe class Words<V> where V : unmanaged, IVector<V>
 {
-    public const int Nibbles = 0x0f0f0f0f;
-
     /// <summary>The four bytes from an offset on, or those so many words later.</summary>
     [MethodImpl(Inline)]
     public static V At(V* words, nint offset, int later = 0) => V.Across(words + (offset >> 2) + later, 8 * (int)(offset & 3));
@@ -18,5 +16,5 @@ internal static unsafe class Words<V> where V : unmanaged, IVector<V>
 
     /// <summary>Of the 16 bytes at an offset, the low halves are the first four steps, and the high halves the others.</summary>
     [MethodImpl(Inline)]
-    public static V Nibble(V* words, nint offset, int step) => V.Bits(At(words, offset, step % 4), step / 4 * 4, Nibbles);
+    public static V Nibble(V* words, nint offset, int step) => V.Nibbles(At(words, offset, step % 4), areHigh: step > 3);
 }
