@@ -17,7 +17,7 @@ public sealed record ChainView(
         return new([.. chain.Stages.Select(stage => new StageView(
             stage.Host, stage.IsJoined ? "joined" : "worker", stage.Layers.First, stage.Layers.End - 1, stage.MemoryBytes, stage.Offload?.Device, stage.Offload?.GpuLayers,
             stage.ComputeMilliseconds, stage.LinkMilliseconds, ShareOf(stage.ComputeMilliseconds), ShareOf(stage.LinkMilliseconds),
-            stage.IsJoined || hostOfWorker is null ? stage.Host : hostOfWorker(stage.Host), stage.Offload?.GpuBytes))], chain.Pause);
+            stage.IsJoined || hostOfWorker is null ? stage.Host : hostOfWorker(stage.Host), stage.Offload?.GpuBytes, stage.Kernels))], chain.Pause);
 
         double ShareOf(float milliseconds) => total > 0 ? Math.Round(milliseconds / total, 4) : 0;
     }
@@ -35,7 +35,8 @@ public sealed record StageView(
     [property: Description("Of a token's time in all stages and links, 0 to 1.")] double ComputeShare,
     double LinkShare,
     [property: Description("As in /mesh/machines.")] string HostName,
-    [property: Description("The part of its memory on GPUs. Null until it is loaded.")] long? GpuBytes);
+    [property: Description("The part of its memory on GPUs. Null until it is loaded.")] long? GpuBytes,
+    [property: Description("Its CPU kernels, such as mesh avx512. Null until it is loaded, and wholly on a GPU.")] string? Kernels);
 
 /// <summary>A machine's part of a split model.</summary>
 public sealed record MachineStageView(

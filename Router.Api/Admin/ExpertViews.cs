@@ -124,6 +124,7 @@ internal sealed class ExpertViews(ExpertDirectory experts, ModelDirectory models
             GpuLayers = offload?.GpuLayers,
             Layers = offload?.Layers,
             CpuExpertLayers = offload?.CpuExpertLayers,
+            Kernels = !IsLoaded(status) ? null : status.Chain is { } chain ? chain.Kernels : status.Model?.Kernels,
             GpuBytes = offload?.GpuBytes,
             DeviceReason = offload?.Reason is { } why ? ModelOrigin.WithoutFolders(why) : null,
             Chain = ChainView.Of(status, HostOf),

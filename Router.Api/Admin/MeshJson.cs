@@ -109,6 +109,9 @@ public sealed record ExpertView(
     [Description("How many of the layers on a GPU have their expert tensors in main memory. Null when device is.")]
     public int? CpuExpertLayers { get; init; }
 
+    [Description("Its CPU kernels, such as mesh avx512 or ggml zen4. Null until it is loaded, and wholly on a GPU.")]
+    public string? Kernels { get; init; }
+
     [Description("The GPU memory that it takes. Null when device is.")]
     public long? GpuBytes { get; init; }
 

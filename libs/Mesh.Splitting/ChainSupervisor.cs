@@ -38,6 +38,7 @@ internal sealed partial class ChainSupervisor(
             var chain = _planned ?? new([.. _current.Stages.Zip(_current.Steps.Links, (stage, link) => stage.Assignment.Described with
             {
                 Offload = stage.Stage.Card.Offload,
+                Kernels = stage.Stage.Card.Kernels,
                 ComputeMilliseconds = link.ComputeMilliseconds,
                 LinkMilliseconds = link.LinkMilliseconds,
             })]);

@@ -14,6 +14,7 @@ public static class MachineStatus
     public const int MostCount = 1 << 16;
     private const long MostBytesPerToken = 1L << 28;
     private const int MostTokens = 1 << 24, MostReasonLength = 2000, MostLineLength = 1000, MostNameLength = 100, MostGpus = 16;
+    private const int MaxKernelsLength = 32;
     private const float MostSpeed = 1e7f;
     private static readonly TimeSpan LongestKeepAlive = TimeSpan.FromDays(3650);
 
@@ -90,6 +91,7 @@ public static class MachineStatus
         TokensPerSecond = Clamp(card.TokensPerSecond, MostSpeed),
         PromptTokensPerSecond = Clamp(card.PromptTokensPerSecond, MostSpeed),
         Threads = Math.Clamp(card.Threads, 0, MostCount),
+        Kernels = Line(card.Kernels, MaxKernelsLength),
         Sampling = card.Sampling?.Checked(card.VocabularySize),
         DraftCost = Clamp(card.DraftCost, 1),
         Offload = card.Offload is { } offload ? Clean(offload) : null,

@@ -159,7 +159,8 @@ internal sealed class ScriptedWorkers : IReplicaHost, IRunners, IRunner, ITokeni
 
     public void Change(string name, Func<ModelCard, ModelCard> change) => this[name].Change(status => status with { Model = change(status.Model!) });
 
-    public void Offload(string name, Offload offload) => Change(name, card => card with { Offload = offload });
+    public void Offload(string name, Offload offload, string? kernels = null) =>
+        Change(name, card => card with { Offload = offload, Kernels = kernels });
 
     public void Align(string name, Alignment? alignment) => this[name].Change(status => status with { Alignment = alignment });
 

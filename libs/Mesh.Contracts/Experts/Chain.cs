@@ -28,6 +28,11 @@ public sealed record Chain(IReadOnlyList<ChainStage> Stages)
         CpuExpertLayers = all.Sum(one => one.CpuExpertLayers),
     };
 
+    /// <summary>Those of all stages, each once. Null if none has any.</summary>
+    [JsonIgnore]
+    public string? Kernels =>
+        string.Join(", ", Stages.Select(stage => stage.Kernels).OfType<string>().Distinct()) is { Length: > 0 } names ? names : null;
+
     /// <summary>Why answers wait, for people: a stage is being replaced. Null while it computes.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Pause { get; init; }
@@ -40,6 +45,10 @@ public sealed record ChainStage(string Host, bool IsJoined, LayerRange Layers, l
     /// <summary>Null until it is loaded.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public Offload? Offload { get; init; }
+
+    /// <inheritdoc cref="ModelCard.Kernels"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Kernels { get; init; }
 
     /// <summary>Milliseconds that a recent token has spent in this stage; 0 until one is measured.</summary>
     public float ComputeMilliseconds { get; init; }

@@ -41,6 +41,11 @@ public sealed class MachineStatusTests
         }, "sam").Model!;
     }
 
+    [Theory, InlineData("mesh avx512", "mesh avx512"), InlineData("\e[2Jggml\nzen4\u202e", "[2Jggml zen4"), InlineData("\0", null)]
+    [InlineData("a name that is much too long for a column", "a name that is much too long for")]
+    public void The_name_of_its_kernels_is_a_short_plain_line(string told, string? clean) =>
+        Assert.Equal(clean, MachineStatus.CleanCard(Clean(null).Model! with { Kernels = told }, "sam").Kernels);
+
     [Fact]
     public void Its_reason_cannot_steer_a_terminal() =>
         Assert.Equal("[2Jno room", MachineStatus.Clean(new() { Id = ExpertId.Parse("sam"), State = ExpertState.Refused, Reason = "\e[2Jno\nroom" }, "sam").Reason);

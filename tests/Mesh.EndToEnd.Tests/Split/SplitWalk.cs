@@ -88,6 +88,7 @@ public abstract class SplitWalk(SmallMesh mesh) : IAsyncLifetime
             var said = await RunAsync(command);
             Assert.All(await HostsAsync(), host => Assert.Contains(host, said));
         }
+        Assert.Matches("layers? .*, kernels (mesh|ggml)", await RunAsync("ps"));
     }
 
     private async Task LoseAStageForGoodAsync()

@@ -5,7 +5,10 @@ namespace Mesh.Tool.Tests.Machines;
 
 public sealed class SplitListTests : ServedTests
 {
-    private const string Stage = """{"host":"sam","first_layer":4,"last_layer":11,"memory_bytes":3100000000,"device":"cpu","compute_share":0.4,"link_share":0.1}""";
+    private const string Stage = """
+        {"host":"sam","first_layer":4,"last_layer":11,"memory_bytes":3100000000,"device":"cpu","kernels":"mesh avx2",
+         "compute_share":0.4,"link_share":0.1}
+        """;
 
     private const string Experts = $$"""
         {"complete":true,"experts":[
@@ -21,7 +24,8 @@ public sealed class SplitListTests : ServedTests
 
     [Theory, InlineData("ps"), InlineData("machines")]
     public async Task The_chain_follows_the_table(string command) => Assert.Contains(
-        "big is split:\n  layers 4-11 on sam: 3.1 GB, CPU, 40 % of a token's time, link 10 %\n  Answers are waiting: A stage is replaced.", await OutputAsync(command));
+        "big is split:\n  layers 4-11 on sam: 3.1 GB, CPU, kernels mesh avx2, 40 % of a token's time, link 10 %\n"
+        + "  Answers are waiting: A stage is replaced.", await OutputAsync(command));
 
     [Theory, InlineData("ps"), InlineData("list")]
     public async Task A_model_that_waits_says_how_much_is_missing(string command) => Assert.Contains("huge is waiting for memory: 4 GB are missing.", await OutputAsync(command));

@@ -19,7 +19,7 @@ public sealed class ModelListsTests
         await router.UnloadAsync("beta");
 
         var table = (await command.RunAsync("ps")).Output;
-        Assert.Matches("Heron-4B:Q8_0 +worker-1 +9.0 MB +- +512 +1000 +0 +no time limit", table);
+        Assert.Matches("Heron-4B:Q8_0 +worker-1 +9.0 MB +- +- +512 +1000 +0 +no time limit", table);
         Assert.DoesNotContain("beta", table);
         var running = JsonElement.Parse((await command.RunAsync("ps", "--json")).Output).GetProperty("experts");
         Assert.Equal("heron-4b-q8_0", Assert.Single(running.EnumerateArray()).GetProperty("id").GetString());
@@ -78,20 +78,21 @@ public sealed class ModelListsTests
         await using var router = await RouterHost.StartAsync(new ScriptedWorkers("all", "part", "none", "gone"));
         const string Gpu = "CUDA0 (RTX [4090])";
         router.Experts.Offload("all", new(Gpu, 5, 5, 8_000_000));
-        router.Experts.Offload("part", new(Gpu, 2, 5, 3_000_000, "The GPU is full."));
-        router.Experts.Offload("none", new(Hardware.Cpu, 0, 5, 0));
-        router.Experts.Offload("gone", new(Gpu, 5, 5, 8_000_000));
+        router.Experts.Offload("part", new(Gpu, 2, 5, 3_000_000, "The GPU is full."), "mesh avx512");
+        router.Experts.Offload("none", new(Hardware.Cpu, 0, 5, 0), "ggml zen4");
+        router.Experts.Offload("gone", new(Gpu, 4, 5, 8_000_000), "mesh avx512");
         await router.ApplyAsync();
         await router.UnloadAsync("gone");
         var command = new CommandLine(router.Address.ToString(), "");
 
         var experts = JsonElement.Parse((await command.RunAsync("experts", "--json")).Output).GetProperty("experts").EnumerateArray();
-        string[] fields = ["id", "device", "gpu_layers", "layers", "gpu_bytes", "device_reason"];
-        Assert.Equal([$"all|{Gpu}|5|5|8000000|", "gone|||||", "none|cpu|0|5|0|", $"part|{Gpu}|2|5|3000000|The GPU is full."],
+        string[] fields = ["id", "device", "gpu_layers", "layers", "gpu_bytes", "device_reason", "kernels"];
+        Assert.Equal(
+            [$"all|{Gpu}|5|5|8000000||", "gone||||||", "none|cpu|0|5|0||ggml zen4", $"part|{Gpu}|2|5|3000000|The GPU is full.|mesh avx512"],
             experts.Select(expert => string.Join('|', fields.Select(expert.GetProperty))).Order());
 
         var table = (await command.RunAsync("ps")).Output;
-        foreach (var row in (string[])["all .* 100% GPU", "part .* 60%/40% CPU/GPU", "none .* 100% CPU"])
+        foreach (var row in (string[])["all .* 100% GPU +- ", "part .* 60%/40% CPU/GPU +mesh avx512", "none .* 100% CPU +ggml zen4"])
             Assert.Matches(row, table);
         Assert.Contains($"part: 2 of 5 layers on {Gpu}. The GPU is full.", table);
         Assert.Matches("part .* The GPU is full.* 60%/40% CPU/GPU", (await command.RunAsync("experts")).Output);

@@ -109,7 +109,8 @@ internal sealed record ExpertAnswer(
     string? Name = null, IReadOnlyList<string>? Aliases = null, string? Pool = null, bool? Loaded = null, long UsedBytes = 0, DateTimeOffset? ExpiresAt = null,
     string? Device = null, int? GpuLayers = null, int? Layers = null, string? DeviceReason = null, string? ReplicaOf = null, string? OnlyByName = null, int? CpuExpertLayers = null,
     string? SourceHash = null, bool? Kept = null, ChainAnswer? Chain = null, long? MissingBytes = null, string? OnServer = null,
-    RoleAnswer? InMesh = null, string? Machine = null, IReadOnlyList<string>? Ensembles = null, string? AnsweredBy = null)
+    RoleAnswer? InMesh = null, string? Machine = null, IReadOnlyList<string>? Ensembles = null, string? AnsweredBy = null,
+    string? Kernels = null)
 {
     public string Called => Name ?? Id;
 

@@ -19,7 +19,7 @@ internal static class PsVerb
 {
     public static Command Create(Terminal terminal)
     {
-        var command = new Verb("ps", "List loaded models, with memory, processor, speed and stages.", "mesh ps");
+        var command = new Verb("ps", "List loaded models, with memory, processor, kernels, speed and stages.", "mesh ps");
         var mesh = new MeshOptions(command, terminal);
         command.Does(terminal, async (arguments, cancellationToken) =>
         {
@@ -68,7 +68,7 @@ internal static class PsVerb
     private static Table TableOf(ExpertAnswer[] experts, DateTimeOffset now)
     {
         // Borders would take too much of a narrow terminal.
-        var table = Tables.Table("model", "where", "memory", "processor", "context", "tokens/s", "sessions", "until").NoBorder();
+        var table = Tables.Table("model", "where", "memory", "processor", "kernels", "context", "tokens/s", "sessions", "until").NoBorder();
         if (experts.Any(expert => expert.ReplicaOf is not null))
             table.AddColumn("replica of");
         foreach (var expert in experts)
@@ -80,6 +80,7 @@ internal static class PsVerb
                     : expert.OnServer is { } server ? $"server {server}" : expert.Worker ?? "-",
                 (expert.UsedBytes > 0 ? expert.UsedBytes : expert.Model?.MemoryBytes) is > 0 and var bytes ? Sizes.Of(bytes) : "-",
                 expert.Processor ?? "-",
+                expert.Kernels ?? "-",
                 expert.Model?.ContextLength is > 0 and var context ? $"{context}" : "-",
                 expert.Model?.TokensPerSecond is > 0 and var speed ? speed.ToString(speed < 100 ? "0.0" : "0", CultureInfo.InvariantCulture) : "-",
                 $"{expert.ActiveSessions}",
