@@ -15,16 +15,19 @@ internal sealed unsafe class BareStage : IDisposable
     private readonly StageFacts? _stage;
     private readonly ModelHandle _model;
 
-    public BareStage(string path, bool isUnified = true, WeightsSplit? split = null)
+    public BareStage(
+        string path, bool isUnified = true, WeightsSplit? split = null, KernelSource kernels = KernelSource.Auto,
+        Func<ContextParams, ContextParams>? with = null)
     {
         var file = GgufFile.Read(path);
         (_facts, _stage) = (ModelFacts.Read(file), StageFacts.Read(file));
-        _model = ModelHandle.Load(path, KernelChoice.For(path), split: split);
+        _model = ModelHandle.Load(path, KernelChoice.For(path, kernels), split: split);
         Table = _stage is { IsFirst: true } ? TokenTable.Open(file) : null;
         Tap = _stage is { IsLast: false } ? new(_facts.Architecture, _stage.Layers.Count, _facts.Embedding, BatchTokens) : null;
         var parameters = ContextHandle.DefaultParams() with { Cells = Sequences * 768, BatchTokens = BatchTokens, MicroBatchTokens = 96, MaxSequences = Sequences };
         parameters = parameters with { Threads = 1, BatchThreads = 1, UnifiedKv = Convert.ToByte(isUnified), SwaFull = Convert.ToByte(!isUnified) };
-        Context = ContextHandle.Create(_model, Tap?.Attach(parameters) ?? parameters);
+        parameters = Tap?.Attach(parameters) ?? parameters;
+        Context = ContextHandle.Create(_model, with?.Invoke(parameters) ?? parameters);
     }
 
     public ContextHandle Context { get; }
