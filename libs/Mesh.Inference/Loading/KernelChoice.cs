@@ -19,7 +19,9 @@ internal static class KernelChoice
     {
         LlamaLibrary.EnsureLoaded();
         var header = HeaderOf(modelPath);
-        var types = header?.File.Tensors.Select(tensor => tensor.Type).ToHashSet() ?? [];
+        // Only the blocks count: a stage's token embedding can be a placeholder of another type.
+        var types = header?.File.Tensors.Where(tensor => tensor.Name.StartsWith("blk.", StringComparison.Ordinal))
+            .Select(tensor => tensor.Type).ToHashSet() ?? [];
         return source == KernelSource.Auto && types.Any(type => Product.Serves((WeightType)type))
             && InstructionsFor(CpuVariant.Named, InstructionSets.Supported) is { } own && GraphOperations.Loaded is not null
             ? new(VariantFor(header), own, Repacks: types.Contains(Q2_K))

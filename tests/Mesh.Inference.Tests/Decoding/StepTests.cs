@@ -116,10 +116,15 @@ public abstract class StepContract(ArithmeticFixture fixture)
     [Fact]
     public async Task The_continuation_is_the_experts_own_greedy_choice_and_leaves_no_trace()
     {
-        var expected = _bare.Greedy(Text, 6);
         var session = new Session(_expert);
         var reply = await session.StepAsync(0, Text, continuation: 6);
-        Assert.Equal(expected, reply.Continuation.ToArray());
+        var continuation = reply.Continuation.ToArray();
+        Assert.Equal(6, continuation.Length);
+        // Two tokens are nearly equal in the last place, and rounding decides between them.
+        foreach (var (token, row) in continuation.Zip(_bare.LogProbabilities([.. Text, .. continuation])[(Text.Length - 1)..]))
+        {
+            Assert.Equal(row.Max(), row[token], Session.Noise / 4);
+        }
         reply = await session.StepAsync(Text.Length, [90], scores: 1);
         var rows = _bare.LogProbabilities([.. Text, 90]);
         Session.AssertNear(rows[^1], reply.Distributions[0]);
