@@ -6,7 +6,8 @@ using Mesh.Platform.Catalog;
 namespace AppHost.Starting;
 
 /// <summary>
-/// Experts on one file share its weights within a worker. Two workers would each keep a copy, because llama.cpp repacks most kinds of weights into private memory.
+/// Experts on one file share its weights within a worker. Two workers would each count them against their budget,
+/// and each keep a copy on a GPU, or where ggml's kernels repack them.
 /// </summary>
 internal static class SharedModels
 {

@@ -26,7 +26,7 @@ public sealed class LlamaModel : IDisposable
             LlamaLibrary.EnsureLoaded();
             LlamaLog.Logger = logger;
             var kernels = KernelChoice.For(Spec.ModelPath, Options.Kernels);
-            _weights = SharedWeights.Take(Spec.ModelPath, kernels, gpu, plan.LoadsHeadLayer, Plan.Rope, progress);
+            _weights = SharedWeights.Take(Spec.ModelPath, Plan.File, kernels, gpu, plan.LoadsHeadLayer, Plan.Rope, progress);
             if (!Weights.HasDecoder)
                 throw new ModelLoadException($"A model of architecture '{Plan.Facts.Architecture}' does not generate text.");
             if (FileStamp.Of(Spec.ModelPath).Id != Plan.Header.Weights.Id)

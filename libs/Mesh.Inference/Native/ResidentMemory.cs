@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
-using Mesh.Platform.Catalog;
 
 namespace Mesh.Inference.Native;
 
@@ -20,24 +19,25 @@ internal static partial class ResidentMemory
     }
 
     /// <summary>
-    /// Weights that llama.cpp repacks are copied out of the mapped file, whose pages would count a second time. They stay in the page cache, and those that are
-    /// used come back from there. For the thread that loads this model, inside its <see cref="BeginChange"/>.
+    /// llama.cpp makes every page of a mapped file resident. Released ones stay in the page cache, and those that are used come back from there.
+    /// For the thread that loads this model, inside its <see cref="BeginChange"/>.
     /// </summary>
-    public static void ReleasePagesOf(string model)
+    public static void Release(IEnumerable<(string File, long Start, long End)> ranges)
     {
         if (!OperatingSystem.IsLinux())
             return;
         try
         {
-            string[] files = [.. SplitFile.All(model).Select(part => " " + (File.ResolveLinkTarget(part, returnFinalTarget: true)?.FullName ?? Path.GetFullPath(part)))];
+            var files = ranges.ToLookup(
+                range => " " + (File.ResolveLinkTarget(range.File, returnFinalTarget: true)?.FullName ?? Path.GetFullPath(range.File)));
             lock (Gate)
             {
                 // A range that another thread unmaps meanwhile could be reused for data, and this advice would erase that.
                 if (s_changes > 1)
                     return;
                 foreach (var line in File.ReadAllLines("/proc/self/maps"))
-                    if (files.Any(file => line.EndsWith(file, StringComparison.Ordinal)) && line.Split(['-', ' '], 3) is [var from, var to, ['r', '-', '-', 's', ..]])
-                        _ = madvise(Address(from), Address(to) - Address(from), DontNeed);
+                    foreach (var (_, start, end) in files.Where(file => line.EndsWith(file.Key, StringComparison.Ordinal)).SelectMany(file => file))
+                        Release(line, start, end);
             }
         }
         catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
@@ -60,7 +60,19 @@ internal static partial class ResidentMemory
         }
     }
 
-    private static nuint Address(string hex) => nuint.Parse(hex, NumberStyles.HexNumber, CultureInfo.InvariantCulture);
+    /// <summary>Releases the whole pages that a line of /proc/self/maps has between these two offsets of its file.</summary>
+    private static void Release(string mapping, long start, long end)
+    {
+        if (mapping.Split(' ', 4) is not [var addresses, "r--s", var hex, _] || addresses.Split('-') is not [var first, var last])
+            return;
+        var (address, offset, page) = (Number(first), Number(hex), Environment.SystemPageSize);
+        var from = (Math.Max(start - offset, 0) + page - 1) / page * page;
+        var to = Math.Min(end - offset, Number(last) - address) / page * page;
+        if (from < to)
+            _ = madvise((nuint)(address + from), (nuint)(to - from), DontNeed);
+    }
+
+    private static long Number(string hex) => long.Parse(hex, NumberStyles.HexNumber, CultureInfo.InvariantCulture);
 
     public readonly struct Change : IDisposable
     {

@@ -48,7 +48,7 @@ public sealed class WorkerOptions : IValidatableObject
     public bool Standby { get; set; } = true;
 
     /// <summary>Maximum total size of preloaded models.</summary>
-    /// <remarks>Most weights are private memory once they are loaded, so each is a second copy on its machine.</remarks>
+    /// <remarks>Weights that ggml's kernels repack are private memory, so each is a second copy on its machine.</remarks>
     [Range(0, long.MaxValue)]
     public long StandbyBytes { get; set; } = 64L << 20;
 
