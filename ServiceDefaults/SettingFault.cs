@@ -7,7 +7,7 @@ using Microsoft.Extensions.Options;
 namespace ServiceDefaults;
 
 /// <summary>Tells a start that failed by a setting or a file from one that failed by a bug.</summary>
-internal static partial class SettingFault
+public static partial class SettingFault
 {
     /// <returns>The faults, a line each; null when no setting and no file is at fault.</returns>
     public static IReadOnlyList<string>? Lines(Exception fault) => fault switch

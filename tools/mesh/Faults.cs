@@ -1,6 +1,7 @@
 using Mesh.Contracts.Texts;
 using Mesh.Governance.Acts;
 using Mesh.Platform.Processes;
+using ServiceDefaults;
 using Spectre.Console;
 
 namespace Mesh.Tool;
@@ -37,6 +38,7 @@ internal static class Faults
     {
         // NSec's own message names no remedy.
         Write(error, (fault.InnerException is DllNotFoundException or PlatformNotSupportedException ? VisualCpp.Lack : null)
+            ?? (fault is InvalidOperationException && SettingFault.Lines(fault) is [var setting] ? setting : null)
             ?? $"The command failed: {fault.Message} ({fault.GetType().Name} in {fault.TargetSite?.DeclaringType?.Name}.{fault.TargetSite?.Name})");
         return ExitCode.Refused;
     }
