@@ -25,7 +25,7 @@ public sealed class PerplexityTests(ITestOutputHelper output)
         using var tokenizer = ModelTokenizer.Load(model.Path);
         var lines = File.ReadLines(Path.Combine(Checkout.Root, "models", "eval", "scripture.jsonl"));
         var tokens = tokenizer.Encode(string.Join('\n', lines.Select(line => (string?)JsonNode.Parse(line)!["text"])), parseSpecial: true)[..Tokens];
-        using KernelContext ours = new(model.Path, KernelSource.Auto), theirs = new(model.Path, KernelSource.Ggml);
+        using KernelContext ours = new(model.Path, KernelSource.Auto, OneThread), theirs = new(model.Path, KernelSource.Ggml, OneThread);
 
         var (actual, expected) = (Perplexity(ours, tokens), Perplexity(theirs, tokens));
 
@@ -34,6 +34,9 @@ public sealed class PerplexityTests(ITestOutputHelper output)
         Assert.Empty(ours.Census.Left);
         Assert.InRange(actual / expected, 0.995, 1.005);
     }
+
+    /// <summary>Other tests run beside this one, and two threads would wait for each other.</summary>
+    private static ContextParams OneThread(ContextParams parameters) => parameters with { Threads = 1, BatchThreads = 1 };
 
     private static double Perplexity(KernelContext reader, int[] tokens)
     {
