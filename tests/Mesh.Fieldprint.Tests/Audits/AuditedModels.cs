@@ -1,6 +1,7 @@
 using Mesh.Contracts.Experts;
 using Mesh.Fieldprint.Audits;
 using Mesh.Fieldprint.Records;
+using Mesh.Inference;
 using Mesh.Inference.Experts;
 using Mesh.Inference.Tokenizer;
 using Mesh.Testing;
@@ -31,9 +32,13 @@ public class AuditedModels : IAsyncLifetime
         _folder.Dispose();
     }
 
-    internal async Task<LlamaExpert> LoadAsync(string path, int? threads = null, params AdapterSpec[] adapters)
+    internal Task<LlamaExpert> LoadAsync(string path, int? threads = null, params AdapterSpec[] adapters) =>
+        LoadAsync(path, KernelSource.Auto, threads, adapters);
+
+    internal async Task<LlamaExpert> LoadAsync(string path, KernelSource kernels, int? threads = null, params AdapterSpec[] adapters)
     {
-        var expert = await LlamaExpert.LoadAsync(new() { Id = ExpertId.Parse("audited"), ModelPath = path, Threads = threads, Adapters = adapters }, new(), NullLogger.Instance);
+        var spec = new ExpertSpec { Id = ExpertId.Parse("audited"), ModelPath = path, Threads = threads, Adapters = adapters };
+        var expert = await LlamaExpert.LoadAsync(spec, new() { Kernels = kernels }, NullLogger.Instance);
         _loaded.Add(expert);
         return expert;
     }
@@ -46,10 +51,10 @@ public class AuditedModels : IAsyncLifetime
         return LoadAsync(path);
     }
 
-    internal async Task<AuditTest> AuditAsync(AuditTest test, IReadOnlyList<Exchange> session)
+    internal async Task<AuditTest> AuditAsync(AuditTest test, IReadOnlyList<Exchange> session, LlamaExpert? reference = null)
     {
         var comparisons = new List<PrintComparison>();
-        await foreach (var step in new ReplayReader(Equal).CompareAsync(SessionReplay.Read(session)))
+        await foreach (var step in new ReplayReader(reference ?? Equal).CompareAsync(SessionReplay.Read(session)))
             comparisons.AddRange(step);
         return test.Add(comparisons, PrintLimits.For(Equal.Card.Parameters));
     }

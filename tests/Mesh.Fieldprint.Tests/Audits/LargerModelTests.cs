@@ -2,6 +2,7 @@ using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
 using Mesh.Fieldprint.Audits;
 using Mesh.Fieldprint.Records;
+using Mesh.Inference;
 using Mesh.Testing;
 
 namespace Mesh.Fieldprint.Tests.Audits;
@@ -27,6 +28,17 @@ public sealed class LargerModelTests : IClassFixture<LargerModels>
     /// <summary>Sessions of 32 answers that were recorded with these kernels; whatever this machine has audits them.</summary>
     [SkippableTheory, InlineData("x64"), InlineData("sse42"), InlineData("ivybridge"), InlineData("haswell")]
     public async Task Other_kernels_are_honest(string kernels) => AssertHonest(await AuditAsync(kernels));
+
+    [SkippableTheory, InlineData(1), InlineData(16)]
+    public async Task The_meshs_kernels_and_ggmls_do_not_accuse_each_other(int perStep)
+    {
+        OwnKernels.SkipIfMissing();
+        var (ours, theirs) = (await _models.LoadAsync(_models.Declared), await _models.LoadAsync(_models.Declared, KernelSource.Ggml));
+        Assert.Equal(("mesh", "ggml"), (ours.Card.Kernels![..4], theirs.Card.Kernels![..4]));
+        var text = _models.Tokenizer.Encode(Text).AsMemory(0, Length);
+        foreach (var (answers, audits) in new[] { (ours, theirs), (theirs, ours) })
+            AssertHonest(await _models.AuditAsync(new(), await TextSession.RecordAsync(answers, text, perStep, perStep), audits));
+    }
 
     [SkippableTheory, InlineData(1, 1), InlineData(2, 16), Trait("Suite", "Full")]
     public async Task Other_batch_shapes_and_threads_are_honest(int threads, int perStep) =>

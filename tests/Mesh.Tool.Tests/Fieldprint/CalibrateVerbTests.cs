@@ -13,8 +13,8 @@ public sealed class CalibrateVerbTests
     {
         using var folder = new TemporaryFolder();
         using var tokenizer = ModelTokenizer.Load(Samples.Model("code"));
-        var known = KernelNames.Find();
-        string[] kernels = [.. new[] { known[0], known[^1] }.Distinct()];
+        var known = KernelNames.WithOwn();
+        string[] kernels = [.. new[] { known[0], KernelNames.Find()[^1], known[^1] }.Distinct()];
         var file = Path.Combine(folder.Path, "limits.json");
         var ran = await RunAsync("--models", Samples.Model("code"), "--texts", "1", "--kernels", string.Join(';', kernels), "--out", file);
         Assert.True(ran.Code == 0, ran.Error);

@@ -18,7 +18,7 @@ internal static class CalibrateVerb
         var models = Bundled.ModelsOption();
         var most = CalibrationTexts.All.Count;
         var texts = new Option<int>("--texts") { Description = $"Texts per model, 1 to {most}.", DefaultValueFactory = _ => most / 2 };
-        var kernels = new Option<string?>("--kernels") { Description = "CPU kernels, separated by ';'. Default: all." };
+        var kernels = new Option<string?>("--kernels") { Description = "CPU kernels, such as 'mesh;haswell'. Default: all." };
         var output = new Option<string?>("--out") { Description = "Limits file to write." };
         var command = new Verb(
             "calibrate", "Measure how much honest answers differ between CPU kernels.",
@@ -67,7 +67,7 @@ internal static class CalibrateVerb
         try
         {
             using (ModelTokenizer.Load(spec.ModelPath))
-                return KernelNames.Find();
+                return KernelNames.WithOwn();
         }
         catch (ModelLoadException fault)
         {

@@ -1,11 +1,18 @@
 using System.Diagnostics;
+using Mesh.Kernels.Vectors;
 
 namespace Mesh.Tool.Fieldprint;
 
 /// <summary>What MESH_LLAMA_CPU can name on this machine.</summary>
 internal static class KernelNames
 {
+    /// <summary>The mesh's own kernels, as a worker on this machine chooses them.</summary>
+    public const string Own = "mesh";
+
     private const string Library = "ggml-cpu";
+
+    /// <summary>Those of <see cref="Find"/>, and <see cref="Own"/> where they run.</summary>
+    public static IReadOnlyList<string> WithOwn() => InstructionSets.Supported.Count > 0 ? [.. Find(), Own] : Find();
 
     /// <summary>Of the llama.cpp build that this process has loaded, so load something of it first.</summary>
     public static IReadOnlyList<string> Find()

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Mesh.Fieldprint.Records;
+using Mesh.Inference;
 
 namespace Mesh.Tool.Fieldprint;
 
@@ -13,7 +14,10 @@ internal static class KernelProcess
         var file = Path.GetTempFileName();
         try
         {
-            var (code, _, error) = await RunAsync(kernels, ["fieldprint", RecordVerb.Name, "--models", models, "--texts", $"{texts}", "--out", file], cancellationToken);
+            var (variant, source) = kernels == KernelNames.Own ? (null, KernelSource.Auto) : (kernels, KernelSource.Ggml);
+            var (code, _, error) = await RunAsync(
+                variant, ["fieldprint", RecordVerb.Name, "--models", models, "--texts", $"{texts}", "--kernels", $"{source}", "--out", file],
+                cancellationToken);
             return code == ExitCode.Ok ? Read(file) : throw new ToolException(ExitCode.Refused, error.Trim());
         }
         finally
@@ -22,7 +26,8 @@ internal static class KernelProcess
         }
     }
 
-    public static async Task<(int Code, string Output, string Error)> RunAsync(string kernels, IEnumerable<string> arguments, CancellationToken cancellationToken)
+    /// <param name="kernels">Null: the best for this processor.</param>
+    public static async Task<(int Code, string Output, string Error)> RunAsync(string? kernels, IEnumerable<string> arguments, CancellationToken cancellationToken)
     {
         var start = new ProcessStartInfo(Environment.ProcessPath!) { RedirectStandardOutput = true, RedirectStandardError = true };
         if (Path.GetFileNameWithoutExtension(Environment.ProcessPath) == "dotnet")

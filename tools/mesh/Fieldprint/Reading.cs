@@ -31,7 +31,8 @@ internal sealed record Reading(string Name, int? Threads, int PerStep, bool Toge
 
     /// <summary>A session for each way and text, the texts of one way one after the other.</summary>
     /// <exception cref="ModelLoadException">The model cannot run here.</exception>
-    public static async Task<IReadOnlyList<IReadOnlyList<Exchange>>> AllAsync(ExpertSpec spec, int count, CancellationToken cancellationToken)
+    public static async Task<IReadOnlyList<IReadOnlyList<Exchange>>> AllAsync(
+        ExpertSpec spec, InferenceOptions options, int count, CancellationToken cancellationToken)
     {
         using var tokenizer = ModelTokenizer.Load(spec.ModelPath);
         int[][] texts = [.. CalibrationTexts.All.Take(count).Select(t => tokenizer.Encode(t, addSpecial: true, parseSpecial: true))];
@@ -39,7 +40,7 @@ internal sealed record Reading(string Name, int? Threads, int PerStep, bool Toge
         foreach (var group in All.GroupBy(r => r.Threads))
         {
             var onCpu = spec with { Threads = group.Key, GpuLayers = 0 };
-            await using var expert = await LlamaExpert.LoadAsync(onCpu, new(), NullLogger.Instance, cancellationToken: cancellationToken);
+            await using var expert = await LlamaExpert.LoadAsync(onCpu, options, NullLogger.Instance, cancellationToken: cancellationToken);
             foreach (var reading in group)
                 sessions.AddRange(await reading.RecordAsync(expert, texts, cancellationToken));
         }

@@ -13,19 +13,21 @@ internal static class RecordVerb
     {
         var models = new Option<string>("--models") { Required = true };
         var texts = new Option<int>("--texts") { Required = true };
+        var kernels = new Option<KernelSource>("--kernels");
         var output = new Option<string>("--out") { Required = true };
         var command = new Verb(Name, "Read the calibration texts with the kernels of MESH_LLAMA_CPU.", "mesh fieldprint record --models models --texts 8 --out readings")
         {
-            models, texts, output,
+            models, texts, kernels, output,
         };
         command.Hidden = true;
         command.Does(terminal, async (arguments, cancellationToken) =>
         {
             try
             {
+                var options = new InferenceOptions { Kernels = arguments.GetValue(kernels) };
                 using var file = new BinaryWriter(File.Create(arguments.GetValue(output)!));
                 foreach (var spec in ModelCatalog.Read(arguments.GetValue(models)!, Environment.CurrentDirectory))
-                    foreach (var session in await Reading.AllAsync(spec, arguments.GetValue(texts), cancellationToken))
+                    foreach (var session in await Reading.AllAsync(spec, options, arguments.GetValue(texts), cancellationToken))
                         Recordings.Write(file, session);
                 return ExitCode.Ok;
             }
