@@ -12,6 +12,7 @@ internal static partial class ProductSource
         .. from project in Repository.Projects
            where project.Layer is not ("tests" or "bench")
            from file in Files(project, "*.cs")
+           where Path.GetFileName(file) != "GraphOperations.cs"   // the names of ggml's operations look like variables
            select File.ReadAllText(file),
     ];
 

@@ -49,7 +49,7 @@ internal sealed unsafe class NodeCensus : IDisposable
             return;
         var (type, isOwn) = ((WeightType)node->Source(0)->Type, node->Operation == _operations.Custom);
         if (!Product.Serves(type))
-            OwnsAttention |= isOwn && node->Source(3) is not null;
+            OwnsAttention |= isOwn && node->Source(3) is not null && node->Source(1)->Type == GraphNode.F16;
         else if (isOwn)
         {
             Own.Add(type);
