@@ -111,7 +111,8 @@ public sealed class AgreementTests
         Assert.DoesNotContain(WeightType.Q4_0, ours.Census.Own);
     }
 
-    private static float Distance(float[] expected, float[] actual) => TensorPrimitives.Distance<float>(expected, actual) / TensorPrimitives.Norm<float>(expected);
+    private static float Distance(float[] expected, float[] actual) =>
+        TensorPrimitives.Distance<float>(expected, actual) / TensorPrimitives.Norm<float>(expected);
 
     /// <returns>Of the context with the mesh's kernels, which have taken every product that they serve.</returns>
     private NodeCensus Compare(string path, Func<KernelContext, float[]> read, Func<ContextParams, ContextParams>? with = null)

@@ -61,8 +61,11 @@ public sealed class KernelChoiceTests
     }
 
     [Fact]
-    public async Task A_setting_that_names_no_kernels_is_refused() => Assert.Contains("give Auto or Ggml", (await Assert.ThrowsAsync<ModelLoadException>(
-        () => Session.LoadAsync(TestModels.Arithmetic, new() { Kernels = (KernelSource)7 }))).Message);
+    public async Task A_setting_that_names_no_kernels_is_refused()
+    {
+        var fault = await Assert.ThrowsAsync<ModelLoadException>(() => Session.LoadAsync(TestModels.Arithmetic, new() { Kernels = (KernelSource)7 }));
+        Assert.Contains("give Auto or Ggml", fault.Message);
+    }
 
     [Theory]
     [InlineData(null, 3, InstructionSet.Avx512), InlineData(null, 1, InstructionSet.Avx2), InlineData(null, 0, null)]

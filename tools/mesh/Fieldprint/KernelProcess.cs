@@ -27,7 +27,8 @@ internal static class KernelProcess
     }
 
     /// <param name="kernels">Null: the best for this processor.</param>
-    public static async Task<(int Code, string Output, string Error)> RunAsync(string? kernels, IEnumerable<string> arguments, CancellationToken cancellationToken)
+    public static async Task<(int Code, string Output, string Error)> RunAsync(
+        string? kernels, IEnumerable<string> arguments, CancellationToken cancellationToken)
     {
         var start = new ProcessStartInfo(Environment.ProcessPath!) { RedirectStandardOutput = true, RedirectStandardError = true };
         if (Path.GetFileNameWithoutExtension(Environment.ProcessPath) == "dotnet")
