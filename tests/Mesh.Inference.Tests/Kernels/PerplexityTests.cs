@@ -12,8 +12,8 @@ namespace Mesh.Inference.Tests.Kernels;
 [Trait("Suite", "Full")]
 public sealed class PerplexityTests(ITestOutputHelper output)
 {
-    /// <summary>Rounding moves each token's score by chance. With much fewer tokens, that alone can move their mean by 0.5 %.</summary>
-    private const int Tokens = 4096, TextLength = 256;
+    /// <summary>Rounding moves each token's score by chance. Over 4,096 tokens, that alone moves a perplexity by up to 0.6 %.</summary>
+    private const int Tokens = 12288, TextLength = 256;
 
     /// <summary>Of SmolLM2's matrices, only ffn_down has rows of whole blocks of 256 weights. The other types are given to all.</summary>
     [SkippableTheory, MemberData(nameof(AgreementTests.Types), MemberType = typeof(AgreementTests))]
@@ -23,7 +23,8 @@ public sealed class PerplexityTests(ITestOutputHelper output)
         var tensors = type is WeightType.Q4_K or WeightType.Q5_K or WeightType.Q6_K or WeightType.IQ4_XS ? "ffn_down" : "weight";
         using var model = new QuantizedModel(TestModels.SmolLm(), $"{type}", tensors);
         using var tokenizer = ModelTokenizer.Load(model.Path);
-        var lines = File.ReadLines(Path.Combine(Checkout.Root, "models", "eval", "scripture.jsonl"));
+        var lines = ((string[])["scripture", "unix", "lexicon"])
+            .SelectMany(domain => File.ReadLines(Path.Combine(Checkout.Root, "models", "eval", $"{domain}.jsonl")));
         var tokens = tokenizer.Encode(string.Join('\n', lines.Select(line => (string?)JsonNode.Parse(line)!["text"])), parseSpecial: true)[..Tokens];
         using KernelContext ours = new(model.Path, KernelSource.Auto, OneThread), theirs = new(model.Path, KernelSource.Ggml, OneThread);
 
