@@ -1,5 +1,7 @@
 using System.Runtime.Intrinsics.X86;
+using Mesh.Inference.Gguf;
 using Mesh.Inference.Native;
+using Mesh.Kernels;
 using Mesh.Kernels.Products;
 using Mesh.Kernels.Vectors;
 
@@ -26,6 +28,15 @@ internal static class KernelChoice
             && InstructionsFor(CpuVariant.Named, InstructionSets.Supported) is { } own && GraphOperations.Loaded is not null
             ? new(VariantFor(header), own, Repacks: types.Contains(Q2_K))
             : new(VariantFor(header));
+    }
+
+    /// <summary>On a thread of its own, because llama.cpp loads a file with one core.</summary>
+    public static void BeginCompiling(KernelSet kernels, GgufFile file)
+    {
+        if (kernels.Own is not { } instructions)
+            return;
+        WeightType[] types = [.. file.Tensors.Select(tensor => (WeightType)tensor.Type).Distinct().Where(Product.Serves)];
+        _ = Task.Factory.StartNew(() => Compilation.Prepare(instructions, types), default, TaskCreationOptions.LongRunning, TaskScheduler.Default);
     }
 
     /// <summary>MESH_LLAMA_CPU stands for a kind of processor, and holds the mesh's kernels to its instructions too.</summary>

@@ -42,6 +42,8 @@ internal sealed class SharedWeights : IDisposable
                     weights._place?.Dispose();
                     weights._place = load.PlaceWeights();
                     var split = weights._place.Split;
+                    if (!split.IsWhole)
+                        KernelChoice.BeginCompiling(kernels, file);
                     var releasing = file.Length < ModelPlan.SmallModel ? progress
                         : kernels.Repacks || split.Gpus.Count > 0 ? ReleasingAll(path, progress) : ReleasingTables(file, progress);
                     weights._model = ModelHandle.Load(path, kernels, releasing, split, withHead, rope);
