@@ -14,7 +14,7 @@ public static unsafe class Compilation
         const int Columns = 256, Bytes = Columns * sizeof(float);
         using var workspace = new Workspace(instructions);
         fixed (byte* zeros = new byte[Bytes], results = new byte[Bytes])
-            foreach (var tokens in (ReadOnlySpan<int>)[1, 8, 4, 2, 3, 5, 6, 7])
+            foreach (var tokens in (ReadOnlySpan<int>)[1, 9, 4, 2, 3, 5, 6, 7])
             {
                 // Without strides, all rows are the same one.
                 var inputs = new View { Data = zeros, Columns = Columns, Rows = tokens, Matrices = 1, Batches = 1 };
