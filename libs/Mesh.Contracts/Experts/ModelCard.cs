@@ -106,7 +106,7 @@ public sealed record ModelCard
 
     public int Threads { get; init; }
 
-    /// <summary>Whose kernels its layers on the CPU use, such as <c>mesh avx512</c> or <c>ggml zen4</c>. Null until it is loaded, and without such layers.</summary>
+    /// <summary>Whose kernels its layers on the CPU use: <c>mesh avx512</c>, say. Null until it is loaded, and without such layers.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Kernels { get; init; }
 

@@ -15,19 +15,23 @@ internal static class KernelChoice
     /// <summary>The one type that ggml repacks on x64, and that the mesh's kernels do not serve.</summary>
     private const uint Q2_K = 10;
 
+    /// <summary>ggml's variant with AMX, which .NET lacks. It keeps the products of the weights that it repacks.</summary>
+    internal const string Amx = "sapphirerapids";
+
     private static readonly string[] Narrow = ["alderlake", "haswell"];
 
     public static KernelSet For(string modelPath, KernelSource source = KernelSource.Auto)
     {
         LlamaLibrary.EnsureLoaded();
         var header = HeaderOf(modelPath);
+        var variant = VariantFor(header);
         // Only the blocks count: a stage's token embedding can be a placeholder of another type.
         var types = header?.File.Tensors.Where(tensor => tensor.Name.StartsWith("blk.", StringComparison.Ordinal))
             .Select(tensor => tensor.Type).ToHashSet() ?? [];
         return source == KernelSource.Auto && types.Any(type => Product.Serves((WeightType)type))
             && InstructionsFor(CpuVariant.Named, InstructionSets.Supported) is { } own && GraphOperations.Loaded is not null
-            ? new(VariantFor(header), own, Repacks: types.Contains(Q2_K))
-            : new(VariantFor(header));
+            ? new(variant, own, Repacks: types.Contains(Q2_K) || variant?.Name == Amx)
+            : new(variant);
     }
 
     /// <summary>On a thread of its own, because llama.cpp loads a file with one core.</summary>

@@ -11,5 +11,10 @@ internal sealed record KernelSet(CpuVariant? Variant, InstructionSet? Own = null
     /// <summary>For a model that computes nothing.</summary>
     public static KernelSet Any { get; } = new(Variant: null);
 
-    public string Name => Own is { } own ? $"mesh {own.ToString().ToLowerInvariant()}" : $"ggml {Variant?.Name}".TrimEnd();
+    public string Name => (Own, Repacks) switch
+    {
+        (null, _) => $"ggml {Variant?.Name}".TrimEnd(),
+        (_, true) => $"mesh {Own}+ggml".ToLowerInvariant(),
+        _ => $"mesh {Own}".ToLowerInvariant(),
+    };
 }

@@ -50,7 +50,8 @@ internal sealed unsafe partial class ModelHandle() : SafeHandle(0, ownsHandle: t
 
     /// <summary>The vocabulary and the shapes, without memory for the weights.</summary>
     /// <exception cref="ModelLoadException">llama.cpp refused the file.</exception>
-    public static ModelHandle LoadShapes(string path) => Load(path, vocabularyOnly: false, KernelSet.Any, progress: null, split: null, replaced: null, shapesOnly: true);
+    public static ModelHandle LoadShapes(string path) =>
+        Load(path, vocabularyOnly: false, KernelSet.Any, progress: null, split: null, replaced: null, shapesOnly: true);
 
     private static ModelHandle Load(
         string path, bool vocabularyOnly, KernelSet kernels, Func<float, bool>? progress, WeightsSplit? split, HeaderOverride? replaced,

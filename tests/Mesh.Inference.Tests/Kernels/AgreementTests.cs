@@ -47,6 +47,23 @@ public sealed class AgreementTests
         Assert.True(census is { OwnsExperts: true, OwnsAttention: true });
     }
 
+    /// <summary>Tokens are taken back, so that an earlier state of the delta rule's is read.</summary>
+    [SkippableTheory, InlineData(0), InlineData(3)]
+    public void Recurrent_layers_agree(int snapshots)
+    {
+        using var model = new QuantizedModel(TodayModels.Path("qwen35"), "Q8_0");
+        var census = Compare(model.Path, reader =>
+        {
+            var logits = reader.Read();
+            Assert.Equal(DecodeResult.Ok, reader.Decode([5, 6, 7, 8], position: 46));
+            var back = Math.Min(reader.Context.Snapshots, 2);
+            Assert.True(reader.Context.Remove(0, from: 50 - back));
+            Assert.Equal(DecodeResult.Ok, reader.Decode([9], position: 50 - back));
+            return snapshots == 0 ? logits : reader.Context.Logits(0, reader.VocabularySize).ToArray();
+        }, parameters => parameters with { RecurrentSnapshots = (uint)snapshots });
+        Assert.Equal(LlamaLibrary.Layout == LlamaLayout.Ggml029, census.OwnsDeltaRule);
+    }
+
     [SkippableFact]
     public void A_model_with_an_adapter_agrees()
     {

@@ -13,7 +13,9 @@ internal sealed class KernelContext : IDisposable
 
     public KernelContext(string path, KernelSource source, Func<ContextParams, ContextParams>? with = null)
     {
-        Model = ModelHandle.Load(path, KernelChoice.For(path, source));
+        // With AMX, ggml would keep most products.
+        var kernels = KernelChoice.For(path, source);
+        Model = ModelHandle.Load(path, kernels is { Own: not null, Variant.Name: KernelChoice.Amx } ? kernels with { Repacks = false } : kernels);
         var parameters = ContextHandle.DefaultParams() with { Cells = MaxTokens, Threads = 2, BatchThreads = 2 };
         Context = ContextHandle.Create(Model, Census.Attach(with?.Invoke(parameters) ?? parameters));
     }

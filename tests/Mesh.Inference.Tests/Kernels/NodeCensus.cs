@@ -26,6 +26,8 @@ internal sealed unsafe class NodeCensus : IDisposable
 
     public bool OwnsAttention { get; private set; }
 
+    public bool OwnsDeltaRule { get; private set; }
+
     public ContextParams Attach(ContextParams parameters)
     {
         _next = (Inspect)parameters.EvalCallback;
@@ -48,6 +50,7 @@ internal sealed unsafe class NodeCensus : IDisposable
         if (node->Source(0) is null)
             return;
         var (type, isOwn) = ((WeightType)node->Source(0)->Type, node->Operation == _operations.Custom);
+        OwnsDeltaRule |= isOwn && node->Source(5) is not null && node->Source(1)->Type == GraphNode.F32;
         if (!Product.Serves(type))
             OwnsAttention |= isOwn && node->Source(3) is not null && node->Source(1)->Type == GraphNode.F16;
         else if (isOwn)

@@ -43,7 +43,7 @@ public sealed class KernelChoiceTests
         OwnKernels.SkipIfMissing();
         using var model = new QuantizedModel(TestModels.Arithmetic, attention, "attn", others);
         var kernels = KernelChoice.For(model.Path);
-        Assert.Equal((isOwn, repacks), (kernels.Own is not null, kernels.Repacks));
+        Assert.Equal((isOwn, repacks || kernels.Variant?.Name == KernelChoice.Amx), (kernels.Own is not null, kernels.Repacks));
     }
 
     [SkippableFact]

@@ -29,7 +29,7 @@ public sealed class ResidentWeightsTests
 
         var resident = File.ReadLines("/proc/self/smaps").SkipWhile(line => !line.EndsWith(file.Path, StringComparison.Ordinal))
             .First(line => line.StartsWith("Rss:", StringComparison.Ordinal));
-        var expected = kernels == KernelSource.Auto ? tensors.Sum(tensor => tensor.Bytes) - table : 0;
+        var expected = model.Weights.Kernels.Repacks ? 0 : tensors.Sum(tensor => tensor.Bytes) - table;
         Assert.InRange(1024 * long.Parse(resident[4..^2], CultureInfo.InvariantCulture), expected - table / 4, expected + table / 4);
     }
 }

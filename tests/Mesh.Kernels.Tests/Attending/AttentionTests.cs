@@ -106,7 +106,8 @@ public sealed unsafe class AttentionTests
 
     private static float[] Run(Team team, Attention attention, int threads)
     {
-        var outputs = new Span<float>(attention.Outputs.Data, attention.Outputs.Columns * attention.Outputs.Rows * attention.Outputs.Matrices * attention.Outputs.Batches);
+        var view = attention.Outputs;
+        var outputs = new Span<float>(view.Data, view.Columns * view.Rows * view.Matrices * view.Batches);
         outputs.Fill(float.NaN);
         team.Run(attention, threads);
         return outputs.ToArray();

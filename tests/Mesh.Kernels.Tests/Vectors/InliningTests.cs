@@ -33,7 +33,8 @@ public sealed partial class InliningTests
     }
 
     private static bool IsKernel(string method) =>
-        method.Split('\n', 2)[0].TrimEnd().EndsWith("(FullOpts)", StringComparison.Ordinal) && !method.StartsWith("Mesh.Kernels.Tests", StringComparison.Ordinal);
+        method.Split('\n', 2)[0].TrimEnd().EndsWith("(FullOpts)", StringComparison.Ordinal)
+        && !method.StartsWith("Mesh.Kernels.Tests", StringComparison.Ordinal);
 
     [GeneratedRegex(@"call +\[Mesh\.Kernels\.Vectors\.(Zmm|Ymm|Pair|Floats|Accumulators)")]
     private static partial Regex VectorCall();
