@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace Mesh.Contracts.Experts;
 
-/// <summary>Facts of a model. All but its speeds and its <see cref="Offload"/> come from the header of its file.</summary>
+/// <summary>Facts of a model. All but its speeds, its kernels and its <see cref="Offload"/> come from the header of its file.</summary>
 public sealed record ModelCard
 {
     public required string Name { get; init; }

@@ -30,7 +30,7 @@ internal sealed unsafe partial class KernelTap : IDisposable
         (parameters.EvalCallback, parameters.EvalUser) = ((nint)(Inspect)(&OnNode), GCHandle.ToIntPtr(_self));
     }
 
-    /// <summary>A kernel had no memory. Its results are missing.</summary>
+    /// <summary>A kernel has failed, as for want of memory. Its results are missing.</summary>
     public bool HasFailed { get; private set; }
 
     public void Dispose()
@@ -87,7 +87,7 @@ internal sealed unsafe partial class KernelTap : IDisposable
         {
             _workspace.Run(operation, thread, threads);
         }
-        catch (OutOfMemoryException)
+        catch (Exception)
         {
             HasFailed = true;
         }

@@ -13,7 +13,8 @@ internal static unsafe class NodeOperations
     private const MethodImplOptions Inline = MethodImplOptions.AggressiveInlining;
 
     public static bool IsProduct(GraphNode* node) =>
-        Product.Serves((WeightType)node->Source(0)->Type) && node->Source(1)->HasRowsOf(F32) && node->HasRowsOf(F32) && node->Shape[3] == 1;
+        Product.Serves((WeightType)node->Source(0)->Type) && node->Source(1)->HasRowsOf(F32) && node->HasRowsOf(F32) && node->Shape[3] == 1
+        && (node->Source(2) is null || node->Source(2)->Strides[0] == sizeof(int));
 
     /// <summary>With 512-bit VNNI, which .NET lacks, ggml reads a prompt a tenth faster in this one type.</summary>
     public static bool IsFasterInGgml(GraphNode* product, InstructionSet instructions) =>

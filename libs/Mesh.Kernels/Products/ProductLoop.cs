@@ -149,7 +149,7 @@ internal unsafe struct ProductLoop<V, F> where V : unmanaged, IVector<V> where F
     [MethodImpl(Kernel)]
     private readonly void MultiplySeveral(ProductPlan.Pass pass, int firstRow, byte* ahead)
     {
-        // Many tiles have time for that, where transposing would wait for memory. It then gets an address that is cached.
+        // Transposing would wait for its prefetches. Where the tiles have time for all of them, it gets an address that is cached.
         var tilesPrefetchAll = pass.Count > 3 * V.MaxTile;
         for (var (panel, token) = (0, 0); panel < _panels; panel++)
         {

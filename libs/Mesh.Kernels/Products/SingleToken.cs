@@ -5,7 +5,7 @@ using Mesh.Kernels.Vectors;
 namespace Mesh.Kernels.Products;
 
 /// <summary>
-/// Multiplies codes by one token's inputs as they are unpacked. Storing them in the panel would take a third of its time.
+/// Multiplies codes by one token's inputs as they are unpacked. That saves storing and loading each of them.
 /// The result has the same bits as that of <see cref="Tile{V, F}"/>.
 /// </summary>
 internal unsafe struct SingleToken<V, F> : IGroupSink<V> where V : unmanaged, IVector<V> where F : struct, IFormat

@@ -22,7 +22,8 @@ public sealed class OnDemandTests
         Assert.NotNull(loading.Describe().Model);
         var loaded = await SettledAsync(loading);
         Assert.Equal((ExpertState.Ready, inspected.Model.MemoryBytes), (loaded.State, loaded.UsedBytes));
-        Assert.Equal(inspected.Model, loaded.Model! with { TokensPerSecond = 0, PromptTokensPerSecond = 0, Offload = null, SharesStates = false });
+        Assert.Equal(
+            inspected.Model, loaded.Model! with { TokensPerSecond = 0, PromptTokensPerSecond = 0, Offload = null, Kernels = null, SharesStates = false });
         Assert.Same(loading, worker.Experts.Want(Wanted.Inspected, Unix));
 
         Assert.Equal(inspected with { WasEvicted = true }, await SettledAsync(worker.Experts.Want(Wanted.Unloaded, Unix)));

@@ -15,6 +15,9 @@ public sealed class PerplexityTests(ITestOutputHelper output)
     /// <summary>Rounding moves each token's score by chance. Over 4,096 tokens, that alone moves a perplexity by up to 0.6 %.</summary>
     private const int Tokens = 12288, TextLength = 256;
 
+    /// <summary>ggml would take larger batches of IQ4_XS.</summary>
+    private const int BatchTokens = 64;
+
     /// <summary>Of SmolLM2's matrices, only ffn_down has rows of whole blocks of 256 weights. The other types are given to all.</summary>
     [SkippableTheory, MemberData(nameof(AgreementTests.Types), MemberType = typeof(AgreementTests))]
     public void SmolLM2_is_within_half_a_percent_of_ggml(WeightType type)
@@ -45,11 +48,12 @@ public sealed class PerplexityTests(ITestOutputHelper output)
         foreach (var text in tokens.Chunk(TextLength))
         {
             reader.Context.Clear();
-            Assert.Equal(DecodeResult.Ok, reader.Decode(text));
-            for (var i = 1; i < text.Length; i++)
+            for (var i = 0; i < text.Length - 1; i++)
             {
-                TensorPrimitives.SoftMax(reader.Context.Logits(i - 1, probabilities.Length), probabilities);
-                losses.Add(-Math.Log(probabilities[text[i]]));
+                if (i % BatchTokens == 0)
+                    Assert.Equal(DecodeResult.Ok, reader.Decode(text.AsSpan(i, BatchTokens), position: i));
+                TensorPrimitives.SoftMax(reader.Context.Logits(i % BatchTokens, probabilities.Length), probabilities);
+                losses.Add(-Math.Log(probabilities[text[i + 1]]));
             }
         }
         return Math.Exp(losses.Average());
