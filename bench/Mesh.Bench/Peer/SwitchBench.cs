@@ -20,7 +20,8 @@ internal static class SwitchBench
     public static async Task<int> RunAsync(string[] arguments)
     {
         var rounds = arguments.Number(0, "rounds", 1, 50, 5);
-        string[] models = [await FullSize.ModelAsync(arguments.ElementAtOrDefault(1) ?? "llama-1b"), await FullSize.ModelAsync(arguments.ElementAtOrDefault(2) ?? "qwen-4b")];
+        string[] models =
+            [await FullSize.ModelAsync(arguments.ElementAtOrDefault(1) ?? "llama-1b"), await FullSize.ModelAsync(arguments.ElementAtOrDefault(2) ?? "qwen-4b")];
         await PeerServer.CheckAsync(PeerServer.Command);
         await Server.BuildAsync();
         var catalogue = Path.Combine(Path.GetTempPath(), $"{Guid.NewGuid():N}.json");

@@ -23,7 +23,8 @@ public sealed partial class ContinuedStreamTests(ContinuedStreamTests.Routers ro
     [InlineData(Chat, Greedy + Turns + ",'mesh':{'trace':true,'labels':true}")]
     [InlineData(Chat, Greedy + Turns + ",'mesh':{'trace':true,'detach':true}")]
     [InlineData(Chat, "'model':'code','temperature':0.7,'seed':5,'max_tokens':20," + Turns)]
-    [InlineData(Chat, "'model':'mesh','temperature':0,'max_tokens':20," + Turns)]
+    // A continued mix differs in the last digits, and for the usual question two tokens tie.
+    [InlineData(Chat, "'model':'mesh','temperature':0,'max_tokens':20,'messages':[{'role':'user','content':'What is 17 + 25?'}]")]
     [InlineData(Chat, "'model':'code','temperature':0," + Turns
         + ",'response_format':{'type':'json_schema','json_schema':{'name':'x','schema':" + Schema + "}}")]
     [InlineData(Chat, "'model':'code','temperature':0," + Turns + @",'grammar':'root ::= \'a stone, a stop, more\'','stop':['a stop']")]
