@@ -86,7 +86,7 @@ internal static partial class Calls
     private static void Expect(string what, int expected, int got)
     {
         if (got != expected)
-            throw new BenchException($"There came {got} {what} instead of {expected}.");
+            throw new BenchException($"The answer has {got} {what} instead of {expected}.");
     }
 
     [GeneratedRegex("\"(?:completion_tokens|output_tokens|eval_count)\": ?([0-9]+)")]

@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 
 namespace Mesh.Kernels.Tests.Vectors;
 
-/// <summary>Past its limit of locals the compiler stops inlining without a word, and a kernel takes five times as long.</summary>
+/// <summary>Past its limit of locals the compiler stops inlining without a word, and a kernel's vectors go through memory.</summary>
 public sealed partial class InliningTests
 {
     [KernelFact, Trait("Suite", "Full")]
