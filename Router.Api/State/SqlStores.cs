@@ -93,6 +93,8 @@ internal sealed partial class SqliteFile(string path, SqlTables tables, ILogger<
             connection.Open();
             // Else deleted text would stay in the file's free pages.
             sql.Run($"PRAGMA secure_delete = ON");
+            // The provider waits for a lock only until a statement's first row, and one with RETURNING commits after its last.
+            SQLitePCL.raw.sqlite3_busy_timeout(connection.Handle, TimeoutSeconds * 1000);
             if (sql.Number($"PRAGMA user_version") < tables.Migrations.Length)
                 sql.InTransaction(() => Migrate(sql));
             var result = run(sql);
