@@ -60,8 +60,9 @@ internal sealed class WitnessAnswers(GovernedNode node)
         if (news.Listed)
         {
             _answers[name] = (news.Configuration, news.Orders ?? _answers.GetValueOrDefault(name).Orders);
-            // A poll that began before a revocation is still answered, and brings that very revocation.
-            if (news.Configuration >= _unlistedAt && (node.IsKeyListed || news.Configuration > configuration.Version))
+            // A poll that began before a revocation is still answered, with that very version and perhaps without its receipt.
+            var isBehind = news.Configuration > configuration.Version;
+            if (news.Configuration >= _unlistedAt && (isBehind ? news.Configuration > _unlistedAt || _fault is not null : node.IsKeyListed))
                 _unlistedAt = 0;
         }
         else if (news.Configuration >= configuration.Version)

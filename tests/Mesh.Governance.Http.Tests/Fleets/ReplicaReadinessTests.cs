@@ -1,8 +1,12 @@
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
+using System.Text.Json;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Http.Certificates;
+using Mesh.Governance.Http.Fleets;
+using Mesh.Governance.Http.Nodes;
 using Mesh.Governance.Members;
+using Mesh.Ledger.Signing;
 using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -50,6 +54,22 @@ public sealed class ReplicaReadinessTests
         await RefusesAsync(replica, "revoked");
         await Eventually.HoldsAsync(() => stream.IsCancellationRequested);
         await RefusesAsync(await lab.StartReplicaAsync("pod-2"), "revoked");
+    }
+
+    [Fact]
+    public async Task A_poll_that_began_before_a_revocation_does_not_undo_it()
+    {
+        await using var lab = await FleetLab.StartAsync();
+        await lab.StopAsync("w1", "w2", "w3");
+        var replica = await lab.StartReplicaAsync();
+        var answers = new WitnessAnswers((GovernedNode)replica.Node);
+        foreach (var (witness, listed) in new[] { ("w1", false), ("w2", true) })
+        {
+            var news = JsonSerializer.SerializeToUtf8Bytes(new FleetNews(2, listed), FleetJson.Default.FleetNews);
+            var note = SignedNote.Sign(SignedNews.TextOf("asked", news), NodeHost.KeyOf(lab.Data, witness));
+            Assert.NotNull(answers.Take(witness, "asked", new(news, note.ToString())));
+        }
+        await RefusesAsync(replica, "revoked");
     }
 
     [Fact]
