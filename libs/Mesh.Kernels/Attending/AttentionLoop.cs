@@ -20,11 +20,8 @@ internal static unsafe class AttentionLoop<V> where V : unmanaged, IVector<V>
         arena = new(workspace.Own(thread, arena.Used));
         Allocate(attention, ref arena, out var block, out var seen, out var joined);
 
-        var (queries, group) = (attention.Queries, attention.Queries.Matrices / attention.Keys.Matrices);
-        // Where threads would have nothing to do, they divide the heads that share their keys.
-        var heads = Math.Min(group, QueryBlock<V>.MaxRows);
-        while (group % heads != 0 || (heads > 1 && Items(queries, heads) < threads))
-            heads--;
+        var (queries, heads) = (attention.Queries, HeadsOf(attention, threads));
+        var sharing = Math.Min(heads, queries.Matrices / attention.Keys.Matrices);
         var (blockTokens, parts) = (QueryBlock<V>.MaxRows / heads, queries.Matrices / heads);
         var (items, blocks) = (Items(queries, heads), (queries.Rows + blockTokens - 1) / blockTokens);
         for (var item = thread; item < items; item = threads + workspace.Take(1))
@@ -38,7 +35,7 @@ internal static unsafe class AttentionLoop<V> where V : unmanaged, IVector<V>
                 for (; token + tokens < end; tokens++)
                 {
                     long own = joined.Read((short*)(mask + tokens * attention.Mask.RowStride)), all = seen.AddTo(joined);
-                    if ((tokens * heads + ConversionCost) * (all - cells) + heads * all > (heads + ConversionCost) * own)
+                    if ((tokens * sharing + ConversionCost) * (all - cells) + sharing * all > (sharing + ConversionCost) * own)
                         break;
                     (seen, joined, cells) = (joined, seen, (int)all);
                 }
@@ -46,6 +43,23 @@ internal static unsafe class AttentionLoop<V> where V : unmanaged, IVector<V>
                 token += tokens;
             }
         }
+    }
+
+    /// <summary>How many heads of queries are computed together.</summary>
+    [MethodImpl(Inline)]
+    private static int HeadsOf(in Attention attention, int threads)
+    {
+        var (queries, keyHeads) = (attention.Queries, attention.Keys.Matrices);
+        var group = queries.Matrices / keyHeads;
+        // A few tokens wait for memory, and the heads of a cell lie side by side in it. So each thread takes its share of them at once.
+        for (var together = keyHeads / threads; together > 1; together--)
+            if (keyHeads % (together * threads) == 0 && together * group * queries.Rows <= QueryBlock<V>.MaxRows)
+                return together * group;
+        // Where threads would have nothing to do, they divide the heads that share their keys.
+        var heads = Math.Min(group, QueryBlock<V>.MaxRows);
+        while (group % heads != 0 || (heads > 1 && Items(queries, heads) < threads))
+            heads--;
+        return heads;
     }
 
     [MethodImpl(Inline)]

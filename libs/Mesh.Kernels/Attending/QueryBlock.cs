@@ -40,38 +40,41 @@ internal readonly unsafe struct QueryBlock<V> where V : unmanaged, IVector<V>
         _cells = attention.Cells.Data is null ? _columns : arena.Take<int>(attention.Mask.Columns);
     }
 
-    /// <param name="heads">They share a head of keys.</param>
+    /// <param name="heads">Some of those that share a head of keys, or all of several. Each tile goes through these in turn.</param>
     /// <param name="count">Of the cells that any of the tokens sees.</param>
     [MethodImpl(Kernel)]
     public void Attend(in Attention attention, int stream, (int First, int Count) heads, (int First, int Count) tokens, CellSet seen, int count)
     {
-        var rows = tokens.Count * heads.Count;
-        for (var row = 0; row < rows; row++)
-            Begin(attention, row, heads.First + row % heads.Count, tokens.First + row / heads.Count, stream);
+        var sharing = Math.Min(heads.Count, attention.Queries.Matrices / attention.Keys.Matrices);
+        var (rows, keyHeads) = (tokens.Count * sharing, heads.Count / sharing);
+        for (var row = 0; row < rows * keyHeads; row++)
+            Begin(attention, row, heads.First + row / rows * sharing + row % sharing, tokens.First + row % rows / sharing, stream);
         seen.List(_columns);
         if (attention.Cells.Data is not null)
             Translate((int*)attention.Cells.Row(stream), count);
         var (head, batch) = (heads.First * attention.Keys.Matrices / attention.Queries.Matrices, stream * attention.Keys.Batches / attention.Queries.Batches);
-        byte* keys = attention.Keys.Row(0, head, batch), values = attention.Values.Row(0, head, batch);
+        if (count > 0)
+            Point(_keys, attention.Keys.Row(0, head, batch), attention.Keys.RowStride, 0, count);
         for (var first = 0; first < count; first += Tile)
-        {
-            var cells = Math.Min(Tile, count - first);
-            if (first == 0)
-                Point(_keys, keys, attention.Keys.RowStride, 0, count);
-            Point(_values, values, attention.Values.RowStride, first, count);
-            Score(rows, cells);
-            for (var token = 0; token < tokens.Count; token++)
+            for (var (part, cells) = (0, Math.Min(Tile, count - first)); part < keyHeads; part++)
             {
-                ReadMask((short*)attention.Mask.Row(tokens.First + token, 0, stream % attention.Mask.Batches), _columns + first, cells);
-                Weigh(token * heads.Count, heads.Count, cells);
+                Point(_values, attention.Values.Row(0, head + part, batch), attention.Values.RowStride, first, count);
+                Score(part * rows, rows, cells);
+                for (var token = 0; token < tokens.Count; token++)
+                {
+                    if (part == 0 || tokens.Count > 1)
+                        ReadMask((short*)attention.Mask.Row(tokens.First + token, 0, stream % attention.Mask.Batches), _columns + first, cells);
+                    Weigh(part * rows + token * sharing, sharing, cells);
+                }
+                var (nextHead, nextFirst) = part + 1 < keyHeads ? (head + part + 1, first) : (head, first + Tile);
+                Point(_keys, attention.Keys.Row(0, nextHead, batch), attention.Keys.RowStride, nextFirst, count);
+                AddValues(part * rows, rows, cells);
             }
-            Point(_keys, keys, attention.Keys.RowStride, first + Tile, count);
-            AddValues(rows, cells);
-        }
-        for (var row = 0; row < rows; row++)
+        for (var row = 0; row < rows * keyHeads; row++)
         {
+            var outputs = attention.Outputs.Row(heads.First + row / rows * sharing + row % sharing, tokens.First + row % rows / sharing, stream);
             var sum = V.Sum(_sums[row]);
-            Scale(row, V.All(sum == 0 ? 0 : 1 / sum), (float*)attention.Outputs.Row(heads.First + row % heads.Count, tokens.First + row / heads.Count, stream));
+            Scale(row, V.All(sum == 0 ? 0 : 1 / sum), (float*)outputs);
         }
     }
 
@@ -111,14 +114,14 @@ internal readonly unsafe struct QueryBlock<V> where V : unmanaged, IVector<V>
     }
 
     [MethodImpl(Kernel)]
-    private void Score(int rows, int cells)
+    private void Score(int row, int rows, int cells)
     {
         for (var cell = 0; cell < cells; cell += Pair<V>.Lanes)
             for (var column = 0; column < _keyLength; column += Tile)
             {
                 var depth = Math.Min(Tile, _keyLength - column);
                 CacheStrip<V>.OfKeys(_keys + cell, 2 * column, depth, _strip, _values + cell);
-                Gemm<V>.Multiply((float*)At(_queries, 0, column), rows, _strip, depth, _scores + cell, adds: column > 0);
+                Gemm<V>.Multiply((float*)At(_queries, row, column), rows, _strip, depth, _scores + row * Tile + cell, adds: column > 0);
             }
     }
 
@@ -164,12 +167,12 @@ internal readonly unsafe struct QueryBlock<V> where V : unmanaged, IVector<V>
     }
 
     [MethodImpl(Kernel)]
-    private void AddValues(int rows, int cells)
+    private void AddValues(int row, int rows, int cells)
     {
         for (var column = 0; column < _valueLength; column += Pair<V>.Lanes)
         {
             CacheStrip<V>.OfValues(_values, 2 * column, cells, _strip, _keys);
-            Gemm<V>.Multiply(_scores, rows, _strip, cells, (float*)At(_outputs, 0, column), adds: true);
+            Gemm<V>.Multiply(_scores + row * Tile, rows, _strip, cells, (float*)At(_outputs, row, column), adds: true);
         }
     }
 

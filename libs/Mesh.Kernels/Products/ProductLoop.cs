@@ -7,7 +7,7 @@ namespace Mesh.Kernels.Products;
 
 /// <summary>
 /// One thread's part of a product. It takes a strip of rows at a time, transposes and unpacks it panel by panel, and multiplies each panel
-/// by all tokens of a pass. For one token that is quicker than memory delivers the next strip, which is prefetched meanwhile.
+/// by all tokens of a pass. The next strip is prefetched meanwhile. A pass of one token takes a shorter way.
 /// </summary>
 internal unsafe struct ProductLoop<V, F> where V : unmanaged, IVector<V> where F : struct, IFormat
 {
@@ -96,7 +96,13 @@ internal unsafe struct ProductLoop<V, F> where V : unmanaged, IVector<V> where F
     {
         for (var token = first; token < first + count; token++)
             for (var panel = 0; panel < _panels; panel++)
-                RoundedInputs.Round<V, F>(_plan.Tokens[token].Inputs + panel * Panel.Columns, GroupsOf(panel), InputsOf(panel, token));
+            {
+                var inputs = _plan.Tokens[token].Inputs + panel * Panel.Columns;
+                if (V.HasVnni && _plan.Tokens[token].IsAlone)
+                    RoundedInputs.Round<Ymm<N0>, F>(inputs, GroupsOf(panel), InputsOf(panel, token));
+                else
+                    RoundedInputs.Round<V, F>(inputs, GroupsOf(panel), InputsOf(panel, token));
+            }
     }
 
     [MethodImpl(Kernel)]
@@ -116,10 +122,12 @@ internal unsafe struct ProductLoop<V, F> where V : unmanaged, IVector<V> where F
         for (var token = 0; token < pass.Count; token++)
             _totals[token] = default;
 
-        if (pass.Count == 1)
+        if (pass.Count > 1)
+            MultiplySeveral(pass, firstRow, ahead);
+        else if (typeof(V) == typeof(Zmm) && !typeof(F).IsAssignableTo(typeof(IWideFormat)))
             MultiplyOne(InputsOf(0, pass.First), ahead);
         else
-            MultiplySeveral(pass, firstRow, ahead);
+            MultiplyRows(InputsOf(0, pass.First), ahead);
 
         for (var token = 0; token < pass.Count; token++)
         {
@@ -144,6 +152,15 @@ internal unsafe struct ProductLoop<V, F> where V : unmanaged, IVector<V> where F
                 SingleToken<V, F>.Multiply(_words, groups, new((V*)_panel), inputs, (V*)_totals + half, rest);
             }
         }
+    }
+
+    [MethodImpl(Inline)]
+    private readonly void MultiplyRows(RoundedInputs* inputs, byte* ahead)
+    {
+        const int Rows = RowProduct<F>.Rows;
+        for (var row = 0; row < Pair<V>.Lanes; row += Rows)
+            RowProduct<F>.Multiply(_rows + row, _groups, inputs, _plan.TokenCount, (Ymm<N0>*)_words, (Ymm<N0>*)_panel,
+                (Ymm<N0>*)_totals + row / Rows, row + Rows < Pair<V>.Lanes ? _rows[row + Rows] : ahead);
     }
 
     [MethodImpl(Kernel)]

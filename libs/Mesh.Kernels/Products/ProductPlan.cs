@@ -11,6 +11,9 @@ internal unsafe struct ProductPlan
     public struct Token
     {
         public float* Inputs, Outputs;
+
+        /// <summary>In its pass.</summary>
+        public bool IsAlone;
     }
 
     /// <summary>Tokens that are multiplied while one matrix is read once.</summary>
@@ -61,6 +64,8 @@ internal unsafe struct ProductPlan
                     };
                 else if (clears)
                     new Span<float>(outputs.Row(row, outer), outputs.Columns).Clear();
+        for (var pass = Passes; pass < Passes + PassCount; pass++)
+            Tokens[pass->First].IsAlone = pass->Count == 1;
     }
 
     [MethodImpl(Inline)]

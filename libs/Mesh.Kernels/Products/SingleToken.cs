@@ -5,7 +5,7 @@ using Mesh.Kernels.Vectors;
 namespace Mesh.Kernels.Products;
 
 /// <summary>
-/// Multiplies codes by one token's inputs as they are unpacked. That saves storing and loading each of them.
+/// Multiplies codes by one token's inputs as they are unpacked, which saves storing and loading each. It serves AVX-512, but no wide codes.
 /// The result has the same bits as that of <see cref="Tile{V, F}"/>.
 /// </summary>
 internal unsafe struct SingleToken<V, F> : IGroupSink<V> where V : unmanaged, IVector<V> where F : struct, IFormat
@@ -39,18 +39,10 @@ internal unsafe struct SingleToken<V, F> : IGroupSink<V> where V : unmanaged, IV
         Prefetch(1);
         Prefetch(2);
         Prefetch(3);
-        if (typeof(F).IsAssignableTo(typeof(IWideFormat)) && typeof(V) != typeof(Ymm<N1>))
-        {
-            Keep(group, 0, Four(Four(Start(0), 0, CodeBits.High, c0, c1, c2, c3), 4, CodeBits.High, c4, c5, c6, c7));
-            Keep(group, 1, Four(Four(default, 0, CodeBits.Low, c0, c1, c2, c3), 4, CodeBits.Low, c4, c5, c6, c7));
-        }
-        else
-        {
-            var first = Four(Start(0), 0, CodeBits.All, c0, c1, c2, c3);
-            if (F.Steps == 4)
-                Keep(group, 0, first);
-            Keep(group, F.Steps == 4 ? 1 : 0, Four(F.Steps == 4 ? Start(1) : first, 4, CodeBits.All, c4, c5, c6, c7));
-        }
+        var first = Four(Start(0), 0, c0, c1, c2, c3);
+        if (F.Steps == 4)
+            Keep(group, 0, first);
+        Keep(group, F.Steps == 4 ? 1 : 0, Four(F.Steps == 4 ? Start(1) : first, 4, c4, c5, c6, c7));
         _codes += 8;
         _starts += 2;
     }
@@ -70,17 +62,16 @@ internal unsafe struct SingleToken<V, F> : IGroupSink<V> where V : unmanaged, IV
     [MethodImpl(Inline)] private readonly V Start(int run) => F.Zero == 0 ? default : V.All(_starts[run]);
 
     [MethodImpl(Inline)]
-    private readonly V Four(V sums, int step, CodeBits bits, V a, V b, V c, V d)
+    private readonly V Four(V sums, int step, V a, V b, V c, V d)
     {
-        sums = V.Dot(sums, F.Decode(a, bits), V.All(_codes[step]));
-        sums = V.Dot(sums, F.Decode(b, bits), V.All(_codes[step + 1]));
-        sums = V.Dot(sums, F.Decode(c, bits), V.All(_codes[step + 2]));
-        return V.Dot(sums, F.Decode(d, bits), V.All(_codes[step + 3]));
+        sums = V.Dot(sums, a, V.All(_codes[step]));
+        sums = V.Dot(sums, b, V.All(_codes[step + 1]));
+        sums = V.Dot(sums, c, V.All(_codes[step + 2]));
+        return V.Dot(sums, d, V.All(_codes[step + 3]));
     }
 
     [MethodImpl(Inline)]
-    private void Keep(Panel<V> group, int run, V sums) =>
-        _sum += F.Groups > 1 ? V.Widen(sums, group[Panel.Factors + run]) : V.HasVnni ? sums : V.Widen(sums, Tile<V, F>.PlainFactor(run));
+    private void Keep(Panel<V> group, int run, V sums) => _sum += V.Widen(sums, F.Groups > 1 ? group[Panel.Factors + run] : V.All(0x0001_0001));
 
     [MethodImpl(Inline)]
     private void Prefetch(int number)

@@ -102,7 +102,7 @@ internal static unsafe class Tile<V, F> where V : unmanaged, IVector<V> where F 
     }
 
     /// <summary>For a type without factors: 16 for the high bits of wide codes, and otherwise 1.</summary>
-    [MethodImpl(Inline)] public static V PlainFactor(nint run) => V.All(Runs == 2 && run == 0 ? 0x0010_0010 : 0x0001_0001);
+    [MethodImpl(Inline)] private static V PlainFactor(nint run) => V.All(Runs == 2 && run == 0 ? 0x0010_0010 : 0x0001_0001);
 
     [MethodImpl(Inline)]
     private static Pair<V> Factor(Pair<V>* group, nint run) => F.Groups > 1 ? group[Panel.Factors + run] : new(PlainFactor(run), PlainFactor(run));

@@ -51,8 +51,10 @@ internal static unsafe class Unpacking<V, F> where V : unmanaged, IVector<V> whe
             if (F.Groups == 1)
                 F.UnpackHead(words, group, place);
             sink.Take(
-                place, F.Codes(words, group, 0), F.Codes(words, group, 1), F.Codes(words, group, 2), F.Codes(words, group, 3),
-                F.Codes(words, group, 4), F.Codes(words, group, 5), F.Codes(words, group, 6), F.Codes(words, group, 7));
+                place,
+                F.Codes<V, Words<V>>(words, group, 0), F.Codes<V, Words<V>>(words, group, 1), F.Codes<V, Words<V>>(words, group, 2),
+                F.Codes<V, Words<V>>(words, group, 3), F.Codes<V, Words<V>>(words, group, 4), F.Codes<V, Words<V>>(words, group, 5),
+                F.Codes<V, Words<V>>(words, group, 6), F.Codes<V, Words<V>>(words, group, 7));
             if (F.Groups == 1 || group == F.Groups - 1)
                 sink.EndBlock(F.Groups == 1 ? place : panel);
         }

@@ -10,6 +10,8 @@ internal readonly unsafe struct Ymm<TVnni>(Vector256<int> bits) : IVector<Ymm<TV
 {
     private readonly Vector256<int> _bits = bits;
 
+    public Vector256<int> Integers { [MethodImpl(Inline)] get => _bits; }
+
     public static int Lanes => 8;
     public static int MaxTile => 4;
     public static bool HasVnni { [MethodImpl(Inline)] get => typeof(TVnni) == typeof(N1); }
@@ -87,7 +89,9 @@ internal readonly unsafe struct Ymm<TVnni>(Vector256<int> bits) : IVector<Ymm<TV
         return Sse.Max(two, Sse3.MoveHighAndDuplicate(two)).ToScalar();
     }
 
+    /// <summary>16 bytes from each of two places.</summary>
     [MethodImpl(Inline)]
-    private static Vector256<int> Two(byte** rows, nint row, nint offset) =>
-        Vector128.Load((int*)(rows[row] + offset)).ToVector256Unsafe().WithUpper(Vector128.Load((int*)(rows[row + 4] + offset)));
+    public static Vector256<int> Halves(byte* low, byte* high) => Vector128.Load((int*)low).ToVector256Unsafe().WithUpper(Vector128.Load((int*)high));
+
+    [MethodImpl(Inline)] private static Vector256<int> Two(byte** rows, nint row, nint offset) => Halves(rows[row] + offset, rows[row + 4] + offset);
 }

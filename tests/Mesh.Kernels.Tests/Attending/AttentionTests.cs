@@ -57,7 +57,8 @@ public sealed unsafe class AttentionTests
             };
             using var memory = new GuardedMemory();
             var group = seed % 59 == 58 ? 130 : random.GetItems([1, 2, 3, 4, 7], 1)[0];
-            var attention = Draw(memory, random, lengths, random.Next(1, 3), group, group > 7 ? 2 : tokens, cells, random.Next(1, 3), sees);
+            var keyHeads = tokens < 8 && group <= 7 ? random.GetItems([1, 2, 4, 6], 1)[0] : random.Next(1, 3);
+            var attention = Draw(memory, random, lengths, keyHeads, group, group > 7 ? 2 : tokens, cells, random.Next(1, 3), sees);
             if (seed % 3 == 0)
                 PickCells(ref attention, memory, random);
             var exact = Exact(attention);

@@ -23,7 +23,7 @@ public sealed partial class InliningTests
 
             string[] kernels = [.. (await File.ReadAllTextAsync(listing)).Split("; Assembly listing for method ").Where(IsKernel)];
 
-            Assert.Contains(kernels, kernel => kernel.StartsWith("Mesh.Kernels.Products.SingleToken", StringComparison.Ordinal));
+            Assert.Contains(kernels, kernel => kernel.StartsWith("Mesh.Kernels.Products.RowProduct", StringComparison.Ordinal));
             Assert.Empty(kernels.Where(kernel => VectorCall().IsMatch(kernel)).Select(kernel => kernel[..kernel.IndexOf('(')]));
         }
         finally

@@ -21,13 +21,16 @@ internal interface IFormat
     /// <summary>Of four weights each. A run's <c>2 * Steps</c> products of <c>code - Zero</c> and 127 must fit 16 bits.</summary>
     static virtual int Steps => 8;
 
+    /// <summary>Where in a block the delta and the factors begin. They take at most 16 bytes at its start, and 32 elsewhere.</summary>
+    static virtual int HeadAt => 0;
+
     /// <summary>Unpacks the delta, factors and offsets of the block that begins with a panel's group.</summary>
     /// <param name="words">The transposed bytes of several rows: each lane has four adjacent bytes of one row.</param>
     static abstract unsafe void UnpackHead<V>(V* words, nint group, Panel<V> panel) where V : unmanaged, IVector<V>;
 
-    /// <summary>The codes of four weights of a panel's group, one in each byte. A wide format gives what it has stored for them.</summary>
+    /// <summary>Codes of a panel's group, one in each byte. A wide format gives what it has stored for them.</summary>
     /// <param name="step">A constant from 0 to 7.</param>
-    static abstract unsafe V Codes<V>(V* words, nint group, int step) where V : unmanaged, IVector<V>;
+    static abstract unsafe V Codes<V, L>(void* blocks, nint group, int step) where V : unmanaged, IVector<V> where L : struct, ILayout<V>;
 
     /// <summary>Turns what a wide format has stored into its codes, or into some of their bits.</summary>
     [MethodImpl(Inline)] static virtual V Decode<V>(V stored, CodeBits bits) where V : unmanaged, IVector<V> => stored;
@@ -42,4 +45,7 @@ internal enum CodeBits
     All,
     High,
     Low,
+
+    /// <summary>All, less <see cref="IFormat.Zero"/>.</summary>
+    Signed,
 }

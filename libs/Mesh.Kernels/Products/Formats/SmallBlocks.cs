@@ -16,8 +16,8 @@ internal unsafe struct Q4_0 : IFormat
         panel.PutDelta(Words<V>.Half(words, 18 * group));
 
     [MethodImpl(Inline)]
-    public static V Codes<V>(V* words, nint group, int step) where V : unmanaged, IVector<V> =>
-        Words<V>.Nibble(words, 18 * group + 2, step);
+    public static V Codes<V, L>(void* blocks, nint group, int step) where V : unmanaged, IVector<V> where L : struct, ILayout<V> =>
+        L.Nibbles(blocks, 18 * group + 2, step);
 }
 
 /// <summary>A delta, an offset, and 4 bits for each weight.</summary>
@@ -36,8 +36,8 @@ internal unsafe struct Q4_1 : IFormat
     }
 
     [MethodImpl(Inline)]
-    public static V Codes<V>(V* words, nint group, int step) where V : unmanaged, IVector<V> =>
-        V.Nibbles((words + 5 * group)[1 + step % 4], areHigh: step > 3);
+    public static V Codes<V, L>(void* blocks, nint group, int step) where V : unmanaged, IVector<V> where L : struct, ILayout<V> =>
+        L.AlignedNibbles(blocks, 5 * group + 1, step);
 }
 
 /// <summary>A delta, a word with the fifth bit of each weight, and their low 4 bits.</summary>
@@ -51,11 +51,9 @@ internal unsafe struct Q5_0 : IFormat
     public static void UnpackHead<V>(V* words, nint group, Panel<V> panel) where V : unmanaged, IVector<V> =>
         panel.PutDelta(Words<V>.Half(words, 22 * group));
 
-    /// <summary>The product moves each of four bits to the fifth bit of a byte.</summary>
     [MethodImpl(Inline)]
-    public static V Codes<V>(V* words, nint group, int step) where V : unmanaged, IVector<V> =>
-        Words<V>.Nibble(words, 22 * group + 6, step)
-        | V.Bits(Words<V>.At(words, 22 * group + 2), 4 * step, 15) * V.All(0x02040810) & V.All(0x10101010);
+    public static V Codes<V, L>(void* blocks, nint group, int step) where V : unmanaged, IVector<V> where L : struct, ILayout<V> =>
+        L.Nibbles(blocks, 22 * group + 6, step) | L.FifthBits(blocks, 22 * group + 2, step);
 }
 
 /// <summary>A delta, and a signed byte for each weight.</summary>
@@ -70,12 +68,13 @@ internal unsafe struct Q8_0 : IWideFormat
         panel.PutDelta(Words<V>.Half(words, 34 * group));
 
     [MethodImpl(Inline)]
-    public static V Codes<V>(V* words, nint group, int step) where V : unmanaged, IVector<V> =>
-        Words<V>.At(words, 34 * group + 2, step);
+    public static V Codes<V, L>(void* blocks, nint group, int step) where V : unmanaged, IVector<V> where L : struct, ILayout<V> =>
+        L.Bytes(blocks, 34 * group + 2, step);
 
     [MethodImpl(Inline)]
     public static V Decode<V>(V stored, CodeBits bits) where V : unmanaged, IVector<V> =>
-        bits == CodeBits.All ? stored ^ V.All(unchecked((int)0x80808080))
+        bits == CodeBits.Signed ? stored
+        : bits == CodeBits.All ? stored ^ V.All(unchecked((int)0x80808080))
         : bits == CodeBits.High ? V.Nibbles(stored, areHigh: true) ^ V.All(0x08080808)
         : V.Nibbles(stored, areHigh: false);
 }
@@ -92,16 +91,18 @@ internal unsafe struct IQ4_NL : IWideFormat
         panel.PutDelta(Words<V>.Half(words, 18 * group));
 
     [MethodImpl(Inline)]
-    public static V Codes<V>(V* words, nint group, int step) where V : unmanaged, IVector<V> =>
-        Words<V>.Nibble(words, 18 * group + 2, step);
+    public static V Codes<V, L>(void* blocks, nint group, int step) where V : unmanaged, IVector<V> where L : struct, ILayout<V> =>
+        L.Nibbles(blocks, 18 * group + 2, step);
 
     /// <summary>The levels are -127, -104, -83, -65, -49, -35, -22, -10, 1, 13, 25, 38, 53, 69, 89 and 113.</summary>
     [MethodImpl(Inline)]
     public static V Decode<V>(V stored, CodeBits bits) where V : unmanaged, IVector<V>
     {
         const ulong First = 0x76_6a_5d_4f_3f_2d_18_01, Last = 0xf1_d9_c5_b5_a6_99_8d_81, Low = 0x0f0f_0f0f_0f0f_0f0f;
+        const ulong Signs = 0x8080_8080_8080_8080;
         return V.Lookup(
-            bits == CodeBits.All ? V.Table(First, Last)
+            bits == CodeBits.Signed ? V.Table(First ^ Signs, Last ^ Signs)
+            : bits == CodeBits.All ? V.Table(First, Last)
             : bits == CodeBits.High ? V.Table(First >> 4 & Low, Last >> 4 & Low)
             : V.Table(First & Low, Last & Low),
             stored);
@@ -117,9 +118,9 @@ internal unsafe struct MXFP4 : IFormat
 
     [MethodImpl(Inline)]
     public static void UnpackHead<V>(V* words, nint group, Panel<V> panel) where V : unmanaged, IVector<V> =>
-        panel.PutDelta(V.Multiply(Words<V>.At(words, 17 * group) << 24 >>> 1, V.All(0.5f)));
+        panel.PutDelta(V.Multiply(V.Bits(words[17 * group >> 2], 8 * (int)(group & 3), 255) << 23, V.All(0.5f)));
 
     [MethodImpl(Inline)]
-    public static V Codes<V>(V* words, nint group, int step) where V : unmanaged, IVector<V> =>
-        V.Lookup(V.Table(0x18_14_12_10_0f_0e_0d_0c, 0x00_04_06_08_09_0a_0b_0c), Words<V>.Nibble(words, 17 * group + 1, step));
+    public static V Codes<V, L>(void* blocks, nint group, int step) where V : unmanaged, IVector<V> where L : struct, ILayout<V> =>
+        V.Lookup(V.Table(0x18_14_12_10_0f_0e_0d_0c, 0x00_04_06_08_09_0a_0b_0c), L.Nibbles(blocks, 17 * group + 1, step));
 }

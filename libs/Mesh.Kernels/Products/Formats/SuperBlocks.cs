@@ -16,8 +16,8 @@ internal unsafe struct Q4_K : IFormat
     public static void UnpackHead<V>(V* words, nint group, Panel<V> panel) where V : unmanaged, IVector<V> => UnpackHead<V, Q4_K>(words, panel);
 
     [MethodImpl(Inline)]
-    public static V Codes<V>(V* words, nint group, int step) where V : unmanaged, IVector<V> =>
-        V.Bits((words + 8 * (group >> 1))[4 + step], 4 * (int)(group & 1), 0x0f0f0f0f);
+    public static V Codes<V, L>(void* blocks, nint group, int step) where V : unmanaged, IVector<V> where L : struct, ILayout<V> =>
+        V.Bits(L.Aligned(blocks, 8 * (group >> 1) + 4, step), 4 * (int)(group & 1), 0x0f0f0f0f);
 
     /// <summary>The last four groups have their low bits in the third word, and their high bits above those of the first four.</summary>
     [MethodImpl(Kernel)]
@@ -59,8 +59,9 @@ internal unsafe struct Q5_K : IFormat
     public static void UnpackHead<V>(V* words, nint group, Panel<V> panel) where V : unmanaged, IVector<V> => Q4_K.UnpackHead<V, Q5_K>(words, panel);
 
     [MethodImpl(Inline)]
-    public static V Codes<V>(V* words, nint group, int step) where V : unmanaged, IVector<V> =>
-        Q4_K.Codes(words + 8, group, step) | V.Bits(words[4 + step], (int)group, 0x01010101) << 4;
+    public static V Codes<V, L>(void* blocks, nint group, int step) where V : unmanaged, IVector<V> where L : struct, ILayout<V> =>
+        V.Bits(L.Aligned(blocks, 8 * (group >> 1) + 12, step), 4 * (int)(group & 1), 0x0f0f0f0f)
+        | V.Bits(L.Aligned(blocks, 4, step), (int)group, 0x01010101) << 4;
 }
 
 /// <summary>The low 4 bits of each weight, their high 2 bits, a signed factor for each 16, and a delta. Four groups share their bytes.</summary>
@@ -70,6 +71,7 @@ internal unsafe struct Q6_K : IFormat
     public static int BlockBytes => 210;
     public static int Zero => 32;
     public static int Steps => 4;
+    public static int HeadAt => 192;
 
     [MethodImpl(Kernel)]
     public static void UnpackHead<V>(V* words, nint group, Panel<V> panel) where V : unmanaged, IVector<V>
@@ -86,9 +88,9 @@ internal unsafe struct Q6_K : IFormat
     }
 
     [MethodImpl(Inline)]
-    public static V Codes<V>(V* words, nint group, int step) where V : unmanaged, IVector<V> =>
-        V.Bits((words + 4 * (group & 4) + 8 * (group & 1))[step], 2 * (int)(group & 2), 0x0f0f0f0f)
-        | V.Bits((words + 2 * (group & 4))[32 + step], 2 * (int)(group & 3), 0x03030303) << 4;
+    public static V Codes<V, L>(void* blocks, nint group, int step) where V : unmanaged, IVector<V> where L : struct, ILayout<V> =>
+        V.Bits(L.Aligned(blocks, 4 * (group & 4) + 8 * (group & 1), step), 2 * (int)(group & 2), 0x0f0f0f0f)
+        | V.Bits(L.Aligned(blocks, 2 * (group & 4) + 32, step), 2 * (int)(group & 3), 0x03030303) << 4;
 }
 
 /// <summary>A delta, the high 2 bits and the low 4 bits of each group's factor, and the levels of <see cref="IQ4_NL"/>.</summary>
@@ -108,8 +110,8 @@ internal unsafe struct IQ4_XS : IWideFormat
     }
 
     [MethodImpl(Inline)]
-    public static V Codes<V>(V* words, nint group, int step) where V : unmanaged, IVector<V> =>
-        V.Nibbles((words + 4 * group)[2 + step % 4], areHigh: step > 3);
+    public static V Codes<V, L>(void* blocks, nint group, int step) where V : unmanaged, IVector<V> where L : struct, ILayout<V> =>
+        L.AlignedNibbles(blocks, 4 * group + 2, step);
 
     [MethodImpl(Inline)] public static V Decode<V>(V stored, CodeBits bits) where V : unmanaged, IVector<V> => IQ4_NL.Decode(stored, bits);
 }
