@@ -54,7 +54,7 @@ public sealed class LlamaExpert : IExpertChannel, IAsyncDisposable
             _embedder = new(
                 model.Weights, plan.Facts.Architecture, plan.Embeddings, plan.ContextLength, plan.Threads,
                 new(plan.Threads, !plan.SharesCores, CoreTable.Open(options.CoresFile, logger).Join()), faults);
-            var speed = model.Speed ??= plan.Embeddings.IsEncoder ? WarmUp.Run(_embedder) : WarmUp.Run(_lanes[0].Context, model);
+            var speed = model.Speed ??= plan.Embeddings.IsEncoder ? WarmUp.Run(_embedder, model) : WarmUp.Run(_lanes[0].Context, model);
             Card = model.Card with
             {
                 // A few architectures compute this length, and their header does not have it.

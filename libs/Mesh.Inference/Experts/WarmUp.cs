@@ -21,11 +21,14 @@ internal static class WarmUp
     /// <summary>From this length on, a GPU computes a batch with the kernels for prompts.</summary>
     private const int MinBatch = 32;
 
+    /// <summary>Up to this size, compiling the kernels takes longer than a token, and one more token costs a start next to nothing.</summary>
+    private const long SmallBytes = 128 << 20;
+
     /// <summary>Leaves the cache empty.</summary>
     /// <exception cref="ModelLoadException">The model does not run.</exception>
     public static Speed Run(DecodeContext context, LlamaModel model)
     {
-        var speed = Decode(1);
+        var speed = Guess(model.Bytes, () => Decode(1));
         if (!model.Weights.IsOnGpu)
             return speed;
         // Metal reports a failure only with the next decode.
@@ -58,7 +61,16 @@ internal static class WarmUp
         : (int)Math.Min(full, Math.Max(MinBatch, BatchSeconds * warm.Generated));
 
     /// <summary>Warms up an encoder, which only reads.</summary>
-    public static Speed Run(Embedder embedder)
+    public static Speed Run(Embedder embedder, LlamaModel model) => Guess(model.Bytes, () => Embed(embedder));
+
+    internal static Speed Guess(long modelBytes, Func<Speed> decode)
+    {
+        if (modelBytes <= SmallBytes)
+            decode();
+        return decode();
+    }
+
+    private static Speed Embed(Embedder embedder)
     {
         var start = Stopwatch.GetTimestamp();
         try
