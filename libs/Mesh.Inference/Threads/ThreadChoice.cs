@@ -1,3 +1,5 @@
+using System.Diagnostics;
+
 namespace Mesh.Inference.Threads;
 
 /// <summary>
@@ -15,10 +17,13 @@ internal sealed class ThreadChoice(int most, bool isFixed, CoreTable.Place place
     /// <summary>A decode whose process got less than this share of its threads' time was kept from the cores.</summary>
     private const double FairShare = 0.8;
 
+    private const double MinRestSeconds = 1;
+
     private readonly ThreadTrial _few = new(fastShare ?? FastCores.Share), _many = new(fastShare ?? FastCores.Share);
     private float _others;
     private int _threads;
     private TimeSpan _usedBefore;
+    private long _ended = Stopwatch.GetTimestamp();
 
     /// <summary>A decode begins.</summary>
     /// <returns>Its threads, and how long it may take with them; zero is no limit.</returns>
@@ -27,6 +32,11 @@ internal sealed class ThreadChoice(int most, bool isFixed, CoreTable.Place place
         place.Begin();
         if (most == 1 || isFixed)
             return (most, TimeSpan.Zero);
+        if (Stopwatch.GetElapsedTime(_ended).TotalSeconds is > MinRestSeconds and var rest)
+        {
+            _few.Rest(rest);
+            _many.Rest(rest);
+        }
         var others = place.Others();
         // Who computed at the same time the last few times will do so again, also after a pause.
         _others = others >= _others ? others : (others + _others) / 2;
@@ -42,6 +52,7 @@ internal sealed class ThreadChoice(int most, bool isFixed, CoreTable.Place place
         place.End();
         if (most == 1 || isFixed)
             return;
+        _ended = Stopwatch.GetTimestamp();
         if (isLate)
             TrialOf(tokens).Fail();
         else

@@ -25,7 +25,7 @@ internal sealed class ThreadTrial(double fastShare = 1)
     private readonly double[] _means = new double[Classes], _last = new double[Classes];
 
     private int _share, _level = fastShare < 1 ? 1 : 0, _tried, _left, _slow, _single, _pause = Decodes;
-    private double _budget = Often, _spent, _ratio, _crowded;
+    private double _budget = Often, _spent, _ratio, _crowded, _latest;
     private bool _more, _beganCrowded;
 
     private bool IsCrowded => _crowded > 0.5;
@@ -62,11 +62,20 @@ internal sealed class ThreadTrial(double fastShare = 1)
         _pause = Math.Min(2 * _pause, LongestPause);
     }
 
+    /// <summary>What took its cores may have ended during a pause. So where it has given up threads, the pause counts like decodes.</summary>
+    public void Rest(double seconds)
+    {
+        if (_single > 0)
+            _single = (int)Math.Max(0, _single - seconds / _latest);
+        if (_level > (fastShare < 1 ? 1 : 0))
+            (_spent, _more) = (_spent + seconds, true);
+    }
+
     /// <param name="wasCrowded">Its threads did not have their cores all the time.</param>
     public void Learn(int tokens, double seconds, bool wasCrowded = true)
     {
         var known = ClassOf(tokens);
-        _last[known] = seconds;
+        _last[known] = _latest = seconds;
         _spent += seconds;
         var wasFree = !IsCrowded;
         _crowded += ((wasCrowded ? 1 : 0) - _crowded) * 2 * Weight;

@@ -46,6 +46,18 @@ public sealed class ThreadTrialTests
         Assert.InRange(fewer, 1, 20);
     }
 
+    [Theory, InlineData(2), InlineData(8)]
+    public void A_crowd_that_left_during_a_pause_does_not_cost_the_next_answer_its_threads(int cores)
+    {
+        ShareWith(cores, 200, _ => 1, (threads, _) => threads == cores ? 0.5 : 0.1 / threads);
+        _trial.Fail();
+        Assert.NotEqual(cores, _trial.Choose(cores, 1));
+
+        _trial.Rest(60);
+
+        Assert.Equal(1, ShareWith(cores, 10, _ => cores, (threads, _) => 0.1 / threads));
+    }
+
     [Fact]
     public void One_thread_is_not_tried_while_two_have_their_cores()
     {
