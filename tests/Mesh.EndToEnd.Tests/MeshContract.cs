@@ -3,6 +3,7 @@ using System.Net.Http.Json;
 using System.Text;
 using System.Text.Json;
 using Mesh.EndToEnd.Tests.Halting;
+using Mesh.Testing;
 
 namespace Mesh.EndToEnd.Tests;
 
@@ -16,6 +17,13 @@ public abstract class MeshContract<TFixture>(TFixture mesh) : MeshTests<TFixture
         var ids = models.RootElement.GetProperty("data").EnumerateArray().Select(m => m.GetProperty("id").GetString()).ToArray();
         Assert.Equal("mesh", ids[0]);
         Assert.Equal(["arithmetic", "code", "generalist", "lexicon", "scripture", "unix"], ids[1..].Order());
+    }
+
+    [SkippableFact]
+    public async Task Each_expert_computes_with_the_default_kernels()
+    {
+        var experts = (await Router.GetFromJsonAsync<JsonElement>("/mesh/experts")).GetProperty("experts").EnumerateArray();
+        Assert.Equal(6, experts.Count(expert => $"{expert.GetProperty("kernels")}".StartsWith(OwnKernels.Default, StringComparison.Ordinal)));
     }
 
     [SkippableFact]

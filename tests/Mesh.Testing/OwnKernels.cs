@@ -6,5 +6,10 @@ namespace Mesh.Testing;
 /// <summary>For tests of models that compute with the mesh's own kernels.</summary>
 public static class OwnKernels
 {
-    public static void SkipIfMissing() => Skip.IfNot(Avx2.IsSupported && Fma.IsSupported, "The kernels need x64 with AVX2.");
+    /// <summary>How the name of a quantized model's kernels begins on this processor.</summary>
+    public static string Default => AreSupported ? "mesh avx" : "ggml";
+
+    private static bool AreSupported => Avx2.IsSupported && Fma.IsSupported;
+
+    public static void SkipIfMissing() => Skip.IfNot(AreSupported, "The kernels need x64 with AVX2.");
 }

@@ -60,6 +60,7 @@ public sealed class BareDebianTests
         var hash = Publish("arithmetic", 'b');
         Assert.Contains("It was updated.", await mesh.RunAsync(Pull).SucceedsAsync());
         Assert.Contains("= 42", await mesh.RunAsync(Ask).SucceedsAsync());
+        Assert.Contains(OwnKernels.Default, await mesh.RunAsync("ps").SucceedsAsync());
         Assert.Equal((hash, 2), (await BlobsAsync(), hub.Store.Requests.Count));
 
         Assert.Contains("Freed", await mesh.RunAsync($"rm hf:{Repository}").SucceedsAsync());

@@ -83,6 +83,7 @@ public abstract class SplitWalk(SmallMesh mesh) : IAsyncLifetime
         var answer = await PostAsync(
             "/v1/chat/completions", new { model = _name, messages = new[] { new { role = "user", content = Question } }, max_tokens = 8, mesh = new { receipt = true } });
         Assert.InRange(JsonElement.Parse(answer).GetProperty("usage").GetProperty("prompt_tokens_details").GetProperty("cached_tokens").GetInt32(), 20, 100);
+        Assert.Contains(OwnKernels.Default, await RunAsync(["ps"]));
         foreach (var command in new string[][] { ["ps"], ["machines"], ["verify", _folder.Write("answer.json", answer)] })
         {
             var said = await RunAsync(command);
