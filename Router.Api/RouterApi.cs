@@ -68,7 +68,8 @@ public static class RouterApi
         builder.AddSignIn();
         Origins.AddTo(services);
         services.AddSingleton<RateLimits>().AddSingleton(new BodyBudget { CallerOf = context => Caller.Of(context).Id });
-        services.AddRequestDecompression();
+        // Zstandard reports some wrong bodies as an IOException, like a broken connection.
+        services.AddRequestDecompression(options => options.DecompressionProviders.Remove("zstd"));
         services.AddMeshDocument();
         services.AddOptions<HostOptions>().Configure<IOptions<RouterOptions>>((host, router) => host.ShutdownTimeout = router.Value.ShutdownGrace + TimeSpan.FromSeconds(3));
         services.AddLearning();

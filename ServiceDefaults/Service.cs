@@ -75,11 +75,18 @@ public sealed class Service(Action<WebApplicationBuilder> add, Action<WebApplica
         app.MapDefaultEndpoints();
         await app.StartAsync(CancellationToken.None);
         var background = app.Services.GetServices<IHostedService>().OfType<BackgroundService>().ToArray();
-        await app.WaitForShutdownAsync(stop);
-        // The host only logs why a background service ended it, and LogLines leaves these faults out.
-        var said = background.Select(service => service.ExecuteTask?.Exception).OfType<Exception>()
-            .SelectMany(fault => SettingFault.Lines(fault) ?? []).ToArray();
-        return said.Length > 0 ? Fail(output, said) : output.ExitCode;
+        var faults = background.Select(service => service.ExecuteTask?.Exception).OfType<Exception>();
+        try
+        {
+            await app.WaitForShutdownAsync(stop);
+        }
+        catch (Exception) when (faults.Any())
+        {
+            // The host has logged why a background service ended it, but LogLines leaves out the faults that are said here.
+            var said = faults.SelectMany(fault => SettingFault.Lines(fault) ?? []).ToArray();
+            return said.Length > 0 || output.ExitCode == 0 ? Fail(output, said) : output.ExitCode;
+        }
+        return output.ExitCode;
     });
 
     private static async Task<int> GuardAsync(ServiceOutput output, Func<Task<int>> run)

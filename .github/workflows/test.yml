@@ -31,6 +31,9 @@ jobs:
       - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 26
       - run: dotnet test
       - if: failure()
         uses: actions/upload-artifact@v4
@@ -62,7 +65,7 @@ jobs:
           global-json-file: global.json
       - uses: actions/setup-node@v5
         with:
-          node-version: 22
+          node-version: 26
       - uses: mamba-org/setup-micromamba@v2
         with:
           micromamba-binary-path: /usr/local/bin/micromamba

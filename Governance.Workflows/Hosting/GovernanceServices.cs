@@ -41,6 +41,8 @@ using Mesh.Ledger.Leases;
 using Mesh.Ledger.Log;
 using Mesh.Workflows;
 using Mesh.Workflows.Hosting;
+using Microsoft.AspNetCore.OpenApi;
+using Microsoft.OpenApi;
 using ServiceDefaults;
 
 namespace Governance.Workflows.Hosting;
@@ -70,6 +72,7 @@ internal static class GovernanceServices
 #pragma warning restore EXTEXP0001
         services.AddProblemDetails(BadRequests.NameBodyLimit).AddExceptionHandler<Refusals>();
         services.Configure<RouteHandlerOptions>(routes => routes.ThrowOnBadRequest = true);   // else the answer does not say why
+        services.Configure<OpenApiOptions>("v1", options => options.OpenApiVersion = OpenApiSpecVersion.OpenApi3_1);   // as the router's
         services.AddOpenApi("v1", options => options.AddDocumentTransformer((document, _, _) =>
         {
             document.Servers = [new() { Url = "../.." }];   // people reach it through the router, perhaps under a proxy's sub-path

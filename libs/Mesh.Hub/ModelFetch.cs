@@ -40,7 +40,7 @@ public sealed class ModelFetch(HubSettings settings, TextWriter people, bool isT
             return _cache.Find(name) ?? model;
         });
         foreach (var note in notes)
-            await people.WriteLineAsync(note);
+            await people.WriteLineAsync(note, cancellationToken);
         await SayFailuresAsync(entry);
         return models;
     }

@@ -7,7 +7,7 @@ public sealed class StandardStreamsTests
     [SkippableTheory]
     [InlineData("nonsense 2>&-", ExitCode.Usage, "")]
     [InlineData("nonsense 2>/dev/full", ExitCode.Usage, "")]
-    [InlineData("nonsense <&- >&- 2>&-", ExitCode.Usage, "")]
+    [InlineData("nonsense >&- 2>&-", ExitCode.Usage, "")]
     [InlineData("--help >/dev/full", ExitCode.Refused, "Cannot write to standard output")]
     [InlineData("--help >&-", ExitCode.Refused, "It is closed")]
     [InlineData("serve --nonsense 2>/dev/full", ExitCode.Refused, "")]
@@ -18,9 +18,10 @@ public sealed class StandardStreamsTests
         Assert.Contains(said, ran.Output);
     }
 
-    [SkippableTheory, InlineData("<&-"), InlineData("0>/dev/null")]
-    public async Task Input_that_cannot_be_read_is_empty(string input) =>
-        Assert.Equal(await RunAsync("remember import - </dev/null"), await RunAsync($"remember import - {input}"));
+    /// <summary>With a closed input, .NET itself does not start.</summary>
+    [SkippableFact]
+    public async Task Input_that_cannot_be_read_is_empty() =>
+        Assert.Equal(await RunAsync("remember import - </dev/null"), await RunAsync("remember import - 0>/dev/null"));
 
     private static Task<(int Code, string Output)> RunAsync(string line)
     {

@@ -67,14 +67,13 @@ class Rules extends Tokenizer {
   }
 }
 
-const hooks = { emStrongMask(masked) { return mask(this.lexer.source, masked, raw => `[${"a".repeat(raw.length - 2)}]`); } };
-
 class BoundedLexer extends Lexer {
   depth = 0;
   left = [];   // for each block, the length of the text from its start on
 
   constructor() {
-    super({ ...defaults, hooks, tokenizer: new Rules() });
+    const emStrongMask = masked => mask(this.source, masked, raw => `[${"a".repeat(raw.length - 2)}]`);
+    super({ ...defaults, hooks: { emStrongMask }, tokenizer: new Rules() });
   }
 
   blockTokens(...given) {

@@ -56,7 +56,7 @@ internal sealed class Server : IAsyncDisposable
     public string Data => Path.Combine(_data.FullName, "mesh");
 
     /// <summary>The command in MESH, else what <see cref="BuildAsync"/> builds. The Debug build is optimized and compiled ahead of time too.</summary>
-    public static string[] MeshCommand => OtherMesh ?? [Path.Combine(Models.Root, "tools", "mesh", "bin", "Debug", "net10.0", "mesh")];
+    public static string[] MeshCommand => OtherMesh ?? [Path.Combine(Models.Root, "tools", "mesh", "bin", "Debug", "net11.0", "mesh")];
 
     private static string[]? OtherMesh =>
         Environment.GetEnvironmentVariable("MESH")?.Split(' ', StringSplitOptions.RemoveEmptyEntries) is [_, ..] words ? words : null;

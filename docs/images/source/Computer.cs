@@ -10,7 +10,7 @@ namespace Pictures;
 internal sealed class Computer : IAsyncDisposable
 {
     public static readonly TimeSpan Limit = TimeSpan.FromMinutes(5);
-    private static readonly string Tool = Path.Combine(Checkout.Root, "tools/mesh/bin/Debug/net10.0/mesh");
+    private static readonly string Tool = Path.Combine(Checkout.Root, "tools/mesh/bin/Debug/net11.0/mesh");
 
     private readonly string _folder = Directory.CreateTempSubdirectory().FullName;
     private readonly Dictionary<string, string> _variables;
@@ -39,7 +39,7 @@ internal sealed class Computer : IAsyncDisposable
     /// <summary>Starts a <c>mesh</c> command that keeps running.</summary>
     public void Start(params string[] words) => _service = Launch(Tool, words);
 
-    public void StartAppHost() => _service = Launch("dotnet", [Path.Combine(Checkout.Root, "AppHost/bin/Debug/net10.0/AppHost.dll")]);
+    public void StartAppHost() => _service = Launch("dotnet", [Path.Combine(Checkout.Root, "AppHost/bin/Debug/net11.0/AppHost.dll")]);
 
     /// <summary>Writes a catalogue for <c>mesh serve</c>, in which each model has its own copy of the file and so shares no weights.</summary>
     public string Catalogue(string model, params string[] names)

@@ -38,7 +38,6 @@ internal static class RoutingChanges
                 Change.Require(before.Quarantined.Contains(expert), $"The expert '{expert}' is not in quarantine.");
                 return before with { Quarantined = Without(before.Quarantined, expert) };
             case AdmitExpert(var spec):
-                Change.Require(spec.Adapters is not null, "An expert's adapters must be a list.");
                 return before with
                 {
                     Admitted = [.. before.Admitted.Where(e => e.Id != spec.Id), spec with { Replicas = 1, Examples = null }],

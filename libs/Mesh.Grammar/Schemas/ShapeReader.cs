@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json;
 using Mesh.Contracts.Requests;
 using Mesh.Grammar.Patterns;
@@ -64,8 +65,9 @@ internal sealed class ShapeReader(SchemaSpace space, Func<SchemaPlace, Schema> r
     private static NumberShape ReadNumber(JsonFields fields, bool isInteger)
     {
         var number = new NumberShape { MultipleOf = isInteger ? 1 : null, Path = fields.Path("multipleOf") };
+        // A double holds 0.01 only nearly, and nothing is a multiple of that.
         if (fields.Number("multipleOf", LeastMultiple, GreatestMultiple) is { } multiple)
-            number = (NumberShape)number.Both(new NumberShape { MultipleOf = (decimal)multiple }, null!);
+            number = (NumberShape)number.Both(new NumberShape { MultipleOf = decimal.Parse($"{multiple:G15}", NumberStyles.Float) }, null!);
         if (Bound("minimum") is { } least)
             number = number with { Least = least, IsLeastOpen = IsOpen("exclusiveMinimum") };
         if (Bound("maximum") is { } greatest)

@@ -25,7 +25,7 @@ internal static class NuGetBuild
         var (package, project, packages) = (PackageOf(backend, platform)!, Path.Combine(work, "download.csproj"), Path.Combine(work, "packages"));
         await File.WriteAllTextAsync(project, $"""
             <Project Sdk="Microsoft.NET.Sdk">
-              <PropertyGroup><TargetFramework>net10.0</TargetFramework><NuGetAudit>false</NuGetAudit></PropertyGroup>
+              <PropertyGroup><TargetFramework>net11.0</TargetFramework><NuGetAudit>false</NuGetAudit></PropertyGroup>
               <ItemGroup><PackageDownload Include="{package};{Cpu}" Version="[{Version}]" /></ItemGroup>
             </Project>
             """, cancellationToken);

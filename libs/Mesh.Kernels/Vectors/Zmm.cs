@@ -3,7 +3,7 @@ using System.Runtime.Intrinsics.X86;
 
 namespace Mesh.Kernels.Vectors;
 
-/// <summary>AVX-512. .NET 10 has no VNNI of this width.</summary>
+/// <summary>AVX-512, without VNNI.</summary>
 [method: MethodImpl(Inline)]
 internal readonly unsafe struct Zmm(Vector512<int> bits) : IVector<Zmm>
 {

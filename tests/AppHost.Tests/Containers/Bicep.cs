@@ -62,7 +62,7 @@ internal static partial class Bicep
         folder.Write("Directory.Build.props", "<Project />");
         folder.Write("fetch.csproj", $"""
             <Project Sdk="Microsoft.NET.Sdk">
-              <PropertyGroup><TargetFramework>net10.0</TargetFramework></PropertyGroup>
+              <PropertyGroup><TargetFramework>net11.0</TargetFramework></PropertyGroup>
               <ItemGroup><PackageDownload Include="{Package}" Version="[{Version}]" /></ItemGroup>
             </Project>
             """);

@@ -16,7 +16,7 @@ public sealed class ImageTargetsTests : IDisposable
         var files = await _checkout.GatherImageAsync(Host + host);
         Assert.All(files, file => Assert.EndsWith(".so", file));
         Assert.Contains(files, file => file.StartsWith(kernels, StringComparison.Ordinal));
-        Assert.Contains(own, _checkout.FilesIn("Expert.Worker/bin/Release/net10.0/publish/llama"));
+        Assert.Contains(own, _checkout.FilesIn("Expert.Worker/bin/Release/net11.0/publish/llama"));
     }
 
     [Fact]
@@ -24,11 +24,11 @@ public sealed class ImageTargetsTests : IDisposable
     {
         var said = await _checkout.SucceedAsync("-t:ComputeContainerConfig", "-t:GatherImageFiles", Host + "win-x64");
 
-        var files = _checkout.FilesIn("Expert.Worker/obj/Release/net10.0/image/encoder");
+        var files = _checkout.FilesIn("Expert.Worker/obj/Release/net11.0/image/encoder");
         var hasOpenMp = File.Exists("/usr/lib/x86_64-linux-gnu/libgomp.so.1");
         Assert.Equal(["avx2/libmtmd.so", "avx512/libmtmd.so", "noavx/libmtmd.so"], files.Where(file => file.Contains("mtmd")));
         Assert.Equal((hasOpenMp ? 3 : 0, !hasOpenMp), (files.Count(file => file.EndsWith("/libgomp.so.1", StringComparison.Ordinal)), said.Contains("warning MESH002")));
-        Assert.Contains("avx2/mtmd.dll", _checkout.FilesIn("Expert.Worker/bin/Release/net10.0/publish/encoder"));
+        Assert.Contains("avx2/mtmd.dll", _checkout.FilesIn("Expert.Worker/bin/Release/net11.0/publish/encoder"));
     }
 
     [Fact]

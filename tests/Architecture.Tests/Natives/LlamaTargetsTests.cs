@@ -27,7 +27,7 @@ public sealed class LlamaTargetsTests : IDisposable
         var files = await _checkout.PublishAsync("-r", platform, $"-p:MeshGpu={gpu}");
         Assert.Contains(library, files);
         Assert.All(files, file => Assert.Matches(@"(^|/)(lib)?(ggml|llama\.)[^/]*(so|dll|dylib)$", file));
-        var attributes = Path.Combine(_checkout.Root, "libs/Mesh.Inference/obj/Release/net10.0", platform, "Mesh.Inference.AssemblyInfo.cs");
+        var attributes = Path.Combine(_checkout.Root, "libs/Mesh.Inference/obj/Release/net11.0", platform, "Mesh.Inference.AssemblyInfo.cs");
         Assert.Contains($"(\"MeshGpu\", \"{gpu}\")", await File.ReadAllTextAsync(attributes));
     }
 

@@ -19,7 +19,7 @@ public sealed class StubCheckout : IDisposable
             Write(file, File.ReadAllText(Path.Combine(Repository.Root, file)));
         Write("Directory.Build.props", """
             <Project>
-              <PropertyGroup><TargetFramework>net10.0</TargetFramework><NuGetAudit>false</NuGetAudit><UseAppHost>false</UseAppHost></PropertyGroup>
+              <PropertyGroup><TargetFramework>net11.0</TargetFramework><NuGetAudit>false</NuGetAudit><UseAppHost>false</UseAppHost></PropertyGroup>
             </Project>
             """);
         Write("Directory.Build.targets", """<Project><Import Project="deploy/Images.targets" /></Project>""");

@@ -40,7 +40,7 @@ public abstract class NpmClientFacts(NpmClientFacts.Run run)
             var app = new AppSpec("node", Ports.Free(1)[0]);
             await using var sidecars = kind.Create(new(app));
             // The app waits for its sidecar, and the sidecar for its app.
-            var node = Programs.RunAsync(packages.Node, [script], packages.Folder,
+            var node = Programs.RunAsync(NpmPackages.Node, [script], packages.Folder,
                 ("DAPR_APP", $"{app.Port}"), ("DAPR_HTTP", $"{app.HttpPort}"), ("DAPR_GRPC", $"{app.GrpcPort}"));
             await sidecars.StartAsync();
             (_, Output) = await node;

@@ -20,7 +20,9 @@ public sealed class ReleasedGovernanceTests
             builder.AddGovernance();
         });
         app.MapGovernance();
-        ApiSurface.AssertKept("openapi-governance.json", await DocumentHost.GetAsync(app, "/governance/openapi/v1.json"));
+        var document = await DocumentHost.GetAsync(app, "/governance/openapi/v1.json");
+        Assert.Contains("\"openapi\": \"3.1.", document);
+        ApiSurface.AssertKept("openapi-governance.json", document);
     }
 
     [Fact]

@@ -13,7 +13,7 @@ namespace Mesh.Aspire.Hosting.Tests.Packed;
 [Trait("Suite", "Full")]
 public sealed class SampleTests(PackedSample sample) : IClassFixture<PackedSample>, IAsyncLifetime
 {
-    private const string AppHost = "bin/Debug/net10.0/Sample.AppHost.dll";
+    private const string AppHost = "bin/Debug/net11.0/Sample.AppHost.dll";
 
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
 

@@ -25,7 +25,7 @@ public sealed class ToolWalk(ITestOutputHelper output) : IAsyncLifetime
         await _desk.Start("serve", ServerModels.FileOf(model)).SaysAsync("The mesh is up");
         await _desk.AnswersAsync("mesh", "^200");
         var script = Path.Combine(packages.Folder, "node_modules", "@modelcontextprotocol", "server-everything", "dist", "index.js");
-        await _desk.RunAsync("mcp", "add", "everything", "--", packages.Node, script);
+        await _desk.RunAsync("mcp", "add", "everything", "--", NpmPackages.Node, script);
 
         var asked = await AskAsync(new() { ["input"] = string.Join(' ', Enumerable.Range(0, 150)), ["tool_choice"] = "required" });
         var request = asked["output"]!.AsArray()[^1]!;

@@ -80,9 +80,13 @@ public sealed partial class ReleaseBuild
         string[][] steps =
         [
             ["git", "archive", "--output", archive, Commit],
-            ["tar", "-xf", archive, "-C", Folder],
+            // The releases are for .NET 10. Today's SDK builds them, with warnings that they never saw, and today's runtime runs them.
+            ["tar", "-xf", archive, "-C", Folder, "--exclude=global.json"],
             .. ((string[])["tools/mesh", "AppHost"]).Select(project => (string[])
-                ["dotnet", "build", Path.Combine(Folder, project), "-nodeReuse:false", "-p:MeshReadyToRun=false", "-p:RunAnalyzersDuringBuild=false"]),
+            [
+                "dotnet", "build", Path.Combine(Folder, project), "-nodeReuse:false", "-p:MeshReadyToRun=false",
+                "-p:RunAnalyzersDuringBuild=false", "-p:TreatWarningsAsErrors=false", "-p:RollForward=Major",
+            ]),
         ];
         foreach (var step in steps)
             if (await StepAsync(step) is (not 0, var said))

@@ -70,7 +70,7 @@ internal sealed class Reader : IAsyncDisposable
     private async Task<string> StartAsync(string command)
     {
         await StopAsync();
-        var built = command.Replace("dotnet run", "dotnet run --no-build").Replace(Serve, $"tools/mesh/bin/Debug/net10.0/{Serve}");
+        var built = command.Replace("dotnet run", "dotnet run --no-build").Replace(Serve, $"tools/mesh/bin/Debug/net11.0/{Serve}");
         _mesh = AppHostProcess.Start(InClone([.. AppHostProcess.Terminal, "bash", "-c", $"exec {built}"]));
         await _mesh.SaysAsync("Press Ctrl+C to shut down.");
         return string.Join('\n', _mesh.Lines);

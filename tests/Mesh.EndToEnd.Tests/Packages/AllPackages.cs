@@ -59,7 +59,7 @@ public sealed class AllPackages : IAsyncLifetime
     {
         var project = _folder.Write("aspire.csproj", $"""
             <Project Sdk="Microsoft.NET.Sdk">
-              <PropertyGroup><TargetFramework>net10.0</TargetFramework><NuGetAudit>false</NuGetAudit></PropertyGroup>
+              <PropertyGroup><TargetFramework>net11.0</TargetFramework><NuGetAudit>false</NuGetAudit></PropertyGroup>
               <ItemGroup><PackageDownload Include="{string.Join(';', OfAspire.Select(package => $"{package.Id}.{platform}"))}" Version="[{AspireVersion}]" /></ItemGroup>
             </Project>
             """);

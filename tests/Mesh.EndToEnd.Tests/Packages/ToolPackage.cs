@@ -18,7 +18,7 @@ internal sealed partial class ToolPackage : IDisposable
 
     public ToolPackage(string feed, string platform)
     {
-        (_path, _platform, _folder) = (Directory.GetFiles(feed, $"Mesh.Tool.{platform}.*.nupkg").Single(), platform, $"tools/net10.0/{platform}/");
+        (_path, _platform, _folder) = (Directory.GetFiles(feed, $"Mesh.Tool.{platform}.*.nupkg").Single(), platform, $"tools/net11.0/{platform}/");
         _zip = ZipFile.OpenRead(_path);
         _files = _zip.Entries.Where(entry => entry.FullName.StartsWith(_folder, StringComparison.Ordinal)).ToDictionary(entry => entry.FullName[_folder.Length..]);
     }

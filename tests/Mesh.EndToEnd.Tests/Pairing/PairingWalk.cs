@@ -30,7 +30,6 @@ public sealed class PairingWalk(ITestOutputHelper output) : IDisposable
 
     private readonly TemporaryFolder _mesh = new(), _machine = new();
     private string[] _desk = [];
-    private string _node = "";
 
     public void Dispose()
     {
@@ -45,9 +44,9 @@ public sealed class PairingWalk(ITestOutputHelper output) : IDisposable
         var (npm, missing) = await NpmPackages.FindAsync("""{ "dependencies": { "bonjour-service": "1.4.4" } }""");
         Skip.If(npm is null, missing);
         await using var bridge = new Bridge();
-        (_desk, var laptop, _node) = (await bridge.AddAsync("desk", "192.0.2.1"), await bridge.AddAsync("laptop", "192.0.2.2"), npm.Node);
+        (_desk, var laptop) = (await bridge.AddAsync("desk", "192.0.2.1"), await bridge.AddAsync("laptop", "192.0.2.2"));
         string[] join = [.. laptop, .. Running.Tool, "join", "--name", "sam", "--models", JoinedProcess.Model];
-        await using var watcher = new Running([.. laptop, _node, "-e", Watch], npm.Folder);
+        await using var watcher = new Running([.. laptop, NpmPackages.Node, "-e", Watch], npm.Folder);
         await watcher.SaysAsync("watching");
         await using var mesh = new Running([.. _desk, .. Running.Tool, "serve", Running.Model], _mesh.Path);
         await mesh.SaysAsync("The mesh is up");
@@ -109,7 +108,8 @@ public sealed class PairingWalk(ITestOutputHelper output) : IDisposable
     private Task ShowsAsync(string path, string text) =>
         Eventually.AnswersAsync(async () => (await AskAsync(path)).Contains(text, StringComparison.Ordinal), $"{path} shows {text}", Running.Limit);
 
-    private Task<string> AskAsync(params string[] pathAndBody) => Running.ToEndAsync([.. _desk, _node, "-e", Fetch, .. pathAndBody], _mesh.Path);
+    private Task<string> AskAsync(params string[] pathAndBody) =>
+        Running.ToEndAsync([.. _desk, NpmPackages.Node, "-e", Fetch, .. pathAndBody], _mesh.Path);
 
     private Task<string> ToolAsync(params string[] words) => Running.ToEndAsync([.. _desk, .. Running.Tool, .. words], _mesh.Path);
 

@@ -65,7 +65,6 @@ public sealed class ChangeTests
         { """{"kind":"admit_expert","spec":{"id":"unix","model_path":"/models/unix.gguf","gpu_layers":-2,"adapters":[]}}""", "GPU layers" },
         { """{"kind":"admit_expert","spec":{"id":"unix","model_path":"/m.gguf","adapters":[null]}}""", "adapters" },
         { """{"kind":"admit_expert","spec":{"id":"unix","model_path":"/m.gguf","threads":0,"adapters":[]}}""", "threads" },
-        { """{"kind":"admit_expert","spec":{"id":"unix","model_path":"/m.gguf"}}""", "adapters" },
         { """{"kind":"set_phase","phase":4}""", "0 to 3" },
         { """{"kind":"revoke_member","name":"zoe"}""", "not a member" },
         { """{"kind":"set_roles","name":"eve","roles":["signer","approver"]}""", "cannot be both approver and signer" },

@@ -92,18 +92,18 @@ public sealed class OtherVerifierTests(OtherVerifierTests.Node node) : IClassFix
         }
     }
 
-    /// <summary>A Node.js, this machine's own or one of npm.</summary>
+    /// <summary>This machine's Node.js.</summary>
     public sealed class Node : IAsyncLifetime
     {
-        private NpmPackages? _packages;
         private string? _missing;
 
-        public async Task InitializeAsync() => (_packages, _missing) = await NpmPackages.FindAsync("""{"private":true}""");
+        public async Task InitializeAsync() => (_, _missing) = await NpmPackages.FindAsync("""{"private":true}""");
 
         public async Task RunAsync(int code, string output, string[] arguments)
         {
             Skip.If(_missing is not null, _missing);
-            var (exit, text) = await Programs.RunAsync(_packages!.Node, [Path.Combine(AppContext.BaseDirectory, "verify-ledger.mjs"), .. arguments], AppContext.BaseDirectory);
+            var (exit, text) = await Programs.RunAsync(
+                NpmPackages.Node, [Path.Combine(AppContext.BaseDirectory, "verify-ledger.mjs"), .. arguments], AppContext.BaseDirectory);
             Assert.True(exit == code, $"Exit code {exit}, not {code}: {text}");
             Assert.Contains(output, text);
         }

@@ -13,7 +13,7 @@ namespace Mesh.Mcp.Tests.Npm;
 [Trait("Suite", "Full")]
 public sealed class RealServerTests : IDisposable
 {
-    private static readonly string Node = Path.Combine(Checkout.Root, "artifacts", "mcp-programs", "bin", "node");
+    private const string Node = NpmPackages.Node;
     private readonly TemporaryFolder _folder = new();
 
     public void Dispose() => _folder.Dispose();
@@ -104,8 +104,7 @@ public sealed class RealServerTests : IDisposable
 
     private static async Task<string> ScriptAsync(string package)
     {
-        Skip.IfNot(File.Exists(Node), "`.ci/install mcp` installs the Node.js for these tests.");
-        var (packages, missing) = await NpmPackages.FindAsync(await File.ReadAllTextAsync(Path.Combine(AppContext.BaseDirectory, "Npm", "package.json")), Node);
+        var (packages, missing) = await NpmPackages.FindAsync(await File.ReadAllTextAsync(Path.Combine(AppContext.BaseDirectory, "Npm", "package.json")));
         Skip.If(packages is null, missing);
         return Path.Combine(packages.Folder, "node_modules", "@modelcontextprotocol", package, "dist", "index.js");
     }

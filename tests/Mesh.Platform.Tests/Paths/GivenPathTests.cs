@@ -57,7 +57,7 @@ public sealed class GivenPathTests : IDisposable
         Assert.Equal(Path.Combine(_typedIn, ".mesh"), Typed.ResolveData(".mesh"));
     }
 
-    private GivenPath Typed => new(_typedIn, Path.Combine(_root, "AppHost", "bin", "Debug", "net10.0"));
+    private GivenPath Typed => new(_typedIn, Path.Combine(_root, "AppHost", "bin", "Debug", "net11.0"));
 
     private string Make(params string[] folder) => Directory.CreateDirectory(Path.Combine([_root, .. folder])).FullName;
 }

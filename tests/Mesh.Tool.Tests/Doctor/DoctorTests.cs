@@ -37,7 +37,7 @@ public sealed class DoctorTests : IDisposable
         _other.Stop();
         var ran = await RunAsync();
         Assert.True(ran.Code == ExitCode.Ok, ran.Output);
-        string[] lines = ["system .*NET 10", "llama.cpp +ggml", "gpu .*turned off", "memory .*budget", "data .*can be created", "models .*bundled", "dapr .*embedded", "proxy"];
+        string[] lines = ["system .*NET 11", "llama.cpp +ggml", "gpu .*turned off", "memory .*budget", "data .*can be created", "models .*bundled", "dapr .*embedded", "proxy"];
         foreach (var line in lines)
             Assert.Matches($"(?m)^(ok|warning) +{line}", ran.Output);
         Assert.Contains($"{_port} (router) is free", ran.Output);

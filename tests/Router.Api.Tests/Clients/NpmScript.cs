@@ -20,7 +20,7 @@ internal static class NpmScript
         {
             foreach (var name in (string[])[script, "checks.mjs"])
                 File.Copy(Path.Combine(Scripts, name), Path.Combine(folder, name));
-            var (_, output) = await Programs.RunAsync(packages.Node, [script], folder, environment);
+            var (_, output) = await Programs.RunAsync(NpmPackages.Node, [script], folder, environment);
             var results = output.Split('\n').Where(line => line.StartsWith("{\"name\"", StringComparison.Ordinal)).Select(line => JsonDocument.Parse(line).RootElement)
                 .ToDictionary(result => result.GetProperty("name").GetString()!, result => result.GetProperty("error").GetString());
             return (results, output);

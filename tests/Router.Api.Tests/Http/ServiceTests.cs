@@ -32,10 +32,13 @@ public sealed class ServiceTests
         Assert.DoesNotContain("Exception", said[0]);
     }
 
-    [Fact]
-    public async Task A_service_whose_background_work_fails_on_a_file_does_not_end_as_a_success() =>
-        Assert.Equal(1, await new Service(builder => builder.Services.AddHostedService<Failing>(), _ => { }).RunAsync(["--urls=http://127.0.0.1:0"])
-            .WaitAsync(TimeSpan.FromMinutes(2)));
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task A_service_whose_background_work_fails_does_not_end_as_a_success(bool isFile)
+    {
+        Exception fault = isFile ? new InvalidDataException("A file of this test is damaged.") : new InvalidOperationException("A bug.");
+        var service = new Service(builder => builder.Services.AddSingleton(fault).AddHostedService<Failing>(), _ => { });
+        Assert.Equal(1, await service.RunAsync(["--urls=http://127.0.0.1:0"]).WaitAsync(TimeSpan.FromMinutes(2)));
+    }
 
     [Fact]
     public async Task A_service_reads_a_setting_under_its_old_name()
@@ -50,12 +53,12 @@ public sealed class ServiceTests
         Assert.Equal((Path.GetFullPath("old"), "8"), read);
     }
 
-    private sealed class Failing(IHostApplicationLifetime life) : BackgroundService
+    private sealed class Failing(IHostApplicationLifetime life, Exception fault) : BackgroundService
     {
         protected override async Task ExecuteAsync(CancellationToken stoppingToken)
         {
             await Task.Delay(Timeout.Infinite, life.ApplicationStarted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            throw new InvalidDataException("A file of this test is damaged.");
+            throw fault;
         }
     }
 }

@@ -34,7 +34,7 @@ internal static class MemoryView
                 // A member must still be able to reject it, or to end its sharing.
                 text = Plain.Of($"{TitleOf(hash)}: Its text cannot be read. {fault.Message}");
             }
-            await console.Profile.Out.Writer.WriteLineAsync(text);
+            await console.Profile.Out.Writer.WriteLineAsync(text, cancellationToken);
         }
     }
 

@@ -65,7 +65,7 @@ internal static class LaunchVerb
     {
         string[] warnings = [.. target.WarningsFor(tool).Concat(start.Warnings).Select(warning => $"Warning: {warning}")];
         foreach (var line in warnings.Append($"Starting {tool.Name} with the model '{target.Model}' at {target.Address}."))
-            await terminal.Error.Profile.Out.Writer.WriteLineAsync(Plain.Of(line));
+            await terminal.Error.Profile.Out.Writer.WriteLineAsync(Plain.Of(line), cancellationToken);
         // The tool may clear the screen.
         if (warnings.Length > 0 && terminal.IsInteractive)
             await Task.Delay(ReadingTime, terminal.Clock, cancellationToken);

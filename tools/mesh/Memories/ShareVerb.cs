@@ -67,7 +67,7 @@ internal static class ShareVerb
         {
             if (memory.Own && !isDryRun)
                 await client.OfferAsync(memory.Id, cancellationToken);
-            await terminal.Error.Profile.Out.Writer.WriteLineAsync(MemoryView.Text(MemoryView.TitleOf(memory.Hash), memory));
+            await terminal.Error.Profile.Out.Writer.WriteLineAsync(MemoryView.Text(MemoryView.TitleOf(memory.Hash), memory), cancellationToken);
         }
         return memories;
     }

@@ -46,7 +46,7 @@ public sealed class TestProvider : IAsyncLifetime, IDisposable
             return;
         _script = Path.Combine(packages.Folder, $"{Guid.NewGuid():n}.mjs");
         File.Copy(Path.Combine(AppContext.BaseDirectory, "Features", "SignIn", "provider.mjs"), _script);
-        _process = new(packages.Node, [_script], packages.Folder, [new("PORT", $"{Address.Port}")], comesBack: false);
+        _process = new(NpmPackages.Node, [_script], packages.Folder, [new("PORT", $"{Address.Port}")], comesBack: false);
         await Eventually.HoldsAsync(() => _process.Lines.Contains("listening") || _process.ExitCode is not null, "the provider listens");
         Assert.True(_process.ExitCode is null, string.Join('\n', _process.Lines));
     }

@@ -10,7 +10,7 @@ public sealed class DocumentTests
     {
         await using var router = await RouterHost.SharedAsync();
         var document = await router.Client.GetFromJsonAsync<JsonElement>("/openapi/v1.json");
-        Assert.StartsWith("3.", document.GetProperty("openapi").GetString());
+        Assert.StartsWith("3.1.", document.GetProperty("openapi").GetString());
         var paths = document.GetProperty("paths").EnumerateObject().Select(p => p.Name).ToArray();
         Assert.Superset(
             new HashSet<string>
