@@ -19,6 +19,13 @@ public sealed class SharedBrowserTests(Browser browser) : SyncTest(browser)
         }
         """;
 
+    private const string CountUnsent = """
+        async () => {
+          const [{ transact }, { resultOf }] = await Promise.all([import("/console/conversations/tables.js"), import("/console/page/database.js")]);
+          return transact("readonly", ({ outbox }) => resultOf(outbox.count()));
+        }
+        """;
+
     [SkippableTheory]
     [InlineData(true)]
     [InlineData(false)]
@@ -27,7 +34,12 @@ public sealed class SharedBrowserTests(Browser browser) : SyncTest(browser)
         var page = await BrowserAsync();
         await AskAsync(page, "Secret");
         if (isSynced)
+        {
+            // Earlier chats are sent after the dialog has closed, and a copy that the mesh lacks rightly stays.
             await TurnOnAsync(page);
+            await Expect(page.Locator("#sync-dialog")).ToBeHiddenAsync();
+            await Eventually.AnswersAsync(async () => await page.EvaluateAsync<int>(CountUnsent) == 0, "the mesh has the chat");
+        }
         await Button(page, "New chat").ClickAsync();
         await Question(page).FillAsync("Half a secret");
         await SignInAsync(page, "bob");
