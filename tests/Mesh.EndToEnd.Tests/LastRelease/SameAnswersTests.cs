@@ -34,7 +34,9 @@ public sealed class SameAnswersTests
             async () => (await computer.Home.Http.GetFromJsonAsync<JsonElement>("/governance/machines")).GetProperty("gateways").GetArrayLength() > 0,
             "a gateway has its certificate", MeshRun.Limit);
         var token = Regex.Match(await computer.Home.RunAsync("invite", "--name", name, "--own"), @"mesh-join-\S+").Value;
-        return new(Path.Combine(computer.Home.Data, name), token, models: Model, program: program);
+        // The release has only ggml's kernels, and the mesh's own round differently.
+        string[] launcher = ["env", "Mesh__Inference__Kernels=ggml"];
+        return new(Path.Combine(computer.Home.Data, name), token, models: Model, program: program, launcher: launcher);
     }
 
     private static async Task<string[]> AnswersAsync(UpgradedComputer computer, string model, JoinedProcess machine)

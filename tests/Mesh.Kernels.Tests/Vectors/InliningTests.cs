@@ -13,7 +13,9 @@ public sealed partial class InliningTests
         try
         {
             // Only a new runtime writes listings. The other tests compile every kernel.
-            var start = new ProcessStartInfo("dotnet", ["test", typeof(InliningTests).Assembly.Location, "--filter", "Suite!=Full"])
+            // Listings of two threads can mix, so the tests that call operations themselves are left out.
+            const string Filter = $"Suite!=Full&FullyQualifiedName!~{nameof(FloatsTests)}";
+            var start = new ProcessStartInfo("dotnet", ["test", typeof(InliningTests).Assembly.Location, "--filter", Filter])
             {
                 Environment = { ["DOTNET_JitDisasm"] = "Mesh.Kernels.*:*", ["DOTNET_JitStdOutFile"] = listing },
                 RedirectStandardOutput = true,
