@@ -91,7 +91,8 @@ internal readonly unsafe struct Ymm<TVnni>(Vector256<int> bits) : IVector<Ymm<TV
 
     /// <summary>16 bytes from each of two places.</summary>
     [MethodImpl(Inline)]
-    public static Vector256<int> Halves(byte* low, byte* high) => Vector128.Load((int*)low).ToVector256Unsafe().WithUpper(Vector128.Load((int*)high));
+    public static Vector256<int> Halves(byte* low, byte* high) =>
+        Vector128.Load((int*)low).ToVector256Unsafe().WithUpper(Vector128.Load((int*)high));
 
     [MethodImpl(Inline)] private static Vector256<int> Two(byte** rows, nint row, nint offset) => Halves(rows[row] + offset, rows[row + 4] + offset);
 }

@@ -30,7 +30,9 @@ internal unsafe struct Words<V> : ILayout<V> where V : unmanaged, IVector<V>
 
     [MethodImpl(Inline)] public static V Aligned(void* blocks, nint word, int step) => ((V*)blocks + word)[step];
 
-    [MethodImpl(Inline)] public static V Nibbles(void* blocks, nint offset, int step) => V.Nibbles(Bytes(blocks, offset, step % 4), areHigh: step > 3);
+    [MethodImpl(Inline)]
+    public static V Nibbles(void* blocks, nint offset, int step) =>
+        V.Nibbles(Bytes(blocks, offset, step % 4), areHigh: step > 3);
 
     [MethodImpl(Inline)]
     public static V AlignedNibbles(void* blocks, nint word, int step) => V.Nibbles(((V*)blocks + word)[step % 4], areHigh: step > 3);
