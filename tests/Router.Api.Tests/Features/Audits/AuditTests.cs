@@ -206,7 +206,8 @@ public sealed class AuditTests
         await mesh.IsQuarantinedAsync((await answer.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("id").GetString()!);
         await mesh.ReachesAsync("offline");
 
-        // A session is saved last, so the auditor must have ended.
+        // A session is saved last, so the auditor must have ended. In a host that is not stopping, that would count as a fault.
+        mesh.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
         await mesh.Services.GetServices<IHostedService>().OfType<Auditor>().Single().StopAsync(default);
         Assert.Empty(await mesh.Services.GetRequiredService<BreachFiles>().ListOwnersAsync(default));
     }
