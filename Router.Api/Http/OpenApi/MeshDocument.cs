@@ -11,7 +11,7 @@ internal static class MeshDocument
 
     public static void AddMeshDocument(this IServiceCollection services) => services
         .ConfigureHttpJsonOptions(json => json.SerializerOptions.PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower)   // as the answers are written
-        .Configure<OpenApiOptions>("v1", options => options.OpenApiVersion = OpenApiSpecVersion.OpenApi3_1)   // few generators read 3.2
+        .Configure<OpenApiOptions>("v1", options => options.OpenApiVersion = OpenApiSpecVersion.OpenApi3_1)   // as released; the default is 3.2
         .AddOpenApi("v1", options => options.AddSchemaTransformer(SettingSchemas.AddAsync).AddDocumentTransformer((document, _, _) =>
     {
         document.Info = new()
