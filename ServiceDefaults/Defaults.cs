@@ -17,6 +17,7 @@ public static class Defaults
     public static TBuilder AddServiceDefaults<TBuilder>(this TBuilder builder, Embedding? embedding = null) where TBuilder : IHostApplicationBuilder
     {
         builder.Services.TryAddSingleton(ServiceOutput.ToConsole());
+        builder.Services.AddCleanStop();
         builder.AddTelemetry(embedding);
         builder.AddHealth();
         builder.Services.AddServiceDiscovery();

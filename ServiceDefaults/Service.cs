@@ -48,6 +48,7 @@ public sealed class Service(Action<WebApplicationBuilder> add, Action<WebApplica
             builder.Configuration.AddJsonFile("appsettings.json", optional: true).AddEnvironmentVariables();
             builder.Logging.AddConfiguration(builder.Configuration.GetSection("Logging"));
             ReadSettings(builder, embedding);
+            builder.Services.AddCleanStop();
             add(builder);
             using var host = builder.Build();
             return await run(host);
@@ -76,17 +77,18 @@ public sealed class Service(Action<WebApplicationBuilder> add, Action<WebApplica
         await app.StartAsync(CancellationToken.None);
         var background = app.Services.GetServices<IHostedService>().OfType<BackgroundService>().ToArray();
         var faults = background.Select(service => service.ExecuteTask?.Exception).OfType<Exception>();
+        var hasFailed = false;
         try
         {
             await app.WaitForShutdownAsync(stop);
         }
         catch (Exception) when (faults.Any())
         {
-            // The host has logged why a background service ended it, but LogLines leaves out the faults that are said here.
-            var said = faults.SelectMany(fault => SettingFault.Lines(fault) ?? []).ToArray();
-            return said.Length > 0 || output.ExitCode == 0 ? Fail(output, said) : output.ExitCode;
+            hasFailed = true;
         }
-        return output.ExitCode;
+        // The host has logged why a background service ended, but LogLines leaves out the faults that are said here.
+        var said = faults.SelectMany(fault => SettingFault.Lines(fault) ?? []).ToArray();
+        return said.Length > 0 || (hasFailed && output.ExitCode == 0) ? Fail(output, said) : output.ExitCode;
     });
 
     private static async Task<int> GuardAsync(ServiceOutput output, Func<Task<int>> run)

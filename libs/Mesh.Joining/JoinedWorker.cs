@@ -149,6 +149,7 @@ public static class JoinedWorker
             builder.Logging.SetMinimumLevel(LogLevel.Warning).AddFilter("Microsoft", LogLevel.Critical)
                 .AddFilter("Mesh.Governance.Http.Nodes", LogLevel.Error).AddFilter(typeof(ModelRunner).FullName, LogLevel.Error);
         builder.Services.AddSingleton<TimeProvider>(clock);
+        builder.Services.AddCleanStop();
         builder.AddMeshNode(NodeKind.Worker);
         builder.AddRunner(options.StartPhases);
         builder.Services.AddSingleton<IHostLifetime, CallersLifetime>();

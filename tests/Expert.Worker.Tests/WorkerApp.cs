@@ -11,6 +11,7 @@ using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using ServiceDefaults;
 
 namespace Expert.Worker.Tests;
 
@@ -39,6 +40,7 @@ internal sealed class WorkerApp : IAsyncDisposable
     {
         var builder = WebApplication.CreateBuilder(["--urls=http://127.0.0.1:0", $"--Mesh:Models={Checkout.Models}", .. settings]);
         builder.Logging.ClearProviders();
+        builder.Services.AddCleanStop();
         builder.AddExpertWorker();
         builder.Services.AddSingleton<IMeshNode>(new FakeNode());
         if (loader is not null)

@@ -161,7 +161,7 @@ internal sealed partial class RouterHost : IAsyncDisposable
 
     private static WebApplication Build(ScriptedWorkers experts, TokenLoopFactory loops, string[] arguments, Action<WebApplicationBuilder>? configure)
     {
-        var builder = WebApplication.CreateBuilder(arguments);
+        var builder = RouterBuilder.Create(arguments);
         builder.Logging.ClearProviders();
         builder.AddServiceDefaults();
         experts.AddTo(builder.Services);

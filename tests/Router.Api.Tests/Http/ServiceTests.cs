@@ -40,6 +40,14 @@ public sealed class ServiceTests
         Assert.Equal(1, await service.RunAsync(["--urls=http://127.0.0.1:0"]).WaitAsync(TimeSpan.FromMinutes(2)));
     }
 
+    [Theory, InlineData(false, 0), InlineData(true, 1)]
+    public async Task Background_work_that_fails_during_a_stop_is_a_failure_only_if_a_file_is_at_fault(bool isFile, int exitCode)
+    {
+        Exception fault = isFile ? new IOException("The disk of this test is full.") : new HttpRequestException("The sidecar has gone too.");
+        var service = new Service(builder => builder.Services.AddSingleton(fault).AddHostedService<FailingAtTheStop>(), _ => { });
+        Assert.Equal(exitCode, await service.RunAsync(["--urls=http://127.0.0.1:0"]).WaitAsync(TimeSpan.FromMinutes(2)));
+    }
+
     [Fact]
     public async Task A_service_reads_a_setting_under_its_old_name()
     {
@@ -58,6 +66,17 @@ public sealed class ServiceTests
         protected override async Task ExecuteAsync(CancellationToken stoppingToken)
         {
             await Task.Delay(Timeout.Infinite, life.ApplicationStarted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            throw fault;
+        }
+    }
+
+    private sealed class FailingAtTheStop(IHostApplicationLifetime life, Exception fault) : BackgroundService
+    {
+        protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+        {
+            await Task.Delay(Timeout.Infinite, life.ApplicationStarted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            life.StopApplication();
+            await Task.Delay(Timeout.Infinite, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             throw fault;
         }
     }

@@ -33,7 +33,7 @@ internal sealed class WholeRouter(WorkerHost worker, WebApplication router, Temp
         var data = new TemporaryFolder();
         settings = [$"--Mesh:Models={models}", $"--Mesh:Data={data.Path}", "--Mesh:Worker:Standby=false", .. settings];
         var worker = await WorkerHost.StartAsync(null, settings);
-        var builder = WebApplication.CreateBuilder(["--urls=http://127.0.0.1:0", .. settings]);
+        var builder = RouterBuilder.Create(["--urls=http://127.0.0.1:0", .. settings]);
         builder.Services.AddSingleton<IActorCalls>(new LocalSidecar(worker)).AddSingleton<ISpecStore>(new MemoryStore())
             .AddKeyedSingleton<IStateStore, MemoryLearningStore>(IStateStore.Learning);
         builder.AddExperts();

@@ -47,7 +47,7 @@ internal sealed class ScriptedMesh : IAsyncDisposable
     public static async Task<ScriptedMesh> StartAsync(params string[] settings)
     {
         var mesh = new ScriptedMesh();
-        var builder = WebApplication.CreateBuilder(["--urls=http://127.0.0.1:0", $"--Mesh:Data={mesh._data.Path}", "--Mesh:OwnWorkers=true", .. settings]);
+        var builder = RouterBuilder.Create(["--urls=http://127.0.0.1:0", $"--Mesh:Data={mesh._data.Path}", "--Mesh:OwnWorkers=true", .. settings]);
         mesh._workers.AddTo(builder.Services);
         builder.Services.AddSingleton<ISpecStore>(new MemoryStore()).AddKeyedSingleton<IStateStore, MemoryLearningStore>(IStateStore.Learning);
         builder.AddExperts();

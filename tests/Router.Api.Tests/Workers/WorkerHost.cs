@@ -13,6 +13,7 @@ using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using ServiceDefaults;
 
 namespace Router.Api.Tests.Workers;
 
@@ -50,6 +51,7 @@ internal sealed class WorkerHost : IAsyncDisposable
     {
         var builder = WebApplication.CreateBuilder(["--urls=http://127.0.0.1:0", $"--Mesh:Models={Path.Combine(Checkout.Root, "models")}", .. settings]);
         builder.Logging.ClearProviders();
+        builder.Services.AddCleanStop();
         builder.AddExpertWorker();
         configure(builder.Services);
         if (loader is not null)

@@ -39,7 +39,7 @@ internal sealed class AuditedMesh : IAsyncDisposable
             await WorkerHost.StartAsync(loader, ["--Mesh:Worker:Name=stranger", .. settings]),
             await WorkerHost.StartAsync(null, ["--Mesh:Worker:Name=other", .. settings]));
         mesh._stranger.Unsigned = unsigned;
-        var builder = WebApplication.CreateBuilder(
+        var builder = RouterBuilder.Create(
             ["--urls=http://127.0.0.1:0", $"--Mesh:Models={Checkout.Model("code")}", $"--Mesh:Data={mesh._data.Path}", "--Mesh:Fieldprint:FirstAudits=4", "--Mesh:WatchInterval=00:00:00.050", .. settings]);
         builder.Services.AddSingleton<IActorCalls>(new LocalSidecar(mesh._stranger, mesh._other))
             .AddSingleton<ISpecStore>(new MemoryStore()).AddKeyedSingleton<IStateStore, MemoryLearningStore>(IStateStore.Learning);

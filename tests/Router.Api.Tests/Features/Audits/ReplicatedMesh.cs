@@ -69,7 +69,7 @@ internal sealed class ReplicatedMesh : HttpMessageHandler, ILogger<Auditor>, IAs
     {
         var mesh = new ReplicatedMesh { _home = await WorkerHost.StartAsync(home, "--Mesh:Worker:Name=home") };
         mesh._home.Unsigned = "";
-        var builder = WebApplication.CreateBuilder(
+        var builder = RouterBuilder.Create(
         [
             "--urls=http://127.0.0.1:0", $"--Mesh:Models={Checkout.Model("code")}", $"--Mesh:Data={mesh._data.Path}", "--Mesh:OwnWorkers=true",
             "--Mesh:UntrustedReplicas=true", "--Mesh:Fieldprint:FirstAudits=4", "--Mesh:WatchInterval=00:00:00.050", .. settings,

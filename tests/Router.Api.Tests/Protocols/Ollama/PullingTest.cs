@@ -62,7 +62,7 @@ public abstract class PullingTest : IAsyncLifetime
 
     private async Task StartRouterAsync(string models)
     {
-        var builder = WebApplication.CreateBuilder(["--urls=http://127.0.0.1:0", $"--Mesh:Models={models}", $"--Mesh:Data={Folder.Path}"]);
+        var builder = RouterBuilder.Create(["--urls=http://127.0.0.1:0", $"--Mesh:Models={models}", $"--Mesh:Data={Folder.Path}"]);
         builder.Services.AddSingleton<IActorCalls>(new LocalSidecar(_worker)).AddSingleton<ISpecStore>(Store)
             .AddKeyedSingleton<IStateStore, MemoryLearningStore>(IStateStore.Learning);
         builder.AddExperts();

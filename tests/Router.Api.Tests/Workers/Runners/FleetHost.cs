@@ -7,6 +7,7 @@ using Mesh.Tunnels;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using ServiceDefaults;
 
 namespace Router.Api.Tests.Workers.Runners;
 
@@ -29,6 +30,7 @@ public sealed class FleetHost : RunnerHost
         var builder = WebApplication.CreateBuilder(
             ["--urls=http://127.0.0.1:0", $"--Mesh:Models={Spec.ModelPath}", $"--Mesh:Fleet:Gateways={port.LocalEndpoint}", .. Settings]);
         builder.Logging.ClearProviders();
+        builder.Services.AddCleanStop();
         builder.AddFleetWorker(WorkerServices.StartPhases);
         builder.Services.AddSingleton(provider => ActivatorUtilities.CreateInstance<GatewayDialler>(provider, [Array.Empty<Uri>()]));
         (Worker = builder.Build()).MapFleetWorker();
