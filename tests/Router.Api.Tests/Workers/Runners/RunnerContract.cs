@@ -33,6 +33,9 @@ public abstract class RunnerContract(RunnerHost host)
     }
 
     [Fact]
+    public void The_model_computes_with_the_default_kernels() => Assert.StartsWith(OwnKernels.Default, Row.Card!.Kernels);
+
+    [Fact]
     public async Task It_lists_and_gives_the_state_of_a_text()
     {
         var (request, reply, text) = (new StepRequest { Session = SessionId.New() }, new StepReply(), Enumerable.Range(50, 200).ToArray());
