@@ -4,8 +4,8 @@ using Microsoft.Extensions.Hosting;
 namespace ServiceDefaults;
 
 /// <summary>
-/// Background work tries a failed call again, unless it is being stopped: then the fault ends it. A sidecar often goes at the same moment
-/// as its app, so the host only logs such a fault. One that comes before the stop ends the host as a failure.
+/// A sidecar often stops together with its app, so a background call can fail during a stop. The host only logs such a fault.
+/// A fault before the stop still ends the host as a failure.
 /// </summary>
 public static class CleanStop
 {

@@ -16,7 +16,7 @@ internal static unsafe class NodeOperations
         Product.Serves((WeightType)node->Source(0)->Type) && node->Source(1)->HasRowsOf(F32) && node->HasRowsOf(F32) && node->Shape[3] == 1
         && (node->Source(2) is null || node->Source(2)->Strides[0] == sizeof(int));
 
-    /// <summary>With 512-bit VNNI, which .NET lacks, ggml reads a prompt a tenth faster in this one type.</summary>
+    /// <summary>With 512-bit VNNI, which our kernels do not use, ggml reads a prompt a tenth faster in this one type.</summary>
     public static bool IsFasterInGgml(GraphNode* product, InstructionSet instructions) =>
         product->Source(0)->Type == (int)WeightType.IQ4_XS && instructions == InstructionSet.Avx512
         && product->Shape[1] >= 128 && LlamaLibrary.Layout == LlamaLayout.Ggml029;
