@@ -2,10 +2,9 @@ using Mesh.Contracts.Requests;
 using Mesh.Governance.Http;
 using Mesh.Governance.Http.Doors;
 using Mesh.Governance.Http.Hosting;
+using Mesh.Platform.Keys;
 using Mesh.Platform.Network;
 using Mesh.Platform.Status;
-using Mesh.Pools;
-using Mesh.Serving;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
 using Router.Api.Admin;
@@ -15,14 +14,11 @@ using Router.Api.Features.Chats;
 using Router.Api.Features.Governance;
 using Router.Api.Features.Labels;
 using Router.Api.Features.Learning;
-using Router.Api.Features.Learning.Answers;
 using Router.Api.Features.Memory;
-using Router.Api.Features.Memory.Recall;
 using Router.Api.Features.Requests;
 using Router.Api.Features.Requests.Observing;
 using Router.Api.Features.SignIn;
 using Router.Api.Features.Tools;
-using Router.Api.Features.Tools.Loop;
 using Router.Api.Features.Tools.Servers;
 using Router.Api.Features.Usage;
 using Router.Api.Features.Users;
@@ -35,7 +31,6 @@ using Router.Api.Http.Security;
 using Router.Api.Http.Sending;
 using Router.Api.Local;
 using Router.Api.Protocols.Grpc;
-using Router.Api.Protocols.LlamaServer;
 using Router.Api.Protocols.Ollama;
 using Router.Api.Protocols.OpenAI.Responses;
 using Router.Api.Protocols.Reading;
@@ -76,7 +71,7 @@ public static class RouterApi
         services.AddLabs();
         services.AddFieldprint();
         // A user's data is deleted in this order: running answers leave responses and records, and records help to find responses.
-        services.AddSingleton<DetachedResponses>().AddDetachedAnswers(provider => provider.GetRequiredService<RequestRecorder>().InvokeAsync);
+        services.AddSingleton<DetachedResponses>().AddDetachedAnswers();
         services.AddStoredResponses();
         services.AddRequests();
         services.AddObservations();
@@ -86,12 +81,10 @@ public static class RouterApi
         services.AddUsage();
         services.AddUsers();
         services.AddTools();
-        services.AddSingleton<IAnswerServer>(provider => ActivatorUtilities.CreateInstance<ToolLoop>(
-            provider, ActivatorUtilities.CreateInstance<CountingServer>(provider, provider.GetRequiredService<RecallingServer>())));
         builder.AddToolServers();
-        services.AddHttpContextAccessor().AddSingleton<ImageFetcher>().AddSingleton<ImageConverter>().AddSingleton<IImageLoader, ImageLoader>();
-        services.AddSingleton(CreateServer);
-        services.AddSingleton<AnswerBuffers>().AddSingleton<RouterClock>().AddSingleton<SettingsReader>().AddSingleton<Responder>();
+        services.AddSingleton<ImageFetcher>().AddSingleton<ImageConverter>().AddSingleton<IImageLoader, ImageLoader>();
+        services.AddPipeline();
+        services.AddSingleton<AnswerBuffers>().AddSingleton<RouterClock>().AddSingleton<ModelCalls>().AddSingleton<Responder>();
         services.AddAdmin();
         builder.AddFleets();
         services.AddOllama();
@@ -107,19 +100,10 @@ public static class RouterApi
         // They start counting now. The meter makes the pools, so a gate file that cannot be used ends the start, not the first request.
         _ = (app.Services.GetRequiredService<RouterClock>(), app.Services.GetRequiredService<RouterMeter>(), app.Services.GetRequiredService<AnswerBuffers>());
         app.UseDraining();
-        app.UseMiddleware<ReverseProxy>();
-        app.Use(DoorRequests.StripPrefixAsync);
-        app.UseRequestIds();
-        app.UseOtherMeshes();
+        app.UseMiddleware<RequestStart>();
         app.UseWaking();
-        app.UseLeaseHeader();
         app.UseMiddleware<RequestWatch>();
         app.UseMiddleware<ErrorHandling>();
-        app.Use(HeadIsGet);
-        app.UseShortPaths();
-        app.UseOllama();
-        app.Use(UntypedBodies.ReadAsJsonAsync);
-        app.Use(RequestLimits.LimitBodyAsync);
         app.UseRouting();
         app.UseRequestDecompression();
         app.UseCors();   // answers preflights, which carry no key
@@ -127,37 +111,8 @@ public static class RouterApi
         app.UseMiddleware(app.Services.GetService<IOwnMachine>() is null ? typeof(DoorRequests) : typeof(LocalRequests));
         app.UseAuthentication();
         app.UseAuthorization();
-        app.Use(app.Services.GetRequiredService<UserMiddleware>().InvokeAsync);
-        app.Use(app.Services.GetRequiredService<RateLimits>().InvokeAsync);
-        app.Use(app.Services.GetRequiredService<RequestRecorder>().InvokeAsync);
-        app.Use(app.Services.GetRequiredService<UsageMiddleware>().InvokeAsync);
+        app.UseMiddleware<UserLimits>();
         app.UseLateModels();
         app.MapRoutes();
-    }
-
-    /// <summary>Every request for text passes these filters, from the first to the last. Each part of a question passes the second list again.</summary>
-    private static ModelServer CreateServer(IServiceProvider provider) => new(
-        provider.GetRequiredService<ModelDirectory>(),
-        [
-            provider.GetRequiredService<BudgetFilter>(),
-            ActivatorUtilities.CreateInstance<ReceiptFilter>(provider),
-            ActivatorUtilities.CreateInstance<LabelFilter>(provider),
-            ActivatorUtilities.CreateInstance<ObservationFilter>(provider),
-            ActivatorUtilities.CreateInstance<LiveRequestFilter>(provider),
-        ],
-        [
-            ActivatorUtilities.CreateInstance<GovernanceFilter>(provider),
-            new GateFilter(),
-            provider.GetRequiredService<Guide>(),
-        ],
-        provider.GetRequiredService<IOptions<RouterOptions>>().Value.MaxTokens, provider.GetRequiredService<TimeProvider>(), provider.GetRequiredService<ILogger<ModelServer>>(),
-        provider.GetRequiredService<IImageLoader>(), provider.GetRequiredService<IOptions<RouterOptions>>().Value.MaxImageTokens);
-
-    /// <summary>HEAD answers what GET does; the server leaves the body out.</summary>
-    private static Task HeadIsGet(HttpContext context, RequestDelegate next)
-    {
-        if (HttpMethods.IsHead(context.Request.Method))
-            context.Request.Method = HttpMethods.Get;
-        return next(context);
     }
 }

@@ -5,6 +5,7 @@ using Mesh.Hub.Names;
 using Mesh.Platform.Catalog;
 using Mesh.Pools.Experts;
 using Microsoft.AspNetCore.Http.HttpResults;
+using Router.Api.Features.Users;
 using Router.Api.Http;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;

@@ -2,8 +2,8 @@ using System.ComponentModel;
 using Mesh.Contracts.Experts;
 using Mesh.Pools.Experts;
 using Microsoft.AspNetCore.Mvc;
+using Router.Api.Features.Users;
 using Router.Api.Http;
-using Router.Api.Protocols.Reading;
 
 namespace Router.Api.Admin;
 

@@ -2,7 +2,8 @@ using System.Buffers;
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using Mesh.Contracts.Requests;
-using Mesh.Governance.Http.Doors;
+using Mesh.Platform.Keys;
+using Mesh.Templates.Syntax;
 using Router.Api.Http.Security;
 using Router.Api.Http.Sending;
 using Router.Api.State;
@@ -54,7 +55,7 @@ internal sealed class AnswerSender(OwnAnswers own, AnswerStore store, AnswerBuff
     /// <param name="pages">An empty one before the end stands for a keep-alive.</param>
     private async Task SendAsync(HttpContext context, IAsyncEnumerable<EventPage> pages, int number, bool hasMarks, LastEvent last)
     {
-        using var buffer = buffers.Bounded(context, EventStream.ContentType, CancellationToken.None);
+        using var buffer = buffers.Bounded(new HttpChannel(context), EventStream.ContentType, CancellationToken.None);
         var (sending, writer, hasEnded, isBound) = (buffer.SendAsync(), buffer.Writer, false, false);
         try
         {

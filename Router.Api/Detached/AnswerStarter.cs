@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Mesh.Contracts.Requests;
 using Mesh.Governance.Http;
 using Mesh.Governance.Http.Doors;
+using Mesh.Serving.Requests;
 using Router.Api.Http;
 using Router.Api.Http.Errors;
 using Router.Api.Http.Json;
@@ -9,28 +10,27 @@ using Router.Api.Http.Security;
 
 namespace Router.Api.Detached;
 
-/// <summary>Moves the rest of a request into a <see cref="DetachedAnswer"/>, with the middleware that must last as long as its work.</summary>
-/// <param name="record">The middleware that records a request, and lets an admin cancel it.</param>
+/// <summary>Moves the rest of a request into a <see cref="DetachedAnswer"/>.</summary>
 internal sealed partial class AnswerStarter(
-    Func<HttpContext, RequestDelegate, Task> record, OwnAnswers own, IMeshNode node, NodeSleep sleep, IServiceProvider services, TimeProvider time,
-    ILogger<ErrorHandling> log)
+    OwnAnswers own, BodyBudget bodies, IMeshNode node, NodeSleep sleep, TimeProvider time, ILogger<AnswerStarter> log)
 {
     /// <summary>So long a refusal keeps its status. Then the client gets the id, also if the model is still loading.</summary>
     public static readonly TimeSpan RefusalTimeout = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Returns at the first event, or after <paramref name="maxWait"/>. A client that leaves before that takes the answer with it.</summary>
-    /// <param name="write">Streams server-sent events. It must use the context that it gets, and no other.</param>
+    /// <param name="write">Streams server-sent events. It must not use the context, which the server reuses.</param>
     /// <param name="isStored">See <see cref="DetachedAnswer"/>.</param>
     /// <returns>Null: the caller has too many.</returns>
     /// <exception cref="ApiException">The request was refused before that.</exception>
-    public async Task<DetachedAnswer?> TryStartAsync(HttpContext context, string id, TimeSpan maxWait, RequestDelegate write, bool isStored = true)
+    public async Task<DetachedAnswer?> TryStartAsync(
+        HttpContext context, string id, TimeSpan maxWait, Func<RequestOrigin, DetachedChannel, Task> write, bool isStored = true)
     {
-        DetachedContext detached = null!;
-        var (caller, access, activity) = (Caller.Of(context), AccessOf(context), Activity.Current);
-        var answer = own.TryStart(id, caller.Ids, caller.Id, isStored, answer =>
+        DetachedChannel detached = null!;
+        var (origin, access, activity) = (context.Origin, AccessOf(context), Activity.Current);
+        var answer = own.TryStart(id, origin.Caller.Ids, origin.Caller.Id, isStored, answer =>
         {
-            detached = new(context, answer, services);
-            return () => RunAsync(answer, detached, access, activity, write);
+            detached = new(answer, new HeaderDictionary(context.Response.Headers.ToDictionary(StringComparer.OrdinalIgnoreCase)));
+            return () => RunAsync(origin, detached, access, activity, write);
         });
         if (answer is null)
             return null;
@@ -42,7 +42,7 @@ internal sealed partial class AnswerStarter(
             foreach (var (name, values) in detached.SentHeaders.Where(header => header.Key.StartsWith("x-mesh-", StringComparison.OrdinalIgnoreCase)))
                 context.Response.Headers[name] = values;
             if (state is { Events: 0, End.Error: { } error })
-                throw (detached.HasStarted ? ErrorBody.SentTo(detached.Context) : null) ?? new(ErrorKind.Unavailable, error.Message, code: error.Code);
+                throw detached.Refusal ?? new(ErrorKind.Unavailable, error.Message, code: error.Code);
         }
         catch
         {
@@ -65,36 +65,36 @@ internal sealed partial class AnswerStarter(
         ? new(node, name, node.Configuration?.FindMachine(name)?.Key ?? "")
         : null;
 
-    private async Task RunAsync(DetachedAnswer answer, DetachedContext detached, DoorAccess? access, Activity? activity, RequestDelegate write)
+    private async Task RunAsync(
+        RequestOrigin origin, DetachedChannel channel, DoorAccess? access, Activity? activity, Func<RequestOrigin, DetachedChannel, Task> write)
     {
-        var context = services.GetRequiredService<IHttpContextAccessor>().HttpContext = detached.Context;
         Activity.Current = activity is { IsStopped: false } ? activity : null;
+        // The request's text is kept for as long as the work.
+        using var share = new BodyBudget.Share(bodies, origin.Caller.Id);
+        using var ended = new CancellationTokenSource();
+        var watching = access is null ? Task.CompletedTask : StopOnRevocationAsync(channel.Answer, access, ended.Token);
         try
         {
-            await Waking.RunAheadAsync(context, new ErrorHandling(ServeAsync, node, log).InvokeAsync, sleep, time);
-            answer.End(ErrorBody.SentTo(context) is { } error ? AnswerEnd.Failed(error) : detached.IsAborted ? CutOff(access) : AnswerEnd.Told);
+            share.Add(origin.BodyBytes);
+            await Waking.RunAheadAsync(write(origin with { ReserveBytes = share.Add }, channel), sleep, time);
+            channel.Answer.End(channel.IsAborted ? AnswerEnd.Failed(node.MaySpeak ? ApiErrors.Internal() : ApiErrors.Halted()) : AnswerEnd.Told);
         }
         catch (Exception fault)
         {
-            if (fault is not ApiException)
-                LogDefect(log, fault, answer.Id);
-            answer.End(AnswerEnd.Failed(fault as ApiException ?? ApiErrors.Internal()));
+            var error = ErrorHandling.Translate(fault, node);
+            if (error is null && !channel.Aborted.IsCancellationRequested)
+                LogDefect(log, fault, channel.Id);
+            channel.Fail(error ?? ApiErrors.Internal());
         }
-        await detached.CompleteAsync();
-
-        async Task ServeAsync(HttpContext _)
-        {
-            // The request's text is kept for as long as the work.
-            BodyBudget.ShareOf(context).GrowTo(context.Request.ContentLength ?? 0);
-            if (access is null)
-                await record(context, write);
-            else if (await access.ServeAsync(context, _ => record(context, write)) is var (code, message))
-                throw new HttpException(StatusCodes.Status403Forbidden, message, code);
-        }
+        await ended.CancelAsync();
+        await watching.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    private AnswerEnd CutOff(DoorAccess? access) =>
-        access?.Refusal is var (code, message) ? AnswerEnd.Failed(code, message) : AnswerEnd.Failed(node.MaySpeak ? ApiErrors.Internal() : ApiErrors.Halted());
+    private static async Task StopOnRevocationAsync(DetachedAnswer answer, DoorAccess access, CancellationToken cancellationToken)
+    {
+        var (code, message) = await access.WaitForRefusalAsync(cancellationToken);
+        answer.Stop(AnswerEnd.Failed(code, message));
+    }
 
     [LoggerMessage(LogLevel.Error, "The detached answer {Id} failed")]
     private static partial void LogDefect(ILogger log, Exception fault, string id);

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
+using Mesh.Serving.Answers;
 
 namespace Router.Api.Detached;
 
@@ -47,9 +48,6 @@ internal sealed class DetachedAnswer(string id, string owner, DateTimeOffset beg
                 return new(id, _events.Count, _end);
         }
     }
-
-    /// <summary>The answer that this request writes. Null for an ordinary request.</summary>
-    public static DetachedAnswer? Of(HttpContext context) => context.Features.Get<DetachedAnswer>();
 
     /// <param name="stream">The next bytes of server-sent events. They may end anywhere.</param>
     public void Append(ReadOnlySpan<byte> stream)

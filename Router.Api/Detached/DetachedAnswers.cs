@@ -1,5 +1,6 @@
 using Mesh.Contracts.Requests;
 using Mesh.Governance.Http.Doors;
+using Mesh.Platform.Keys;
 using Router.Api.Http.Security;
 using Router.Api.State;
 

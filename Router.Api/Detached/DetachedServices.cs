@@ -7,13 +7,12 @@ namespace Router.Api.Detached;
 
 internal static class DetachedServices
 {
-    /// <param name="record">See <see cref="AnswerStarter"/>.</param>
-    public static void AddDetachedAnswers(this IServiceCollection services, Func<IServiceProvider, Func<HttpContext, RequestDelegate, Task>> record)
+    public static void AddDetachedAnswers(this IServiceCollection services)
     {
         services.TryAddSingleton(provider => LimitsOf(provider.GetRequiredService<IOptions<RouterOptions>>().Value));
         services.AddSingleton(provider => ActivatorUtilities.CreateInstance<AnswerStore>(provider, AnswerStore.Tables.Open(provider)));
         services.AddSingleton<OwnAnswers>().AddHostedService(provider => provider.GetRequiredService<OwnAnswers>());
-        services.AddSingleton(provider => ActivatorUtilities.CreateInstance<AnswerStarter>(provider, record(provider)));
+        services.AddSingleton<AnswerStarter>();
         services.AddSingleton<DetachedAnswers>().AddSingleton<AnswerSender>().AddSingleton<IUserData, AnswerData>();
         services.AddSingleton<IAnswerData, AnswerData>();
     }

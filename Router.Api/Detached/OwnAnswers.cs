@@ -1,4 +1,7 @@
 using Mesh.Contracts.Requests;
+using Mesh.Memory;
+using Mesh.Serving.Answers;
+using Mesh.Statistics;
 using Microsoft.Extensions.Options;
 using Router.Api.Settings;
 using Router.Api.State;
@@ -46,7 +49,7 @@ internal sealed class OwnAnswers(
                 return null;
             var answer = new DetachedAnswer(id, owner, _time.GetUtcNow(), limits.MaxAnswerBytes, isStored);
             var run = work(answer);
-            // Else it would share the request's IHttpContextAccessor, which is cleared when that request ends.
+            // Else it would keep the request's scopes of logging for as long as it runs.
             using (ExecutionContext.SuppressFlow())
                 _entries.Add(id, new(answer, Task.Run(run)));
             return answer;

@@ -1,9 +1,7 @@
 using Mesh.Contracts.Labels;
 using Mesh.Contracts.Requests;
-using Mesh.Pools.Metering;
-using Mesh.Serving.Answers;
+using Mesh.Platform.Keys;
 using Mesh.Serving.Requests;
-using Router.Api.Http.Security;
 
 namespace Router.Api.Features;
 
@@ -12,14 +10,6 @@ internal interface IRatingListener
 {
     /// <param name="completion">The answer's id.</param>
     void OnRating(string completion, bool up);
-}
-
-/// <summary>Makes the record of a request for text.</summary>
-internal interface IAnswerRecorder
-{
-    /// <param name="context">Null: the router itself asks.</param>
-    /// <param name="answer">Gets the request's meter; null for a preview.</param>
-    Task RecordAsync(HttpContext? context, AnswerRequest request, Func<IRequestMeter?, Task> answer);
 }
 
 /// <summary>Where ratings are kept, one JSON object a line.</summary>
@@ -94,10 +84,4 @@ internal interface IUserJoins
 internal interface IUserRequests
 {
     Task EndAsync(IReadOnlyList<string> ids, CancellationToken cancellationToken);
-}
-
-/// <summary>Answers a request whose recording has begun.</summary>
-internal interface IMeteredServer
-{
-    Task AnswerAsync(AnswerRequest request, IRequestMeter? meter, IAnswerSink sink, CancellationToken cancellationToken);
 }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Mesh.Templates.Syntax;
 
 namespace Router.Api.Http;
 
@@ -8,6 +9,6 @@ internal static class LossHeaders
     public const string DroppedMessages = "x-mesh-dropped-messages", TruncatedInputs = "x-mesh-truncated-inputs";
 
     /// <summary>A count of 0 has no header.</summary>
-    public static void Set(HttpResponse response, string name, int count) =>
-        response.Headers[name] = count > 0 ? count.ToString(CultureInfo.InvariantCulture) : null;
+    public static void Set(IHeaderDictionary headers, string name, int count) =>
+        headers[name] = count > 0 ? count.ToString(CultureInfo.InvariantCulture) : null;
 }

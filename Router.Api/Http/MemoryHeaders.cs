@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Mesh.Contracts.Requests;
+using Mesh.Swarm.Memories;
 
 namespace Router.Api.Http;
 
@@ -26,6 +27,6 @@ internal static class MemoryHeaders
     });
 
     /// <param name="note">The JSON of <see cref="Note"/>.</param>
-    public static void NameUsed(HttpResponse response, byte[] note) =>
-        response.Headers["x-mesh-memories"] = string.Join(',', JsonElement.Parse(note).EnumerateArray().Select(memory => memory.GetProperty("id").GetString()));
+    public static void NameUsed(IHeaderDictionary headers, byte[] note) =>
+        headers["x-mesh-memories"] = string.Join(',', JsonElement.Parse(note).EnumerateArray().Select(memory => memory.GetProperty("id").GetString()));
 }

@@ -8,19 +8,13 @@ internal static class OtherMeshes
     /// <summary>Such a mesh is not told of the models of other servers, so no request can go in a circle.</summary>
     public static bool Sent(HttpRequest request) => request.Headers.ContainsKey(MeshVia.Header);
 
-    /// <summary>Refuses this mesh's own requests, before they wake it or need a key.</summary>
-    public static void UseOtherMeshes(this WebApplication app)
+    /// <summary>Tells another mesh that this is one too.</summary>
+    /// <returns>True: this mesh has sent the request itself.</returns>
+    public static bool IsLoop(HttpContext context, MeshVia via)
     {
-        var via = app.Services.GetRequiredService<MeshVia>();
-        app.Use((context, next) =>
-        {
-            if (!Sent(context.Request))
-                return next(context);
-            context.Response.Headers[MeshVia.Header] = "mesh";
-            if (!via.IsOwn(context.Request.Headers[MeshVia.Header].ToString()))
-                return next(context);
-            context.Response.StatusCode = StatusCodes.Status508LoopDetected;
-            return Task.CompletedTask;
-        });
+        if (!Sent(context.Request))
+            return false;
+        context.Response.Headers[MeshVia.Header] = "mesh";
+        return via.IsOwn(context.Request.Headers[MeshVia.Header].ToString());
     }
 }

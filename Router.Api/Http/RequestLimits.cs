@@ -39,11 +39,10 @@ internal static class RequestLimits
     }
 
     /// <summary>Before decompression, which takes its limit from here.</summary>
-    public static Task LimitBodyAsync(HttpContext context, RequestDelegate next)
+    public static void LimitBody(HttpContext context)
     {
         if ((IsLarge(context) || TakesImages(context)) && context.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } body)
             body.MaxRequestBodySize = TextBytes(context) + (TakesImages(context) ? ImageBytes : 0);
-        return next(context);
     }
 
     /// <summary>The limit on a body without its images, which the body's reader must check. Null on a route without images, where the server checks it.</summary>

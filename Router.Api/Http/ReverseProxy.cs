@@ -7,7 +7,7 @@ namespace Router.Api.Http;
 /// Reads what a reverse proxy says about the address that people use. <c>X-Forwarded-Prefix</c> becomes the request's path base, whether the proxy has stripped it or not.
 /// Anybody can send these headers, so a value that is too long or malformed is ignored.
 /// </summary>
-internal sealed partial class ReverseProxy(RequestDelegate next, EndpointDataSource endpoints)
+internal sealed partial class ReverseProxy(EndpointDataSource endpoints)
 {
     public const string PrefixHeader = "X-Forwarded-Prefix";
     private const int MaxLength = 256;
@@ -19,14 +19,14 @@ internal sealed partial class ReverseProxy(RequestDelegate next, EndpointDataSou
             .Where(segments => segments?.Length > 1).Select(segments => new PathString($"/{segments![0]}/{segments[1]}")).Distinct(),
     ]);
 
-    public Task InvokeAsync(HttpContext context)
+    public void Apply(HttpContext context)
     {
         var request = context.Request;
         // A proxy that replaces /llm with / makes //v1 of /llm/v1.
         if (request.Path.Value is ['/', '/', ..] doubled)
             request.Path = new(doubled[1..]);
         if (PrefixOf(request) is not { HasValue: true } prefix)
-            return next(context);
+            return;
         request.PathBase = prefix;
         if (request.Path.StartsWithSegments(prefix, out var rest) && !_routes.Value.Any(route => request.Path.StartsWithSegments(route)))
             request.Path = rest.HasValue ? rest : "/";
@@ -37,7 +37,6 @@ internal sealed partial class ReverseProxy(RequestDelegate next, EndpointDataSou
                 context.Response.Headers.Location = prefix.ToUriComponent() + location;
             return Task.CompletedTask;
         });
-        return next(context);
     }
 
     /// <summary>The router's address as the caller knows it, without a last slash. It is for messages only.</summary>

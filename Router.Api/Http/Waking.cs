@@ -1,4 +1,5 @@
 using Mesh.Governance.Http;
+using Mesh.Ledger.Leases;
 
 namespace Router.Api.Http;
 
@@ -28,6 +29,9 @@ internal static class Waking
     /// <summary>The agent reads these and what lies below them with <c>wake=false</c>, for days on end.</summary>
     private static readonly string[] Followed = ["/governance/self", "/governance/proposals", "/governance/artifacts", "/ledger/find"];
 
+    /// <summary>Every answer of a governed router says whether it has the lease: <c>held</c> or <c>lost</c>. A sleep is no loss.</summary>
+    public const string LeaseHeader = "x-mesh-lease";
+
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(25);
 
     private static readonly TimeSpan HeadStart = TimeSpan.FromSeconds(1);
@@ -35,10 +39,20 @@ internal static class Waking
     public static void UseWaking(this WebApplication app)
     {
         var (sleep, time) = (app.Services.GetRequiredService<NodeSleep>(), app.Services.GetRequiredService<TimeProvider>());
-        app.Use((context, next) => IsAmong(context.Request.Path, Unnoticed) ? next(context)
-            : OnlyWatches(context.Request) ? WatchAsync(context, next, sleep, time, app.Lifetime.ApplicationStopping)
-            : !sleep.Awake.IsCompleted && IsAmong(context.Request.Path, Answers) ? RunAheadAsync(context, next, sleep, time)
-            : RunAwakeAsync(context, next, sleep));
+        var node = app.Services.GetRequiredService<IMeshNode>();
+        app.Use(rest =>
+        {
+            RequestDelegate next = context =>
+            {
+                if (node.Lease is not LeaseState.None and var lease)
+                    context.Response.Headers[LeaseHeader] = lease == LeaseState.Lost ? "lost" : "held";
+                return rest(context);
+            };
+            return context => IsAmong(context.Request.Path, Unnoticed) ? next(context)
+                : OnlyWatches(context.Request) ? WatchAsync(context, next, sleep, time, app.Lifetime.ApplicationStopping)
+                : !sleep.Awake.IsCompleted && IsAmong(context.Request.Path, Answers) ? RunAheadAsync(next(context), sleep, time)
+                : RunAwakeAsync(context, next, sleep);
+        });
     }
 
     /// <summary>With <c>wait=true</c> the answer is held back while the mesh sleeps, so that a watcher need not poll.</summary>
@@ -53,9 +67,8 @@ internal static class Waking
     }
 
     /// <summary>Also for an answer that outlives its request.</summary>
-    public static async Task RunAheadAsync(HttpContext context, RequestDelegate next, NodeSleep sleep, TimeProvider time)
+    public static async Task RunAheadAsync(Task answer, NodeSleep sleep, TimeProvider time)
     {
-        var answer = next(context);
         await answer.WaitAsync(HeadStart, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         sleep.Hold();
         try

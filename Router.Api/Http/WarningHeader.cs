@@ -1,3 +1,5 @@
+using Mesh.Templates.Syntax;
+
 namespace Router.Api.Http;
 
 /// <summary>Names what a request has set in vain, on every API: <c>x-mesh-warning: ignored: n_keep, options.num_gpu</c>.</summary>
@@ -11,11 +13,11 @@ internal static class WarningHeader
     private const int MaxLength = 1024, MaxFieldLength = 64;
 
     /// <param name="fields">Their paths. Clients chose them, so they are percent-encoded.</param>
-    public static void Add(HttpResponse response, IEnumerable<string> fields)
+    public static void Add(IHeaderDictionary headers, IEnumerable<string> fields)
     {
-        if (response.HasStarted)
+        if (headers.IsReadOnly)
             return;
-        List<string> named = response.Headers[Name] is [{ } earlier] ? [.. earlier[Start.Length..].Split(Separator)] : [];
+        List<string> named = headers[Name] is [{ } earlier] ? [.. earlier[Start.Length..].Split(Separator)] : [];
         foreach (var field in fields.TakeWhile(_ => named is not [.., More]))
         {
             var shown = Uri.EscapeDataString(field.Length <= MaxFieldLength ? field : field[..MaxFieldLength]);
@@ -23,6 +25,6 @@ internal static class WarningHeader
                 named.Add(Start.Length + named.Append(shown).Sum(one => one.Length + Separator.Length) + More.Length <= MaxLength ? shown : More);
         }
         if (named.Count > 0)
-            response.Headers[Name] = Start + string.Join(Separator, named);
+            headers[Name] = Start + string.Join(Separator, named);
     }
 }

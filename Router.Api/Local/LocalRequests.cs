@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Mesh.Contracts.Requests;
 using Mesh.Governance.Http.Doors;
+using Mesh.Platform.Keys;
 using Mesh.Pools;
 using Router.Api.Http;
 using Router.Api.Http.Security;

@@ -68,7 +68,7 @@ public static class Diagnoser
     [
         .. LoadCauses.Evictions(jobs, layout), .. LoadCauses.Expiries(jobs, layout),
         .. PromptCauses.ChangingStarts(jobs), .. PromptCauses.LostCaches(jobs), .. PromptCauses.Thinking(jobs),
-        .. QueueCause.Find(jobs, layout, isOfOneRequest), .. MixCause.Find(jobs, layout),
+        .. QueueCause.Find(jobs, layout, isOfOneRequest), QueueCause.Budgets(jobs), .. MixCause.Find(jobs, layout),
         .. HardwareCauses.LeftGpus(jobs, layout), .. HardwareCauses.SlowLinks(jobs, layout),
     ];
 

@@ -1,3 +1,4 @@
+using Mesh.Contracts.Records;
 using Mesh.Contracts.Requests;
 using Mesh.Governance.Http.Doors;
 using Yarp.ReverseProxy.Forwarder;

@@ -2,6 +2,7 @@ using Mesh.Ensemble.Gating;
 using Mesh.Pools;
 using Mesh.Pools.Questions;
 using Mesh.Serving.Answers;
+using Mesh.Serving.Planning;
 using Mesh.Serving.Requests;
 using Mesh.Templates;
 

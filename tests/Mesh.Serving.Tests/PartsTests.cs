@@ -3,11 +3,13 @@ using Mesh.Chat;
 using Mesh.Chat.Tools;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Grammar.Rules;
+using Mesh.Learning.Pooling;
 using Mesh.Pools.Tests;
 using Mesh.Serving.Answers;
+using Mesh.Serving.Planning;
 using Mesh.Serving.Requests;
+using Mesh.Templates.Syntax;
 using Mesh.Testing;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Mesh.Serving.Tests;
 
@@ -146,8 +148,8 @@ public sealed class PartsTests : IAsyncLifetime
     private async Task<(Completion Completion, string Text)> AnswerAsync(string question, Func<CompletionSettings, CompletionSettings>? change = null)
     {
         var (settings, sink) = (new CompletionSettings { Model = "mesh", MaxTokens = 12, Trace = true, Sampling = new() { Temperature = 0 } }, new Sink());
-        var server = new ModelServer(_mesh.Models, [], [new GateFilter(), new Noting(_prompts)], 100, TimeProvider.System, NullLogger<ModelServer>.Instance);
-        await server.AnswerAsync(new("id-", new AnswerInput.Chat("messages", [new("user", question)]), change?.Invoke(settings) ?? settings), sink, default)
+        var server = ToyPipeline.Of(_mesh.Models, [], [new GateFilter(), new Noting(_prompts)]);
+        await server.AnswerAsync(new("id-", new AnswerInput.Chat("messages", [new("user", question)]), change?.Invoke(settings) ?? settings), sink)
             .WaitAsync(TimeSpan.FromMinutes(2));
         return (sink.Completion!, Encoding.UTF8.GetString([.. sink.Streamed, .. sink.Completion!.Choices[0].Text]));
     }

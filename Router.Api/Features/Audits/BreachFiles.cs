@@ -6,6 +6,11 @@ using Mesh.Fieldprint.Records;
 using Mesh.Governance.Http;
 using Mesh.Governance.Http.Hosting;
 using Mesh.Platform.Files;
+using Mesh.Pools.Table;
+using Mesh.Serving;
+using Mesh.Serving.Answers;
+using Mesh.Templates.Syntax;
+using Router.Api.Http;
 using Router.Api.Http.Security;
 using Router.Api.State;
 
@@ -15,8 +20,8 @@ namespace Router.Api.Features.Audits;
 /// Keeps the session in which a replica failed its audit, for whoever disputes that: <c>nodes/ROUTER/breaches/EXPERT.json</c>.
 /// It holds a prompt, so <c>EXPERT.user</c> names its user (format 45). One whose user is unknown goes with any user. Safe for concurrent use.
 /// </summary>
-internal sealed partial class BreachFiles(IConfiguration configuration, IMeshNode node, IHttpContextAccessor http, ILogger<BreachFiles> log)
-    : IUserData
+internal sealed partial class BreachFiles(IConfiguration configuration, IMeshNode node, ILogger<BreachFiles> log)
+    : IUserData, IInferenceStage
 {
     private const int MaxDrawn = 16_384;
     private const string Unknown = "";
@@ -27,17 +32,26 @@ internal sealed partial class BreachFiles(IConfiguration configuration, IMeshNod
     /// <summary>The users of the newest drawn sessions that may go to the disk. Null: the user's data was deleted since.</summary>
     private readonly BoundedMap<string?> _drawn = new(MaxDrawn);
 
+    /// <summary>The users who have asked last, by their <see cref="CacheScope.Owner"/>. A session knows only that hash.</summary>
+    private readonly BoundedMap<string> _users = new(MaxDrawn);
+
     public string Name => "audits";
 
-    /// <summary>Must be called by the work of the request that the session belongs to.</summary>
+    public Task InvokeAsync(InferenceContext context, InferenceStep next)
+    {
+        if (context.Origin is { } origin)
+            lock (_drawn)
+                _users.Set($"{context.Request.CacheOwner}", origin.Caller.Id);
+        return next(context);
+    }
+
     public void OnDrawn(SessionId session, CacheScope scope)
     {
         // A machine that takes no scopes gets one without an owner, whatever the request has asked for.
         if (scope is not { Kind: CacheKind.Saved, Owner: not 0 })
             return;
-        var user = http.HttpContext is { } context ? Caller.Of(context).Id : Unknown;
         lock (_drawn)
-            _drawn.Set($"{session}", user);
+            _drawn.Set($"{session}", _users.Values.GetValueOrDefault($"{scope.Owner}", Unknown));
     }
 
     /// <returns>The file. Null: the prompt must stay in memory, its user's data was deleted while the audit waited, or the file cannot be written.</returns>

@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using Mesh.Contracts.Images;
 using Mesh.Contracts.Requests;
+using Mesh.Platform.Keys;
 using Microsoft.AspNetCore.Mvc;
 using Router.Api.Features.Chats.Storage;
 using Router.Api.Http;

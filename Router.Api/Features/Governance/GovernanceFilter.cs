@@ -1,8 +1,8 @@
 using Mesh.Contracts.Requests;
 using Mesh.Ensemble.Gating;
 using Mesh.Pools;
-using Mesh.Serving;
 using Mesh.Serving.Answers;
+using Mesh.Serving.Planning;
 using Mesh.Serving.Requests;
 using Router.Api.Features.Governance.Routing;
 

@@ -10,11 +10,9 @@ namespace Router.Api.Features.Governance;
 /// Puts each of <see cref="PairedQuestions"/> to both sides, as background work. The user's own answer is of no use as one half: it was drawn, and ratings guided it.
 /// </summary>
 internal sealed partial class PairRunner(
-    PairedQuestions questions, PoolGovernance governance, ModelServer server, IAnswerRecorder recorder, ILogger<PairRunner> log)
-    : BackgroundService, IAnswerSink
+    PairedQuestions questions, PoolGovernance governance, InferencePipeline pipeline, ILogger<PairRunner> log)
+    : BackgroundService
 {
-    ValueTask IAnswerSink.WriteAsync(AnswerEvent next, CancellationToken cancellationToken) => default;
-
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         await foreach (var question in questions.Waiting.ReadAllAsync(stoppingToken))
@@ -35,7 +33,7 @@ internal sealed partial class PairRunner(
         {
             var measurement = questions.Begin();
             var request = question.Request with { Id = null, Canary = new(proposal, isCandidate) };
-            await recorder.RecordAsync(null, request, meter => server.AnswerAsync(request, this, cancellationToken, meter));
+            await pipeline.RunAsync(new(null, request, IAnswerSink.None, cancellationToken));
             return measurement.Scores;
         }
         catch (Exception fault) when (!cancellationToken.IsCancellationRequested)

@@ -5,6 +5,7 @@ using Mesh.Serving.Answers;
 using Mesh.Serving.Requests;
 using Router.Api.Features.Governance.Canary;
 using Router.Api.Features.Governance.Routing;
+using Router.Api.Features.Usage.Storage;
 
 namespace Router.Api.Features.Governance;
 
@@ -100,7 +101,7 @@ internal sealed class PairedQuestions(PoolGovernance governance)
         }
     }
 
-    /// <summary>An answer that has finished was refused by no filter.</summary>
+    /// <summary>An answer that has finished was refused by no stage.</summary>
     private sealed class Taker(ChannelWriter<PairedQuestion> waiting, PairedQuestion question, ImmutableArray<int> prompt) : IAnswerObserver
     {
         public void OnEnd(Completion completion, Ending ending, TimeSpan held)

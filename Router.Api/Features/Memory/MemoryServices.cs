@@ -16,7 +16,7 @@ internal static class MemoryServices
         services.AddSingleton(new MemoryLimits()).AddSingleton<MemoryTable>().AddSingleton<MemoryPages>().AddSingleton<MemoryWriter>();
         services.AddSingleton<MemoryFollower>().AddHostedService(provider => provider.GetRequiredService<MemoryFollower>());
         services.AddSingleton<RecalledQuestions>();
-        services.AddSingleton<RecentAnswers>().AddSingleton<MemoryFinder>().AddSingleton<KeptMemories>().AddSingleton<RecallingServer>();
+        services.AddSingleton<RecentAnswers>().AddSingleton<MemoryFinder>().AddSingleton<KeptMemories>();
         services.AddSingleton<MemoryFields>().AddSingleton<ICorrections, Corrections>().AddSingleton<IUserData, MemoryData>();
         services.AddSingleton<IAnswerData>(provider => provider.GetRequiredService<RecentAnswers>());
     }

@@ -3,6 +3,7 @@ using System.Text.Json;
 using Mesh.Contracts.Records;
 using Mesh.Contracts.Requests;
 using Mesh.Contracts.Steps;
+using Mesh.Platform.Keys;
 using Microsoft.AspNetCore.Http.HttpResults;
 using Router.Api.Http;
 using Router.Api.Http.Json;

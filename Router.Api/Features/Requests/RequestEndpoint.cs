@@ -2,6 +2,7 @@ using Mesh.Contracts.Records;
 using Mesh.Governance.Http;
 using Mesh.Governance.Http.Doors;
 using Mesh.Governance.Http.Hosting;
+using Mesh.Platform.Keys;
 using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Router.Api.Features.Requests.Running;
@@ -24,8 +25,7 @@ internal static class RequestEndpoint
             FolderOf(provider), provider.GetRequiredService<TimeProvider>(), provider.GetRequiredService<ILogger<RequestFile>>()));
         services.AddSingleton<IUserData, RequestData>().AddSingleton<IRecordedAnswers, RequestData>();
         services.AddSingleton<IUserRequests, UserRequests>();
-        services.AddSingleton<RequestLog>().AddSingleton<RunningRequests>()
-            .AddSingleton<RequestRecorder>().AddSingleton<IAnswerRecorder>(provider => provider.GetRequiredService<RequestRecorder>());
+        services.AddSingleton<RequestLog>().AddSingleton<RunningRequests>().AddSingleton<RequestRecorder>();
     }
 
     /// <summary>For a machine's local router. Its door brings these records to the home.</summary>

@@ -1,16 +1,17 @@
 using Mesh.Contracts.Records;
 using Mesh.Contracts.Requests;
 using Mesh.Governance.Http;
-using Mesh.Governance.Http.Doors;
+using Mesh.Platform.Keys;
 using Mesh.Pools.Experts;
 using Mesh.Pools.Memory;
-using Mesh.Pools.Metering;
+using Mesh.Serving;
+using Mesh.Serving.Answers;
 using Mesh.Serving.Requests;
+using Mesh.Swarm.Growth;
 using Router.Api.Features.Requests.Measuring;
 using Router.Api.Features.Requests.Running;
 using Router.Api.Features.Requests.Storage;
-using Router.Api.Http.Live;
-using Router.Api.Http.Security;
+using Router.Api.Http;
 
 namespace Router.Api.Features.Requests;
 
@@ -18,56 +19,63 @@ namespace Router.Api.Features.Requests;
 /// <param name="outbox">Only a machine's local router has one.</param>
 internal sealed class RequestRecorder(
     RequestLog log, RequestMetrics metrics, RunningRequests running, ExpertDirectory experts, Residency residency, IMeshNode node, TimeProvider time,
-    AloneOutbox? outbox = null) : IAnswerRecorder
+    AloneOutbox? outbox = null) : IInferenceStage
 {
     private readonly PromptHistory _history = new(time);
 
-    /// <summary>A middleware, behind the authentication.</summary>
-    public Task InvokeAsync(HttpContext context, RequestDelegate next)
+    public Task InvokeAsync(InferenceContext context, InferenceStep next)
     {
-        if (!HttpMethods.IsPost(context.Request.Method))
+        var settings = context.Request.Settings;
+        // The models of a trial have names that nobody else knows.
+        if (settings.Kind == RequestKind.Preview || context.TrialModels is not null)
             return next(context);
-        var recording = Create(context);
-        context.Features.Set<IRequestMeter>(recording);
-        context.Response.OnStarting(() =>
-        {
-            // Only text is sent before all of it is computed.
-            if (recording.Kind is null)
-                recording.End(null, hasLeft: false);
-            return Task.CompletedTask;
-        });
-        return running.FollowAsync(context, recording, cancellation => RunAsync(recording, () => next(context), cancellation, context.RequestAborted));
+        var recording = Begin(context.Origin, settings.Model, settings.KeepAlive, settings.Kind);
+        return RunAsync(recording, token => next(context with { Meter = recording, Cancellation = token }), context.Cancellation);
     }
 
-    public Task RecordAsync(HttpContext? context, AnswerRequest request, Func<IRequestMeter?, Task> answer)
+    /// <param name="origin">Null: the mesh asks for itself.</param>
+    /// <param name="kind">Null unless it asks for text.</param>
+    public Recording Begin(RequestOrigin? origin, string model, TimeSpan? keepAlive, RequestKind? kind = null)
     {
-        if (request.Settings.Kind == RequestKind.Preview)
-            return answer(null);
-        var recording = context?.Features.Get<IRequestMeter>() as Recording ?? Create(context);
-        // All rounds of a request with tools are one record, which the loop has begun.
-        if (request.Round is not null)
-            return answer(recording);
-        recording.Kind = request.Settings.Kind;
-        recording.Begin(request.Settings.Model, request.Settings.KeepAlive);
-        var cancellation = context?.Features.Get<RequestCancellation>();
-        return RunAsync(recording, async () =>
+        // A key means its own user, at a door too.
+        var door = origin?.Identity.Kind == CredentialKind.Key ? null : origin?.Machine;
+        var id = origin?.Home?.RequestId ?? origin?.RequestId;
+        var blank = new RequestRecord(id ?? $"req_{Guid.NewGuid():n}", default, "")
         {
-            await answer(recording);
-            // An answer that was cancelled with its last token gets no normal end either.
-            if (cancellation is { IsByAdmin: true })
-                throw new OperationCanceledException();
-        }, cancellation, context?.RequestAborted ?? default);
+            RequestId = id,
+            Key = door ?? origin?.Identity.Key?.Name,
+            Door = door is not null,
+            Alone = origin is { IsAlone: true },
+            DoorId = origin?.Home?.Id ?? (door is null ? null : origin?.DoorId),
+            Owner = origin?.Caller.Id ?? "",
+        };
+        var recording = new Recording(blank, origin?.ShowsId ?? true, Keep, experts, residency, _history, time)
+        {
+            Kind = kind,
+            Home = blank.Alone ? origin?.Home : null,
+            IsListed = origin is not null,
+        };
+        recording.Begin(model, keepAlive);
+        return recording;
     }
 
-    private async Task RunAsync(Recording recording, Func<Task> work, RequestCancellation? cancellation, CancellationToken aborted)
+    /// <summary>Lists the request among the running ones until its record is made.</summary>
+    /// <param name="work">Its token is also cancelled when an admin cancels the request.</param>
+    /// <param name="aborted">Cancelled when the client leaves.</param>
+    public async Task RunAsync(Recording recording, Func<CancellationToken, Task> work, CancellationToken aborted)
     {
+        using var entry = running.Add(recording, aborted);
         try
         {
-            await work();
+            await work(entry.Cancellation);
+            // An answer that was cancelled with its last token gets no normal end either.
+            if (entry.IsCancelledByAdmin)
+                throw new OperationCanceledException();
         }
-        catch (Exception) when (cancellation is { IsByAdmin: true })
+        catch (Exception) when (entry.IsCancelledByAdmin)
         {
-            var error = RequestCancellation.Error();
+            // OpenAI's and Anthropic's SDKs would send it again after 408, 409, 429 or 5xx.
+            var error = new HttpException(StatusCodes.Status499ClientClosedRequest, "An admin cancelled this request.", RunningRequest.CancelledCode);
             recording.End(error, hasLeft: false);
             throw error;
         }
@@ -85,33 +93,6 @@ internal sealed class RequestRecorder(
         }
         recording.End(null, hasLeft: false);
     }
-
-    private Recording Create(HttpContext? context)
-    {
-        var (id, door) = context is null ? default : ((string?)context.Response.Headers["x-request-id"], DoorRequests.MachineOf(context));
-        // A key means its own user, at a door too.
-        door = door is not null && MeshIdentity.Of(context!)?.Kind == CredentialKind.Key ? null : door;
-        var (own, home) = (Carried<OwnDoorRequest>(context), Carried<HomeAttempt>(context));
-        var doorId = home?.Id ?? (door is null ? null : (string?)context!.Request.Headers[HomeAttempt.Header]);
-        id = home?.RequestId ?? id;
-        var blank = new RequestRecord(id ?? $"req_{Guid.NewGuid():n}", default, "")
-        {
-            RequestId = id,
-            Key = context is null ? null : door ?? Authentication.KeyName(context),
-            Door = door is not null,
-            Alone = own is { IsAlone: true },
-            DoorId = Guid.TryParseExact(doorId, "n", out var valid) ? $"{valid:n}" : null,
-            Owner = context is null ? "" : Caller.Of(context).Id,
-        };
-        return new(blank, context?.Request.Path.StartsWithSegments("/v1") ?? true, Keep, experts, residency, _history, time)
-        {
-            Home = blank.Alone ? home : null,
-        };
-    }
-
-    /// <summary>A detached answer gets a request's items, but not its features.</summary>
-    private static T? Carried<T>(HttpContext? context) where T : class =>
-        (T?)(context?.Features.Get<T>() is { } feature ? context.Items[typeof(T)] = feature : context?.Items[typeof(T)]);
 
     private void Keep(StoredRequest request)
     {

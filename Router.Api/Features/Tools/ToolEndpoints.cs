@@ -1,6 +1,7 @@
 using Mesh.Contracts.Requests;
 using Mesh.Mcp;
 using Mesh.Mcp.Connections;
+using Mesh.Templates.Syntax;
 using Router.Api.Features.Tools.Calls;
 using Router.Api.Features.Tools.Grants;
 using Router.Api.Features.Tools.Servers;
@@ -15,7 +16,7 @@ internal static class ToolEndpoints
 {
     public static void AddTools(this IServiceCollection services)
     {
-        services.AddSingleton<ToolAccess>().AddSingleton<ToolOffer>().AddSingleton<IToolOffer>(provider => provider.GetRequiredService<ToolOffer>());
+        services.AddSingleton<ToolAccess>().AddSingleton<ToolOffer>();
         services.AddSingleton<FirstServers>().AddHostedService(provider => provider.GetRequiredService<FirstServers>());
         services.AddSingleton(provider => new CallStore(CallStore.Tables.Open(provider), provider.GetRequiredService<TimeProvider>()));
         services.AddSingleton<ToolData>().AddSingleton<IUserData>(provider => provider.GetRequiredService<ToolData>());
@@ -30,13 +31,13 @@ internal static class ToolEndpoints
 
     private static ToolServerList List(HttpContext context, IToolServers servers, ToolOffer offer) => new(
         [
-            .. servers.Names.Select(name => offer.SessionOf(context, name)).OfType<SessionKey>()
+            .. servers.Names.Select(name => offer.SessionOf(context.Origin, name)).OfType<SessionKey>()
                 .Select(session => new ToolServerName(session.Server, session.ServerId, offer.IdsOf(session).Contains(null))),
-        ], offer.HasSearch(context));
+        ], offer.HasSearch(context.Origin));
 
     private static async Task<ToolServerView> ShowAsync(HttpContext context, string name, IToolServers servers, ToolOffer offer)
     {
-        if (offer.SessionOf(context, name) is not { } session)
+        if (offer.SessionOf(context.Origin, name) is not { } session)
             throw ApiErrors.NotFound("This tool server is not set up, or not granted to you.", "name", "tool_server_not_found");
         try
         {

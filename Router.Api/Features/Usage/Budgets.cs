@@ -1,5 +1,8 @@
 using Mesh.Contracts.Requests;
+using Mesh.Contracts.Streams;
 using Mesh.Contracts.Timing;
+using Mesh.Platform.Keys;
+using Mesh.Pools.Metering;
 using Router.Api.Features.Usage.Storage;
 using Router.Api.Http;
 using Router.Api.Http.Security;
@@ -68,9 +71,13 @@ internal sealed class Budgets(UsageStore store, TimeProvider time, ILogger<Budge
         return _book.IsLoaded || (!IsFailing && await RunRoundAsync(StoreTimeout, cancellationToken)) || _book.IsLoaded;
     }
 
+    /// <inheritdoc cref="RequireAsync(string, string, long, CancellationToken)"/>
+    public ValueTask RequireAsync(MeshIdentity identity, CancellationToken cancellationToken) =>
+        identity.Key is { Limits.TokensPerDay: { } limit } key ? RequireAsync(identity.Caller.Id, key.Name, limit, cancellationToken) : default;
+
     /// <exception cref="ApiException">Busy: the budget is spent.</exception>
     /// <exception cref="StateStoreException">This router cannot know.</exception>
-    public async ValueTask RequireAsync(string user, string key, long limit, CancellationToken cancellationToken)
+    private async ValueTask RequireAsync(string user, string key, long limit, CancellationToken cancellationToken)
     {
         if (!await LoadAsync(cancellationToken))
             throw new StateStoreException($"This router cannot read how much of its budget the API key '{key}' has used.");
@@ -95,12 +102,15 @@ internal sealed class Budgets(UsageStore store, TimeProvider time, ILogger<Budge
 
     /// <summary>Returns when the request may use <paramref name="size"/> tokens. <see cref="EndAsync"/> must follow.</summary>
     /// <param name="onWait">Is called once if it has to wait.</param>
-    /// <inheritdoc cref="RequireAsync"/>
-    public async ValueTask AdmitAsync(Charge charge, long size, Admission admission, Func<Task>? onWait, CancellationToken cancellationToken)
+    /// <inheritdoc cref="RequireAsync(MeshIdentity, CancellationToken)"/>
+    public async Task AdmitAsync(
+        Charge charge, long size, Admission admission, IRequestMeter? meter, Func<Task>? onWait, CancellationToken cancellationToken)
     {
         if (charge.Limit is { } limit)
             await RequireAsync(charge.User, charge.Key, limit, cancellationToken);
-        if (!TryAdmit(charge, size, admission))
+        if (TryAdmit(charge, size, admission))
+            return;
+        using (meter.Measure(RequestPhase.Budget))
             await WaitAsync(charge, size, admission, onWait, cancellationToken);
     }
 

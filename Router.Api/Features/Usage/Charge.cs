@@ -1,3 +1,6 @@
+using Mesh.Platform.Keys;
+using Mesh.Pools;
+using Mesh.Pools.Experts;
 using Router.Api.Features.Usage.Storage;
 
 namespace Router.Api.Features.Usage;
@@ -28,6 +31,13 @@ internal sealed class Charge(string user, string key, long? limit, Func<(string 
     public Counts Counted { get; set; }
 
     public long Reserved => Math.Max(0, Size - Counted.Tokens);
+
+    public static Charge Of(MeshIdentity identity, Func<(string, Counts)> read) =>
+        new(identity.Caller.Id, identity.Key?.Name ?? "", identity.Key?.Limits.TokensPerDay, read);
+
+    /// <summary>The name that lists show. All aliases and replicas of a model have one counter.</summary>
+    public static string NameOf(string model, ExpertDirectory experts) => experts.Named(model) is not { } target ? model
+        : target.Expert is { } expert ? experts.NameOf(experts.ExpertOf(expert.Id)) : target.Ensemble?.Name ?? ModelDirectory.Mixture;
 
     public (string Model, Counts Counts) Read() => read();
 }

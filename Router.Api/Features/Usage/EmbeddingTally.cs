@@ -1,5 +1,4 @@
 using Mesh.Contracts.Experts;
-using Mesh.Contracts.Records;
 using Mesh.Ensemble.Experts;
 using Mesh.Pools.Metering;
 using Router.Api.Features.Usage.Storage;
@@ -9,9 +8,8 @@ namespace Router.Api.Features.Usage;
 /// <summary>The tokens of one request that embeds or ranks. They count once a replica has the texts, so also if the client leaves.</summary>
 /// <param name="next">The request's own meter.</param>
 /// <param name="estimate">Counts until the tokens are known. Another server tells them only with its reply.</param>
-internal sealed class EmbeddingTally(IRequestMeter? next, long estimate, Func<string, string> nameOf) : IRequestMeter
+internal sealed class EmbeddingTally(IRequestMeter? next, string model, long estimate) : IRequestMeter
 {
-    private volatile string? _model;
     private volatile bool _isAsked;
     private volatile int _tokens = -1;
 
@@ -21,13 +19,9 @@ internal sealed class EmbeddingTally(IRequestMeter? next, long estimate, Func<st
     /// <summary>The client got an error instead of vectors.</summary>
     public bool HasFailed { get; set; }
 
-    public (string Model, Counts Counts) Read() => (_model ?? "", _isAsked ? new(1, HasFailed ? 0 : _tokens < 0 ? estimate : _tokens, 0) : default);
+    public (string Model, Counts Counts) Read() => (model, _isAsked ? new(1, HasFailed ? 0 : _tokens < 0 ? estimate : _tokens, 0) : default);
 
-    public void Begin(string model, TimeSpan? keepAlive)
-    {
-        _model ??= nameOf(model);
-        next?.Begin(model, keepAlive);
-    }
+    public void Begin(string name, TimeSpan? keepAlive) => next?.Begin(name, keepAlive);
 
     public void OnPrompt(int tokens, int? maxTokens)
     {

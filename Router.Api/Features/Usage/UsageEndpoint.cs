@@ -1,5 +1,7 @@
 using System.ComponentModel;
 using System.Globalization;
+using Mesh.Platform.Keys;
+using Mesh.Templates.Syntax;
 using Microsoft.AspNetCore.Mvc;
 using Router.Api.Features.Usage.Storage;
 using Router.Api.Http;
@@ -19,7 +21,7 @@ internal static class UsageEndpoint
     {
         services.AddSingleton(provider => new UsageStore(UsageStore.Tables.Open(provider)));
         services.AddSingleton<Budgets>().AddHostedService(provider => provider.GetRequiredService<Budgets>());
-        services.AddSingleton<BudgetFilter>().AddSingleton<UsageMiddleware>().AddSingleton<IUserData, UsageData>();
+        services.AddSingleton<IUserData, UsageData>();
     }
 
     public static void MapUsage(this IEndpointRouteBuilder app) => app.MapGet("/mesh/usage", ReadAsync).WithNumbers("days")

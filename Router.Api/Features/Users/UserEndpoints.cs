@@ -1,6 +1,9 @@
 using System.ComponentModel;
 using System.Text.Json;
 using Mesh.Contracts.Requests;
+using Mesh.Governance.Members;
+using Mesh.Platform.Keys;
+using Mesh.Templates.Syntax;
 using Microsoft.AspNetCore.Http.Json;
 using Microsoft.Extensions.Options;
 using Router.Api.Http;
@@ -28,7 +31,7 @@ internal static partial class UserEndpoints
         services.AddSingleton(provider => ActivatorUtilities.CreateInstance<UserDirectory>(provider, SqlTables.Users.Open(provider)));
         services.AddHostedService(provider => provider.GetRequiredService<UserDirectory>());
         services.AddSingleton<IUserJoins>(provider => provider.GetRequiredService<UserDirectory>());
-        services.AddSingleton<UserMiddleware>().AddSingleton<UserMoves>().AddSingleton<UserList>();
+        services.AddSingleton<UserResolver>().AddSingleton<UserMoves>().AddSingleton<UserList>();
     }
 
     public static void MapUsers(this IEndpointRouteBuilder app)

@@ -1,10 +1,13 @@
 using System.ComponentModel;
 using Mesh.Contracts.Requests;
 using Mesh.Governance.Http;
+using Mesh.Kernels.Work;
 using Mesh.Platform.Keys;
+using Mesh.Templates.Syntax;
 using Router.Api.Http;
 using Router.Api.Http.Security;
 using Router.Api.State;
+using ServiceDefaults;
 
 namespace Router.Api.Features.Users;
 
@@ -15,7 +18,7 @@ public sealed record UserView(
     [property: Description("Empty: all were revoked, and only data is left.")] IReadOnlyList<CredentialView> Credentials, long? TokensPerDay);
 
 /// <summary>All users: those who have a credential, and those who have left data.</summary>
-internal sealed class UserList(UserDirectory directory, UserMiddleware budgets, ApiKeys keys, IMeshNode node, IEnumerable<IUserData> stores)
+internal sealed class UserList(UserDirectory directory, UserResolver budgets, ApiKeys keys, IMeshNode node, IEnumerable<IUserData> stores)
 {
     private const int MaxNamed = 5;
 
@@ -40,7 +43,7 @@ internal sealed class UserList(UserDirectory directory, UserMiddleware budgets, 
     {
         // Ids go first, because a provider's user can choose any name.
         var found = UserIds.IsId(given) ? users.FindAll(user => user.Ids.Contains(given))
-            : users.FindAll(user => user.Name == given || user.Name == DoorRequests.CallerNameOf(given) || user.Credentials.Any(one => one.Name == given));
+            : users.FindAll(user => user.Name == given || user.Name == Caller.NameOfMachine(given) || user.Credentials.Any(one => one.Name == given));
         return found switch
         {
             [var only] => only,

@@ -1,5 +1,6 @@
 using Mesh.Contracts.Requests;
 using Mesh.Governance.Http;
+using Mesh.Templates.Syntax;
 using Router.Api.State;
 using ServiceDefaults;
 
@@ -33,7 +34,8 @@ internal sealed partial class ErrorHandling(RequestDelegate next, IMeshNode node
         }
     }
 
-    private ApiException Translate(HttpContext context, Exception e)
+    /// <returns>Null: it is a defect, or a fault of the connection.</returns>
+    public static ApiException? Translate(Exception e, IMeshNode node)
     {
         var known = e as ApiException;
         if (node.Refusal is { } refusal && (e is OperationCanceledException || known?.Code is ApiErrors.NoneReady or ApiErrors.MeshHalted))
@@ -41,10 +43,15 @@ internal sealed partial class ErrorHandling(RequestDelegate next, IMeshNode node
         // A halted mesh connects no experts, so after a restart none is known: that is not the reason.
         if (!node.MaySpeak && (e is OperationCanceledException || known?.Code == ApiErrors.NoneReady))
             return ApiErrors.Halted();
-        if (known is not null)
+        return e is StateStoreException
+            ? new(ErrorKind.Unavailable, $"{e.Message} Please try again later.", code: "state_unavailable") { RetryAfter = TimeSpan.FromSeconds(5) }
+            : known;
+    }
+
+    private ApiException Translate(HttpContext context, Exception e)
+    {
+        if (Translate(e, node) is { } known)
             return known;
-        if (e is StateStoreException)
-            return new(ErrorKind.Unavailable, $"{e.Message} Please try again later.", code: "state_unavailable") { RetryAfter = TimeSpan.FromSeconds(5) };
         if (e is BadHttpRequestException bad)
             return bad.StatusCode switch
             {

@@ -1,4 +1,5 @@
 using Mesh.Contracts.Requests;
+using Mesh.Kernels.Work;
 
 namespace Router.Api.Http.Json;
 
@@ -44,7 +45,7 @@ internal sealed class BodyBudget(long maxBytes = 512 << 20)
     /// <summary>One request's part. Disposing it gives that back.</summary>
     public sealed class Share(BodyBudget budget, string caller) : IDisposable
     {
-        private long _counted;
+        private long _counted, _added;
 
         /// <exception cref="ApiException">Busy: the budget is used up.</exception>
         public void GrowTo(long length)
@@ -57,6 +58,14 @@ internal sealed class BodyBudget(long maxBytes = 512 << 20)
                 return;
             Dispose();
             throw budget.Full();
+        }
+
+        /// <summary>For bytes that come in pieces, and from several threads.</summary>
+        /// <inheritdoc cref="GrowTo"/>
+        public void Add(long bytes)
+        {
+            lock (budget._gate)
+                GrowTo(_added += bytes);
         }
 
         public void Dispose() => budget.Add(caller, -Interlocked.Exchange(ref _counted, 0));

@@ -1,5 +1,6 @@
 using Mesh.Contracts.Experts;
-using Router.Api.Http.Security;
+using Mesh.Memory;
+using Mesh.Templates.Syntax;
 
 namespace Router.Api.Http.Live;
 
@@ -11,7 +12,7 @@ internal sealed record LiveRequest(string? Door, bool IsRunning, IReadOnlyList<(
 /// Where requests came from, and which replicas they went to. It knows no text and no key.
 /// Those that have ended stay for a while, so that a reader misses no short one. Safe for concurrent use.
 /// </summary>
-internal sealed class LiveRequests(IHttpContextAccessor http, TimeProvider time)
+internal sealed class LiveRequests(TimeProvider time)
 {
     private const int MaxEnded = 1024;
     private static readonly TimeSpan MaxAge = TimeSpan.FromSeconds(30);
@@ -22,17 +23,8 @@ internal sealed class LiveRequests(IHttpContextAccessor http, TimeProvider time)
     private TaskCompletionSource? _change;
     private int _revision;
 
-    /// <summary>Follows a request until its response ends. Call the result with each replica that is asked.</summary>
-    public static Action<ExpertId> Follow(HttpContext context)
-    {
-        var entry = context.RequestServices.GetRequiredService<LiveRequests>().Begin(isBackground: false);
-        context.Response.RegisterForDispose(entry);
-        return entry.Add;
-    }
-
-    /// <param name="isBackground">Such work may outlive the HTTP request that has caused it, so that request is not read.</param>
-    public Entry Begin(bool isBackground) =>
-        new(this, !isBackground && http.HttpContext is { } context ? DoorRequests.MachineOf(context) : null);
+    /// <inheritdoc cref="LiveRequest"/>
+    public Entry Begin(string? door) => new(this, door);
 
     /// <summary>Completes when the revision is another one.</summary>
     public Task ChangeAfter(int revision)

@@ -1,4 +1,5 @@
 using Mesh.Contracts.Requests;
+using Mesh.Platform.Keys;
 using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Authorization.Policy;
 using ServiceDefaults;

@@ -1,6 +1,7 @@
 using Mesh.Contracts.Settings;
 using Mesh.Governance.Http;
 using Mesh.Governance.Http.Hosting;
+using Mesh.Hub.Cache;
 using Mesh.Platform.Files;
 using Mesh.Platform.Keys;
 using Mesh.Platform.Network;
@@ -88,7 +89,7 @@ internal sealed partial class ApiKeys
     public Caller CallerOf(IReadOnlyList<string> ids) => new(ids[0])
     {
         Ids = ids,
-        OldNames = [.. ids.Where(id => First.Contains(id) || id.StartsWith(DoorRequests.CallerNameOf(""), StringComparison.Ordinal)).Select(Caller.NameOf)],
+        OldNames = [.. ids.Where(id => First.Contains(id) || id.StartsWith(Caller.NameOfMachine(""), StringComparison.Ordinal)).Select(Caller.NameOf)],
     };
 
     /// <summary>The same list until a key changes.</summary>

@@ -1,5 +1,7 @@
 using Mesh.Contracts.Requests;
+using Mesh.Governance.Members;
 using Mesh.Platform.Keys;
+using Mesh.Templates.Syntax;
 using ServiceDefaults;
 
 namespace Router.Api.Http.Security;
@@ -7,9 +9,15 @@ namespace Router.Api.Http.Security;
 /// <summary>What handlers ask about the <see cref="MeshIdentity"/> of a request.</summary>
 internal static class Authentication
 {
-    public const string Scheme = "mesh";
+    public const string Scheme = MeshIdentity.Scheme;
 
     public const string ForeignHost = PageRules.ForeignHost, ForeignOrigin = PageRules.ForeignOrigin, WrongKey = "invalid_api_key";
+
+    extension(MeshIdentity)
+    {
+        /// <returns>Null: nobody was identified.</returns>
+        public static MeshIdentity? Of(HttpContext context) => context.User.Identity as MeshIdentity;
+    }
 
     public static bool IsAdmin(HttpContext context) => MeshIdentity.Of(context) is { IsAdmin: true };
 

@@ -2,6 +2,7 @@ using Mesh.Contracts.Requests;
 using Mesh.Contracts.Timing;
 using Mesh.Governance.Http;
 using Mesh.Governance.Http.Doors;
+using Mesh.Platform.Keys;
 
 namespace Router.Api.Http.Security;
 
@@ -20,18 +21,14 @@ internal sealed class DoorRequests(RequestDelegate next, IMeshNode node, TimePro
     /// <inheritdoc cref="MachineOf"/>
     public static Caller? UserOf(HttpContext context) => context.Items[typeof(Caller)] as Caller;
 
-    /// <summary>No key's name has a space, not even in a file that was written by hand.</summary>
-    public static string CallerNameOf(string machine) => $"machine {machine}";
-
     /// <summary>Before anything reads the path. The proof alone marks a request too, in case something on the way has rewritten its path.</summary>
-    public static Task StripPrefixAsync(HttpContext context, RequestDelegate next)
+    public static void StripPrefix(HttpContext context)
     {
         var hasPrefix = context.Request.Path.StartsWithSegments(DoorProof.Prefix, out var rest);
         if (hasPrefix)
             context.Request.Path = rest.HasValue ? rest : "/";
         if (hasPrefix || context.Request.Headers.ContainsKey(DoorProof.Header))
             context.Items[Mark] = Mark;
-        return next(context);
     }
 
     /// <summary>After the routing, so it knows the endpoint.</summary>
@@ -59,9 +56,8 @@ internal sealed class DoorRequests(RequestDelegate next, IMeshNode node, TimePro
     /// <summary>The door then gets no marks, so its machine cannot go on with this stream.</summary>
     public static void ForbidTakeover(HttpContext context) => context.Request.Headers.Remove(DoorJournal.Header);
 
-    /// <summary>What comes before the code of a stream's error. Empty: no door has asked for that code.</summary>
-    public static ReadOnlySpan<byte> ErrorCodePrefix(HttpContext context) =>
-        MachineOf(context) is not null && context.Request.Headers.ContainsKey(DoorErrors.StreamHeader) ? DoorErrors.CodePrefix : [];
+    /// <summary>Whether a door has asked for the code of a stream's error.</summary>
+    public static bool WantsErrorCode(HttpContext context) => MachineOf(context) is not null && context.Request.Headers.ContainsKey(DoorErrors.StreamHeader);
 
     private static void CheckRoute(HttpContext context)
     {

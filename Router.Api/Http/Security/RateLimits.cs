@@ -1,7 +1,7 @@
 using Mesh.Contracts.Requests;
 using Mesh.Governance.Http;
+using Mesh.Platform.Keys;
 using Microsoft.Extensions.Options;
-using Router.Api.Http.Errors;
 using Router.Api.Settings;
 
 namespace Router.Api.Http.Security;
@@ -11,17 +11,17 @@ internal sealed class RateLimits(IOptions<RouterOptions> options, IMeshNode node
 {
     private readonly MinuteCounts _counts = shared?.Requests ?? new(time);
 
-    /// <summary>Answers one too many with 429.</summary>
-    public Task InvokeAsync(HttpContext context, RequestDelegate next)
+    /// <returns>The refusal of one too many, or null.</returns>
+    public ApiException? Count(HttpContext context)
     {
         if (!IsOfUser(context) || context.RouteIs(RouteTraits.Unlimited) || PerMinute(context) is not (> 0 and var limit))
-            return next(context);
+            return null;
         // Another limit is another count: it holds from the next request on.
         var refusal = _counts.TryAdd($"{limit} {CounterOf(context)}", limit, out var left, out var reset);
         LimitHeaders.Set(context, "requests", limit, left, reset, time.GetUtcNow());
-        return refusal is not { } wait ? next(context) : ErrorBody.SendAsync(context, ApiErrors.Busy(
+        return refusal is not { } wait ? null : ApiErrors.Busy(
             $"Rate limit reached: {limit} requests per minute ({(Voted(context) is null ? "Mesh__Router__RequestsPerMinute" : "set by a vote")}). "
-            + $"Please try again in {LimitHeaders.Duration(wait)}.", wait));
+            + $"Please try again in {LimitHeaders.Duration(wait)}.", wait);
     }
 
     /// <summary>What people decided, else the router's own; 0: no limit.</summary>

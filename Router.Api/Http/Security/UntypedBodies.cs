@@ -14,11 +14,9 @@ internal static class UntypedBodies
     ];
 
     /// <summary>Before the routing.</summary>
-    public static Task ReadAsJsonAsync(HttpContext context, RequestDelegate next)
+    public static void ReadAsJson(HttpRequest request)
     {
-        var request = context.Request;
         if (request.Headers.Origin.Count == 0 && Areas.Any(request.Path.StartsWithSegments))
             request.ContentType = JsonResponse.ContentType;
-        return next(context);
     }
 }

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Mesh.Platform.Keys;
 using Microsoft.Extensions.Options;
 using Router.Api.Settings;
 

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using Mesh.Contracts.Requests;
+using Mesh.Ensemble.Gating;
 
 namespace Router.Api.Http.Sending;
 
@@ -14,7 +15,7 @@ internal sealed class AnswerBuffer : IDisposable
     /// <summary>Less than the server holds back before it makes its writer wait, so that slow progress is seen as progress.</summary>
     private const int Piece = 8 << 10;
 
-    private readonly HttpContext _context;
+    private readonly IReplyChannel _channel;
     private readonly string _contentType;
     private readonly AnswerBuffers _buffers;
     private readonly Pipe _pipe, _lastWord = new(new(pauseWriterThreshold: 0, useSynchronizationContext: false));
@@ -23,10 +24,10 @@ internal sealed class AnswerBuffer : IDisposable
     private CancellationTokenRegistration _halted;
     private bool _isCut, _inEvent;
 
-    public AnswerBuffer(HttpContext context, string contentType, PipeOptions options, AnswerBuffers buffers, CancellationToken halted)
+    public AnswerBuffer(IReplyChannel channel, string contentType, PipeOptions options, AnswerBuffers buffers, CancellationToken halted)
     {
-        (_context, _contentType, _pipe, _buffers) = (context, contentType, new(options), buffers);
-        _gone = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
+        (_channel, _contentType, _pipe, _buffers) = (channel, contentType, new(options), buffers);
+        _gone = CancellationTokenSource.CreateLinkedTokenSource(channel.Aborted);
         CutAt(halted);
     }
 
@@ -68,7 +69,7 @@ internal sealed class AnswerBuffer : IDisposable
     {
         await _lastWord.Writer.CompleteAsync();
         if (_inEvent)
-            _context.Abort();
+            _channel.Abort();
         else
             await SendAsync(_lastWord.Reader, isLastWord: true);
     }
@@ -79,9 +80,9 @@ internal sealed class AnswerBuffer : IDisposable
     {
         if (!HasDropped)
             return;
-        if (!_context.Response.HasStarted)
+        if (!_channel.HasStarted)
             throw ApiErrors.Halted();
-        _context.Abort();
+        _channel.Abort();
     }
 
     public void Dispose()
@@ -143,13 +144,8 @@ internal sealed class AnswerBuffer : IDisposable
                 HasDropped = true;
                 return null;
             }
-            if (!_context.Response.HasStarted)
-                Begin(_context.Response);
-            var response = _context.Response.BodyWriter;
-            foreach (var segment in piece)
-                response.Write(segment.Span);
             _inEvent = !EndsEvent(piece);
-            return response.FlushAsync(_gone.Token);
+            return _channel.WriteAsync(piece, _contentType, _gone.Token);
         }
     }
 
@@ -172,23 +168,13 @@ internal sealed class AnswerBuffer : IDisposable
         }
         catch (TimeoutException)
         {
-            _buffers.OnStalled(_context);
-            _context.Abort();
+            _buffers.OnStalled(_channel);
+            _channel.Abort();
             taken = false;
         }
         if (taken)
             return;
         await _gone.CancelAsync();
         _gone.Token.ThrowIfCancellationRequested();
-    }
-
-    private void Begin(HttpResponse response)
-    {
-        response.StatusCode = StatusCodes.Status200OK;
-        response.ContentType = _contentType;
-        if (EventEnd.IsEmpty)
-            return;
-        response.Headers.CacheControl = "no-cache";
-        response.Headers["X-Accel-Buffering"] = "no";   // a proxy must not collect tokens
     }
 }

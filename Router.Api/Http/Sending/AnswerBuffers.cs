@@ -2,6 +2,7 @@ using System.Diagnostics.Metrics;
 using System.Text.Json;
 using Mesh.Contracts.Requests;
 using Microsoft.Extensions.Options;
+using Router.Api.Features.Usage.Storage;
 using Router.Api.Http.Json;
 using Router.Api.Settings;
 
@@ -18,18 +19,18 @@ internal sealed partial class AnswerBuffers(IOptions<RouterOptions> options, Tim
     public TimeSpan ReaderTimeout => options.Value.ReaderTimeout;
 
     /// <summary>For an answer in the making: its writer waits while the reader is <see cref="RouterOptions.ReadAheadBytes"/> behind.</summary>
-    public AnswerBuffer Bounded(HttpContext context, string contentType, CancellationToken halted) =>
-        new(context, contentType, new(pauseWriterThreshold: options.Value.ReadAheadBytes, resumeWriterThreshold: options.Value.ReadAheadBytes / 2, useSynchronizationContext: false), this, halted);
+    public AnswerBuffer Bounded(IReplyChannel channel, string contentType, CancellationToken halted) =>
+        new(channel, contentType, new(pauseWriterThreshold: options.Value.ReadAheadBytes, resumeWriterThreshold: options.Value.ReadAheadBytes / 2, useSynchronizationContext: false), this, halted);
 
     /// <summary>For an answer that is there already.</summary>
-    private AnswerBuffer Whole(HttpContext context, string contentType, CancellationToken halted) =>
-        new(context, contentType, new(pauseWriterThreshold: 0, useSynchronizationContext: false), this, halted);
+    public AnswerBuffer Whole(IReplyChannel channel, string contentType, CancellationToken halted) =>
+        new(channel, contentType, new(pauseWriterThreshold: 0, useSynchronizationContext: false), this, halted);
 
     /// <summary>Sends a JSON document that is there already; nothing of it once the mesh is halted.</summary>
     /// <exception cref="ApiException">503: the mesh was halted before anything of it went out.</exception>
-    public async Task SendWholeAsync(HttpContext context, Action<Utf8JsonWriter> write, CancellationToken halted)
+    public async Task SendWholeAsync(IReplyChannel channel, Action<Utf8JsonWriter> write, CancellationToken halted)
     {
-        using var answer = Whole(context, JsonResponse.ContentType, halted);
+        using var answer = Whole(channel, JsonResponse.ContentType, halted);
         using var json = Writers.Create(answer.Writer);
         write(json);
         json.Flush();
@@ -38,10 +39,10 @@ internal sealed partial class AnswerBuffers(IOptions<RouterOptions> options, Tim
         answer.EndDocument();
     }
 
-    public void OnStalled(HttpContext context)
+    public void OnStalled(IReplyChannel channel)
     {
         _stalled.Add(1);
-        LogStalled(context.TraceIdentifier, ReaderTimeout);
+        LogStalled(channel.Id, ReaderTimeout);
     }
 
     [LoggerMessage(LogLevel.Information, "The client of request {Request} read nothing for {Timeout}; closing the connection")]

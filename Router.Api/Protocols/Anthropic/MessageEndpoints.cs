@@ -1,5 +1,8 @@
 using Mesh.Pools;
-using Mesh.Serving;
+using Mesh.Pools.Queueing;
+using Mesh.Serving.Answers;
+using Mesh.Serving.Planning;
+using Router.Api.Features.Users;
 using Router.Api.Http;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
@@ -31,7 +34,7 @@ internal static class MessageEndpoints
             ?? responder.AnswerAsync(context, request, new MessagesFormat(context)));
     }
 
-    private static async Task CountAsync(HttpContext context, SettingsReader reader, ModelDirectory models, ModelServer server)
+    private static async Task CountAsync(HttpContext context, SettingsReader reader, ModelDirectory models, AnswerPlanner planner)
     {
         var request = await IgnoredFields.ReadAsync(context, body => MessageRequest.Read(body, reader, new(context)));
         ModelAccess.Of(context)?.Check(request.Settings);
@@ -43,7 +46,7 @@ internal static class MessageEndpoints
             OwnMachines = OwnMachines.AreDemanded(context.Request) || request.Settings.Ensemble is { OwnMachines: true },
         };
         using var model = await models.LeaseAsync(request.Settings.Model, needs, context.RequestAborted);
-        var tokens = await server.CountAsync(request, model, context.RequestAborted);
+        var tokens = await planner.CountAsync(new(context.Origin, request, IAnswerSink.None, context.RequestAborted), model);
         await context.SendJsonAsync(json =>
         {
             json.WriteStartObject();

@@ -8,6 +8,7 @@ using Mesh.Governance.Acts;
 using Mesh.Governance.Http;
 using Mesh.Platform.Catalog;
 using Mesh.Pools.Experts;
+using Router.Api.Features.Users;
 using Router.Api.Http;
 using Router.Api.Http.Apps;
 using Router.Api.Http.Security;

@@ -1,7 +1,6 @@
 using Mesh.Pools;
+using Router.Api.Http;
 using Router.Api.Http.Json;
-using Router.Api.Http.Live;
-using Router.Api.Http.Security;
 using Router.Api.Http.Sending;
 using Router.Api.Protocols.Reading;
 
@@ -10,17 +9,17 @@ namespace Router.Api.Protocols.LlamaServer;
 /// <summary>llama-server's <c>/embedding</c>: <c>[{"index","embedding":[[...]]}]</c>, a list for each text because some models give a vector for each token.</summary>
 internal static class LlamaEmbeddings
 {
-    public static async Task EmbedAsync(HttpContext context, SettingsReader reader, ModelDirectory models, AnswerBuffers buffers)
+    public static async Task EmbedAsync(HttpContext context, SettingsReader reader, ModelCalls calls, AnswerBuffers buffers)
     {
         var (name, inputs, isRaw, needs) = await IgnoredFields.ReadAsync(context, body => (
             reader.ReadModel(body), EmbeddingInputs.Read(body, body.Has("input") ? "input" : "content"), EmbeddingInputs.ReadIsRaw(body),
             SettingsReader.ReadNeeds(ModelUse.Embed, body, context.Request)));
-        using var model = await models.LeaseAsync(name, needs, RequestCancellation.TokenOf(context));
-        model.OnAsked = LiveRequests.Follow(context);
-        EmbeddingInputs.Warn(context, model, inputs.Cut);
-        var (vectors, tokens) = await inputs.EmbedAsync(model, isRaw, context.Response, RequestCancellation.TokenOf(context));
-        DoorUsage.Count(context, tokens);
-        await buffers.SendWholeAsync(context, json =>
+        var (vectors, _, halted) = await calls.ReadAsync(context.Origin, name, needs, (model, token) =>
+        {
+            EmbeddingInputs.Warn(context, model, inputs.Cut);
+            return inputs.EmbedAsync(model, isRaw, context.Response, token);
+        }, context.RequestAborted);
+        await buffers.SendWholeAsync(new HttpChannel(context), json =>
         {
             json.WriteStartArray();
             foreach (var (index, vector) in vectors.Index())
@@ -36,6 +35,6 @@ internal static class LlamaEmbeddings
                 json.WriteEndObject();
             }
             json.WriteEndArray();
-        }, model.Halted);
+        }, halted);
     }
 }

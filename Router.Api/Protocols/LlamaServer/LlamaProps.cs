@@ -7,6 +7,7 @@ using Mesh.Sampling;
 using Mesh.Serving.Requests;
 using Mesh.Templates;
 using Microsoft.Extensions.Options;
+using Router.Api.Features.Users;
 using Router.Api.Http.Json;
 using Router.Api.Protocols.Reading;
 using Router.Api.Settings;

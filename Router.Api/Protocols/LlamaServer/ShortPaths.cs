@@ -15,10 +15,9 @@ internal static class ShortPaths
     };
 
     /// <summary>Before the routing.</summary>
-    public static void UseShortPaths(this IApplicationBuilder app) => app.Use((context, next) =>
+    public static void Expand(HttpRequest request)
     {
-        if (context.Request.Path.Value is { } path && Full.TryGetValue(path, out var full))
-            context.Request.Path = full;
-        return next(context);
-    });
+        if (request.Path.Value is { } path && Full.TryGetValue(path, out var full))
+            request.Path = full;
+    }
 }

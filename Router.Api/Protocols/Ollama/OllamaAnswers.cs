@@ -3,11 +3,14 @@ using Mesh.Contracts.Requests;
 using Mesh.Pools;
 using Mesh.Pools.Experts;
 using Mesh.Pools.Metering;
+using Mesh.Pools.Queueing;
 using Mesh.Serving.Requests;
+using Mesh.Swarm.Growth;
 using Microsoft.Extensions.Options;
+using Router.Api.Features.Users;
 using Router.Api.Http;
 using Router.Api.Http.Json;
-using Router.Api.Http.Live;
+using Router.Api.Http.Sending;
 using Router.Api.Protocols.Reading;
 using Router.Api.Protocols.Writing;
 using Router.Api.Settings;
@@ -16,7 +19,7 @@ namespace Router.Api.Protocols.Ollama;
 
 /// <summary><c>POST /api/chat</c> and <c>/api/generate</c>. Without messages or a prompt they load the model, or unload it if <c>keep_alive</c> is 0.</summary>
 internal sealed class OllamaAnswers(
-    Responder responder, SettingsReader reader, ModelDirectory models, IPoolRules rules, IOptions<RouterOptions> limits, TimeProvider time)
+    Responder responder, ModelCalls calls, ModelDirectory models, IPoolRules rules, IOptions<RouterOptions> limits, TimeProvider time)
 {
     public Task ChatAsync(HttpContext context) => AnswerAsync(context, isChat: true);
 
@@ -25,40 +28,41 @@ internal sealed class OllamaAnswers(
     private async Task AnswerAsync(HttpContext context, bool isChat)
     {
         var began = time.GetTimestamp();
-        var (settings, request, model, thinks) = await IgnoredFields.ReadAsync(context, body => Read(body, isChat), ignoresCase: true);
-        ModelAccess.Of(context)?.Check(settings);
+        var reader = SettingsReader.For(context);
+        var (settings, request, model, thinks) = await IgnoredFields.ReadAsync(context, body => Read(body, reader, isChat), ignoresCase: true);
         var format = new OllamaFormat(settings, isChat, hasContext: !isChat && request?.Input is not AnswerInput.Text, began, time);
-        if (request is null && settings.KeepAlive == TimeSpan.Zero)
+        if (request is not null)
         {
-            await models.UnloadAsync(rules.MaySpeak ? settings.Model : throw ApiErrors.Halted(), context.RequestAborted);
+            await responder.AnswerAsync(context, request, format, asked => RequireAllAsync(asked.Meter, asked.Cancellation));
+            return;
+        }
+        ModelAccess.Of(context)?.Check(settings);
+        if (settings.KeepAlive == TimeSpan.Zero)
+        {
+            await calls.UnloadAsync(context.Origin, rules.MaySpeak ? settings.Model : throw ApiErrors.Halted(), context.RequestAborted);
             await context.SendJsonAsync(json => format.WriteEmpty(json, "unload"));
             return;
         }
-        var meter = SettingsReader.MeterOf(context.Request);
-        meter?.Begin(settings.Model, settings.KeepAlive);
-        if (model.Expert?.Model?.EmbeddingsOnly == true)
-            throw OllamaErrors.Lacks(settings.Model, isChat ? "chat" : "generate");
-        if (thinks)
-            await RequireAsync(settings, Capabilities.Thinking, meter, RequestCancellation.TokenOf(context));
-        if (request?.Input is AnswerInput.Infill)
-            await RequireAsync(settings, Capabilities.Insert, meter, RequestCancellation.TokenOf(context));
-        if (request is not null)
-        {
-            await responder.AnswerAsync(context, request, format);
-            return;
-        }
-        var atHome = OwnMachines.AreDemanded(context.Request) || settings.Ensemble is { OwnMachines: true };
         var needs = new ModelNeeds(ModelUse.Write, settings.Ensemble?.Experts, KeepAlive: settings.KeepAlive)
         {
-            OwnMachines = atHome,
+            OwnMachines = OwnMachines.AreDemanded(context.Request) || settings.Ensemble is { OwnMachines: true },
             Requester = SettingsReader.RequesterOf(context, settings.Tier),
         };
-        using (var lease = await models.LeaseAsync(settings.Model, needs with { Meter = meter }, RequestCancellation.TokenOf(context)))
-            await lease.LoadAsync(0, 0, RequestCancellation.TokenOf(context));
+        await calls.LoadAsync(context.Origin, settings.Model, needs, RequireAllAsync, context.RequestAborted);
         await context.SendJsonAsync(json => format.WriteEmpty(json, "load"));
+
+        async Task RequireAllAsync(IRequestMeter? meter, CancellationToken cancellationToken)
+        {
+            if (model.Expert?.Model?.EmbeddingsOnly == true)
+                throw OllamaErrors.Lacks(settings.Model, isChat ? "chat" : "generate");
+            if (thinks)
+                await RequireAsync(settings, Capabilities.Thinking, meter, cancellationToken);
+            if (request?.Input is AnswerInput.Infill)
+                await RequireAsync(settings, Capabilities.Insert, meter, cancellationToken);
+        }
     }
 
-    private (CompletionSettings Settings, AnswerRequest? Request, ModelTarget Model, bool Thinks) Read(in JsonFields body, bool isChat)
+    private (CompletionSettings Settings, AnswerRequest? Request, ModelTarget Model, bool Thinks) Read(in JsonFields body, SettingsReader reader, bool isChat)
     {
         var (name, model) = OllamaFields.ReadModel(body, models);
         var options = new OllamaOptions(body.Object("options"), limits.Value);
@@ -83,13 +87,13 @@ internal sealed class OllamaAnswers(
         {
             if (options.ContextLength is not null && model.Expert?.Model?.IsOnServer != true)
                 given.Ignore("num_ctx");
-            request = request is null ? null : request with { Settings = WithRareOptions(given, request.Settings) };
+            request = request is null ? null : request with { Settings = WithRareOptions(given, reader, request.Settings) };
         }
         return (settings, request is null ? null : SettingsReader.WithTruncation(body, request), model, thinks);
     }
 
     /// <summary>Those of llama.cpp and of earlier versions of Ollama.</summary>
-    private CompletionSettings WithRareOptions(in JsonFields options, CompletionSettings settings)
+    private static CompletionSettings WithRareOptions(in JsonFields options, SettingsReader reader, CompletionSettings settings)
     {
         var (sampling, on) = SamplingReader.AddRare(options, settings.Sampling);
         return reader.WithEnding(options, settings with { Sampling = sampling, NotForServers = on });

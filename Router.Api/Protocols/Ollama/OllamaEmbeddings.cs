@@ -1,10 +1,13 @@
 using System.Numerics.Tensors;
 using System.Text.Json;
 using Mesh.Contracts.Requests;
+using Mesh.Memory.Words;
 using Mesh.Pools;
 using Mesh.Serving.Requests;
+using Mesh.Swarm.Simulation;
+using Router.Api.Features.Users;
+using Router.Api.Http;
 using Router.Api.Http.Json;
-using Router.Api.Http.Live;
 using Router.Api.Http.Security;
 using Router.Api.Http.Sending;
 using Router.Api.Protocols.Reading;
@@ -12,15 +15,14 @@ using Router.Api.Protocols.Reading;
 namespace Router.Api.Protocols.Ollama;
 
 /// <summary><c>POST /api/embed</c> and the older <c>/api/embeddings</c>. Without a text they only load the model.</summary>
-internal sealed class OllamaEmbeddings(ModelDirectory models, AnswerBuffers buffers, TimeProvider time)
+internal sealed class OllamaEmbeddings(ModelDirectory models, ModelCalls calls, AnswerBuffers buffers, TimeProvider time)
 {
     public async Task EmbedAsync(HttpContext context)
     {
         var began = time.GetTimestamp();
         var request = await IgnoredFields.ReadAsync(context, body => Read(body, "input", context.Request), ignoresCase: true);
         var result = await EmbedAsync(request, mayBeRaw: false, context);
-        DoorUsage.Count(context, result.Tokens);
-        await buffers.SendWholeAsync(context, json =>
+        await buffers.SendWholeAsync(new HttpChannel(context), json =>
         {
             json.WriteStartObject();
             json.WriteString(Names.Model, request.Model);
@@ -43,8 +45,7 @@ internal sealed class OllamaEmbeddings(ModelDirectory models, AnswerBuffers buff
             return Read(body, "prompt", context.Request);
         }, ignoresCase: true);
         var result = await EmbedAsync(request, mayBeRaw: true, context);
-        DoorUsage.Count(context, result.Tokens);
-        await buffers.SendWholeAsync(context, json =>
+        await buffers.SendWholeAsync(new HttpChannel(context), json =>
         {
             json.WriteStartObject();
             json.WritePropertyName("embedding"u8);
@@ -67,24 +68,25 @@ internal sealed class OllamaEmbeddings(ModelDirectory models, AnswerBuffers buff
     /// <param name="mayBeRaw">The older route does not normalise the vectors of some models, and indexes that were built on it compare distances.</param>
     private async Task<Result> EmbedAsync(Request request, bool mayBeRaw, HttpContext context)
     {
-        var cancellationToken = RequestCancellation.TokenOf(context);
         ModelAccess.Of(context)?.Check(request.Model);
-        using var model = await models.LeaseAsync(request.Model, request.Needs, cancellationToken);
-        model.OnAsked = LiveRequests.Follow(context);
-        EmbeddingInputs.Warn(context, model, request.Inputs.Cut);
-        if (model.Tokenizer is null && request.Inputs.Texts.Count > 0)
+        var (inputs, loadedAt) = (request.Inputs, 0L);
+        var (vectors, tokens, halted) = await calls.ReadAsync<IReadOnlyList<float[]>>(context.Origin, request.Model, request.Needs, async (model, token) =>
         {
-            var askedAt = time.GetTimestamp();
-            var (vectors, tokens) = await EmbeddingInputs.AskServerAsync(
-                model, request.Inputs.ForServer() with { IsRaw = mayBeRaw }, context.Response, cancellationToken);
-            return new(vectors, tokens, askedAt, model.Halted);
-        }
-        var texts = Encode(request.Inputs, model, context.Response);
-        var isRaw = mayBeRaw && model.Card!.Weights is { HasRawEmbeddings: true };
-        var longest = texts.Select(text => text.Length).DefaultIfEmpty().Max();
-        await model.LoadAsync(longest, longest, cancellationToken);
-        var loadedAt = time.GetTimestamp();
-        return new(texts.Length == 0 ? [] : await model.EmbedAsync(texts, isRaw, cancellationToken), texts.Sum(text => text.Length), loadedAt, model.Halted);
+            EmbeddingInputs.Warn(context, model, inputs.Cut);
+            loadedAt = time.GetTimestamp();
+            if (model.Tokenizer is null && inputs.Texts.Count > 0)
+            {
+                var (served, read) = await EmbeddingInputs.AskServerAsync(model, inputs.ForServer() with { IsRaw = mayBeRaw }, context.Response, token);
+                return (served, read);
+            }
+            var texts = Encode(inputs, model, context.Response);
+            var isRaw = mayBeRaw && model.Card!.Weights is { HasRawEmbeddings: true };
+            var longest = texts.Select(text => text.Length).DefaultIfEmpty().Max();
+            await model.LoadAsync(longest, longest, token);
+            loadedAt = time.GetTimestamp();
+            return (texts.Length == 0 ? [] : await model.EmbedAsync(texts, isRaw, token), texts.Sum(text => text.Length));
+        }, context.RequestAborted);
+        return new(vectors, tokens, loadedAt, halted);
     }
 
     private static int[][] Encode(EmbeddingInputs inputs, ModelLease model, HttpResponse response)

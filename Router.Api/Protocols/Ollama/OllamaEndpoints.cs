@@ -1,5 +1,4 @@
 using Mesh.Contracts.Requests;
-using Router.Api.Http.Errors;
 using Router.Api.Http.OpenApi;
 using Router.Api.Http.Security;
 
@@ -16,14 +15,6 @@ internal static class OllamaEndpoints
     public static IServiceCollection AddOllama(this IServiceCollection services) =>
         services.AddSingleton<OllamaAnswers>().AddSingleton<OllamaEmbeddings>().AddSingleton<OllamaModels>().AddSingleton<OllamaPull>().AddSingleton<Downloads>()
             .AddSingleton<OllamaDelete>().AddSingleton<ModelUpdates>().AddSingleton<DownloadOrders>();
-
-    /// <summary>Before the routing, so that unknown paths get Ollama's errors too.</summary>
-    public static void UseOllama(this IApplicationBuilder app) => app.Use((context, next) =>
-    {
-        if (context.Request.Path.StartsWithSegments("/api"))
-            context.Features.Set<IErrorFormat>(OllamaErrors.Format);
-        return next(context);
-    });
 
     public static void MapOllama(this IEndpointRouteBuilder app)
     {

@@ -6,6 +6,7 @@ using Mesh.Contracts.Experts;
 using Mesh.Pools;
 using Mesh.Pools.Experts;
 using Mesh.Pools.Memory;
+using Router.Api.Features.Users;
 using Router.Api.Http;
 using Router.Api.Http.Json;
 using Router.Api.Protocols.Reading;

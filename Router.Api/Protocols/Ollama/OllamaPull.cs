@@ -8,6 +8,7 @@ using Mesh.Platform.Catalog;
 using Mesh.Pools;
 using Mesh.Pools.Experts;
 using Microsoft.Extensions.Options;
+using Router.Api.Features.Users;
 using Router.Api.Http;
 using Router.Api.Http.Json;
 using Router.Api.Http.Security;

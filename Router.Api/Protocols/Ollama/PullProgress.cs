@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Requests;
+using Mesh.Swarm.Simulation;
 using Router.Api.Http.Json;
 using Router.Api.Http.Sending;
 
@@ -21,7 +22,7 @@ internal static class PullProgress
         }
         // Clients keep one progress bar for each digest. The file's own is known only to the worker.
         var digest = OllamaModels.Digest(name);
-        using var answer = buffers.Bounded(context, EventStream.LinesType, CancellationToken.None);
+        using var answer = buffers.Bounded(new HttpChannel(context), EventStream.LinesType, CancellationToken.None);
         using var lines = new EventStream(answer.Writer, EventStream.LinesType);
         var sending = answer.SendAsync();
         try

@@ -7,9 +7,10 @@ using Mesh.Contracts.Images;
 using Mesh.Contracts.Requests;
 using Mesh.Pools;
 using Mesh.Pools.Experts;
-using Mesh.Serving;
+using Mesh.Serving.Planning;
 using Mesh.Serving.Requests;
 using Mesh.Templates;
+using Router.Api.Features.Users;
 using Router.Api.Http;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
@@ -30,7 +31,7 @@ internal static class TokenEndpoints
     }
 
     /// <summary><c>{"text": ...}</c> or <c>{"messages": [...]}</c>.</summary>
-    private static async Task TokenizeAsync(HttpContext context, ModelDirectory models, ModelServer server)
+    private static async Task TokenizeAsync(HttpContext context, ModelDirectory models, AnswerPlanner planner)
     {
         int[] tokens;
         bool pieces;
@@ -46,7 +47,7 @@ internal static class TokenEndpoints
             tokenizer = model.RequireTokenizer();
             pieces = body.Flag("with_pieces");
             tokens = body.Has("messages")
-                ? EncodeChat(model, await server.TokenizeImagesAsync(turns, model, context.RequestAborted), body)
+                ? EncodeChat(model, await planner.TokenizeImagesAsync(turns, model, context.Origin, context.RequestAborted), body)
                 : tokenizer.Encode(body.RequiredText("text"), body.Flag("add_special"), Switches.Read(body, "parse_special") ?? false);
             IgnoredFields.Warn(context, body);
         }

@@ -1,7 +1,14 @@
+using Mesh.Contracts.Experts;
 using Mesh.Contracts.Requests;
 using Mesh.Contracts.Servers;
+using Mesh.Ensemble.Gating;
+using Mesh.Governance.Checks;
+using Mesh.Learning.Choices;
+using Mesh.Memory.Words;
 using Mesh.Pools;
 using Mesh.Serving.Requests;
+using Mesh.Templates.Syntax;
+using Mesh.Templates.Values;
 using Router.Api.Http;
 
 namespace Router.Api.Protocols.Reading;
@@ -88,13 +95,13 @@ internal sealed record EmbeddingInputs(string Field, IReadOnlyList<RawText> Text
     public static async Task<ServerVectors> AskServerAsync(ModelLease model, ServerTexts texts, HttpResponse response, CancellationToken cancellationToken)
     {
         var vectors = await model.EmbedAsync(texts, cancellationToken);
-        LossHeaders.Set(response, LossHeaders.TruncatedInputs, vectors.Truncated);
+        LossHeaders.Set(response.Headers, LossHeaders.TruncatedInputs, vectors.Truncated);
         return vectors;
     }
 
     /// <summary>Tells the client how many texts were cut.</summary>
     public static void NameTruncated(HttpResponse response, int[][] whole, int[][] read) =>
-        LossHeaders.Set(response, LossHeaders.TruncatedInputs, whole.Zip(read).Count(text => text.Second.Length < text.First.Length));
+        LossHeaders.Set(response.Headers, LossHeaders.TruncatedInputs, whole.Zip(read).Count(text => text.Second.Length < text.First.Length));
 
     /// <exception cref="ApiException">Invalid: they have token ids.</exception>
     public ServerTexts ForServer() =>
@@ -102,7 +109,7 @@ internal sealed record EmbeddingInputs(string Field, IReadOnlyList<RawText> Text
 
     /// <summary>Names the limits that this model's server will not keep.</summary>
     public static void Warn(HttpContext context, ModelLease model, TextCut? cut) =>
-        WarningHeader.Add(context.Response, model.Tokenizer is null ? cut?.NotForServers ?? [] : []);
+        WarningHeader.Add(context.Response.Headers, model.Tokenizer is null ? cut?.NotForServers ?? [] : []);
 
     private static TooLongException Naming(ApiException error, string path, string fault) =>
         new(error, $"'{path}' {fault}. Set 'truncate' to true to have it cut.") { Overflow = error.Overflow };

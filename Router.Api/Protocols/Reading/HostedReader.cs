@@ -2,6 +2,9 @@ using System.Text.Json;
 using Mesh.Chat.Tools;
 using Mesh.Contracts.Requests;
 using Mesh.Serving.Hosted;
+using Mesh.Templates.Syntax;
+using Mesh.Templates.Values;
+using Router.Api.Features.Tools.Grants;
 using Router.Api.Http;
 
 namespace Router.Api.Protocols.Reading;
@@ -12,12 +15,12 @@ internal sealed class HostedReader(HttpContext context)
     private const string Mcp = "mcp";
     private const int MaxLabel = 256, MaxDomains = 100;
 
-    private IToolOffer Offer => context.RequestServices.GetRequiredService<IToolOffer>();
+    private ToolOffer Offer => context.RequestServices.GetRequiredService<ToolOffer>();
 
-    public bool HasSearch => Offer.HasSearch(context);
+    public bool HasSearch => Offer.HasSearch(context.Origin);
 
     /// <summary>Whether the mesh runs this entry of OpenAI's <c>tools</c>.</summary>
-    public bool Serves(JsonFields tool) => LabelOf(tool) is { } label ? Offer.HasServer(context, label) : ServesSearch(tool);
+    public bool Serves(JsonFields tool) => LabelOf(tool) is { } label ? Offer.HasServer(context.Origin, label) : ServesSearch(tool);
 
     /// <summary>Codex sends <c>external_web_access: false</c>, which allows only a cache. The mesh has none.</summary>
     public bool ServesSearch(JsonFields tool) => IsSearch(tool) && HasSearch && tool.Flag("external_web_access", otherwise: true);

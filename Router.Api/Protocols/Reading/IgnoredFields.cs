@@ -1,6 +1,7 @@
 using System.Collections.Frozen;
 using System.Text.Json;
 using Mesh.Contracts.Requests;
+using Mesh.Templates.Syntax;
 using Router.Api.Http;
 using Router.Api.Http.Json;
 
@@ -54,7 +55,7 @@ internal static class IgnoredFields
     public static JsonFields Watch(JsonDocument document) => new(document.RootElement) { Use = new() };
 
     public static void Warn(HttpContext context, in JsonFields body) =>
-        WarningHeader.Add(context.Response, Unread(body, Groups).Concat(body.Use!.Ignored));
+        WarningHeader.Add(context.Response.Headers, Unread(body, Groups).Concat(body.Use!.Ignored));
 
     /// <summary>For a field whose wrong values are not refused: released clients send them and get an answer. They are warned of.</summary>
     public static T? Tolerate<T>(Field field, Func<Field, T> read)

@@ -6,23 +6,36 @@ using Mesh.Contracts.Labels;
 using Mesh.Contracts.Requests;
 using Mesh.Contracts.Steps;
 using Mesh.Ensemble;
+using Mesh.Governance.Tiers;
+using Mesh.Platform.Keys;
 using Mesh.Pools;
-using Mesh.Pools.Metering;
+using Mesh.Pools.Memory;
 using Mesh.Pools.Queueing;
 using Mesh.Sampling;
+using Mesh.Serving.Racing;
 using Mesh.Serving.Requests;
+using Mesh.Templates.Syntax;
 using Microsoft.Extensions.Options;
+using Router.Api.Features.Users;
 using Router.Api.Http;
 using Router.Api.Http.Security;
+using Router.Api.Http.Sending;
 using Router.Api.Settings;
 
 namespace Router.Api.Protocols.Reading;
 
 /// <summary>Reads <see cref="CompletionSettings"/> from a request's body.</summary>
-internal sealed class SettingsReader(ModelDirectory models, IOptions<RouterOptions> limits, IHttpContextAccessor http)
+internal sealed class SettingsReader(ModelDirectory models, IOptions<RouterOptions> limits, ModelAccess? access)
 {
     private const int MaxStops = 1024, MaxStopLength = 1024, MaxStopTokens = 256, MaxListed = 20, MaxUser = 4096;
     private const int MostHold = 256;   // for so many tokens the answers of the experts are kept
+
+    public static SettingsReader For(HttpContext context) => new(
+        context.RequestServices.GetRequiredService<ModelDirectory>(), context.RequestServices.GetRequiredService<IOptions<RouterOptions>>(),
+        ModelAccess.Of(context));
+
+    /// <summary>Lets a handler take it as a parameter.</summary>
+    public static ValueTask<SettingsReader?> BindAsync(HttpContext context) => new(For(context));
 
     /// <summary>What chat and text completions share.</summary>
     /// <param name="also">See <see cref="RequestFields.Check"/>.</param>
@@ -136,7 +149,7 @@ internal sealed class SettingsReader(ModelDirectory models, IOptions<RouterOptio
     public string ReadModel(in JsonFields body)
     {
         var model = body.HasSome("model") ? body.RequiredText("model", 256) : ModelDirectory.Mixture;
-        _ = ModelAccess.Of(http.HttpContext)?.Check(model) ?? models.Find(model);
+        _ = access?.Check(model) ?? models.Find(model);
         return model;
     }
 
@@ -147,15 +160,11 @@ internal sealed class SettingsReader(ModelDirectory models, IOptions<RouterOptio
     public static ModelNeeds ReadNeeds(ModelUse use, in JsonFields body, HttpRequest request) => new(use, KeepAlive: ReadKeepAlive(body))
     {
         OwnMachines = OwnMachines.AreDemanded(body, request),
-        Meter = MeterOf(request),
         Requester = RequesterOf(request.HttpContext, ReadTier(body)),
     };
 
     /// <summary>For a lease that the route takes itself.</summary>
     public static Requester RequesterOf(HttpContext context, ServiceTier tier = default) => new(Caller.Of(context).Id, tier == ServiceTier.Flex);
-
-    /// <summary>A lease with it makes the request leave a record.</summary>
-    public static IRequestMeter? MeterOf(HttpRequest request) => request.HttpContext.Features.Get<IRequestMeter>();
 
     /// <summary>See <see cref="ModelNeeds.KeepAlive"/>. A value that is not a valid time is ignored, as it is by the APIs that have no such field.</summary>
     private static TimeSpan? ReadKeepAlive(in JsonFields body) =>

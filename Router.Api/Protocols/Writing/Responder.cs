@@ -1,17 +1,20 @@
 using Mesh.Contracts.Labels;
 using Mesh.Contracts.Requests;
+using Mesh.Contracts.Texts;
 using Mesh.Serving;
 using Mesh.Serving.Answers;
 using Mesh.Serving.Requests;
 using Router.Api.Http;
 using Router.Api.Http.Security;
 using Router.Api.Http.Sending;
-using Router.Api.Protocols.Reading;
 
 namespace Router.Api.Protocols.Writing;
 
-/// <summary>Where HTTP ends: hands a request to the server, and sends its events in an API's format, as a stream or whole.</summary>
-internal sealed class Responder(IAnswerServer server, AnswerBuffers buffers, ILogger<StreamedReply> log)
+/// <summary>Answers a request that has been read, on its client's connection or apart from it.</summary>
+internal delegate Task ReplyWriter(RequestOrigin origin, AnswerFormat format, IReplyChannel channel);
+
+/// <summary>Hands a request to the pipeline, and sends its events in an API's format, as a stream or whole.</summary>
+internal sealed class Responder(InferencePipeline pipeline, AnswerBuffers buffers, DoorUsage doors, ILogger<StreamedReply> log)
 {
     /// <summary>Names the session that a request belongs to, where it is one of several.</summary>
     private const string SessionHeader = "x-mesh-session";
@@ -21,42 +24,60 @@ internal sealed class Responder(IAnswerServer server, AnswerBuffers buffers, ILo
 
     private const int MaxSession = 512;
 
-    public async Task AnswerAsync(HttpContext context, AnswerRequest request, AnswerFormat format)
+    /// <param name="precondition">See <see cref="InferenceContext.Precondition"/>.</param>
+    public Task AnswerAsync(HttpContext context, AnswerRequest request, AnswerFormat format, InferenceStep? precondition = null) =>
+        Prepare(context, request, precondition)(context.Origin, format, new HttpChannel(context));
+
+    /// <summary>Reads the request's headers. The result no longer needs its connection.</summary>
+    public ReplyWriter Prepare(HttpContext context, AnswerRequest request, InferenceStep? precondition = null)
     {
-        request = request with { Caller = Caller.Of(context).Id, CacheOwner = CacheOwner.Of(context) };
-        ModelAccess.Of(context)?.Check(request.Settings);
-        if (request.Settings.Kind != RequestKind.Preview && context.Request.Headers[SessionHeader].ToString() is { Length: > 0 } session)
-            request = session.Length <= MaxSession ? request with { Session = session } : throw ApiErrors.Invalid(SessionHeader,
-                $"Invalid '{SessionHeader}': string too long. Expected at most {MaxSession} characters, but got {session.Length} instead.", "string_above_max_length");
-        if (OwnMachines.AreDemanded(context.Request))
-            request = request with { Settings = request.Settings with { Ensemble = (request.Settings.Ensemble ?? new()) with { OwnMachines = true } } };
+        request = WithHeaders(request, context.Request);
         if (request.Settings.Kind == RequestKind.Background)
             BackgroundRequests.Mark(context);
         var runsTools = request.Hosted is { HasWork: true };
         // A machine that took the stream over would have to run its calls again.
         if (runsTools)
             DoorRequests.ForbidTakeover(context);
-        var replay = request.Settings.Stream ? JournalReplay.For(context) : null;
-        if (replay is not null)
+        var journal = request.Settings.Stream ? JournalReplay.For(context) ?? (IStreamJournal?)JournalRecorder.For(context) : null;
+        if (journal is JournalReplay replay)
             request = request with { Begun = replay.Begun };
-        var reply = request.Settings.Stream
-            ? new StreamedReply(context, format, buffers, log, replay ?? (IStreamJournal?)JournalRecorder.For(context))
-            {
-                LeastLabel = runsTools ? Label.External : Label.Trusted,
-            }
-            : new Reply(context, format, buffers);
+        var (least, tellsCode) = (runsTools ? Label.External : Label.Trusted, DoorRequests.WantsErrorCode(context));
+        return (origin, format, channel) =>
+        {
+            var reply = request.Settings.Stream
+                ? new StreamedReply(channel, format, buffers, log, journal) { LeastLabel = least, TellsErrorCode = tellsCode }
+                : new Reply(channel, format, buffers);
+            return SendAsync(reply, channel, new(origin, request, reply, channel.Aborted) { Precondition = precondition });
+        };
+    }
+
+    private static AnswerRequest WithHeaders(AnswerRequest request, HttpRequest http)
+    {
+        var settings = request.Settings;
+        if (settings.Kind != RequestKind.Preview && http.Headers[SessionHeader].ToString() is { Length: > 0 } session)
+            request = session.Length <= MaxSession ? request with { Session = session } : throw ApiErrors.Invalid(SessionHeader,
+                $"Invalid '{SessionHeader}': string too long. Expected at most {MaxSession} characters, but got {session.Length} instead.", "string_above_max_length");
+        if (OwnMachines.AreDemanded(http))
+            settings = settings with { Ensemble = (settings.Ensemble ?? new()) with { OwnMachines = true } };
+        return request with { Settings = MemoryHeaders.TurnOff(http) ? settings with { SkipsMemory = true } : settings };
+    }
+
+    private async Task SendAsync(Reply reply, IReplyChannel channel, InferenceContext context)
+    {
         try
         {
-            await reply.SendAsync(server, request);
+            await reply.SendAsync(() => pipeline.RunAsync(context));
         }
         catch (QuarantinedException refused)
         {
-            context.Response.Headers[ValueHeader] = refused.Hash;
+            channel.Headers[ValueHeader] = refused.Hash;
             throw;
         }
         finally
         {
-            reply.CountUsage();
+            // Also an answer that did not come to its end.
+            if (reply.Completion is { Usage: var usage, Discarded: var discarded })
+                doors.Count(context.Origin!.Machine, usage.Prompt + discarded.PromptTokens, usage.Completion + discarded.CompletionTokens);
         }
     }
 }

@@ -1,33 +1,34 @@
 using System.Runtime.ExceptionServices;
 using Mesh.Contracts.Requests;
 using Mesh.Ensemble.TokenLoop;
-using Mesh.Serving;
+using Mesh.Governance.Http.Doors;
 using Mesh.Serving.Answers;
-using Mesh.Serving.Requests;
+using Mesh.Swarm.Simulation;
 using Router.Api.Http;
-using Router.Api.Http.Live;
-using Router.Api.Http.Security;
 using Router.Api.Http.Sending;
 
 namespace Router.Api.Protocols.Writing;
 
 /// <summary>The events of one request as a stream. The response begins with its first event or keep-alive, so a failure before that still has its own status.</summary>
 internal sealed partial class StreamedReply(
-    HttpContext context, AnswerFormat format, AnswerBuffers buffers, ILogger log, IStreamJournal? journal = null) : Reply(context, format, buffers)
+    IReplyChannel channel, AnswerFormat format, AnswerBuffers buffers, ILogger log, IStreamJournal? journal = null) : Reply(channel, format, buffers)
 {
     private Wire? _wire;   // null until the request waits for its model or has its places in the queue
     private KeepAlive? _keepAlive;
     private bool[]? _isOpen;   // for each choice, whether its stream has begun; null until there is a completion
     private bool _hasBegun;
 
+    /// <summary>A door has asked for the code of an error before its event.</summary>
+    public bool TellsErrorCode { get; init; }
+
     protected override bool HasSent => _wire?.Events.IsEmpty == false;
 
-    public override async Task SendAsync(IAnswerServer server, AnswerRequest request)
+    public override async Task SendAsync(Func<Task> answer)
     {
         Exception? fault = null;
         try
         {
-            await server.AnswerAsync(request, this, RequestCancellation.TokenOf(Context));
+            await answer();
         }
         catch (Exception e) when (_wire is not null)
         {
@@ -71,9 +72,9 @@ internal sealed partial class StreamedReply(
             await StopKeepAliveAsync();
         if (next is AnswerEvent.Loading or AnswerEvent.Started && _wire is null)
         {
-            _wire = new(Buffers.Bounded(Context, Format.StreamType, CancellationToken.None), Format.StreamType);
+            _wire = new(Buffers.Bounded(Channel, Format.StreamType, CancellationToken.None), Format.StreamType);
             Format.Prepare(_wire.Events);
-            _keepAlive = new(_wire.Events, Ping, Format.FirstKeepAlive, Buffers.Time, Context.RequestAborted);
+            _keepAlive = new(_wire.Events, Ping, Format.FirstKeepAlive, Buffers.Time, Channel.Aborted);
         }
         await (_wire is null ? base.WriteAsync(next, cancellationToken) : TakeAsync(_wire, next, cancellationToken));
     }
@@ -81,7 +82,7 @@ internal sealed partial class StreamedReply(
     /// <summary>In turn with the keep-alive, which may send the headers or begin the stream at any moment.</summary>
     private async ValueTask TakeAsync(Wire wire, AnswerEvent next, CancellationToken cancellationToken)
     {
-        await wire.Events.EnterAsync(Context.RequestAborted);
+        await wire.Events.EnterAsync(Channel.Aborted);
         try
         {
             await base.WriteAsync(next, cancellationToken);
@@ -173,16 +174,16 @@ internal sealed partial class StreamedReply(
         if (wire.Events.IsEmpty)
             ExceptionDispatchInfo.Throw(fault);
         if (error is null)
-            LogDefect(fault, _isOpen is null ? Context.TraceIdentifier : Completion.Id);
+            LogDefect(fault, _isOpen is null ? Channel.Id : Completion.Id);
         if (!wire.Answer.IsCut)
             WriteError(wire.Events, error ?? ApiErrors.Internal());
     }
 
     private void WriteError(EventStream events, ApiException error)
     {
-        if (DoorRequests.ErrorCodePrefix(Context) is [_, ..] prefix)
+        if (TellsErrorCode)
         {
-            events.BeginAside(prefix).WriteStringValue(error.Code ?? error.Type);
+            events.BeginAside(DoorErrors.CodePrefix).WriteStringValue(error.Code ?? error.Type);
             events.End();
         }
         Format.Fail(events, error);
@@ -191,7 +192,7 @@ internal sealed partial class StreamedReply(
     /// <summary>What the reader had not taken yet is gone: the next thing it reads is that the mesh was halted.</summary>
     private async Task EndHaltedAsync(Wire wire)
     {
-        if (!Context.Response.HasStarted)
+        if (!Channel.HasStarted)
             throw ApiErrors.Halted();
         wire.Events.GoOn(wire.Answer.LastWord);
         WriteError(wire.Events, ApiErrors.Halted());

@@ -44,7 +44,7 @@ public sealed record ModelRates(string Model, double Wait, double? Read, double?
         var own = Array.FindAll(all, one => one.Record.Model == model.Key);
         var (prompts, answers) = (model.Sum(one => one.Uncached), model.Sum(one => (double)one.Record.CompletionTokens));
         var waits = model.Where(one => !all.Any(other => other != one && other.Arrival <= one.Start && other.End > one.Arrival))
-            .Select(one => one.Record.QueueSeconds + (one.WaitedForLoad ? 0 : one.Record.LoadSeconds));
+            .Select(one => one.Record.SlotSeconds + (one.WaitedForLoad ? 0 : one.Record.LoadSeconds));
         var loads = model.Where(one => one.WaitedForLoad).Select(one => one.Record.LoadSeconds).Order().ToList();
         return new(
             model.Key, waits.DefaultIfEmpty().Average(), Rate(model.Sum(one => one.Record.ReadSeconds), prompts),
@@ -68,10 +68,10 @@ public sealed record ModelRates(string Model, double Wait, double? Read, double?
     /// <summary>A mean, because recorded times overlap a little where one request hands its slot to the next.</summary>
     private static int? SlotsOf(TimedRequest[] own)
     {
-        var queued = Array.FindAll(own, one => one.Record.QueueSeconds > QueuedShare * one.Record.Seconds);
+        var queued = Array.FindAll(own, one => one.Record.SlotSeconds > QueuedShare * one.Record.Seconds);
         var running = queued.Sum(one => own.Sum(other =>
-            Math.Max(0, Math.Min(other.End, one.Start) - Math.Max(other.Start, one.Start - one.Record.QueueSeconds))));
-        return queued.Length > 0 && (int)Math.Round(running / queued.Sum(one => one.Record.QueueSeconds)) is > 0 and var slots ? slots : null;
+            Math.Max(0, Math.Min(other.End, one.Start) - Math.Max(other.Start, one.Start - one.Record.SlotSeconds))));
+        return queued.Length > 0 && (int)Math.Round(running / queued.Sum(one => one.Record.SlotSeconds)) is > 0 and var slots ? slots : null;
     }
 
     /// <summary>Null where the model was not idle, or the last client had chosen the keep-alive itself.</summary>

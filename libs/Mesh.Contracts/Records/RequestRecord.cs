@@ -58,8 +58,16 @@ public sealed record RequestRecord(string Id, DateTimeOffset At, string Model)
     /// <summary>The request's own <c>keep_alive</c>; negative means for ever.</summary>
     public double? KeepAliveSeconds { get; init; }
 
-    /// <summary>Waiting for a slot.</summary>
+    /// <summary>Waiting for a slot, or for its user's budget.</summary>
     public double QueueSeconds { get; init; }
+
+    /// <summary>Of <see cref="QueueSeconds"/>: other requests of its user had reserved the rest of their budget.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public double BudgetSeconds { get; init; }
+
+    /// <summary>The rest of <see cref="QueueSeconds"/>, which more replicas would shorten.</summary>
+    [JsonIgnore]
+    public double SlotSeconds => QueueSeconds - BudgetSeconds;
 
     /// <summary>Waiting for memory, and for its models to load.</summary>
     public double LoadSeconds { get; init; }

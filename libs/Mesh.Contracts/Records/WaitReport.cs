@@ -23,7 +23,7 @@ public sealed record WaitReport(DateTimeOffset Since, DateTimeOffset Until, int 
 public sealed record WaitCause(string Id, CauseKind Kind, string Text, double LostSeconds, int Requests, long Latest, Cure Cure);
 
 [JsonConverter(typeof(RecordEnum<CauseKind>))]
-public enum CauseKind { Eviction, KeepAlive, ChangingPrompt, LostCache, Queue, LeftGpu, SlowLink, UselessMix, Thinking }
+public enum CauseKind { Eviction, KeepAlive, ChangingPrompt, LostCache, Queue, LeftGpu, SlowLink, UselessMix, Thinking, Budget }
 
 /// <param name="Text">What to do, in sentences.</param>
 public sealed record Cure(string Text)

@@ -58,9 +58,10 @@ public readonly record struct LoadedImage(ImageFile? File, string? Fault = null)
 /// <summary>Gets the files of a request's images.</summary>
 public interface IImageLoader
 {
+    /// <param name="reserve">Gets the bytes that did not come in the request's body. It may refuse them.</param>
     /// <returns>One for each image, in their order. Files are within <see cref="ImageLimits"/> and of a known format, but not decoded yet.</returns>
     /// <exception cref="ApiException">Invalid: an image of the question cannot be had. The message names it and the cause.</exception>
-    Task<IReadOnlyList<LoadedImage>> LoadAsync(IReadOnlyList<ImagePart> images, CancellationToken cancellationToken);
+    Task<IReadOnlyList<LoadedImage>> LoadAsync(IReadOnlyList<ImagePart> images, Action<long>? reserve, CancellationToken cancellationToken);
 
     /// <summary>The picture as the mesh's own models see it, in a file that every server reads: an upright, opaque PNG or JPEG.</summary>
     /// <param name="maxPixels">A larger picture is scaled down.</param>

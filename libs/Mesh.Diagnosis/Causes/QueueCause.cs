@@ -7,7 +7,7 @@ using static Mesh.Diagnosis.Causes.Words;
 
 namespace Mesh.Diagnosis.Causes;
 
-/// <summary>Requests that wait for each other: for a slot, or in the batches of a crowded replica.</summary>
+/// <summary>Requests that wait for each other: for a slot, for a budget, or in the batches of a crowded replica.</summary>
 internal static class QueueCause
 {
     /// <summary>Two answers at once cost each a third of its time. That is what batches are for.</summary>
@@ -23,10 +23,15 @@ internal static class QueueCause
 
     /// <param name="isOfOneRequest">Then a crowd is named even if no machine could have helped.</param>
     public static IEnumerable<Suspect> Find(IReadOnlyList<Job> jobs, MeshLayout layout, bool isOfOneRequest) => jobs
-        .Select(job => new Loss(job, job.Record.QueueSeconds + job.CrowdedSeconds))
+        .Select(job => new Loss(job, job.Record.SlotSeconds + job.CrowdedSeconds))
         .Where(loss => loss.Seconds > WaitShare * loss.Record.Seconds)
         .GroupBy(loss => loss.Record.Model).OrderByDescending(model => model.Sum(loss => loss.Seconds)).Take(MaxModels)
         .Select(model => Of(model, jobs, layout, isOfOneRequest));
+
+    public static Suspect Budgets(IReadOnlyList<Job> jobs) => new(
+        CauseKind.Budget, "", jobs.Select(job => new Loss(job, job.Record.BudgetSeconds)),
+        seen => $"{Count(seen.Count, "request")} waited because other requests of the same user had reserved the rest of that user's tokens per day.",
+        "Send a lower max_tokens, which reserves less, or give the key more tokens: mesh api-keys limit NAME --tokens-per-day N");
 
     private static Suspect Of(IGrouping<string, Loss> waits, IReadOnlyList<Job> jobs, MeshLayout layout, bool isOfOneRequest)
     {
@@ -38,8 +43,8 @@ internal static class QueueCause
         var unused = (model?.Replicas ?? []).Select(replica => replica.Machine).Where(name => !busy.Contains(layout.ComputerOf(name)));
         var names = idle.Select(machine => machine.Name).Concat(unused).Select(Quoted).ToList();
         var beside = names.Count == 0 ? "" : $", while {Listed(names)} {(names.Count == 1 ? "is" : "are")} idle";
-        var losses = idle.Count > 0 || isOfOneRequest ? waits : waits.Select(loss => loss with { Seconds = loss.Record.QueueSeconds });
-        var advice = !layout.Limits.ConcurrentGrows && waits.Sum(loss => loss.Record.QueueSeconds - loss.Job.CrowdedSeconds) > 0
+        var losses = idle.Count > 0 || isOfOneRequest ? waits : waits.Select(loss => loss with { Seconds = loss.Record.SlotSeconds });
+        var advice = !layout.Limits.ConcurrentGrows && waits.Sum(loss => loss.Record.SlotSeconds - loss.Job.CrowdedSeconds) > 0
             ? $"Mesh__Router__MaxConcurrent allows only {Count(layout.Limits.MaxConcurrent, "request")} at once, whatever the replicas. Raise or remove it."
             : idle.Count > 0 ? $"Run a replica on {Quoted(idle[0].Name)}, if that machine is fast enough."
             : "Join another machine for a replica, or send fewer requests at once.";

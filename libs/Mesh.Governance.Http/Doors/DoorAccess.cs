@@ -1,3 +1,4 @@
+using Mesh.Governance.State;
 using Microsoft.AspNetCore.Http;
 
 namespace Mesh.Governance.Http.Doors;
@@ -16,12 +17,12 @@ public sealed class DoorAccess(IMeshNode node, string name, string key)
     /// <returns>The refusal that the caller has to send, if any.</returns>
     public async Task<(string Code, string Message)?> ServeAsync(HttpContext context, RequestDelegate serve)
     {
-        var (revision, aborted) = (node.Revision, context.RequestAborted);
+        var aborted = context.RequestAborted;
         if (Refusal is { } refusal)
             return refusal;
         using var end = CancellationTokenSource.CreateLinkedTokenSource(aborted);
         using var served = new CancellationTokenSource();
-        var watching = WatchAsync(revision, end, served.Token);
+        var watching = WatchAsync(end, served.Token);
         context.RequestAborted = end.Token;
         try
         {
@@ -45,11 +46,17 @@ public sealed class DoorAccess(IMeshNode node, string name, string key)
         return null;
     }
 
-    private async Task WatchAsync(long revision, CancellationTokenSource end, CancellationToken cancellationToken)
+    /// <summary>Completes once the machine may no longer ask.</summary>
+    public async Task<(string Code, string Message)> WaitForRefusalAsync(CancellationToken cancellationToken)
     {
-        do
-            revision = await node.WaitForChangeAsync(revision, cancellationToken);
-        while (Refusal is null);
+        for (var revision = node.Revision; ; revision = await node.WaitForChangeAsync(revision, cancellationToken))
+            if (Refusal is { } refusal)
+                return refusal;
+    }
+
+    private async Task WatchAsync(CancellationTokenSource end, CancellationToken cancellationToken)
+    {
+        await WaitForRefusalAsync(cancellationToken);
         await end.CancelAsync();
     }
 }

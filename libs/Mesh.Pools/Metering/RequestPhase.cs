@@ -1,3 +1,5 @@
+using Mesh.Templates.Refusals;
+
 namespace Mesh.Pools.Metering;
 
 /// <summary>Where a request is in several phases at once, the time belongs to the last of them in this order.</summary>
@@ -5,6 +7,10 @@ public enum RequestPhase
 {
     /// <summary>The router's own work: all that is in no other phase.</summary>
     Prepare,
+
+    /// <summary>Other requests of its user have reserved the rest of their budget.</summary>
+    Budget,
+
     Load,
     Queue,
     Read,

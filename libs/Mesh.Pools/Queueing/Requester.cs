@@ -1,3 +1,5 @@
+using Mesh.Platform.Keys;
+
 namespace Mesh.Pools.Queueing;
 
 /// <summary>Whose turn a request takes. A caller's flex requests take turns apart from its others, so idle room costs it nothing.</summary>

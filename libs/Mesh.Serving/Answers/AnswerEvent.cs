@@ -3,6 +3,7 @@ using Mesh.Contracts.Requests;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Serving.Hosted;
 using Mesh.Serving.Requests;
+using Mesh.Templates.Syntax;
 
 namespace Mesh.Serving.Answers;
 
@@ -13,7 +14,7 @@ namespace Mesh.Serving.Answers;
 /// </summary>
 public abstract record AnswerEvent
 {
-    /// <summary>The request waits for its model, which can take minutes. It comes before <see cref="Started"/>, if at all, and may come again. Writing it must not fail.</summary>
+    /// <summary>The request waits for its model or its budget, which can take minutes. It comes before <see cref="Started"/>, if at all, and may come again. Writing it must not fail.</summary>
     public sealed record Loading : AnswerEvent;
 
     /// <summary>An early <see cref="Completion.Loss"/>, because a stream's headers may go out while the request waits for its model or its turn.</summary>
@@ -65,8 +66,16 @@ public abstract record AnswerEvent
 /// <summary>Takes the events of one request. Calls never overlap.</summary>
 public interface IAnswerSink
 {
+    /// <summary>For work whose events nobody reads.</summary>
+    static IAnswerSink None { get; } = new Unread();
+
     /// <returns>Not completed while the reader is too far behind. The request gives up its places in the queue meanwhile.</returns>
     ValueTask WriteAsync(AnswerEvent next, CancellationToken cancellationToken);
+
+    private sealed class Unread : IAnswerSink
+    {
+        public ValueTask WriteAsync(AnswerEvent next, CancellationToken cancellationToken) => default;
+    }
 }
 
 /// <summary>An answer's label: at least derived, and as bad as the worst part of what it answers.</summary>

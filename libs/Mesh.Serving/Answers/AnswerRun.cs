@@ -5,10 +5,11 @@ using Mesh.Ensemble.Routing;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Pools;
 using Mesh.Pools.Questions;
+using Mesh.Serving.Requests;
 
 namespace Mesh.Serving.Answers;
 
-/// <summary>A plan while it is carried out: the lease on its model, and what the filters and the source add. Filters change it in turn, before it is written.</summary>
+/// <summary>A plan while it is carried out: the lease on its model, and what the stages and the source add. They change it in turn, before it is written.</summary>
 public sealed class AnswerRun
 {
     private IRoutingSource? _routing;
@@ -43,7 +44,7 @@ public sealed class AnswerRun
     /// <summary>The experts that have read the prompt. All choices share them.</summary>
     internal SharedReaders Readers { get; } = new();
 
-    /// <summary>So many samples may race. A filter may lower it, but not below 1, which is no race.</summary>
+    /// <summary>So many samples may race. A budget may lower it, but not below 1, which is no race.</summary>
     public int Samples { get; set; } = 1;
 
     /// <summary>The members of one consensus share it.</summary>
@@ -53,6 +54,12 @@ public sealed class AnswerRun
     internal string Basis { get; private set; } = "";
 
     internal ImmutableArray<IAnswerObserver> Observers { get; set; } = [];
+
+    /// <summary>The observers that were there before the routing. They hear all parts and samples.</summary>
+    internal ImmutableArray<IAnswerObserver> SharedObservers { get; set; } = [];
+
+    /// <summary>Set for a consensus, whose members are planned already. It has each of them written, and gives the winner.</summary>
+    internal Func<InferenceStep, Task<(Completion Winner, ConsensusReport Report)>>? Vote { get; init; }
 
     public void RouteBy(IRoutingSource routing) => _routing = routing;
 

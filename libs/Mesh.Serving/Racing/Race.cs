@@ -38,7 +38,7 @@ internal sealed partial class Race(
         var reason = RaceRules.WhyNot(_whole);
         if (reason is not null || RaceRules.ReplicasOf(_whole) is not { } experts || _whole.Model.Pool.Queue.Waiting > 0 || idle.Find(experts) is null)
         {
-            await TellAloneAsync(reason ?? RaceRules.NoIdleReplica, cancellationToken);
+            await TellAloneAsync(_whole, reason ?? RaceRules.NoIdleReplica, sink, cancellationToken);
             return false;
         }
         try
@@ -143,7 +143,7 @@ internal sealed partial class Race(
                 server.Pace.Forget(prompt);
         }
         if (losers.Count == 0)
-            await TellAloneAsync(RaceRules.NoIdleReplica, cancellationToken);
+            await TellAloneAsync(_whole, RaceRules.NoIdleReplica, sink, cancellationToken);
         else
             await TellAsync(new(winner.State == RacerState.Ended ? "won" : "first", _racers.ConvertAll(racer => racer.Report(racer == winner))), cancellationToken);
     }
@@ -151,8 +151,9 @@ internal sealed partial class Race(
     private static bool IsExpected(Exception fault) => fault is ApiException or NoExpertException or ContextLengthException;
 
     /// <summary>A client that has not asked for a race needs no excuse.</summary>
-    private ValueTask TellAloneAsync(string reason, CancellationToken cancellationToken) =>
-        _whole.Plan.Settings.Race is null ? default : TellAsync(new("alone", []) { Reason = reason }, cancellationToken);
+    public static ValueTask TellAloneAsync(AnswerRun run, string reason, IAnswerSink sink, CancellationToken cancellationToken) =>
+        run.Plan.Settings.Race is null ? default
+            : sink.WriteAsync(new AnswerEvent.Noted(Note, new RaceReport("alone", []) { Reason = reason }.ToJson()), cancellationToken);
 
     private ValueTask TellAsync(RaceReport report, CancellationToken cancellationToken) =>
         sink.WriteAsync(new AnswerEvent.Noted(Note, report.ToJson()), cancellationToken);

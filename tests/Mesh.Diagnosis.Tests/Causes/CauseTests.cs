@@ -93,6 +93,13 @@ public sealed class CauseTests
     }
 
     [Fact]
+    public void A_wait_for_a_budget_asks_for_no_other_machine()
+    {
+        var day = Desk().Machine("spare").Model("chat", "desk").AskOften("chat", record => record with { QueueSeconds = 30, BudgetSeconds = 30 });
+        Assert.StartsWith("Send a lower max_tokens", Only(day, CauseKind.Budget, null).Cure.Text);
+    }
+
+    [Fact]
     public void A_cache_that_left_the_GPU_gets_smaller() => Only(
         Desk(gpu: 8).Model("chat", "desk", offload: new("GPU", 33, 33, 0) { CacheTokens = 8192 })
             .AskOften("chat", record => record with { PromptTokens = 40_000 }, work => work with { Gpu = new(33, 33, true) }),

@@ -68,13 +68,14 @@ internal static class WhyVerb
         var note = Note(record) is { Length: > 0 } words ? $" ({words})" : "";
         var thoughts = record.ReasoningTokens > 0 ? $", {Number(record.ReasoningTokens)} of them thinking" : "";
         var phases = PhasesOf(record);
+        var budget = record.BudgetSeconds > 0 ? $", {Time(record.BudgetSeconds)} of it for the key's budget" : "";
         var tools = record.ToolSeconds > 0 ? $"\n  tools    {Time(record.ToolSeconds)}" : "";
         var away = string.Concat(record.Absences?.Where(one => one.Seconds > 0).Select(one => $"\n  waiting  {Time(one.Seconds)} for {NameOf(one)}") ?? []);
         terminal.Print($"""
             Request {record.Number} for '{record.Model}' at {When(record.At, terminal)} took {Time(record.TotalSeconds)}{note}.
               machine  {MachinesOf(record)}{away}
               loading  {Time(phases.Load)}{load}
-              queue    {Time(phases.Queue)}
+              queue    {Time(phases.Queue)}{budget}
               reading  {Time(phases.Read)} for {Count(record.PromptTokens, "token")}, {Number(record.CachedTokens)} of them cached
               writing  {Time(phases.Write)} for {Count(record.CompletionTokens, "token")}{thoughts}{tools}
             """);

@@ -33,7 +33,7 @@ function absenceOf({ machine, host_name, planned, taken_over_by }) {
 }
 
 export const notesOf = record => [...endOf(record), ...(record.absences ?? []).map(absenceOf), record.alone && "given alone",
-  misses[record.cache_miss?.reason],
+  misses[record.cache_miss?.reason], record.budget_seconds && `waited ${time(record.budget_seconds)} for the key's budget`,
   record.replicas.some(work => work.load === "no_worker") ? "waited for a worker" : undefined];
 
 const workersOf = record => record.replicas.filter(work => work.tokens > 0 || !record.absences?.some(({ machine }) => machine === work.machine));

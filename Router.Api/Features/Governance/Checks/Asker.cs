@@ -4,10 +4,14 @@ using Mesh.Chat.Thoughts;
 using Mesh.Contracts.Requests;
 using Mesh.Contracts.Steps;
 using Mesh.Contracts.Timing;
+using Mesh.Inference.Loading;
+using Mesh.Pools;
 using Mesh.Serving;
 using Mesh.Serving.Answers;
 using Mesh.Serving.Grading;
 using Mesh.Serving.Requests;
+using Mesh.Swarm.Simulation;
+using Mesh.Templates.Syntax;
 
 namespace Router.Api.Features.Governance.Checks;
 
@@ -25,7 +29,7 @@ internal sealed record Replies(GradedReply[][] Sets, double? Speed, FallbackRepo
 /// It asks one at a time and without the prompt cache: another batch rounds differently, which flips about one answer in twenty.
 /// </summary>
 /// <param name="experts">The only ones that may take part; null: all of the model's.</param>
-internal sealed class Asker(ModelServer server, string model, IReadOnlyList<string>? experts, TimeProvider time)
+internal sealed class Asker(InferencePipeline pipeline, ModelDirectory models, string model, IReadOnlyList<string>? experts, TimeProvider time)
 {
     private const int MinTimedTokens = 8;
 
@@ -61,7 +65,7 @@ internal sealed class Asker(ModelServer server, string model, IReadOnlyList<stri
             var reader = new Reader(question, maxTokens, enough, time);
             try
             {
-                await server.AnswerAsync(RequestOf(question, maxTokens), reader, enough.Token);
+                await pipeline.RunAsync(new(null, RequestOf(question, maxTokens), reader, enough.Token) { TrialModels = models });
                 return reader;
             }
             catch (OperationCanceledException) when (enough.IsCancellationRequested && !cancellationToken.IsCancellationRequested)

@@ -9,9 +9,7 @@ using Mesh.Governance.Http.Doors;
 using Mesh.Pools;
 using Mesh.Pools.Experts;
 using Mesh.Serving;
-using Microsoft.Extensions.Options;
 using Router.Api.Features.Governance.Routing;
-using Router.Api.Settings;
 
 namespace Router.Api.Features.Governance.Checks;
 
@@ -42,7 +40,7 @@ internal sealed class BrokenModelException(string message) : Exception(message);
 /// <summary>Asks a model the checks with and without a change. No user's request meets the change meanwhile. Safe for concurrent use.</summary>
 internal sealed class CheckRunner(
     ModelDirectory models, ExpertDirectory experts, PoolGovernance governance, TrialExperts trials, ICheckSource source, IMeshNode node,
-    IOptions<RouterOptions> options, TimeProvider time, ILogger<ModelServer> log, IOwnMachine? machine = null) : IDisposable
+    InferencePipeline pipeline, TimeProvider time, IOwnMachine? machine = null) : IDisposable
 {
     private const int MaxShownText = 300;
 
@@ -146,9 +144,8 @@ internal sealed class CheckRunner(
         Task<Replies> AskAsync(Side side, string word)
         {
             var (total, done) = (run.Sets.Sum(set => set.Questions.Count), -1);
-            var server = new ModelServer(ModelsOf(side), [], [new GateFilter()], options.Value.MaxTokens, time, log);
             Tell();
-            return new Asker(server, side.Model, side.Experts, time).AskAsync(run.Sets, Tell, run.Cancellation);
+            return new Asker(pipeline, ModelsOf(side), side.Model, side.Experts, time).AskAsync(run.Sets, Tell, run.Cancellation);
 
             void Tell() => run.OnProgress($"'{name}' has answered {++done} of {total} checks {word} the change.");
         }

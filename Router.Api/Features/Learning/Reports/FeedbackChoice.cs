@@ -1,6 +1,7 @@
 using System.Globalization;
 using Mesh.Contracts.Requests;
 using Mesh.Learning.Lessons;
+using Mesh.Platform.Keys;
 using Router.Api.Features.Learning.Storage;
 using Router.Api.Http.Security;
 

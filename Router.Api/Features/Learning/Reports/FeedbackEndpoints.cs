@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Text.Json;
 using Mesh.Contracts.Requests;
+using Mesh.Platform.Keys;
 using Router.Api.Features.Learning.Storage;
 using Router.Api.Features.Learning.Teaching;
 using Router.Api.Http;

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using Mesh.Learning.Evaluation;
+using Mesh.Platform.Keys;
 using Router.Api.Features.Learning.Storage;
 using Router.Api.Features.Learning.Teaching;
 using Router.Api.Http.Security;

@@ -1,8 +1,8 @@
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
+using Mesh.Platform.Keys;
 using Mesh.Serving.Requests;
 using Router.Api.Features.Memory.Storage;
-using Router.Api.Http.Security;
 using Router.Api.State;
 
 namespace Router.Api.Features.Memory.Recall;

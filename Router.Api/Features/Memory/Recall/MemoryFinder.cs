@@ -1,8 +1,8 @@
 using Mesh.Contracts.Labels;
 using Mesh.Memory.Subjects;
+using Mesh.Platform.Keys;
 using Router.Api.Features.Memory.Search;
 using Router.Api.Features.Memory.Storage;
-using Router.Api.Http.Security;
 
 namespace Router.Api.Features.Memory.Recall;
 

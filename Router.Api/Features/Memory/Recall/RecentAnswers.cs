@@ -1,5 +1,6 @@
 using Mesh.Contracts.Labels;
 using Mesh.Memory.Subjects;
+using Mesh.Platform.Keys;
 using Mesh.Serving.Requests;
 using Router.Api.Features.Memory.Storage;
 using Router.Api.Http.Security;

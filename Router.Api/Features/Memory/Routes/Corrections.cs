@@ -1,6 +1,7 @@
 using Mesh.Contracts.Labels;
 using Mesh.Contracts.Requests;
 using Mesh.Memory.Subjects;
+using Mesh.Platform.Keys;
 using Router.Api.Features.Memory.Recall;
 using Router.Api.Features.Memory.Storage;
 using Router.Api.Http;

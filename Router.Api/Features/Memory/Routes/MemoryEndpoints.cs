@@ -1,6 +1,7 @@
 using System.Globalization;
 using Mesh.Contracts.Labels;
 using Mesh.Contracts.Requests;
+using Mesh.Platform.Keys;
 using Router.Api.Features.Memory.Storage;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;

@@ -1,7 +1,7 @@
 using Mesh.Contracts.Labels;
 using Mesh.Contracts.Requests;
+using Mesh.Platform.Keys;
 using Router.Api.Features.Memory.Storage;
-using Router.Api.Http.Security;
 
 namespace Router.Api.Features.Memory.Routes;
 

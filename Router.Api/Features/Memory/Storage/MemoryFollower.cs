@@ -1,7 +1,7 @@
 using Mesh.Contracts.Timing;
 using Mesh.Governance.Http;
+using Mesh.Platform.Keys;
 using Mesh.Pools.Retries;
-using Router.Api.Http.Security;
 using Router.Api.State;
 
 namespace Router.Api.Features.Memory.Storage;

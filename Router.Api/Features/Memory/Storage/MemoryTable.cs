@@ -1,7 +1,7 @@
 using Mesh.Governance.Configurations;
 using Mesh.Governance.Http;
+using Mesh.Platform.Keys;
 using Router.Api.Features.Memory.Search;
-using Router.Api.Http.Security;
 
 namespace Router.Api.Features.Memory.Storage;
 

@@ -1,6 +1,5 @@
 using Mesh.Contracts.Records;
 using Mesh.Ensemble.Experts;
-using Mesh.Governance.Http.Doors;
 
 namespace Router.Api.Features.Requests.Measuring;
 

@@ -1,4 +1,6 @@
 using Mesh.Pools.Metering;
+using Mesh.Swarm.Simulation;
+using Mesh.Templates.Refusals;
 
 namespace Router.Api.Features.Requests.Measuring;
 
@@ -30,13 +32,14 @@ internal sealed class PhaseClock(TimeProvider time)
     }
 
     /// <param name="wasCold">It has waited for the load of a replica.</param>
-    public (double Load, double Queue, double Read, double Write, double Tools) ReadSeconds(bool wasCold)
+    public (double Load, double Queue, double Budget, double Read, double Write, double Tools) ReadSeconds(bool wasCold)
     {
         Count(RequestPhase.Prepare, 0);
         var load = wasCold || this[RequestPhase.Load] >= MinLoad ? this[RequestPhase.Load] : default;
         var read = HasRead ? this[RequestPhase.Read] + this[RequestPhase.Prepare] + this[RequestPhase.Load] - load : default;
-        var queue = this[RequestPhase.Queue] + this[RequestPhase.QueueAgain];
-        return (Seconds(load), Seconds(queue), Seconds(read), Seconds(this[RequestPhase.Write]), Seconds(this[RequestPhase.Tools]));
+        var queue = this[RequestPhase.Budget] + this[RequestPhase.Queue] + this[RequestPhase.QueueAgain];
+        return (Seconds(load), Seconds(queue), Seconds(this[RequestPhase.Budget]), Seconds(read),
+            Seconds(this[RequestPhase.Write]), Seconds(this[RequestPhase.Tools]));
     }
 
     private static double Seconds(TimeSpan span) => Math.Round(span.TotalSeconds, 6);

@@ -4,7 +4,7 @@ using Mesh.Contracts.Requests;
 using Mesh.Contracts.Steps;
 using Mesh.Ensemble.Experts;
 using Mesh.Ensemble.TokenLoop;
-using Mesh.Governance.Http.Doors;
+using Mesh.Learning.Pooling.Poisoning;
 using Mesh.Pools;
 using Mesh.Pools.Experts;
 using Mesh.Pools.Memory;
@@ -37,7 +37,10 @@ internal sealed class Recording(
     private bool _hasEnded;
 
     /// <summary>Null unless it asks for text.</summary>
-    public RequestKind? Kind { get; set; }
+    public RequestKind? Kind { get; init; }
+
+    /// <summary>False for the mesh's own questions, which no admin sees running.</summary>
+    public bool IsListed { get; init; }
 
     public string User { get; } = blank.Owner!;
 
@@ -140,7 +143,7 @@ internal sealed class Recording(
             if (_hasEnded || _clock is null || (_name ??= ListedName()) is not { } name)
                 return;
             _hasEnded = true;
-            var (load, queue, read, write, tools) = _clock.ReadSeconds(_replicas.WasCold);
+            var (load, queue, budget, read, write, tools) = _clock.ReadSeconds(_replicas.WasCold);
             var counts = _completion is not null && Kind == RequestKind.User
                 ? ChoiceTally.Sum([.. _choices.Values], _started, time.GetUtcNow()) with { Ending = _ending }
                 : null;
@@ -159,6 +162,7 @@ internal sealed class Recording(
                 Error = error?.Code ?? error?.Type,
                 LoadSeconds = load,
                 QueueSeconds = queue,
+                BudgetSeconds = budget,
                 ReadSeconds = read,
                 WriteSeconds = write,
                 ToolSeconds = tools,
@@ -185,7 +189,7 @@ internal sealed class Recording(
     private static RequestState StateOf(PhaseClock clock) => clock.Current switch
     {
         RequestPhase.Load => RequestState.Loading,
-        RequestPhase.Queue => RequestState.Waiting,
+        RequestPhase.Queue or RequestPhase.Budget => RequestState.Waiting,
         RequestPhase.Prepare when !clock.HasRead => RequestState.Waiting,
         RequestPhase.Client or RequestPhase.QueueAgain => RequestState.Paused,
         _ => RequestState.Running,

@@ -1,8 +1,8 @@
 using System.Text;
 using System.Text.Json;
 using Mesh.Contracts.Observations;
+using Mesh.Platform.Keys;
 using Router.Api.Http;
-using Router.Api.Http.Security;
 
 namespace Router.Api.Features.Requests.Observing;
 

@@ -1,5 +1,6 @@
 using Mesh.Contracts.Observations;
 using Mesh.Contracts.Requests;
+using Mesh.Platform.Keys;
 using Router.Api.Http;
 using Router.Api.Http.Errors;
 using Router.Api.Http.Security;

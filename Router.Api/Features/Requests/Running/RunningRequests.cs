@@ -1,33 +1,26 @@
 using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
 using Mesh.Contracts.Records;
+using Mesh.Memory;
 using Router.Api.Features.Requests.Measuring;
-using Router.Api.Http.Live;
 
 namespace Router.Api.Features.Requests.Running;
 
 /// <summary>The requests that run or wait at this router. Safe for concurrent use.</summary>
 internal sealed class RunningRequests(TimeProvider time)
 {
-    /// <summary>The work ends at once. Only a client that does not read its error takes longer.</summary>
+    /// <summary>The work ends at once, unless it waits for a store.</summary>
     private static readonly TimeSpan EndTimeout = TimeSpan.FromSeconds(2);
 
     private readonly ConcurrentDictionary<Guid, Entry> _entries = [];
 
-    /// <summary>Lists the request from when it names a model until its record is made.</summary>
-    public async Task FollowAsync(HttpContext context, Recording recording, Func<RequestCancellation, Task> work)
+    /// <summary>Lists the request until the result is disposed.</summary>
+    public Entry Add(Recording recording, CancellationToken aborted)
     {
-        var entry = new Entry(Guid.NewGuid(), recording);
-        using var attached = entry.Cancellation.AttachTo(context);
-        _entries[entry.Key] = entry;
-        try
-        {
-            await work(entry.Cancellation);
-        }
-        finally
-        {
-            _entries.TryRemove(entry.Key, out _);
-            entry.Ended.SetResult();
-        }
+        var entry = new Entry(this, Guid.NewGuid(), recording, aborted);
+        if (recording.IsListed)
+            _entries[entry.Key] = entry;
+        return entry;
     }
 
     /// <summary>All of them, the oldest first.</summary>
@@ -42,7 +35,7 @@ internal sealed class RunningRequests(TimeProvider time)
         return found.Length;
     }
 
-    /// <summary>Cancels all requests of these users, also those that are not listed yet. They leave no record.</summary>
+    /// <summary>Cancels all requests of these users. They leave no record.</summary>
     public Task DiscardAsync(IReadOnlyList<string> users, CancellationToken cancellationToken)
     {
         Entry[] found = [.. _entries.Values.Where(entry => users.Contains(entry.Recording.User))];
@@ -54,19 +47,51 @@ internal sealed class RunningRequests(TimeProvider time)
     private async Task CancelAsync(Entry[] found, CancellationToken cancellationToken)
     {
         foreach (var entry in found)
-            entry.Cancellation.CancelByAdmin();
+            entry.CancelByAdmin();
         await Task.WhenAll(found.Select(Task (entry) => entry.Ended.Task)).WaitAsync(EndTimeout, time, cancellationToken)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    private sealed class Entry(Guid key, Recording recording)
+    /// <summary>Cancelling it ends the request's work, but not its connection, so that its client can be told.</summary>
+    [SuppressMessage("Usage", "CA2213", Justification = "The source has no timer and no link, and an admin may cancel while the request ends.")]
+    internal sealed class Entry : IDisposable
     {
-        public Guid Key => key;
-        public Recording Recording => recording;
-        public RequestCancellation Cancellation { get; } = new();
+        private readonly CancellationTokenSource _work = new();
+        private readonly RunningRequests _all;
+        private readonly CancellationTokenRegistration _aborted;
+        private volatile bool _isCancelledByAdmin;
+
+        public Entry(RunningRequests all, Guid key, Recording recording, CancellationToken aborted)
+        {
+            (_all, Key, Recording) = (all, key, recording);
+            _aborted = aborted.UnsafeRegister(static work => ((CancellationTokenSource)work!).Cancel(), _work);
+        }
+
+        public Guid Key { get; }
+
+        public Recording Recording { get; }
+
+        public CancellationToken Cancellation => _work.Token;
+
+        public bool IsCancelledByAdmin => _isCancelledByAdmin;
+
         public TaskCompletionSource Ended { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         public RunningRequest? Describe() =>
-            recording.DescribeRunning() is { } request ? request with { UniqueId = $"{request.Id}-{key.ToString("n")[..8]}" } : null;
+            Recording.DescribeRunning() is { } request ? request with { UniqueId = $"{request.Id}-{Key.ToString("n")[..8]}" } : null;
+
+        /// <summary>Does not wait for the work to end.</summary>
+        public void CancelByAdmin()
+        {
+            _isCancelledByAdmin = true;
+            _ = _work.CancelAsync();
+        }
+
+        public void Dispose()
+        {
+            _aborted.Dispose();
+            _all._entries.TryRemove(Key, out _);
+            Ended.SetResult();
+        }
     }
 }

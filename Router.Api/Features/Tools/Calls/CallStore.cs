@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Text.Json;
 using Mesh.Contracts.Labels;
 using Mesh.Contracts.Requests;
+using Mesh.Platform.Keys;
 using Mesh.Serving.Hosted;
 using Router.Api.Http.Security;
 using Router.Api.State;

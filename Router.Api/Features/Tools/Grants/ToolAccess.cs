@@ -1,25 +1,24 @@
 using Mesh.Governance.Configurations;
 using Mesh.Governance.Http;
 using Mesh.Platform.Keys;
-using Router.Api.Http.Security;
+using Mesh.Serving.Requests;
 
 namespace Router.Api.Features.Tools.Grants;
 
 /// <summary>
 /// Decides who may use an MCP server: the owner, and those to whom the newest configuration grants it. Without governance there are no grants.
-/// It reads only the identity and headers, which the context of a detached answer has too.
 /// </summary>
 internal sealed class ToolAccess(IMeshNode node)
 {
     /// <param name="ids">Those by which a grant can name the server.</param>
-    public bool MayUse(HttpContext context, string server, IReadOnlyList<string?> ids)
+    public bool MayUse(RequestOrigin origin, string server, IReadOnlyList<string?> ids)
     {
         // Another mesh asks for its own users, whatever key it shows.
-        if (context.Request.Headers.ContainsKey(MeshVia.Header))
+        if (origin.IsOtherMesh)
             return false;
-        if (IsOwner(context))
+        if (IsOwner(origin))
             return true;
-        var caller = Caller.Of(context);
+        var caller = origin.Caller;
         return !caller.IsGuest && ToolGrants.In(node.Configuration).Any(grant => grant.Server == server && ids.Contains(grant.ServerId)
             && (grant.User == ToolGrants.Everybody ? !caller.IsUntrustedMachine : caller.Ids.Contains(grant.User)));
     }
@@ -28,6 +27,6 @@ internal sealed class ToolAccess(IMeshNode node)
     /// The credential decides, so a join to the owner's user gives their grants, but not their role. A company's provider names its own admins.
     /// A key from before there were roles counts as an admin's, but everybody got such a key.
     /// </summary>
-    private static bool IsOwner(HttpContext context) =>
-        MeshIdentity.Of(context) is { Kind: CredentialKind.Owner } or { Kind: CredentialKind.Key, Key.Role: ApiKeyRole.Admin };
+    private static bool IsOwner(RequestOrigin origin) =>
+        origin.Identity is { Kind: CredentialKind.Owner } or { Kind: CredentialKind.Key, Key.Role: ApiKeyRole.Admin };
 }

@@ -3,13 +3,15 @@ using Mesh.Contracts.Labels;
 using Mesh.Contracts.Requests;
 using Mesh.Contracts.Texts;
 using Mesh.Mcp;
+using Mesh.Platform.Keys;
 using Mesh.Pools.Metering;
 using Mesh.Serving.Answers;
 using Mesh.Serving.Hosted;
+using Mesh.Serving.Requests;
 using Mesh.Templates;
+using Mesh.Templates.Syntax;
 using Router.Api.Features.Tools.Calls;
 using Router.Api.Features.Tools.Grants;
-using Router.Api.Http.Security;
 
 namespace Router.Api.Features.Tools.Loop;
 
@@ -17,7 +19,7 @@ namespace Router.Api.Features.Tools.Loop;
 /// <param name="fingerprint">The same for each attempt of the request.</param>
 /// <param name="mayStore">False: the request's texts must stay off the disk.</param>
 internal sealed class CallRunner(
-    HttpContext context, HostedRequest request, string fingerprint, ToolMenu menu, ContextRoom room, IAnswerSink sink, IRequestMeter? meter,
+    RequestOrigin origin, HostedRequest request, string fingerprint, ToolMenu menu, ContextRoom room, IAnswerSink sink, IRequestMeter? meter,
     IToolServers servers, ToolOffer offer, CallStore store, bool mayStore, TimeProvider time)
 {
     public const int MaxCalls = 32;
@@ -27,7 +29,7 @@ internal sealed class CallRunner(
     /// <summary>No call begins after the request has spent so long in tools. Each call has a deadline of its own.</summary>
     public static readonly TimeSpan MaxTime = TimeSpan.FromMinutes(5);
 
-    private readonly Caller _caller = Caller.Of(context);
+    private readonly Caller _caller = origin.Caller;
     private readonly HashSet<string?> _calledBefore = [];
     private TimeSpan _spent;
     private int _calls, _searches;
@@ -80,11 +82,11 @@ internal sealed class CallRunner(
 
     private string? FaultOf(HostedCall call) => call switch
     {
-        { IsSearch: true } when !offer.HasSearch(context) => "The search is not available.",
+        { IsSearch: true } when !offer.HasSearch(origin) => "The search is not available.",
         { IsSearch: true } => call.Query.Length is > 0 and <= SearchChoice.MaxQuery ? null
             : $"The query must have 1 to {SearchChoice.MaxQuery} characters.",
         // A grant may have been revoked since the request began, or the server replaced.
-        _ when call.Server is null || offer.SessionOf(context, call.Server) != menu.Sessions[call.Server] => $"The tool {call.Name} is not available.",
+        _ when call.Server is null || offer.SessionOf(origin, call.Server) != menu.Sessions[call.Server] => $"The tool {call.Name} is not available.",
         _ => CallArguments.AreWhole(Encoding.UTF8.GetBytes(call.Arguments)) ? null : "The arguments are not a JSON object.",
     };
 

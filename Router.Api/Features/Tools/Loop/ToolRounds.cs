@@ -2,16 +2,17 @@ using System.Text.Json;
 using Mesh.Chat.Tools;
 using Mesh.Contracts.Requests;
 using Mesh.Ensemble.TokenLoop;
-using Mesh.Serving;
 using Mesh.Serving.Answers;
 using Mesh.Serving.Hosted;
 using Mesh.Serving.Requests;
+using Mesh.Swarm.Learning;
 using Mesh.Templates;
+using Mesh.Templates.Syntax;
 
 namespace Router.Api.Features.Tools.Loop;
 
 /// <summary>The rounds of one request: the model answers, its calls run, and it reads their results behind the same conversation.</summary>
-internal sealed class ToolRounds(AnswerRequest request, ToolMenu menu, ContextRoom room, CallRunner calls, RoundSink sink, IAnswerServer next)
+internal sealed class ToolRounds(AnswerRequest request, ToolMenu menu, ContextRoom room, CallRunner calls, RoundSink sink, Func<AnswerRequest, Task> ask)
 {
     public const int MaxRounds = 10;
     private const int QuestionLength = 300;
@@ -104,7 +105,7 @@ internal sealed class ToolRounds(AnswerRequest request, ToolMenu menu, ContextRo
         var mustCall = round == 1 && !isLast && _turns[^1].Role != "tool" && (_hosted.MustCall || IsForSearch);
         try
         {
-            await next.AnswerAsync(RoundOf(mustCall, isLast), sink, cancellationToken);
+            await ask(RoundOf(mustCall, isLast));
         }
         catch (ApiException refused) when (refused.Parameter == "tool_choice" && mustCall && IsForSearch)
         {

@@ -3,10 +3,14 @@ using Mesh.Chat.Text;
 using Mesh.Chat.Thoughts;
 using Mesh.Chat.Tools;
 using Mesh.Contracts.Requests;
+using Mesh.Governance.Tiers;
 using Mesh.Serving.Hosted;
 using Mesh.Serving.Requests;
 using Mesh.Templates;
+using Router.Api.Features.Audits;
+using Router.Api.Http;
 using Router.Api.Http.OpenApi;
+using Router.Api.Http.Sending;
 using Router.Api.Protocols.Reading;
 using Router.Api.Protocols.Writing;
 
@@ -23,8 +27,9 @@ internal static class ChatEndpoints
     private static async Task CompleteAsync(HttpContext context, SettingsReader reader, Responder responder)
     {
         var (request, detachment) = await IgnoredFields.ReadAsync(context, body => (Read(body, reader, new(context)), DetachedChats.Read(body)));
-        if (detachment is null || !await DetachedChats.TryAnswerAsync(context, request, detachment, responder))
-            await responder.AnswerAsync(context, request, ChatFormat.For(request));
+        var (write, format) = (responder.Prepare(context, request), ChatFormat.For(request));
+        if (detachment is null || !await DetachedChats.TryAnswerAsync(context, detachment, write, format))
+            await write(context.Origin, format, new HttpChannel(context));
     }
 
     private static AnswerRequest Read(in JsonFields body, SettingsReader reader, HostedReader tools)

@@ -2,7 +2,6 @@ using System.Security.Cryptography;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Mesh.Contracts.Requests;
-using Mesh.Serving.Requests;
 using Microsoft.AspNetCore.Connections.Features;
 using Router.Api.Detached;
 using Router.Api.Http.OpenApi;
@@ -34,14 +33,14 @@ internal static partial class DetachedChats
         : throw ApiErrors.Invalid("mesh.detach", "Invalid 'mesh.detach': it needs 'stream'.");
 
     /// <returns>False: it is to be answered as an ordinary request.</returns>
-    public static async Task<bool> TryAnswerAsync(HttpContext context, AnswerRequest request, Detachment detachment, Responder responder)
+    public static async Task<bool> TryAnswerAsync(HttpContext context, Detachment detachment, ReplyWriter write, AnswerFormat format)
     {
         // A stream that this machine takes over from its home has the home's id.
         if (DoorRequests.IsTakingOver(context))
             return false;
         var (services, id) = (context.RequestServices, $"answer_{RandomNumberGenerator.GetHexString(32, lowercase: true)}");
         var answer = await services.GetRequiredService<AnswerStarter>().TryStartAsync(
-            context, id, AnswerStarter.RefusalTimeout, detached => responder.AnswerAsync(detached, request, ChatFormat.For(request)), detachment.IsStored);
+            context, id, AnswerStarter.RefusalTimeout, (origin, channel) => write(origin, format, channel), detachment.IsStored);
         if (answer is not null)
             await services.GetRequiredService<AnswerSender>().SendFirstAsync(context, answer, LastEvent);
         return answer is not null;

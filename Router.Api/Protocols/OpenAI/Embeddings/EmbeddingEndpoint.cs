@@ -5,9 +5,7 @@ using System.Text.Json;
 using Mesh.Pools;
 using Router.Api.Http;
 using Router.Api.Http.Json;
-using Router.Api.Http.Live;
 using Router.Api.Http.OpenApi;
-using Router.Api.Http.Security;
 using Router.Api.Http.Sending;
 using Router.Api.Protocols.Reading;
 
@@ -22,21 +20,21 @@ internal static class EmbeddingEndpoint
         app.MapPost("/v1/embeddings", EmbedAsync).Describe<EmbeddingRequest, EmbeddingResponse>("OpenAI",
             "Returns normalised embeddings of texts, using the model's pooling type.");
 
-    private static async Task EmbedAsync(HttpContext context, SettingsReader reader, ModelDirectory models, AnswerBuffers buffers)
+    private static async Task EmbedAsync(HttpContext context, SettingsReader reader, ModelCalls calls, AnswerBuffers buffers)
     {
         var (base64, dimensions, name, inputs, isRaw, needs) = await IgnoredFields.ReadAsync(context, body => (
             body.HasSome("encoding_format") && body.Name("encoding_format", "float", "base64") == "base64", (int)(body.Integer("dimensions", 0, int.MaxValue) ?? 0),
             reader.ReadModel(body), EmbeddingInputs.Read(body, "input"), EmbeddingInputs.ReadIsRaw(body), SettingsReader.ReadNeeds(ModelUse.Embed, body, context.Request)));
-        using var model = await models.LeaseAsync(name, needs, RequestCancellation.TokenOf(context));
-        model.OnAsked = LiveRequests.Follow(context);
-        EmbeddingInputs.Warn(context, model, inputs.Cut);
-        var (whole, tokens) = await inputs.EmbedAsync(model, isRaw, context.Response, RequestCancellation.TokenOf(context));
-        DoorUsage.Count(context, tokens);
+        var (whole, tokens, halted) = await calls.ReadAsync(context.Origin, name, needs, (model, token) =>
+        {
+            EmbeddingInputs.Warn(context, model, inputs.Cut);
+            return inputs.EmbedAsync(model, isRaw, context.Response, token);
+        }, context.RequestAborted);
         if (dimensions > whole[0].Length)
-            WarningHeader.Add(context.Response, ["dimensions"]);
+            WarningHeader.Add(context.Response.Headers, ["dimensions"]);
         float[][] vectors = [.. whole.Select(vector => Shorten(vector, dimensions, isRaw))];
 
-        using var answer = buffers.Bounded(context, JsonResponse.ContentType, model.Halted);
+        using var answer = buffers.Bounded(new HttpChannel(context), JsonResponse.ContentType, halted);
         var sending = answer.SendAsync();
         try
         {

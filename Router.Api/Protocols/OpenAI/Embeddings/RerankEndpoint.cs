@@ -3,9 +3,11 @@ using System.Security.Cryptography;
 using System.Text.Json;
 using Mesh.Chat.Text;
 using Mesh.Contracts.Requests;
+using Mesh.Memory.Words;
 using Mesh.Pools;
+using Mesh.Swarm.Simulation;
+using Router.Api.Http;
 using Router.Api.Http.Json;
-using Router.Api.Http.Live;
 using Router.Api.Http.OpenApi;
 using Router.Api.Http.Security;
 using Router.Api.Http.Sending;
@@ -25,7 +27,7 @@ internal static class RerankEndpoint
     public static void MapRerank(this IEndpointRouteBuilder app) =>
         app.MapPost("/v1/rerank", RankAsync).Describe<RerankRequest, RerankResponse>("Mesh", "Ranks documents by relevance to a query, best first.");
 
-    private static async Task RankAsync(HttpContext context, SettingsReader reader, ModelDirectory models, AnswerBuffers buffers)
+    private static async Task RankAsync(HttpContext context, SettingsReader reader, ModelCalls calls, AnswerBuffers buffers)
     {
         string name, query, field;
         string[] documents;
@@ -49,17 +51,16 @@ internal static class RerankEndpoint
             cut = TextCut.Read(body, isRanking: true);
             IgnoredFields.Warn(context, body);
         }
-        using var model = await models.LeaseAsync(name, needs, RequestCancellation.TokenOf(context));
-        model.OnAsked = LiveRequests.Follow(context);
-        EmbeddingInputs.Warn(context, model, cut);
-        var (scores, tokens) = model.Tokenizer is null
-            ? await EmbeddingInputs.AtServerAsync(
-                ScoreAtServerAsync(model, query, documents, raw, cut is not null, context.Response, RequestCancellation.TokenOf(context)), documents, field)
-            : await ScoreAsync(model, query, documents, field, raw, cut, context.Response, RequestCancellation.TokenOf(context));
-        DoorUsage.Count(context, tokens);
+        var (scores, tokens, halted) = await calls.ReadAsync(context.Origin, name, needs, (model, token) =>
+        {
+            EmbeddingInputs.Warn(context, model, cut);
+            return model.Tokenizer is null
+                ? EmbeddingInputs.AtServerAsync(ScoreAtServerAsync(model, query, documents, raw, cut is not null, context.Response, token), documents, field)
+                : ScoreAsync(model, query, documents, field, raw, cut, context.Response, token);
+        }, context.RequestAborted);
         var ranked = scores.Select((score, i) => (Index: i, Score: score)).OrderByDescending(r => r.Score).ThenBy(r => r.Index).Take(most);
         var shown = repeat ? documents : null;
-        await buffers.SendWholeAsync(context, isTei ? json => WriteTei(json, ranked, shown) : json => Write(json, name, ranked, shown, tokens), model.Halted);
+        await buffers.SendWholeAsync(new HttpChannel(context), isTei ? json => WriteTei(json, ranked, shown) : json => Write(json, name, ranked, shown, tokens), halted);
     }
 
     private static async Task<(IEnumerable<float> Scores, int Tokens)> ScoreAsync(

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Mesh.Contracts.Requests;
+using Mesh.Serving.Requests;
 using Router.Api.Detached;
 using Router.Api.Http.Json;
 using Router.Api.Http.Security;
@@ -18,10 +19,8 @@ internal sealed class DetachedResponses(AnswerStarter starter, OwnAnswers own, D
 
     /// <param name="write">Streams the response of this id.</param>
     /// <exception cref="ApiException">It was refused, or it cannot be stored.</exception>
-    public async Task CreateAsync(HttpContext context, string id, bool isStreamed, RequestDelegate write)
+    public async Task CreateAsync(HttpContext context, string id, bool isStreamed, Func<RequestOrigin, DetachedChannel, Task> write)
     {
-        // A door's machine must not go on with the stream: the id would then name two answers.
-        DoorRequests.ForbidTakeover(context);
         var answer = await starter.TryStartAsync(context, id, Timeout.InfiniteTimeSpan, write) ?? throw ApiErrors.Busy(
             $"You have {limits.MaxRunning} background responses that have not ended. Wait for one, or cancel one.", TimeSpan.FromSeconds(5));
         try

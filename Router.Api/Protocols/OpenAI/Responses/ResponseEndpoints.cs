@@ -1,7 +1,12 @@
 using Mesh.Contracts.Requests;
+using Mesh.Governance.Tiers;
 using Mesh.Serving.Requests;
 using Router.Api.Detached;
+using Router.Api.Features.Audits;
+using Router.Api.Http;
 using Router.Api.Http.OpenApi;
+using Router.Api.Http.Security;
+using Router.Api.Http.Sending;
 using Router.Api.Protocols.Reading;
 using Router.Api.Protocols.Writing;
 
@@ -18,7 +23,7 @@ internal static class ResponseEndpoints
 
     private static async Task CreateAsync(
         HttpContext context, SettingsReader reader, Responder responder, ResponseHistory history, IResponseStore store, DetachedResponses detached,
-        TimeProvider time, ILogger<ResponsesFormat> log)
+        AnswerBuffers buffers, TimeProvider time, ILogger<ResponsesFormat> log)
     {
         var request = await IgnoredFields.ReadAsync(context, body => ResponseRequest.Read(body, reader, new(context)));
         var owner = ResponseOwner.Of(context);
@@ -30,20 +35,29 @@ internal static class ResponseEndpoints
             throw ApiErrors.Invalid("input", "Invalid 'input': it is empty.", "empty_input");
         var lacksImages = past.Items.Concat(input).Any(item => ItemImages.HasNote(item.Source));
         var chat = new AnswerInput.Chat("input", turns, Truncates: request.Truncate);
-        var streamed = request.IsDetached ? request with { Settings = request.Settings with { Stream = true } } : null;
-        await (streamed is null ? AnswerAsync(context, request)
-            : detached.CreateAsync(context, ItemIds.NewResponse(), request.Settings.Stream, copy => AnswerAsync(copy, streamed)));
-
-        Task AnswerAsync(HttpContext to, ResponseRequest asked)
+        var (id, isStreamed) = (request.IsDetached ? ItemIds.NewResponse() : null, request.Settings.Stream);
+        if (id is not null)
         {
-            var format = new ResponsesFormat(asked, input, past.Responses, hosted, owner, store, new(to), time, log) { Detached = DetachedAnswer.Of(to) };
-            return asked.Search is { } search ? format.SendFailedSearchAsync(to, search) : responder.AnswerAsync(to, new(ItemIds.Prefix, chat, asked.Settings)
+            request = request with { Settings = request.Settings with { Stream = true } };
+            // A door's machine must not go on with the stream: the id would then name two answers.
+            DoorRequests.ForbidTakeover(context);
+        }
+        var write = request.Search is not null ? null : responder.Prepare(context, new(ItemIds.Prefix, chat, request.Settings)
+        {
+            Id = id,
+            LeavesOutImages = lacksImages,
+            Parts = Conversation.Parts(request.Instructions, hosted.Items),
+            Hosted = request.Hosted with { Approvals = hosted.Approvals },
+        });
+        await (id is null ? AnswerAsync(context.Origin, new HttpChannel(context)) : detached.CreateAsync(context, id, isStreamed, AnswerAsync));
+
+        Task AnswerAsync(RequestOrigin origin, IReplyChannel channel)
+        {
+            var format = new ResponsesFormat(request, input, past.Responses, hosted, owner, store, new(origin.ReserveBytes), time, log)
             {
-                Id = format.Detached?.Id,
-                LeavesOutImages = lacksImages,
-                Parts = Conversation.Parts(asked.Instructions, hosted.Items),
-                Hosted = asked.Hosted with { Approvals = hosted.Approvals },
-            }, format);
+                Detached = (channel as DetachedChannel)?.Answer,
+            };
+            return write?.Invoke(origin, format, channel) ?? format.SendFailedSearchAsync(channel, buffers, request.Search!);
         }
     }
 }

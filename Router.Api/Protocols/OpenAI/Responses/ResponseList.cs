@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using Router.Api.Http.Security;
+using Mesh.Platform.Keys;
 using Router.Api.State;
 
 namespace Router.Api.Protocols.OpenAI.Responses;

@@ -1,3 +1,4 @@
+using Mesh.Platform.Keys;
 using Router.Api.Http.Security;
 
 namespace Router.Api.Protocols.OpenAI.Responses;

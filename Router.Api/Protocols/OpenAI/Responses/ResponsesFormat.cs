@@ -5,6 +5,7 @@ using Mesh.Contracts.Images;
 using Mesh.Contracts.Requests;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Serving.Answers;
+using Mesh.Swarm.Simulation;
 using Router.Api.Detached;
 using Router.Api.Http;
 using Router.Api.Http.Errors;
@@ -88,18 +89,19 @@ internal sealed partial class ResponsesFormat(
     }
 
     /// <summary>Answers in place of a model, which would invent what the search has found.</summary>
-    public async Task SendFailedSearchAsync(HttpContext context, string tool)
+    public async Task SendFailedSearchAsync(IReplyChannel channel, AnswerBuffers buffers, string tool)
     {
-        using var stream = request.Settings.Stream ? new EventStream(context.Response.BodyWriter, EventStream.ContentType) : null;
-        context.Response.ContentType = StreamType;
+        using var buffer = buffers.Whole(channel, StreamType, CancellationToken.None);
+        using var stream = request.Settings.Stream ? new EventStream(buffer.Writer, StreamType) : null;
         var events = stream is null ? null : new ItemEvents(stream);
         Start(Detached?.Id ?? ItemIds.NewResponse(), time.GetUtcNow().ToUnixTimeSeconds(), events);
         events?.Write("response.created", json => Write(json, null, isOver: false));
         events?.Write("response.in_progress", json => Write(json, null, isOver: false));
         _output.FailSearch(tool);
-        await StoreAsync(null, context.RequestAborted);
+        await StoreAsync(null, channel.Aborted);
         events?.Write("response.completed", json => Write(json, null, isOver: true));
-        await (stream?.FlushAsync(context.RequestAborted).AsTask() ?? context.SendJsonAsync(json => Write(json, null, isOver: true)));
+        await buffer.Writer.CompleteAsync();
+        await (stream is null ? buffers.SendWholeAsync(channel, json => Write(json, null, isOver: true), CancellationToken.None) : buffer.SendAsync());
     }
 
     private async ValueTask StoreAsync(Completion? completion, CancellationToken cancellationToken)

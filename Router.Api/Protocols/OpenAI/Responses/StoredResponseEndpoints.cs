@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using Mesh.Contracts.Requests;
+using Router.Api.Http;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
 using Router.Api.Protocols.Reading.Images;
@@ -78,7 +79,7 @@ internal static class StoredResponseEndpoints
         if (query["after"] is { Count: > 0 } after)
             items = [.. items.SkipWhile(i => IdOf(i.Item) != after).Skip(1)];
         var page = items.Take(limit).ToArray();
-        var (images, allowance) = (page.ToDictionary(i => i.Index, _ => new Dictionary<int, byte[]>()), new ImageAllowance(context));
+        var (images, allowance) = (page.ToDictionary(i => i.Index, _ => new Dictionary<int, byte[]>()), new ImageAllowance(context.Origin.ReserveBytes));
         foreach (var image in page.SelectMany(i => stored.ImagesOf(i.Index)))
         {
             allowance.Reserve(image.Length);

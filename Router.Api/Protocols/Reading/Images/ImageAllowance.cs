@@ -1,15 +1,15 @@
 using Mesh.Contracts.Images;
 using Mesh.Contracts.Requests;
-using Router.Api.Http.Json;
+using Mesh.Governance.Checks;
+using Mesh.Serving.Requests;
 
 namespace Router.Api.Protocols.Reading.Images;
 
 /// <summary>Counts the bytes of one request's images.</summary>
-/// <param name="context">Null outside of an HTTP request.</param>
-internal sealed class ImageAllowance(HttpContext? context)
+/// <param name="reserve">See <see cref="RequestOrigin.ReserveBytes"/>.</param>
+internal sealed class ImageAllowance(Action<long>? reserve)
 {
-    private BodyBudget.Share? _share;
-    private long _loaded, _reserved;
+    private long _loaded;
 
     /// <exception cref="ImageException">The next file may not be so long.</exception>
     public void Check(long length)
@@ -29,9 +29,5 @@ internal sealed class ImageAllowance(HttpContext? context)
 
     /// <summary>Counts bytes that did not come in the body as if they had: a small request may name large images.</summary>
     /// <exception cref="ApiException">Busy: the budget is used up.</exception>
-    public void Reserve(long bytes)
-    {
-        if (context is not null)
-            (_share ??= BodyBudget.ShareOf(context)).GrowTo(_reserved += bytes);
-    }
+    public void Reserve(long bytes) => reserve?.Invoke(bytes);
 }

@@ -1,23 +1,24 @@
 using Mesh.Chat.Turns;
 using Mesh.Contracts.Images;
 using Mesh.Contracts.Requests;
+using Mesh.Governance.State;
 
 namespace Router.Api.Protocols.Reading.Images;
 
 /// <summary>Gets the files that the protocols' readers found, and checks their sizes and headers.</summary>
-internal sealed class ImageLoader(ImageFetcher fetcher, ImageConverter converter, IHttpContextAccessor http, TimeProvider time) : IImageLoader
+internal sealed class ImageLoader(ImageFetcher fetcher, ImageConverter converter, TimeProvider time) : IImageLoader
 {
     /// <summary>For all images of a request together.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
-    public async Task<IReadOnlyList<LoadedImage>> LoadAsync(IReadOnlyList<ImagePart> images, CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<LoadedImage>> LoadAsync(IReadOnlyList<ImagePart> images, Action<long>? reserve, CancellationToken cancellationToken)
     {
         var tooMany = $"The request has too many images. The limit is {ImageLimits.Count}.";
         if (images.Where(image => image.IsInQuestion).ElementAtOrDefault(ImageLimits.Count) is { } beyond)
             throw Refusal(beyond.Source, tooMany);
         using var deadline = new CancellationTokenSource(Timeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
-        var (loaded, allowance) = (images.Select(_ => new LoadedImage(null, tooMany)).ToArray(), new ImageAllowance(http.HttpContext));
+        var (loaded, allowance) = (images.Select(_ => new LoadedImage(null, tooMany)).ToArray(), new ImageAllowance(reserve));
         // The question's come first and then the newest, so the limits leave out the oldest.
         foreach (var (i, image) in images.Index().OrderBy(one => one.Item.IsInQuestion ? int.MinValue : -one.Index).Take(ImageLimits.Count))
             if ((loaded[i] = await LoadOneAsync(image.Source)).Fault is { } reason && image.IsInQuestion)

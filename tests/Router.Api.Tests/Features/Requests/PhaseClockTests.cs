@@ -17,6 +17,6 @@ public sealed class PhaseClockTests
             clock.Count(phase, -1);
             time.Advance(TimeSpan.FromSeconds(1 << (int)phase));
         }
-        Assert.Equal((2, 4 + 64, 1 + 8, 16, 128), clock.ReadSeconds(wasCold: true));
+        Assert.Equal((4, 2 + 8 + 128, 2, 1 + 16, 32, 256), clock.ReadSeconds(wasCold: true));
     }
 }

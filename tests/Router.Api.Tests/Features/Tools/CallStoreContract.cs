@@ -1,5 +1,6 @@
 using Mesh.Contracts.Labels;
 using Mesh.Contracts.Requests;
+using Mesh.Platform.Keys;
 using Mesh.Serving.Hosted;
 using Mesh.Testing;
 using Microsoft.Extensions.Logging.Abstractions;

@@ -34,7 +34,7 @@ public sealed class BudgetTests(LimitedRouter router) : IClassFixture<LimitedRou
         Assert.Equal("0", anthropic.Headers["anthropic-ratelimit-tokens-remaining"]);
         Assert.EndsWith("T00:00:00Z", anthropic.Headers["anthropic-ratelimit-tokens-reset"]);
         foreach (var path in new[] { "/api/generate", "/api/embed", "/v1/embeddings", "/V1/Embeddings/", "/embedding", "/v1/rerank" })
-            Assert.Equal(429, (await Host.CallAsync(key, path, "'model': 'alpha', 'input': 'Hi'")).Status);
+            Assert.Equal(429, (await Host.CallAsync(key, path, "'model': 'alpha', 'input': 'Hi', 'query': 'a', 'documents': ['b']")).Status);
         Assert.Single(Host.Loop.Requests);
         Assert.Equal(200, (await Host.CallAsync(key, "/v1/models")).Status);
     }
@@ -117,6 +117,24 @@ public sealed class BudgetTests(LimitedRouter router) : IClassFixture<LimitedRou
         Assert.All(await Task.WhenAll(calls), reply => Assert.Equal(200, reply.Status));
     }
 
+    [Theory, InlineData(Chat, Hi), InlineData(Chat, Hi + ", 'n': 2"), InlineData("/v1/embeddings", "'model': 'alpha', 'input': 'Hi'")]
+    public async Task A_wait_for_a_budget_is_listed_and_recorded_as_a_wait(string path, string body)
+    {
+        var (key, goOn) = (router.Add(new(TokensPerDay: 200)), new TaskCompletionSource());
+        Host.Loop.Before = (_, stop) => goOn.Task.WaitAsync(stop);
+        var first = Host.CallAsync(key, Chat, Hi + ", 'max_tokens': 400");
+        await Eventually.HoldsAsync(() => Host.Loop.Requests.Count == 1);
+        var second = Host.CallAsync(key, path, body);
+        await Eventually.HoldsAsync(() => Host.Services.GetRequiredService<Budgets>().Waiting > 0);
+        var running = (await Host.CallAsync(router.Admin, "/mesh/requests/running")).Json.GetProperty("requests");
+        goOn.SetResult();
+        Assert.All(await Task.WhenAll(first, second), reply => Assert.Equal(200, reply.Status));
+        Assert.Equal(["running", "waiting"], running.EnumerateArray().Select(one => one.GetProperty("state").GetString()).Order());
+        var records = (await Host.CallAsync(key, "/mesh/requests")).Json.GetProperty("requests").EnumerateArray();
+        var waited = Assert.Single(records, record => record.TryGetProperty("budget_seconds", out _));
+        Assert.True(waited.GetProperty("queue_seconds").GetDouble() >= waited.GetProperty("budget_seconds").GetDouble());
+    }
+
     [Theory, InlineData("/v1/embeddings", "input"), InlineData("/v1/completions", "prompt")]
     public async Task Many_texts_in_one_request_do_not_get_around_a_budget(string path, string field)
     {
@@ -144,7 +162,7 @@ public sealed class BudgetTests(LimitedRouter router) : IClassFixture<LimitedRou
     [Fact]
     public void Texts_are_not_free_on_a_server_that_reports_no_tokens()
     {
-        var tally = new EmbeddingTally(null, estimate: 25, name => name);
+        var tally = new EmbeddingTally(null, "alpha", estimate: 25);
         tally.OnAsked(null!);
         tally.OnPrompt(0, null);
         Assert.Equal(25, tally.Read().Counts.Tokens);

@@ -1,10 +1,14 @@
+using Governance.Workflows.Notifications.Messages;
 using Mesh.Governance.Configurations;
 using Mesh.Governance.Http;
+using Mesh.Governance.Members;
 using Mesh.Governance.Operations;
+using Mesh.Ledger.Tree;
 using Mesh.Platform.Keys;
 using Mesh.Testing.Governance;
 using Microsoft.AspNetCore.Http;
 using Router.Api.Features.Tools.Grants;
+using Router.Api.Http;
 using Router.Api.Http.Security;
 using Router.Api.Tests.Features.Owner;
 
@@ -59,7 +63,7 @@ public sealed class ToolAccessTests(OwnedRouter keyed) : IClassFixture<OwnedRout
     private static DefaultHttpContext Of(ApiKey key, Caller? caller = null, CredentialKind kind = CredentialKind.Key) =>
         new() { User = new(new MeshIdentity(kind, caller ?? new(key.UserId), key)) };
 
-    private bool MayUse(HttpContext context, string server = "files") => new ToolAccess(_node).MayUse(context, server, [null]);
+    private bool MayUse(HttpContext context, string server = "files") => new ToolAccess(_node).MayUse(context.Origin, server, [null]);
 
     private void Apply(Operation operation) => _node.Configuration = Change.Of(operation, _node.Configuration ?? keyed.Router.Node.Configuration!).After;
 }

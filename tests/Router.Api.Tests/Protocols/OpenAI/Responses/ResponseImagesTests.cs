@@ -86,7 +86,7 @@ public sealed class ResponseImagesTests
     private static async Task AssertHistoryAsync(RouterHost router, string id, params byte[][] files)
     {
         var past = await router.Services.GetRequiredService<ResponseHistory>().LoadAsync(id, new(new("anybody:")), default);
-        var loaded = await router.Services.GetRequiredService<IImageLoader>().LoadAsync([.. past.Items.SelectMany(item => item.Images)], default);
+        var loaded = await router.Services.GetRequiredService<IImageLoader>().LoadAsync([.. past.Items.SelectMany(item => item.Images)], null, default);
         Assert.Equal(files.Select(file => new ImageFile(file).Hash), loaded.Select(image => image.File!.Hash));
     }
 }

@@ -21,7 +21,7 @@ public sealed class ImageLoaderTests
     private static readonly byte[] Picture = TestImages.Noise(256);
 
     private readonly FakeTimeProvider _time = new();
-    private readonly HttpContextAccessor _http = new();
+    private Action<long>? _reserve;
     private readonly List<string> _hosts = [];
     private int _requests;
 
@@ -103,8 +103,7 @@ public sealed class ImageLoaderTests
     public async Task A_download_counts_against_the_budget_of_bodies()
     {
         await using var server = await ServeAsync();
-        await using var services = new ServiceCollection().AddSingleton(new BodyBudget(1)).BuildServiceProvider();
-        _http.HttpContext = new DefaultHttpContext { RequestServices = services };
+        _reserve = new BodyBudget.Share(new(1), "").Add;
         Assert.Equal(ErrorKind.Busy, (await Assert.ThrowsAsync<ApiException>(() => LoadAsync(Sent($"{server.Urls.First()}/secret/picture")))).Kind);
     }
 
@@ -120,7 +119,7 @@ public sealed class ImageLoaderTests
     {
         using var fetcher = new ImageFetcher(Options.Create(new RouterOptions()));
         var image = new ImagePart(Sent(Convert.ToBase64String(Picture)), 0, 0);
-        var loaded = await new ImageLoader(fetcher, null!, _http, _time).LoadAsync([.. Enumerable.Repeat(image, ImageLimits.Count + 2)], default);
+        var loaded = await new ImageLoader(fetcher, null!, _time).LoadAsync([.. Enumerable.Repeat(image, ImageLimits.Count + 2)], null, default);
         Assert.Equal([0, 1], loaded.Index().Where(one => one.Item.File is null).Select(one => one.Index));
     }
 
@@ -130,7 +129,7 @@ public sealed class ImageLoaderTests
     {
         using var fetcher = new ImageFetcher(Options.Create(new RouterOptions { ImageHosts = _hosts }));
         ImagePart[] asked = [.. sources.Select(source => new ImagePart(source, 0, 0) { IsInQuestion = true })];
-        return [.. (await new ImageLoader(fetcher, null!, _http, _time).LoadAsync(asked, default)).Select(image => image.File!)];
+        return [.. (await new ImageLoader(fetcher, null!, _time).LoadAsync(asked, _reserve, default)).Select(image => image.File!)];
     }
 
     private async Task<string> RefusalAsync(params ImageSource[] sources)
