@@ -8,7 +8,7 @@ using Mesh.Governance.Http;
 using Mesh.Governance.Members;
 using Mesh.Inference;
 using Mesh.Inference.Experts;
-using Mesh.Platform.Network;
+using Mesh.Learning.Pooling;
 using Mesh.Pools;
 using Mesh.Pools.Experts;
 using Mesh.Swarm;
@@ -26,7 +26,6 @@ using Router.Api.Features.Governance.Routing;
 using Router.Api.Protocols.OpenAI.Responses;
 using Router.Api.State;
 using Router.Api.Tests.Features.Learning;
-using Router.Api.Tests.Features.Memory;
 using Router.Api.Tests.Protocols.OpenAI.Responses;
 using Router.Api.Tests.Workers;
 using Router.Api.Workers;
@@ -35,7 +34,7 @@ using ServiceDefaults;
 namespace Router.Api.Tests;
 
 /// <summary>
-/// The router's own pipeline on a free loopback port, over scripted workers and a token loop of the test's.
+/// The router's own pipeline in memory, over scripted workers and a token loop of the test's.
 /// It is seeded: the same requests get the same tokens and experts in every run, also where they bring no seed.
 /// </summary>
 internal sealed partial class RouterHost : IAsyncDisposable
@@ -44,6 +43,7 @@ internal sealed partial class RouterHost : IAsyncDisposable
     private static readonly ConcurrentStack<RouterHost> Idle = [];
 
     private readonly WebApplication _app;
+    private readonly MemoryTransport _transport;
 
     private readonly List<LlamaExpert> _real = [];
     private readonly HashSet<ExpertId> _registered = [];
@@ -54,14 +54,22 @@ internal sealed partial class RouterHost : IAsyncDisposable
     public IReadOnlyList<LlamaExpert> Real => _real;
 
     private RouterHost(WebApplication app, HttpClient client, ScriptedWorkers experts, ScriptedLoop loop) =>
-        (_app, Client, Experts, Loop) = (app, client, experts, loop);
+        (_app, _transport, Client, Experts, Loop) = (app, app.Services.GetRequiredService<MemoryTransport>(), client, experts, loop);
 
     public HttpClient Client { get; private set; }
     public ScriptedWorkers Experts { get; }
     public ExpertDirectory Directory => Services.GetRequiredService<ExpertDirectory>();
     public FakeNode Node => (FakeNode)Services.GetRequiredService<IMeshNode>();
     public ScriptedLoop Loop { get; }
-    public Uri Address => Client.BaseAddress!;
+    /// <summary>For other clients than <see cref="Client"/>. Only now does the router listen there.</summary>
+    public Uri Address
+    {
+        get
+        {
+            _transport.OpenPort();
+            return Client.BaseAddress!;
+        }
+    }
     public ICollection<string> Urls => _app.Urls;
 
     /// <summary>Of gRPC, where the settings opened it.</summary>
@@ -100,7 +108,7 @@ internal sealed partial class RouterHost : IAsyncDisposable
     }
 
     public static Task<RouterHost> StartToysAsync(ScriptedWorkers toys, Action<WebApplicationBuilder>? configure = null, params string[] settings) =>
-        StartAsync(toys, new(), (pool, _) => RealLoop(pool, new()), configure, settings);
+        StartAsync(toys, new(), (pool, time) => RealLoop(pool, new(), time), configure, settings);
 
     /// <summary>Over a token loop of the test's.</summary>
     public static Task<RouterHost> StartAsync(ITokenLoop loop, Action<WebApplicationBuilder>? configure = null, params string[] settings) =>
@@ -117,13 +125,14 @@ internal sealed partial class RouterHost : IAsyncDisposable
     }
 
     private static async Task<RouterHost> StartAsync(
-        ScriptedWorkers experts, ScriptedLoop scripted, TokenLoopFactory loops, Action<WebApplicationBuilder>? configure, string[] settings, Action<WebApplication>? map = null)
+        ScriptedWorkers experts, ScriptedLoop scripted, Func<IExpertPool, TimeProvider, ITokenLoop> loops, Action<WebApplicationBuilder>? configure,
+        string[] settings, Action<WebApplication>? map = null)
     {
-        var app = Build(experts, loops, ["--urls=http://127.0.0.1:0", .. settings], configure);
+        var app = Build(experts, loops, settings, configure);
         if (map is not null)
             TestRoutes.Map(app, map);
         await app.StartAsync();
-        var host = new RouterHost(app, ClientOf(new(app.Urls.First())), experts, scripted);
+        var host = new RouterHost(app, app.CreateClient(), experts, scripted);
         await host.ApplyAsync();
         return host;
     }
@@ -147,44 +156,36 @@ internal sealed partial class RouterHost : IAsyncDisposable
         // On a busy machine, an expert with little weight would miss a deadline, and the probabilities would differ a little.
         if (ensemble.MinimumDeadline == new EnsembleOptions().MinimumDeadline)
             ensemble = ensemble with { MinimumDeadline = TimeSpan.FromMinutes(1) };
-        var host = await StartAsync(experts, new(), (pool, _) => around(RealLoop(pool, ensemble)), builder => builder.Services.AddSingleton(Options.Create(ensemble)), settings);
+        var host = await StartAsync(experts, new(), (pool, time) => around(RealLoop(pool, ensemble, time)), builder => builder.Services.AddSingleton(Options.Create(ensemble)), settings);
         host._real.AddRange(loaded);
         return host;
     }
 
     public static WebApplication Build(ScriptedWorkers experts, ITokenLoop loop, string[] arguments) => Build(experts, (_, _) => loop, arguments, null);
 
-    private static HttpClient ClientOf(Uri address) => new() { BaseAddress = address, Timeout = TimeSpan.FromMinutes(3) };
+    private static EnsembleTokenLoop RealLoop(IExpertPool pool, EnsembleOptions options, TimeProvider time) =>
+        new(pool, options, time, NullLogger<EnsembleTokenLoop>.Instance) { Seeds = new SeededRandom(Seed) };
 
-    private static EnsembleTokenLoop RealLoop(IExpertPool pool, EnsembleOptions options) =>
-        new(pool, options, TimeProvider.System, NullLogger<EnsembleTokenLoop>.Instance) { Seeds = new SeededRandom(Seed) };
-
-    private static WebApplication Build(ScriptedWorkers experts, TokenLoopFactory loops, string[] arguments, Action<WebApplicationBuilder>? configure)
+    private static WebApplication Build(
+        ScriptedWorkers experts, Func<IExpertPool, TimeProvider, ITokenLoop> loopOf, string[] arguments, Action<WebApplicationBuilder>? configure)
     {
-        var builder = RouterBuilder.Create(arguments);
-        builder.Logging.ClearProviders();
-        builder.AddServiceDefaults();
-        experts.AddTo(builder.Services);
-        builder.Services.AddSingleton(loops).AddSingleton<ISpecStore>(new MemoryStore());
-        // Each service gets its own sequence, so draws in the background do not shift those of a request.
-        builder.Services.AddTransient<Random>(_ => new SeededRandom(Seed));
-        builder.AddExperts();
-        builder.Services.AddSingleton<IResponseStore, MemoryResponses>();
-        builder.Services.AddKeyedSingleton<IStateStore, MemoryLearningStore>(IStateStore.Learning);
-        builder.Services.AddSingleton<ISwarmUnits>(services => new LocalSwarm(services.GetRequiredService<IOptions<SwarmOptions>>().Value));
-        builder.Services.AddKeyedSingleton<IStateStore, FakeMemoryStore>(IStateStore.Memories);
-        if (SharedDatabase.IsSet(builder.Configuration))
-            builder.Services.AddKeyedSingleton<IStateStore, MemoryLearningStore>(IStateStore.Access);
-        if (!OperatingSystem.IsLinux())
-            builder.Services.AddSingleton<LocalAccounts, LoopbackAsOwner>();
-        builder.AddRouterApi();
-        builder.Services.AddSingleton<IMeshNode>(new FakeNode());
-        if (builder.Configuration.GetValue<DateTimeOffset?>(StoppedDate.SettingName) is { } date)
-            builder.Services.AddSingleton<TimeProvider>(new StoppedDate { At = date });
-        configure?.Invoke(builder);
-        builder.Logging.ClearProviders();
-        var app = builder.Build();
-        app.MapRouterApi();
+        var app = TestRouter.Build(arguments, builder =>
+        {
+            builder.AddServiceDefaults();
+            experts.AddTo(builder.Services);
+            builder.Services.AddSingleton<TokenLoopFactory>(services => (pool, _) => loopOf(pool, services.GetRequiredService<TimeProvider>()));
+            // Each service gets its own sequence, so draws in the background do not shift those of a request.
+            builder.Services.AddTransient<Random>(_ => new SeededRandom(Seed));
+            builder.Services.AddSingleton<IResponseStore, MemoryResponses>();
+            builder.Services.AddSingleton<ISwarmUnits>(services => new LocalSwarm(services.GetRequiredService<IOptions<SwarmOptions>>().Value));
+            if (SharedDatabase.IsSet(builder.Configuration))
+                builder.Services.AddKeyedSingleton<IStateStore, MemoryLearningStore>(IStateStore.Access);
+        }, builder =>
+        {
+            if (builder.Configuration.GetValue<DateTimeOffset?>(StoppedDate.SettingName) is { } date)
+                builder.Services.AddSingleton<TimeProvider>(new StoppedDate { At = date });
+            configure?.Invoke(builder);
+        });
         app.MapDefaultEndpoints();
         return app;
     }
@@ -231,11 +232,11 @@ internal sealed partial class RouterHost : IAsyncDisposable
     public async Task UnloadAsync(string name)
     {
         Services.GetRequiredService<ModelDirectory>().Unload(name);
-        await Eventually.HoldsAsync(() => Experts[name].IsUnloaded, $"{name} is unloaded");
+        await Signals.UntilAsync(() => Experts[name].IsUnloaded, $"{name} is unloaded");
         await ApplyAsync();
     }
 
-    private Task ShowsAsync(IEnumerable<ScriptedReplica> replicas) => Eventually.HoldsAsync(
+    private Task ShowsAsync(IEnumerable<ScriptedReplica> replicas) => Directory.UntilAsync(
         () => replicas.All(IsShown), "the directory shows the script",
         seen: () => string.Join("; ", replicas.Where(replica => !IsShown(replica)).Take(3).Select(replica => Directory.Find(replica.Id))));
 
@@ -255,7 +256,7 @@ internal sealed partial class RouterHost : IAsyncDisposable
         Client.Dispose();
         if (_storedWhenShared is not null && IsAsStarted)
         {
-            Client = ClientOf(Address);
+            Client = _app.CreateClient();
             Loop.Reset();
             Idle.Push(this);
             return;

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Mesh.Contracts.Experts;
 using Mesh.Ensemble.TokenLoop;
+using Mesh.Testing;
 
 namespace Router.Api.Tests;
 
@@ -45,6 +46,7 @@ internal sealed class ScriptedLoop : ITokenLoop
     {
         lock (_lock)
             _requests.Add(request);
+        Signals.Raise();
         var tokens = Tokens ?? ScriptedWorkers.Tokenizer.Encode(Answer);
         var finished = false;
         try

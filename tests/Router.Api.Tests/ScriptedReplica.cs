@@ -2,6 +2,7 @@ using Mesh.Contracts.Experts;
 using Mesh.Contracts.Labels;
 using Mesh.Ensemble.Experts;
 using Mesh.Simulation.Experts;
+using Mesh.Testing;
 
 namespace Router.Api.Tests;
 
@@ -42,7 +43,15 @@ internal sealed class ScriptedReplica(ExpertId id, ModelCard card, IExpertChanne
     public bool IsGone => _isGone;
 
     /// <summary>The router has had it unloaded.</summary>
-    public bool IsUnloaded { get => _isUnloaded; set => _isUnloaded = value; }
+    public bool IsUnloaded
+    {
+        get => _isUnloaded;
+        set
+        {
+            _isUnloaded = value;
+            Signals.Raise();
+        }
+    }
 
     public bool IsConnected => _connection is { Task.IsCompleted: false };
 
@@ -70,7 +79,9 @@ internal sealed class ScriptedReplica(ExpertId id, ModelCard card, IExpertChanne
     public TaskCompletionSource<string> Connect()
     {
         Load = new();
-        return _connection = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        var connection = _connection = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        Signals.Raise();
+        return connection;
     }
 
     public void Leave()

@@ -20,6 +20,9 @@ public sealed class BackgroundPace(QueueLimits limits, TimeProvider time, Func<Q
     private double _paid;
     private volatile bool _standsStill;
 
+    /// <summary><see cref="Waiting"/> may have changed. It is raised under a lock.</summary>
+    public event Action? Changed;
+
     /// <summary>Rounds that stand still.</summary>
     public int Waiting
     {
@@ -111,6 +114,7 @@ public sealed class BackgroundPace(QueueLimits limits, TimeProvider time, Func<Q
             next.SetResult();
         }
         _standsStill = _waiting.Count > 0;
+        Changed?.Invoke();
     }
 
     /// <summary>False when it was let in already.</summary>

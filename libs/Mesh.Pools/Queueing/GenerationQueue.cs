@@ -11,6 +11,9 @@ public sealed class GenerationQueue(QueueLimits limits, BackgroundPace backgroun
     private readonly Slots _slots = new(limits, limits.ConcurrentGrows ? replicas : null, time);
     private double _meanSeconds = 1;   // of a completion, smoothed; a lost update does no harm
 
+    /// <summary><see cref="Running"/> or <see cref="Waiting"/> may have changed. It is raised under the queue's lock.</summary>
+    public event Action? Changed { add => _slots.Changed += value; remove => _slots.Changed -= value; }
+
     /// <summary>As of now.</summary>
     public QueueLimits Limits => _slots.Limits;
 

@@ -20,6 +20,9 @@ internal sealed class Slots(QueueLimits limits, IExpertPool? replicas, TimeProvi
     private long _number;
     private bool _isWatching;
 
+    /// <inheritdoc cref="GenerationQueue.Changed"/>
+    public event Action? Changed;
+
     /// <summary>As of now. They are worked out once for each list of replicas.</summary>
     public QueueLimits Limits
     {
@@ -197,6 +200,7 @@ internal sealed class Slots(QueueLimits limits, IExpertPool? replicas, TimeProvi
             next.Turn!.SetResult(true);
         }
         _waiting = _line.Waiting;
+        Changed?.Invoke();
     }
 
     /// <summary>A flex request that cannot be paused, such as one on another server, leaves half of the slots to others.</summary>

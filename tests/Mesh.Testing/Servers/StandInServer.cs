@@ -67,6 +67,7 @@ public sealed class StandInServer : IAsyncDisposable
         else
         {
             Calls.Enqueue(call);
+            Signals.Raise();
             await ((Routes.GetValueOrDefault(call.Path) ?? Routes.GetValueOrDefault("*"))?.Invoke(call) ?? call.JsonAsync(new { detail = "Not Found" }, 404));
         }
     }

@@ -17,7 +17,7 @@ public sealed class ExampleEndpointsTests
         await mesh.OnWorker("code", 1).OnMachine("sam", 1, isOwn: true, examples: Five).OnMachine("kim", 2, isOwn: false, examples: Five)
             .OnMachine("lee", 2, isOwn: false, examples: Others).ApplyAsync();
         // Until the worker has hashed its file, every machine may be a replica of it.
-        await Eventually.HoldsAsync(() => mesh.Directory.ExpertOf(ExpertId.Parse("lee")).Value == "kim", "lee is a replica of kim");
+        await mesh.Directory.UntilAsync(() => mesh.Directory.ExpertOf(ExpertId.Parse("lee")).Value == "kim", "lee is a replica of kim");
         Assert.All(["code", "sam"], name => Assert.Empty(mesh.Directory.ExamplesOf(ExpertId.Parse(name))));
         Assert.Equal(Five, await GetAsync(mesh, "lee"));
         Assert.Same(mesh.Directory.ExamplesOf(ExpertId.Parse("kim")), mesh.Directory.ExamplesOf(ExpertId.Parse("lee")));

@@ -206,9 +206,9 @@ public sealed class EverydayCommandTests : PullingTest
     private async Task<Ran> RunAsync(int code, params string[] arguments)
     {
         await using var held = FileLock.TryTake(DataLock.In(Folder.Path));
-        RouterAddress.Write(Folder.Path, Client.BaseAddress!.ToString());
+        RouterAddress.Write(Folder.Path, Address.ToString());
         using var streams = new ScriptedStreams();
-        var command = new CommandLine(Client.BaseAddress.ToString(), Folder.Path) { Variables = { ["HF_HOME"] = Folder.Path, ["HF_ENDPOINT"] = Hub.Url }, Streams = streams };
+        var command = new CommandLine(Address.ToString(), Folder.Path) { Variables = { ["HF_HOME"] = Folder.Path, ["HF_ENDPOINT"] = Hub.Url }, Streams = streams };
         var ran = await command.RunAsync(arguments);
         Assert.True(ran.Code == code, $"{ran}");
         return ran;

@@ -35,7 +35,7 @@ public sealed class ConsensusTests : PanelTest
         await StartAsync();
         Scripts["b"] = Scripts["c"] = async call =>
         {
-            await Eventually.HoldsAsync(() => ChatsOf(First).Length == 3);
+            await Signals.UntilAsync(() => ChatsOf(First).Length == 3);
             await call.AnswerAsync("B");
         };
         var answer = await VoteAsync();
@@ -167,7 +167,7 @@ public sealed class ConsensusTests : PanelTest
         await StartAsync();
         Say("1");
         var asking = PostAsync(Chat, Question, "panel");
-        await Eventually.HoldsAsync(() => ChatsOf(First).Length == 3);
+        await Signals.UntilAsync(() => ChatsOf(First).Length == 3);
         if (halts)
         {
             await Router.Node.HaltAsync("halt", default);

@@ -17,7 +17,7 @@ public sealed class OneModelTests(Browser browser) : ConsoleTest(browser)
         await File.WriteAllTextAsync(catalogue, JsonSerializer.Serialize(new { experts = new[] { entry } }));
         await using var router = await WholeRouter.StartAsync(catalogue);
         await router.AskAsync("/v1/completions", new { prompt = "The", max_tokens = 1 });
-        var page = await OpenAsync(address: router.Client.BaseAddress);
+        var page = await OpenAsync(address: router.Address);
         await Expect(page.Locator("#model option")).ToHaveTextAsync(["heron"]);
         await Expect(Button(page, "Why is the sky blue?")).ToBeVisibleAsync();
         await SetAsync(page, "Temperature", "0");

@@ -62,7 +62,7 @@ public sealed class ServerPageTests(Browser browser) : ConsoleTest(browser)
         await page.Locator("#question").FillAsync("Hi");
         await page.Keyboard.PressAsync("Enter");
         await Expect(page.Locator("#loading")).ToContainTextAsync("If machines race");
-        await Eventually.HoldsAsync(() => slow.Calls.Any(call => call.Path == StandInServer.Chat));
+        await Signals.UntilAsync(() => slow.Calls.Any(call => call.Path == StandInServer.Chat));
         go.SetResult();
         await Expect(page.Locator(".finish")).ToHaveTextAsync("Complete");
         await page.ReloadAsync();

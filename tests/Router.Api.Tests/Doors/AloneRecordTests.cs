@@ -66,7 +66,7 @@ public sealed class AloneRecordTests : IAsyncLifetime
             builder.Services.AddAloneRecords();
         }, $"--Mesh:Data={_data.Path}/sam");
         _door.BeforeRouter = context => context.Items[typeof(DoorRequests)] = "sam";
-        await _door.StartAsync(_home.Client, _home.Node);
+        await _door.StartAsync(_home.Address, _home.Node);
     }
 
     public async Task DisposeAsync()

@@ -70,7 +70,7 @@ internal sealed class CabledDoor : IDoorMachine, IStartupFilter, IAsyncDisposabl
         _running = Task.CompletedTask;
     }
 
-    public async Task<CabledDoor> StartAsync(HttpClient home, FakeNode homeNode)
+    public async Task<CabledDoor> StartAsync(Uri home, FakeNode homeNode)
     {
         var key = Node.Key!.Verifier.Text;
         using SigningKey routerKey = SigningKey.Create("router"), machineKey = SigningKey.Create("sam");
@@ -83,7 +83,7 @@ internal sealed class CabledDoor : IDoorMachine, IStartupFilter, IAsyncDisposabl
         var builder = WebApplication.CreateBuilder(["--urls=http://127.0.0.1:0"]);
         builder.Logging.ClearProviders();
         builder.Services.AddSingleton<IMeshNode>(Node).AddSingleton(TimeProvider.System).AddHttpForwarder().AddSingleton<DoorRelay>();
-        builder.Services.Configure<GovernanceOptions>(options => options.NodeUrls = $"router={home.BaseAddress}");
+        builder.Services.Configure<GovernanceOptions>(options => options.NodeUrls = $"router={home}");
         (_gateway = builder.Build()).Run(async context =>
         {
             if (IsReleasedHome)

@@ -72,7 +72,7 @@ public sealed partial class ContinuedStreamTests(ContinuedStreamTests.Routers ro
         var model = TestData.Family("qwen3");
         await using var door = new CabledDoor();
         await using WholeRouter home = await WholeRouter.StartAsync(model), local = await WholeRouter.StartAsync(door.AddTo, model);
-        await door.StartAsync(home.Client, home.Node);
+        await door.StartAsync(home.Address, home.Node);
         // Random weights would not begin to reason by themselves.
         const string fields = "'model':'qwen3','temperature':0,'max_tokens':16,'reasoning_budget':6,'logit_bias':{'151667':100},";
         Assert.Contains("reasoning_content", await CutEverywhereAsync(door, Chat, fields + Turns + ",'stream_options':{'include_usage':true}"));
@@ -150,7 +150,7 @@ public sealed partial class ContinuedStreamTests(ContinuedStreamTests.Routers ro
         public async Task InitializeAsync()
         {
             (_home, _local) = (await StartAsync("code", _ => { }), await StartAsync("arithmetic", Door.AddTo));
-            await Door.StartAsync(_home.Client, _home.Node);
+            await Door.StartAsync(_home.Address, _home.Node);
         }
 
         public async Task DisposeAsync()

@@ -17,7 +17,7 @@ public sealed class DetachedDoorTests : IAsyncLifetime
         const string noGrace = "--Mesh:Router:ShutdownGrace=00:00:00";
         _home = await RouterHost.StartAsync(_loop, null, $"--Mesh:Data={_data.Path}/home", noGrace);
         _local = await RouterHost.StartAsync(new ScriptedLoop(), _door.AddTo, $"--Mesh:Data={_data.Path}/local", noGrace);
-        await _door.StartAsync(_home.Client, _home.Node);
+        await _door.StartAsync(_home.Address, _home.Node);
     }
 
     public async Task DisposeAsync()

@@ -51,7 +51,7 @@ public sealed class DoorAnswerTests : IAsyncLifetime
     {
         using var stream = await BeginAsync();
         var whole = _line.Client.PostAsJsonAsync(ChatPath, Chat());
-        await Eventually.HoldsAsync(() => _router.Loop.Requests.Count == 2);
+        await Signals.UntilAsync(() => _router.Loop.Requests.Count == 2);
         (atRouter ? _router.Node : _line.Node).Configuration = _line.Node.Configuration! with { Machines = null };
         Assert.Equal("machine_revoked", await CodeAsync(whole));
         await Assert.ThrowsAnyAsync<IOException>(() => stream.ReadToEndAsync().WaitAsync(Limit));

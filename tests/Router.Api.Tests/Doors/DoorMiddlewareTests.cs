@@ -102,7 +102,7 @@ public sealed class DoorMiddlewareTests : IAsyncLifetime
     {
         _home = await RouterHost.StartAsync(new ScriptedWorkers("beta", "delta"));
         _local = await RouterHost.StartAsync(new ScriptedLoop(), _door.AddTo);
-        await _door.StartAsync(_home.Client, _home.Node);
+        await _door.StartAsync(_home.Address, _home.Node);
     }
 
     public async Task DisposeAsync()

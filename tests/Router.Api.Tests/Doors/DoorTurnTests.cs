@@ -17,7 +17,7 @@ public sealed class DoorTurnTests
             foreach (var client in new[] { script, script, script, script, person })
             {
                 asked.Add(client.BeginAsync("/v1/completions", $$""" "prompt":"Hi","max_tokens":{{(client == person ? 2 : 5)}} """));
-                await Eventually.HoldsAsync(() => queue.Waiting == asked.Count);
+                await queue.UntilAsync(() => queue.Waiting == asked.Count);
             }
 
         Assert.All(await Task.WhenAll(asked), response => response.EnsureSuccessStatusCode());

@@ -137,7 +137,7 @@ public sealed class LostHomeTests : IAsyncLifetime
     [Theory, InlineData("lacks the model"), InlineData("released home"), InlineData("not own")]
     public async Task A_stream_that_nobody_can_continue_ends_with_the_error_event_of_its_API(string why)
     {
-        await using var bare = why == "not own" ? await new CabledDoor().StartAsync(_home.Client, _home.Node) : null;
+        await using var bare = why == "not own" ? await new CabledDoor().StartAsync(_home.Address, _home.Node) : null;
         var door = bare ?? _door;
         (door.CanAnswer, door.IsReleasedHome) = (why != "lacks the model", why == "released home");
         _loop.Answer = string.Join(' ', Enumerable.Range(0, 100));
@@ -196,7 +196,7 @@ public sealed class LostHomeTests : IAsyncLifetime
         _home = await RouterHost.StartAsync(_loop, builder =>
             builder.Services.AddSingleton(services => ActivatorUtilities.CreateInstance<AnswerBuffers>(services, _pings)));
         _local = await RouterHost.StartAsync(new ScriptedLoop(), _door.AddTo);
-        await _door.StartAsync(_home.Client, _home.Node);
+        await _door.StartAsync(_home.Address, _home.Node);
     }
 
     public async Task DisposeAsync()

@@ -64,7 +64,7 @@ public sealed class ParkedExpertTests
         var audited = references.Find(First.ReplicaOf(Alpha));
         var none = await Assert.ThrowsAsync<NoEqualModelException>(() => references.OpenAsync(audited, 8, null, default));
         Assert.Equal("not-loaded", none.Reason);
-        await Eventually.HoldsAsync(() => router.Directory.Find(Second.ReplicaOf(Alpha))?.State == ExpertState.Ready, "the other worker has it");
+        await router.Directory.UntilAsync(() => router.Directory.Find(Second.ReplicaOf(Alpha))?.State == ExpertState.Ready, "the other worker has it");
 
         T Create<T>(params object[] parts) => ActivatorUtilities.CreateInstance<T>(router.Services, parts);
     }

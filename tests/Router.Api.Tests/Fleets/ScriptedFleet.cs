@@ -28,6 +28,6 @@ internal static class ScriptedFleet
                 router.Experts.Add(copy);
             }
         await router.Directory.SetFleetWorkersAsync(workers, default);
-        await Eventually.HoldsAsync(() => router.Directory.Now.All.All(row => row.Card is not null), "the workers have read the headers");
+        await router.Directory.UntilAsync(() => router.Directory.Now.All.All(row => row.Card is not null), "the workers have read the headers");
     }
 }

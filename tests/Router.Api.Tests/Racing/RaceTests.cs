@@ -107,11 +107,11 @@ public sealed class RaceTests(ThinkingModel model) : ThinkersTest(model)
         foreach (var one in Thinkers)
             (one.Script, one.Before) = (Thinker.TokensOf(Short), (n, stop) => n == 2 ? go.Task.WaitAsync(stop) : Task.CompletedTask);
         var racing = AskAsync();
-        await Eventually.HoldsAsync(() => Thinkers.All(one => one.Sessions == 1));
+        await Signals.UntilAsync(() => Thinkers.All(one => one.Sessions == 1));
         // A race adds no demand, so it wakes no fleet.
         Assert.Equal((1, 1), (Router.Pool.Queue.Running, Router.Services.GetRequiredService<ModelDirectory>().Demand.Read().Requests));
         var others = Thinkers[1..].Select(one => AskAsync("\"n\": 1", one.Expert.Value, question: "Other")).ToArray();
-        await Eventually.HoldsAsync(() => Thinkers.Sum(one => one.Asked) == 7 && Thinkers.Sum(one => one.Sessions) == 4);
+        await Signals.UntilAsync(() => Thinkers.Sum(one => one.Asked) == 7 && Thinkers.Sum(one => one.Sessions) == 4);
         go.SetResult();
         await Task.WhenAll(others);
         var answer = await racing;
@@ -127,7 +127,7 @@ public sealed class RaceTests(ThinkingModel model) : ThinkersTest(model)
         await Eventually.HoldsAsync(() => Router.Pool.Experts.Peers.Length == 2);
         Array.ForEach(Thinkers, one => one.Say(Short, stall: 0));
         _ = AskAsync();
-        await Eventually.HoldsAsync(() => Thinkers.Sum(one => one.Sessions) == 2);
+        await Signals.UntilAsync(() => Thinkers.Sum(one => one.Sessions) == 2);
         var extra = Thinkers.Single(one => Router.Experts[one.Expert.Value].Load.IsLent);
         extra.Say("<think>Mine.</think>Here");
         Assert.Equal("Here", At(await AskAsync("\"n\": 1", question: "Other"), Content));
@@ -156,9 +156,9 @@ public sealed class RaceTests(ThinkingModel model) : ThinkersTest(model)
     {
         await StartAsync();
         Lead(2, Short);
-        Thinkers[2].Before = (n, stop) => n > 0 ? Task.CompletedTask : Eventually.HoldsAsync(() => Thinkers[0] is { Asked: 1, Sessions: 0 }).WaitAsync(stop);
+        Thinkers[2].Before = (n, stop) => n > 0 ? Task.CompletedTask : Signals.UntilAsync(() => Thinkers[0] is { Asked: 1, Sessions: 0 }).WaitAsync(stop);
         var racing = AskAsync();
-        await Eventually.HoldsAsync(() => Thinkers.All(one => one.Sessions == 1));
+        await Signals.UntilAsync(() => Thinkers.All(one => one.Sessions == 1));
         Router.Experts["alpha"].Load.IsLeaving = true;
         Assert.Equal("alpha yielded, m1 thinking, m2 ended*, m3 thinking", SamplesOf(await racing));
     }
@@ -221,7 +221,7 @@ public sealed class RaceTests(ThinkingModel model) : ThinkersTest(model)
         await StartAsync();
         Array.ForEach(Thinkers, one => one.Say(Long, stall: 3));
         var asking = Router.PostAsync("/v1/chat/completions", BodyOf(Race));
-        await Eventually.HoldsAsync(() => Thinkers.All(one => one.Sessions == 1));
+        await Signals.UntilAsync(() => Thinkers.All(one => one.Sessions == 1));
         await Router.Node.HaltAsync("halt", default);
         Assert.Contains("mesh_halted", (await RouterHost.ErrorAsync(await asking, 503)).ToString());
         Assert.All(Thinkers, one => Assert.Equal(0, one.Sessions));

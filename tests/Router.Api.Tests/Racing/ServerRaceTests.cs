@@ -83,7 +83,7 @@ public sealed class ServerRaceTests : ServerTest, IAsyncLifetime
         foreach (var (server, script) in _servers.Where((_, i) => i != winner).Zip(losing))
             server.Routes[Chat] = async call =>
             {
-                await Eventually.HoldsAsync(() => _servers.All(one => ChatsOf(one).Length > 0));
+                await Signals.UntilAsync(() => _servers.All(one => ChatsOf(one).Length > 0));
                 await script(call);
                 Interlocked.Increment(ref ended);
             };
@@ -116,7 +116,7 @@ public sealed class ServerRaceTests : ServerTest, IAsyncLifetime
         foreach (var server in _servers)
             server.Routes[Chat] = call => $"{call.Body["model"]}" == "other" ? call.StallAsync() : ThinkAsync(call, "Yes");
         _ = PostAsync(Chat, Question, "other");
-        await Eventually.HoldsAsync(() => ChatsOf(First).Length == 1);
+        await Signals.UntilAsync(() => ChatsOf(First).Length == 1);
         Lead(1, call => ThinkAsync(call, "Yes"), racers: 3);
         // Only the first sample may share a server, as any request may.
         var samples = (await AskAsync(Chat, Question))[0]["mesh"]!["race"]!["samples"]!.AsArray();
@@ -173,7 +173,7 @@ public sealed class ServerRaceTests : ServerTest, IAsyncLifetime
             };
         _servers[winner].Routes[Chat] = async call =>
         {
-            await Eventually.HoldsAsync(() => _servers.Sum(server => ChatsOf(server).Length) >= before + racers);
+            await Signals.UntilAsync(() => _servers.Sum(server => ChatsOf(server).Length) >= before + racers);
             await script(call);
         };
     }

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
 using Mesh.Ensemble.Experts;
+using Mesh.Testing;
 
 namespace Router.Api.Tests.Racing;
 
@@ -38,7 +39,10 @@ internal sealed class Thinker(string name) : IExpertChannel
         var (end, script) = (request.Position + request.TokenCount, Script);
         // A session that comes from another replica brings the start of its answer.
         if (!_starts.ContainsKey(request.Session) && _starts.TryAdd(request.Session, StartIn(request.Tokens, script)))
+        {
             Interlocked.Increment(ref _asked);
+            Signals.Raise();
+        }
         var written = end - _starts.GetValueOrDefault(request.Session, end);
         await (Before?.Invoke(written - request.Drafts, cancellationToken) ?? Task.CompletedTask);
         reply.Reset(request.Session, request.Turn);
@@ -48,7 +52,11 @@ internal sealed class Thinker(string name) : IExpertChannel
             reply.AddDistribution().Add(n < script.Length ? script[n] : End, 0);
     }
 
-    public void Release(SessionId session) => _starts.TryRemove(session, out _);
+    public void Release(SessionId session)
+    {
+        _starts.TryRemove(session, out _);
+        Signals.Raise();
+    }
 
     private static int StartIn(ReadOnlySpan<int> text, int[] script)
     {

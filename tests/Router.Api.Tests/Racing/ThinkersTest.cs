@@ -60,7 +60,7 @@ public abstract class ThinkersTest(ThinkingModel model) : IClassFixture<Thinking
             thinker.Before = async (n, stop) =>
             {
                 if (n == 0)
-                    await Eventually.HoldsAsync(() => Thinkers.Sum(one => one.Asked) >= earlier + sessions).WaitAsync(stop);
+                    await Signals.UntilAsync(() => Thinkers.Sum(one => one.Asked) >= earlier + sessions).WaitAsync(stop);
                 await (before?.Invoke(n, stop) ?? Task.CompletedTask);
             };
         }

@@ -78,7 +78,7 @@ public sealed class ServerFailureTests : ServerTest
         First.Routes[path] = call => call.StallAsync();
         await AddBothAsync();
         var asking = PostAsync(path, path == Chat ? Question : """ "input": "Hi" """);
-        await Eventually.HoldsAsync(() => First.Calls.Any(call => call.Path == path));
+        await Signals.UntilAsync(() => First.Calls.Any(call => call.Path == path));
         if (halts)
         {
             await Router.Node.HaltAsync("halt", default);

@@ -114,7 +114,7 @@ public sealed class ServerListTests : ServerTest
 
         await using var other = await RouterHost.StartAsync(new ScriptedWorkers("delta"));
         await other.AskAsync("/mesh/experts", new { id = "back", model_path = $"server:{Router.Address}" });
-        await Eventually.HoldsAsync(() => other.Directory.Find(ExpertId.Parse("back.gamma")) is { State: ExpertState.Ready });
+        await other.Directory.UntilAsync(() => other.Directory.Find(ExpertId.Parse("back.gamma")) is { State: ExpertState.Ready });
         await AddAsync("other", $"{other.Address}");
         Assert.Equal(["other.mesh", "delta"], (await NamesAsync()).Except(Own));
         Assert.Equal(other.Loop.Answer, await TextAsync("delta"));

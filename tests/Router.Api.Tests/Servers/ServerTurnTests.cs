@@ -13,7 +13,7 @@ public sealed class ServerTurnTests : ServerTest
         First.Routes[Chat] = Second.Routes[Chat] = call => call.StallAsync();
         await AddBothAsync();
         var asked = PostAsync(Chat, Question);
-        await Eventually.HoldsAsync(() => ChatsOf(First).Length + ChatsOf(Second).Length == 1);
+        await Signals.UntilAsync(() => ChatsOf(First).Length + ChatsOf(Second).Length == 1);
         var listed = Assert.Single((await Router.Client.RunningAsync()).Requests);
         Assert.Equal(RequestState.Running, listed.State);
 
@@ -44,7 +44,7 @@ public sealed class ServerTurnTests : ServerTest
         {
             var fields = $$""" "model":"model","messages":[{"role":"user","content":"{{(key == person ? "person" : "script")}}"}] """;
             asked.Add(router.Client.BeginAsync(Chat, fields, ("x-api-key", key)));
-            await Eventually.HoldsAsync(() => ChatsOf(First).Length == 1);
+            await Signals.UntilAsync(() => ChatsOf(First).Length == 1);
             await Eventually.AnswersAsync(
                 async () => (await admin.RunningAsync()).Requests.Count(one => one is { State: RequestState.Waiting }) == asked.Count - 1, "it waits");
         }

@@ -31,7 +31,7 @@ public sealed class BackgroundTests
         var (queue, pace) = (router.Pool.Queue, router.Pool.Queue.Background);
         var user = await queue.EnterAsync(1, default);
         var asked = Endpoints.Select(e => router.Client.PostAsJsonAsync(e.Path, e.Body)).ToList();
-        await Eventually.HoldsAsync(() => pace.Waiting == Endpoints.Length + 1);    // of two texts each waits
+        await pace.UntilAsync(() => pace.Waiting == Endpoints.Length + 1);    // of two texts each waits
         Assert.Equal((1, 0, 0), (queue.Running, queue.Waiting, router.Experts.Toys.Sum(t => t.Steps)));
         (await queue.EnterAsync(1, default)).Dispose();                  // another user does not wait for it
         Assert.DoesNotContain(asked, a => a.IsCompleted);
@@ -51,7 +51,7 @@ public sealed class BackgroundTests
         var first = router.Client.PostAsJsonAsync(path, body);
         using var leave = new CancellationTokenSource();
         var second = router.Client.PostAsJsonAsync(path, body, leave.Token);
-        await Eventually.HoldsAsync(() => pace.Waiting == 2);
+        await pace.UntilAsync(() => pace.Waiting == 2);
         using (var third = await router.Client.PostAsJsonAsync(path, body))
         {
             Assert.NotNull(third.Headers.RetryAfter);
@@ -59,7 +59,7 @@ public sealed class BackgroundTests
         }
         await leave.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => second);
-        await Eventually.HoldsAsync(() => pace.Waiting == 1);
+        await pace.UntilAsync(() => pace.Waiting == 1);
         await router.Node.HaltAsync("halt", default);
         Assert.Equal("mesh_halted", (await RouterHost.ErrorAsync(await first, 503)).GetProperty("code").GetString());
         Assert.Equal("mesh_halted", (await RouterHost.ErrorAsync(await router.Client.PostAsJsonAsync(path, body), 503)).GetProperty("code").GetString());
@@ -94,8 +94,8 @@ public sealed class BackgroundTests
         // Either stream takes less than a second, so each waits for the other: else one may be over before the other moves.
         order.After = (isUsers, tokens) => (isUsers, tokens) switch
         {
-            (false, 3) => Eventually.HoldsAsync(() => queue.Running == 1),
-            (true, 1) => Eventually.HoldsAsync(() => pace.Waiting == 1),
+            (false, 3) => queue.UntilAsync(() => queue.Running == 1),
+            (true, 1) => pace.UntilAsync(() => pace.Waiting == 1),
             (true, UsersTokens / 2) => Eventually.HoldsAsync(() => order.Own > 3),
             _ => Task.CompletedTask,
         };

@@ -131,7 +131,7 @@ public sealed class EarnedVoteTests : IAsyncLifetime
         {
             var ids = voters.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(name => ExpertId.Parse(name)).ToList();
             _router.Node.Configuration = new MeshConfiguration { Mesh = "test", Version = version }.WithVoters(ids);
-            await Eventually.HoldsAsync(() => _router.Directory.Now.Wanted.Voters.SequenceEqual(ids));
+            await _router.Directory.UntilAsync(() => _router.Directory.Now.Wanted.Voters.SequenceEqual(ids));
             Assert.Equal(ids.Count == 0 ? "large" : voters, await WritersAsync());
         }
     }

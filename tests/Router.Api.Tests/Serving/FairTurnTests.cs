@@ -37,7 +37,7 @@ public sealed class FairTurnTests : IDisposable
         {
             var running = await router.Pool.Queue.EnterAsync(1, default);
             var flood = PostAsync(router, Script, path, fields);
-            await Eventually.HoldsAsync(() => router.Pool.Queue.Waiting == 1);
+            await router.Pool.Queue.UntilAsync(() => router.Pool.Queue.Waiting == 1);
 
             var person = PostAsync(router, _person, path, fields);
 
@@ -59,7 +59,7 @@ public sealed class FairTurnTests : IDisposable
             return [text.Length];
         };
         var flood = PostAsync(router, Script, "/v1/embeddings", $$""" "input":[{{string.Join(',', Enumerable.Repeat("[5]", 200))}}] """);
-        await Eventually.HoldsAsync(() => queue.Running == 1);
+        await queue.UntilAsync(() => queue.Running == 1);
 
         (await PostAsync(router, _person, "/v1/embeddings", """ "input":[[5,6]] """)).EnsureSuccessStatusCode();
 
@@ -105,7 +105,7 @@ public sealed class FairTurnTests : IDisposable
             loop.Interrupt = () =>
             {
                 person = PostAsync(router, fields.Contains("flex") ? Script : _person, "/v1/completions", """ "prompt":"2 + 2 =","max_tokens":4 """);
-                return Eventually.HoldsAsync(() => router.Pool.Queue.Waiting == 1);
+                return router.Pool.Queue.UntilAsync(() => router.Pool.Queue.Waiting == 1);
             };
 
             Assert.Equal(alone, await TextAsync(PostAsync(router, Script, "/v1/completions", fields)));

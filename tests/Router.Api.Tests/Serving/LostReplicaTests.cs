@@ -61,7 +61,7 @@ public sealed class LostReplicaTests
 
         var other = _workers.Replicas.Single(replica => replica.Id.Value != loaded);
         router.Services.GetRequiredService<Residency>().Unload([other.Id]);
-        await Eventually.HoldsAsync(() => other.IsUnloaded, "one replica is unloaded");
+        await Signals.UntilAsync(() => other.IsUnloaded, "one replica is unloaded");
         return router;
     }
 

@@ -27,7 +27,7 @@ public sealed class OwnModelTests
         await using var router = await StartBundledAsync(Bundled);
         var own = await AddAsync(router, "Own-1.5B.gguf");
         Assert.Equal(own.Value, MembersOf(router));
-        await Eventually.HoldsAsync(() => Six.Split(' ').All(name => router.Experts[name].IsUnloaded));
+        await Signals.UntilAsync(() => Six.Split(' ').All(name => router.Experts[name].IsUnloaded));
         Assert.Equal("own-1.5b", await ListAsync(router, "/mesh/experts", "experts", "name"));
         Assert.Equal(own, Assert.Single(ActivatorUtilities.CreateInstance<MachineNeeds>(router.Services).Rank()!.Experts).Spec.Id);
 
@@ -39,7 +39,7 @@ public sealed class OwnModelTests
 
         await router.Directory.RemoveAsync(own, default);
         Assert.Equal(Six, MembersOf(router));
-        await Eventually.HoldsAsync(() => Six.Split(' ').All(name => !router.Experts[name].IsUnloaded));
+        await Signals.UntilAsync(() => Six.Split(' ').All(name => !router.Experts[name].IsUnloaded));
     }
 
     [Fact]

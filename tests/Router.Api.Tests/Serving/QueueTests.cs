@@ -18,9 +18,9 @@ public sealed class QueueTests
         await using var router = await RouterHost.StartAsync(loop: loop, settings: ["--Mesh:Router:MaxConcurrent=1", "--Mesh:Router:MaxChoices=1", "--Mesh:Router:MaxQueued=1"]);
         var queue = router.Pool.Queue;
         var first = router.Client.PostAsJsonAsync(Path, Hello);
-        await Eventually.HoldsAsync(() => queue.Running == 1);
+        await queue.UntilAsync(() => queue.Running == 1);
         var second = router.Client.PostAsJsonAsync(Path, Hello);
-        await Eventually.HoldsAsync(() => queue.Waiting == 1);
+        await queue.UntilAsync(() => queue.Waiting == 1);
 
         using var third = await router.Client.PostAsJsonAsync(Path, Hello);
         Assert.InRange(third.Headers.RetryAfter!.Delta!.Value.TotalSeconds, 1, 60);
@@ -82,7 +82,7 @@ public sealed class QueueTests
         await using var router = await RouterHost.StartAsync(loop: loop,
             settings: ["--Mesh:Router:MaxConcurrent=1", "--Mesh:Router:MaxChoices=1", "--Mesh:Router:QueueTimeout=00:00:00.05"]);
         var first = router.Client.PostAsJsonAsync(Path, Hello);
-        await Eventually.HoldsAsync(() => router.Loop.Requests.Count == 1);
+        await Signals.UntilAsync(() => router.Loop.Requests.Count == 1);
         await RouterHost.ErrorAsync(await router.Client.PostAsJsonAsync(Path, Hello), 429);
         release.SetResult();
         Assert.True((await first).IsSuccessStatusCode);
@@ -95,7 +95,7 @@ public sealed class QueueTests
         await using var router = await RouterHost.StartAsync(loop: loop, settings: ["--Mesh:Router:MaxConcurrent=1", "--Mesh:Router:MaxChoices=1"]);
         using var leave = new CancellationTokenSource();
         var asked = router.Client.PostAsJsonAsync(Path, new { model = "mesh", messages = new[] { new { role = "user", content = "Hi" } }, stream }, leave.Token);
-        await Eventually.HoldsAsync(() => router.Loop.Requests.Count == 1);
+        await Signals.UntilAsync(() => router.Loop.Requests.Count == 1);
         await leave.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => asked);
         await loop.Abandoned.Task.WaitAsync(TimeSpan.FromMinutes(1));

@@ -1,19 +1,15 @@
 using System.Net.Http.Json;
 using System.Text.Json;
 using Mesh.Governance.Http;
-using Mesh.Pools.Experts;
+using Mesh.Runner;
 using Mesh.Testing;
 using Mesh.Testing.Governance;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Router.Api.Protocols.OpenAI.Responses;
-using Router.Api.State;
-using Router.Api.Tests.Features.Learning;
-using Router.Api.Tests.Features.Memory;
 using Router.Api.Tests.Protocols.OpenAI.Responses;
 using Router.Api.Tests.Workers;
-using Router.Api.Workers;
 using Router.Api.Workers.Actors;
 
 namespace Router.Api.Tests.Serving;
@@ -21,7 +17,9 @@ namespace Router.Api.Tests.Serving;
 /// <summary>A router with its registry, and a worker with llama.cpp, in this process. Only the sidecars are left out.</summary>
 internal sealed class WholeRouter(WorkerHost worker, WebApplication router, TemporaryFolder data) : IAsyncDisposable
 {
-    public HttpClient Client { get; } = new() { BaseAddress = new(router.Urls.First()), Timeout = TimeSpan.FromMinutes(3) };
+    public HttpClient Client { get; } = router.CreateClient();
+
+    public Uri Address => router.OpenPort();
 
     public FakeNode Node => (FakeNode)router.Services.GetRequiredService<IMeshNode>();
 
@@ -33,18 +31,8 @@ internal sealed class WholeRouter(WorkerHost worker, WebApplication router, Temp
         var data = new TemporaryFolder();
         settings = [$"--Mesh:Models={models}", $"--Mesh:Data={data.Path}", "--Mesh:Worker:Standby=false", .. settings];
         var worker = await WorkerHost.StartAsync(null, settings);
-        var builder = RouterBuilder.Create(["--urls=http://127.0.0.1:0", .. settings]);
-        builder.Services.AddSingleton<IActorCalls>(new LocalSidecar(worker)).AddSingleton<ISpecStore>(new MemoryStore())
-            .AddKeyedSingleton<IStateStore, MemoryLearningStore>(IStateStore.Learning);
-        builder.AddExperts();
-        builder.Services.AddKeyedSingleton<IStateStore, FakeMemoryStore>(IStateStore.Memories).AddSingleton<IResponseStore, MemoryResponses>();
-        builder.AddRouterApi();
-        builder.Services.AddSingleton<IMeshNode>(new FakeNode());
-        builder.Logging.ClearProviders();
-        configure(builder);
-        var router = builder.Build();
-        router.MapRouterApi();
-        await router.StartAsync();
+        var router = await TestRouter.StartAsync(
+            settings, builder => builder.Services.AddSingleton<IActorCalls>(new LocalSidecar(worker)).AddSingleton<IResponseStore, MemoryResponses>(), configure);
         return new(worker, router, data);
     }
 

@@ -1,7 +1,8 @@
 using System.Net.Http.Json;
 using Mesh.Contracts.Experts;
 using Mesh.Inference.Experts;
-using Mesh.Testing;
+using Mesh.Inference.Images;
+using Mesh.Templates.Syntax;
 using Mesh.Testing.Models;
 using Mesh.Testing.Servers;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -50,7 +51,7 @@ public sealed class SourceMesh : IAsyncLifetime
         await llama.ReadyAsync();
         var url = source == Source.LlamaServer ? llama.Url : await WithoutCountsAsync(llama);
         var router = Keep(await RouterHost.StartAsync(workers, null, $"--Mesh:Models=server:{url}"));
-        await Eventually.HoldsAsync(() => router.Directory.Now.All.Any(row => row.State == ReplicaState.Ready));
+        await router.Directory.UntilAsync(() => router.Directory.Now.All.Any(row => row.State == ReplicaState.Ready));
         return router;
     }
 

@@ -72,7 +72,7 @@ internal sealed class DirectoryHost : ILogger<ReplicaTable>, IAsyncDisposable
 
     public async Task<ExpertStatus> ReachesAsync(string name, ExpertState state)
     {
-        await Eventually.HoldsAsync(() => Directory.List().Any(e => e.Id.Value == name && e.State == state), $"'{name}' is {state}", seen: () => $"It is {Status(name)}.");
+        await Directory.UntilAsync(() => Directory.List().Any(e => e.Id.Value == name && e.State == state), $"'{name}' is {state}", seen: () => $"It is {Status(name)}.");
         return Status(name);
     }
 

@@ -56,7 +56,7 @@ public sealed class ExpertDirectoryTests
             // Its header may be read already, while its load has not begun.
             var registered = await host.Directory.RegisterAsync(WorkerHost.Spec("code"), default);
             Assert.True(registered.State is ExpertState.Loading or ExpertState.Unloaded, $"{registered}");
-            await Eventually.HoldsAsync(() => host.Directory.Find(registered.Id)?.State == ExpertState.Loading);
+            await host.Directory.UntilAsync(() => host.Directory.Find(registered.Id)?.State == ExpertState.Loading);
             loading.SetResult();
             await host.Directory.RegisterAsync(WorkerHost.Spec("lexicon"), default);
             await host.HasPeersAsync("unix", "code", "lexicon");

@@ -71,7 +71,7 @@ public sealed class ReplicaGroupsTests
         Assert.Equal(name, mesh.Directory.ExpertOf(copy).Value);
 
         hashing.SetResult();
-        await Eventually.HoldsAsync(() => !mesh.Directory.Now.Groups.IsUndecided(copy));
+        await mesh.Directory.UntilAsync(() => !mesh.Directory.Now.Groups.IsUndecided(copy));
         Assert.Equal([$"{name}@{copy}"], await mesh.VotersAsync(name));
     }
 

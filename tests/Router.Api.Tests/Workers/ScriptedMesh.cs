@@ -1,9 +1,12 @@
 using System.Net.Http.Json;
 using System.Text.Json;
 using Mesh.Contracts.Experts;
+using Mesh.Ensemble.Gating;
 using Mesh.Governance.Http;
 using Mesh.Governance.Members;
+using Mesh.Inference.Tokenizer;
 using Mesh.Pools.Experts;
+using Mesh.Pools.Questions;
 using Mesh.Simulation.Experts;
 using Mesh.Testing;
 using Mesh.Testing.Governance;
@@ -11,11 +14,8 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Router.Api.Features;
-using Router.Api.State;
 using Router.Api.Tests.Features.Governance;
-using Router.Api.Tests.Features.Learning;
-using Router.Api.Tests.Features.Memory;
-using Router.Api.Workers;
+using SelfPrompt.Agent.Runs.Children;
 
 namespace Router.Api.Tests.Workers;
 
@@ -28,7 +28,7 @@ internal sealed class ScriptedMesh : IAsyncDisposable
     private readonly TemporaryFolder _data = new();
     private WebApplication _router = null!;
 
-    public HttpClient Client { get; } = new() { Timeout = TimeSpan.FromMinutes(3) };
+    public HttpClient Client { get; private set; } = null!;
 
     public GateStore Gates { get; } = new();
 
@@ -47,18 +47,10 @@ internal sealed class ScriptedMesh : IAsyncDisposable
     public static async Task<ScriptedMesh> StartAsync(params string[] settings)
     {
         var mesh = new ScriptedMesh();
-        var builder = RouterBuilder.Create(["--urls=http://127.0.0.1:0", $"--Mesh:Data={mesh._data.Path}", "--Mesh:OwnWorkers=true", .. settings]);
-        mesh._workers.AddTo(builder.Services);
-        builder.Services.AddSingleton<ISpecStore>(new MemoryStore()).AddKeyedSingleton<IStateStore, MemoryLearningStore>(IStateStore.Learning);
-        builder.AddExperts();
-        builder.Services.AddKeyedSingleton<IStateStore, FakeMemoryStore>(IStateStore.Memories);
-        builder.AddRouterApi();
-        builder.Services.AddSingleton<IMeshNode>(new FakeNode()).AddSingleton<IArtifactSource>(mesh.Gates);
-        builder.Logging.ClearProviders();
-        mesh._router = builder.Build();
-        mesh._router.MapRouterApi();
-        await mesh._router.StartAsync();
-        mesh.Client.BaseAddress = new(mesh._router.Urls.First());
+        mesh._router = await TestRouter.StartAsync(
+            [$"--Mesh:Data={mesh._data.Path}", "--Mesh:OwnWorkers=true", .. settings],
+            builder => mesh._workers.AddTo(builder.Services), builder => builder.Services.AddSingleton<IArtifactSource>(mesh.Gates));
+        mesh.Client = mesh._router.CreateClient();
         return mesh;
     }
 

@@ -76,10 +76,10 @@ public sealed class WorkerReplicaHostTests
         var loaded = new TaskCompletionSource();
         await using var worker = await WorkerHost.StartAsync(new InstantLoader { LoadGate = _ => loaded.Task });
         await using var host = await DirectoryHost.StartAsync(worker, Checkout.Model("unix"));
-        await Eventually.HoldsAsync(() => host.Directory.Now.All.Single().State == ReplicaState.Loading);
+        await host.Directory.UntilAsync(() => host.Directory.Now.All.Single().State == ReplicaState.Loading);
         await host.Node.HaltAsync("one", default);
         loaded.SetResult();
-        await Eventually.HoldsAsync(() => host.Directory.Now.All.Single().State == ReplicaState.Connecting);
+        await host.Directory.UntilAsync(() => host.Directory.Now.All.Single().State == ReplicaState.Connecting);
         Assert.False(worker.Experts.Find(ExpertId.Parse("unix"))!.HasStreams);
         if (!resumes)
             return;
@@ -147,7 +147,7 @@ public sealed class WorkerReplicaHostTests
         host.Sidecar.AreReleased = isReleased;
         await Eventually.HoldsAsync(() => host.Table.Workers.Count == 1);
         await host.Directory.RegisterAsync(spec, default);
-        await Eventually.HoldsAsync(() => host.Directory.Now.All.Single().State == ReplicaState.Loading);
+        await host.Directory.UntilAsync(() => host.Directory.Now.All.Single().State == ReplicaState.Loading);
         var asked = host.Sidecar.Descriptions;
         ((IProgress<float>)worker.Experts.Find(spec.Id)!).Report(0.75f);
         await Eventually.HoldsAsync(() => host.Status("unix").Progress == 0.75f);

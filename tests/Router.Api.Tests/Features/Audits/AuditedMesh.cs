@@ -2,20 +2,16 @@ using System.Net.Http.Json;
 using System.Text.Json;
 using Mesh.Contracts.Experts;
 using Mesh.Fieldprint.Records;
-using Mesh.Governance.Http;
 using Mesh.Pools.Experts;
 using Mesh.Runner.Experts;
+using Mesh.Templates.Syntax;
 using Mesh.Testing;
-using Mesh.Testing.Governance;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Router.Api.Features.Audits;
-using Router.Api.State;
-using Router.Api.Tests.Features.Learning;
 using Router.Api.Tests.Features.Memory;
 using Router.Api.Tests.Workers;
-using Router.Api.Workers;
 using Router.Api.Workers.Actors;
 
 namespace Router.Api.Tests.Features.Audits;
@@ -39,23 +35,13 @@ internal sealed class AuditedMesh : IAsyncDisposable
             await WorkerHost.StartAsync(loader, ["--Mesh:Worker:Name=stranger", .. settings]),
             await WorkerHost.StartAsync(null, ["--Mesh:Worker:Name=other", .. settings]));
         mesh._stranger.Unsigned = unsigned;
-        var builder = RouterBuilder.Create(
-            ["--urls=http://127.0.0.1:0", $"--Mesh:Models={Checkout.Model("code")}", $"--Mesh:Data={mesh._data.Path}", "--Mesh:Fieldprint:FirstAudits=4", "--Mesh:WatchInterval=00:00:00.050", .. settings]);
-        builder.Services.AddSingleton<IActorCalls>(new LocalSidecar(mesh._stranger, mesh._other))
-            .AddSingleton<ISpecStore>(new MemoryStore()).AddKeyedSingleton<IStateStore, MemoryLearningStore>(IStateStore.Learning);
-        builder.AddExperts();
-        builder.Services.AddAudits();
-        builder.Services.AddKeyedSingleton<IStateStore, FakeMemoryStore>(IStateStore.Memories);
-        builder.AddRouterApi();
-        builder.Services.AddSingleton<IMeshNode>(new FakeNode());
-        builder.Logging.ClearProviders();
-        mesh._router = builder.Build();
-        mesh._router.MapRouterApi();
-        await mesh._router.StartAsync();
-        mesh._client = new() { BaseAddress = new(mesh._router.Urls.First()), Timeout = TimeSpan.FromMinutes(2) };
+        mesh._router = await TestRouter.StartAsync(
+            [$"--Mesh:Models={Checkout.Model("code")}", $"--Mesh:Data={mesh._data.Path}", "--Mesh:Fieldprint:FirstAudits=4", "--Mesh:WatchInterval=00:00:00.050", .. settings],
+            builder => builder.Services.AddSingleton<IActorCalls>(new LocalSidecar(mesh._stranger, mesh._other)).AddAudits());
+        mesh._client = mesh._router.CreateClient();
         // For all of them: one that is not there yet has no part in the first session, and so no audit.
         var experts = mesh._router.Services.GetRequiredService<ExpertDirectory>();
-        await Eventually.HoldsAsync(() => experts.List().All(e => e.State == ExpertState.Ready), "all experts are ready");
+        await experts.UntilAsync(() => experts.List().All(e => e.State == ExpertState.Ready), "all experts are ready");
         return mesh;
     }
 

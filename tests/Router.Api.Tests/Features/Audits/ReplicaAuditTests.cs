@@ -80,7 +80,7 @@ public sealed class ReplicaAuditTests
 
         (fails, lies) = (false, false);
         await mesh.AskAsync("sam");
-        await Eventually.HoldsAsync(() => mesh.Directory.IsOffline(Sam), "sam is offline for the earlier session");
+        await mesh.Directory.UntilAsync(() => mesh.Directory.IsOffline(Sam), "sam is offline for the earlier session");
     }
 
     [Fact]

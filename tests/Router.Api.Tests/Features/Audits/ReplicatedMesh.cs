@@ -13,6 +13,8 @@ using Mesh.Pools;
 using Mesh.Pools.Experts;
 using Mesh.Pools.Table;
 using Mesh.Runner.Experts;
+using Mesh.Swarm.Memories;
+using Mesh.Templates.Syntax;
 using Mesh.Testing;
 using Mesh.Testing.Governance;
 using Mesh.Tunnels;
@@ -21,12 +23,9 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Router.Api.Features.Audits;
 using Router.Api.Http.Apps;
-using Router.Api.State;
 using Router.Api.Tests.Features.Governance;
-using Router.Api.Tests.Features.Learning;
 using Router.Api.Tests.Features.Memory;
 using Router.Api.Tests.Workers;
-using Router.Api.Workers;
 using Router.Api.Workers.Actors;
 
 namespace Router.Api.Tests.Features.Audits;
@@ -69,24 +68,15 @@ internal sealed class ReplicatedMesh : HttpMessageHandler, ILogger<Auditor>, IAs
     {
         var mesh = new ReplicatedMesh { _home = await WorkerHost.StartAsync(home, "--Mesh:Worker:Name=home") };
         mesh._home.Unsigned = "";
-        var builder = RouterBuilder.Create(
-        [
-            "--urls=http://127.0.0.1:0", $"--Mesh:Models={Checkout.Model("code")}", $"--Mesh:Data={mesh._data.Path}", "--Mesh:OwnWorkers=true",
-            "--Mesh:UntrustedReplicas=true", "--Mesh:Fieldprint:FirstAudits=4", "--Mesh:WatchInterval=00:00:00.050", .. settings,
-        ]);
-        builder.Services.AddSingleton<IActorCalls>(mesh._sidecar = new(mesh)).AddSingleton<ILogger<Auditor>>(mesh)
-            .AddSingleton<ISpecStore>(new MemoryStore()).AddKeyedSingleton<IStateStore, MemoryLearningStore>(IStateStore.Learning);
-        builder.AddExperts();
-        builder.Services.AddAudits();
-        builder.Services.AddKeyedSingleton<IStateStore, FakeMemoryStore>(IStateStore.Memories);
-        builder.AddRouterApi();
-        builder.Services.AddSingleton<IMeshNode>(mesh._node).AddSingleton(new MeshApps(new(mesh, disposeHandler: false)));
-        builder.Logging.ClearProviders();
         mesh._node.Configuration = Configurations.Of(1);
-        mesh._router = builder.Build();
-        mesh._router.MapRouterApi();
-        await mesh._router.StartAsync();
-        mesh.Client = new() { BaseAddress = new(mesh._router.Urls.First()), Timeout = TimeSpan.FromMinutes(2) };
+        mesh._router = await TestRouter.StartAsync(
+        [
+            $"--Mesh:Models={Checkout.Model("code")}", $"--Mesh:Data={mesh._data.Path}", "--Mesh:OwnWorkers=true",
+            "--Mesh:UntrustedReplicas=true", "--Mesh:Fieldprint:FirstAudits=4", "--Mesh:WatchInterval=00:00:00.050", .. settings,
+        ],
+        builder => builder.Services.AddSingleton<IActorCalls>(mesh._sidecar = new(mesh)).AddSingleton<ILogger<Auditor>>(mesh).AddAudits(),
+        builder => builder.Services.AddSingleton<IMeshNode>(mesh._node).AddSingleton(new MeshApps(new(mesh, disposeHandler: false))));
+        mesh.Client = mesh._router.CreateClient();
         await Eventually.HoldsAsync(() => mesh.PeerOf("code") is not null, "code is ready");
         return mesh;
     }

@@ -16,7 +16,7 @@ public sealed class ConfigurationFollowerTests
 
         var joined = first with { Machines = [new("sam", "key", [sam], Own: false)] };
         router.Node.Configuration = joined;
-        await Eventually.HoldsAsync(() => router.Directory.IsUntrusted(sam));
+        await router.Directory.UntilAsync(() => router.Directory.IsUntrusted(sam));
         Assert.Same(routing, router.Sessions.Routing.Current);
 
         // The table gets another list with each call of the directory, even if that changes nothing.
@@ -27,6 +27,6 @@ public sealed class ConfigurationFollowerTests
         Assert.Same(wanted, router.Directory.Now.Wanted);
 
         await router.GovernAsync(Configurations.Of(4));
-        await Eventually.HoldsAsync(() => router.Directory.Find(sam) is null);
+        await router.Directory.UntilAsync(() => router.Directory.Find(sam) is null);
     }
 }

@@ -98,7 +98,7 @@ public sealed class ConfigurationTests
         Assert.Equal(["alpha", "beta", "delta", "new"], router.Directory.Experts.Select(id => id.Value));
         Assert.DoesNotContain("gamma", Names(await AskAsync(router, new { trace = true })));
         await router.GovernAsync(Configurations.Of(2));
-        await Eventually.HoldsAsync(() => router.Directory.Experts.Select(id => id.Value).SequenceEqual(["alpha", "beta", "gamma", "delta"]));
+        await router.Directory.UntilAsync(() => router.Directory.Experts.Select(id => id.Value).SequenceEqual(["alpha", "beta", "gamma", "delta"]));
         await router.ApplyAsync();
         Assert.Contains("gamma", Names(await AskAsync(router, new { trace = true })));
     }

@@ -37,7 +37,7 @@ internal static class Configurations
     /// <summary>The directory is told after the version is in force. This waits until it has the expert, in its scripted state.</summary>
     public static async Task AdmitsAsync(this RouterHost router, ExpertSpec spec)
     {
-        await Eventually.HoldsAsync(() => router.Directory.SpecOf(spec.Id) == spec, $"{spec.Id} is admitted");
+        await router.Directory.UntilAsync(() => router.Directory.SpecOf(spec.Id) == spec, $"{spec.Id} is admitted");
         await router.ApplyAsync();
     }
 

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Mesh.Ensemble.TokenLoop;
+using Mesh.Testing;
 
 namespace Router.Api.Tests.Features.Governance;
 
@@ -22,6 +23,7 @@ internal sealed class DeafLoop : ITokenLoop
     public async IAsyncEnumerable<TokenEvent> RunAsync(GenerationRequest request, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         Interlocked.Increment(ref _running);
+        Signals.Raise();
         try
         {
             while (true)
@@ -40,6 +42,7 @@ internal sealed class DeafLoop : ITokenLoop
         finally
         {
             Interlocked.Decrement(ref _running);
+            Signals.Raise();
         }
     }
 }

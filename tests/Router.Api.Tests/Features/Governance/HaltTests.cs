@@ -60,7 +60,7 @@ public sealed class HaltTests
             }
         }
         var queue = router.Pool.Queue;
-        await Eventually.HoldsAsync(() => queue is { Running: 0, Waiting: 0 } && loop.Running == 0);
+        await queue.UntilAsync(() => queue is { Running: 0, Waiting: 0 } && loop.Running == 0);
     }
 
     [Fact]
@@ -145,10 +145,10 @@ public sealed class HaltTests
         var loop = new DeafLoop();
         await using var router = await RouterHost.StartAsync(loop, settings: ["--Mesh:Router:MaxConcurrent=1", "--Mesh:Router:MaxChoices=1"]);
         var first = ReadAsync(router, Kinds[0]);
-        await Eventually.HoldsAsync(() => loop.Running == 1);
+        await Signals.UntilAsync(() => loop.Running == 1);
         var second = router.PostAsync("/v1/chat/completions", """{"model":"mesh","messages":[{"role":"user","content":"Hi"}]}""");
         var queue = router.Pool.Queue;
-        await Eventually.HoldsAsync(() => queue.Waiting == 1);
+        await queue.UntilAsync(() => queue.Waiting == 1);
         await router.Node.HaltAsync("halt", default);
         Assert.Equal("mesh_halted", (await RouterHost.ErrorAsync(await second, 503)).GetProperty("code").GetString());
         Assert.Contains("mesh_halted", await first);

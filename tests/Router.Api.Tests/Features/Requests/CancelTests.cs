@@ -51,7 +51,7 @@ public sealed class CancelTests
             foreach (var (path, fields) in routes)
             {
                 var asked = router.Client.BeginAsync(path, fields);
-                await Eventually.HoldsAsync(() => router.Pool.Queue.Waiting == 1);
+                await router.Pool.Queue.UntilAsync(() => router.Pool.Queue.Waiting == 1);
                 await router.Client.CancelAsync((await router.Client.ListedAsync(RequestState.Waiting)).Id, asked);
                 Assert.Equal(0, router.Pool.Queue.Waiting);
             }
@@ -104,7 +104,7 @@ public sealed class CancelTests
         await using var home = await RouterHost.StartAsync();
         await using var door = new CabledDoor();
         await using var local = await RouterHost.StartAsync(new ScriptedLoop(), door.AddTo);
-        await door.StartAsync(home.Client, home.Node);
+        await door.StartAsync(home.Address, home.Node);
         home.Loop.Stall();
         var asked = door.Client.BeginAsync(Chat, $"{Hi},\"stream\":{stream}");
         var listed = await home.Client.ListedAsync();
@@ -128,7 +128,7 @@ public sealed class CancelTests
         var paused = router.Client.BeginAsync("/v1/completions", Endless, script);
         await console.ListedAsync();
         var running = console.BeginAsync("/v1/completions", Endless);
-        await Eventually.HoldsAsync(() => router.Pool.Queue.Waiting == 1);
+        await router.Pool.Queue.UntilAsync(() => router.Pool.Queue.Waiting == 1);
         loop.First.SetResult();
 
         var (waits, runs) = (await console.ListedAsync(RequestState.Paused), await console.ListedAsync());

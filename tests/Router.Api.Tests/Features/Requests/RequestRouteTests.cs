@@ -81,10 +81,10 @@ public sealed class RequestRouteTests : IDisposable
             null, new ScriptedLoop { Before = (_, stop) => release.Task.WaitAsync(stop) },
             Data, "--Mesh:Router:MaxConcurrent=1", "--Mesh:Router:MaxChoices=1", "--Mesh:Router:MaxQueued=1");
         var first = router.Client.RecordOfAsync(Hello);
-        await Eventually.HoldsAsync(() => router.Pool.Queue.Running == 1);
+        await router.Pool.Queue.UntilAsync(() => router.Pool.Queue.Running == 1);
         using var leave = new CancellationTokenSource();
         var second = router.Client.PostAsJsonAsync("/v1/completions", Hello, leave.Token);
-        await Eventually.HoldsAsync(() => router.Pool.Queue.Waiting == 1);
+        await router.Pool.Queue.UntilAsync(() => router.Pool.Queue.Waiting == 1);
         Assert.True(await router.Client.RecordOfAsync(Hello)
             is { Outcome: RequestOutcome.Refused, Error: "rate_limit_exceeded", PromptTokens: > 0, Replicas: [{ Replica: "alpha" }] });
         await leave.CancelAsync();

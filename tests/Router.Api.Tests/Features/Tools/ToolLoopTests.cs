@@ -192,7 +192,7 @@ public sealed class ToolLoopTests(ToolMesh shared)
     {
         var asked = await AskAsync("CALL files__write poem;");
         var hanging = AskAsync("CALL files__hang x; CALL files__read y;");
-        await Eventually.HoldsAsync(() => !_mesh.Server.Calls.IsEmpty);
+        await Signals.UntilAsync(() => !_mesh.Server.Calls.IsEmpty);
 
         await _mesh.Router.Node.HaltAsync("halt", default);
         Answer[] answers = [await hanging, await ApproveAsync(asked, true)];

@@ -33,7 +33,7 @@ public sealed class ToolSourceTests(ToolMesh shared) : IClassFixture<ToolMesh>
         await using var _ = new Restart(_mesh);
         await using var door = new CabledDoor();
         await using var local = await RouterHost.StartAsync(new ScriptedLoop(), door.AddTo);
-        await door.StartAsync(_mesh.Router.Client, _mesh.Router.Node);
+        await door.StartAsync(_mesh.Router.Address, _mesh.Router.Node);
         const string Body = """{"model":"alpha","messages":[{"role":"user","content":"CALL web_search rome;"}],"web_search_options":{},"stream":""";
 
         _mesh.Say = prompt => prompt.Contains("of Italy") ? throw ApiErrors.Stopping() : null;

@@ -108,7 +108,7 @@ public sealed class BudgetTests(LimitedRouter router) : IClassFixture<LimitedRou
         var (key, goOn) = (router.Add(new(TokensPerDay: 400)), new TaskCompletionSource());
         Host.Loop.Before = (_, stop) => goOn.Task.WaitAsync(stop);
         var calls = Enumerable.Range(0, 3).Select(_ => Host.CallAsync(key, Chat, Hi + ", 'max_tokens': 5")).ToList();
-        await Eventually.HoldsAsync(() => Host.Loop.Requests.Count == 3);
+        await Signals.UntilAsync(() => Host.Loop.Requests.Count == 3);
         calls.AddRange(Enumerable.Range(0, 3).Select(_ => Host.CallAsync(key, Chat, Hi + ", 'max_tokens': 400")));
         await Eventually.HoldsAsync(() => Host.Services.GetRequiredService<Budgets>().Waiting > 0);
         await Eventually.AnswersAsync(
@@ -123,7 +123,7 @@ public sealed class BudgetTests(LimitedRouter router) : IClassFixture<LimitedRou
         var (key, goOn) = (router.Add(new(TokensPerDay: 200)), new TaskCompletionSource());
         Host.Loop.Before = (_, stop) => goOn.Task.WaitAsync(stop);
         var first = Host.CallAsync(key, Chat, Hi + ", 'max_tokens': 400");
-        await Eventually.HoldsAsync(() => Host.Loop.Requests.Count == 1);
+        await Signals.UntilAsync(() => Host.Loop.Requests.Count == 1);
         var second = Host.CallAsync(key, path, body);
         await Eventually.HoldsAsync(() => Host.Services.GetRequiredService<Budgets>().Waiting > 0);
         var running = (await Host.CallAsync(router.Admin, "/mesh/requests/running")).Json.GetProperty("requests");
@@ -152,9 +152,9 @@ public sealed class BudgetTests(LimitedRouter router) : IClassFixture<LimitedRou
         var (key, goOn) = (router.Add(new(TokensPerDay: 100_000)), new TaskCompletionSource());
         Host.Loop.Before = (_, stop) => goOn.Task.WaitAsync(stop);
         var first = Host.CallAsync(key, Chat, Hi);
-        await Eventually.HoldsAsync(() => Host.Loop.Requests.Count == 1);
+        await Signals.UntilAsync(() => Host.Loop.Requests.Count == 1);
         var several = Host.CallAsync(key, Chat, Hi + ", 'n': 3");
-        await Eventually.HoldsAsync(() => Host.Loop.Requests.Count > 1);
+        await Signals.UntilAsync(() => Host.Loop.Requests.Count > 1);
         goOn.SetResult();
         Assert.All(await Task.WhenAll(first, several), reply => Assert.Equal(200, reply.Status));
     }

@@ -104,7 +104,7 @@ public abstract class UserContract : IDisposable
             foreach (var key in flood.Append(_bob))
             {
                 asked.Add(router.Client.BeginAsync("/v1/completions", $$""" "prompt":"Hi","max_tokens":{{(key == _bob ? 2 : 5)}} """, ("x-api-key", key)));
-                await Eventually.HoldsAsync(() => queue.Waiting == asked.Count);
+                await queue.UntilAsync(() => queue.Waiting == asked.Count);
             }
         Assert.All(await Task.WhenAll(asked), response => response.EnsureSuccessStatusCode());
         Assert.InRange(LoopOf(router).Requests.ToList().FindIndex(request => request.MaxTokens == 2), 0, 1);

@@ -16,7 +16,7 @@ public sealed class BodyBudgetTests
         await using var router = await RouterHost.StartAsync(loop, builder => builder.Services.AddSingleton(budget));
         var large = $$"""{"prompt":"x"{{new string(' ', 2 * BodyBudget.FreeBytes)}}}""";
         var first = router.PostAsync(Path, large);
-        await Eventually.HoldsAsync(() => loop.Requests.Count == 1);
+        await Signals.UntilAsync(() => loop.Requests.Count == 1);
         Assert.Contains("large requests", (await RouterHost.ErrorAsync(await router.PostAsync(Path, large), 429)).GetProperty("message").GetString());
         var small = router.AskAsync(Path, new { prompt = "x" });
         await Eventually.HoldsAsync(() => loop.Requests.Count == 2 || small.IsCompleted);

@@ -25,9 +25,9 @@ public sealed class SlowReaderTests
     {
         await using var router = await RouterHost.StartAsync(loop: new() { Answer = Long }, settings: EightPlaces);
         using Socket first = Ask(router, stream: true), second = Ask(router, stream: true);
-        await Eventually.HoldsAsync(() => router.Loop.Requests.Count == 16);
+        await Signals.UntilAsync(() => router.Loop.Requests.Count == 16);
         var queue = router.Pool.Queue;
-        await Eventually.HoldsAsync(() => queue is { Running: 0, Waiting: 0 });
+        await queue.UntilAsync(() => queue is { Running: 0, Waiting: 0 });
         Assert.False(router.Loop.Abandoned.Task.IsCompleted, "They are still to be answered.");
         router.Loop.Answer = "Quick.";
         Assert.Equal("Quick.", Content(await router.AskAsync(Path, Hello)));
@@ -38,9 +38,9 @@ public sealed class SlowReaderTests
     {
         await using var router = await RouterHost.StartAsync(loop: new() { Answer = Long }, settings: EightPlaces);
         using var reader = Ask(router, stream: false);
-        await Eventually.HoldsAsync(() => router.Loop.Requests.Count == 8);
+        await Signals.UntilAsync(() => router.Loop.Requests.Count == 8);
         var queue = router.Pool.Queue;
-        await Eventually.HoldsAsync(() => queue is { Running: 0, Waiting: 0 });
+        await queue.UntilAsync(() => queue is { Running: 0, Waiting: 0 });
         router.Loop.Answer = "Quick.";
         Assert.Equal("Quick.", Content(await router.AskAsync(Path, Hello)));
         var body = await ReadAsync(reader);
@@ -53,7 +53,7 @@ public sealed class SlowReaderTests
         await using var router = await RouterHost.StartAsync(loop: new() { Answer = Long }, settings: [.. EightPlaces, "--Mesh:Router:ReadAheadBytes=4096"]);
         using var reader = Ask(router, stream: true);
         var queue = router.Pool.Queue;
-        await Eventually.HoldsAsync(() => router.Loop.Requests.Count == 8 && queue.Running == 0);
+        await queue.UntilAsync(() => router.Loop.Requests.Count == 8 && queue.Running == 0);
         var texts = new StringBuilder[8];
         foreach (var line in Unchunk(await ReadAsync(reader)).Split("\n\n").Where(l => l.StartsWith("data: {", StringComparison.Ordinal)))
         {
@@ -83,7 +83,7 @@ public sealed class SlowReaderTests
         await Eventually.HoldsAsync(() => Interlocked.Read(ref given) == 1);
         if (stream)
             await router.Loop.Abandoned.Task.WaitAsync(TimeSpan.FromMinutes(2));
-        await Eventually.HoldsAsync(() => router.Loop.Requests.Count == 8);   // they begin one after the other, and the first alone can stall the reader
+        await Signals.UntilAsync(() => router.Loop.Requests.Count == 8);   // they begin one after the other, and the first alone can stall the reader
         await Assert.ThrowsAsync<IOException>(() => ReadAsync(reader));
     }
 
@@ -94,7 +94,7 @@ public sealed class SlowReaderTests
         using (var reader = Ask(router, stream: true))
         {
             var queue = router.Pool.Queue;
-            await Eventually.HoldsAsync(() => router.Loop.Requests.Count == 8 && queue.Running == 0);
+            await queue.UntilAsync(() => router.Loop.Requests.Count == 8 && queue.Running == 0);
         }
         await router.Loop.Abandoned.Task.WaitAsync(TimeSpan.FromMinutes(2));
     }
@@ -105,14 +105,14 @@ public sealed class SlowReaderTests
         await using var router = await RouterHost.StartAsync(loop: new() { Answer = Long }, settings: [.. EightPlaces, "--Mesh:Router:MaxQueued=1"]);
         using var reader = Ask(router, stream: true);
         var queue = router.Pool.Queue;
-        await Eventually.HoldsAsync(() => router.Loop.Requests.Count == 8 && queue.Running == 0);
+        await queue.UntilAsync(() => router.Loop.Requests.Count == 8 && queue.Running == 0);
         var release = new TaskCompletionSource();
         router.Loop.Before = (i, ct) => i == 0 ? release.Task.WaitAsync(ct) : Task.CompletedTask;   // those that wait for their reader are past it
         router.Loop.Answer = "Quick.";
         var other = router.Client.PostAsJsonAsync(Path, Hello);
-        await Eventually.HoldsAsync(() => router.Loop.Requests.Count == 9);
+        await Signals.UntilAsync(() => router.Loop.Requests.Count == 9);
         var reading = ReadAsync(reader);
-        await Eventually.HoldsAsync(() => queue.Waiting == 8);
+        await queue.UntilAsync(() => queue.Waiting == 8);
         release.SetResult();
         Assert.Contains("data: [DONE]", (await reading)[^64..]);
         Assert.True((await other).IsSuccessStatusCode);

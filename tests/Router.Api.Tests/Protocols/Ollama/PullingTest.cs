@@ -1,16 +1,14 @@
 using Mesh.Governance.Http;
+using Mesh.Kernels.Products.Formats;
 using Mesh.Pools.Experts;
+using Mesh.Runner;
 using Mesh.Testing;
 using Mesh.Testing.Governance;
 using Mesh.Testing.Hub;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
-using Router.Api.State;
-using Router.Api.Tests.Features.Learning;
-using Router.Api.Tests.Features.Memory;
 using Router.Api.Tests.Workers;
-using Router.Api.Workers;
 using Router.Api.Workers.Actors;
 
 namespace Router.Api.Tests.Protocols.Ollama;
@@ -32,6 +30,8 @@ public abstract class PullingTest : IAsyncLifetime
     protected StandInHub Hub { get; private set; } = null!;
 
     protected HttpClient Client { get; private set; } = null!;
+
+    protected Uri Address => _router.OpenPort();
 
     protected virtual string[] WorkerSettings => [];
 
@@ -62,18 +62,11 @@ public abstract class PullingTest : IAsyncLifetime
 
     private async Task StartRouterAsync(string models)
     {
-        var builder = RouterBuilder.Create(["--urls=http://127.0.0.1:0", $"--Mesh:Models={models}", $"--Mesh:Data={Folder.Path}"]);
-        builder.Services.AddSingleton<IActorCalls>(new LocalSidecar(_worker)).AddSingleton<ISpecStore>(Store)
-            .AddKeyedSingleton<IStateStore, MemoryLearningStore>(IStateStore.Learning);
-        builder.AddExperts();
-        builder.Services.AddKeyedSingleton<IStateStore, FakeMemoryStore>(IStateStore.Memories);
-        builder.AddRouterApi();
-        builder.Services.AddSingleton<IMeshNode>(Node);
-        builder.Logging.ClearProviders();
-        _router = builder.Build();
-        _router.MapRouterApi();
-        await _router.StartAsync();
-        Client = new() { BaseAddress = new(_router.Urls.First()), Timeout = TimeSpan.FromMinutes(2) };
+        _router = await TestRouter.StartAsync(
+            [$"--Mesh:Models={models}", $"--Mesh:Data={Folder.Path}"],
+            builder => builder.Services.AddSingleton<IActorCalls>(new LocalSidecar(_worker)).AddSingleton<ISpecStore>(Store),
+            builder => builder.Services.AddSingleton<IMeshNode>(Node));
+        Client = _router.CreateClient();
     }
 
     private async Task StopRouterAsync()

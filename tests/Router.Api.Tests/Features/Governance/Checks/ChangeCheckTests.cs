@@ -45,7 +45,7 @@ public sealed class ChangeCheckTests : ICheckSource
         // With another specification, the version that brings delta back would replace the one on trial.
         var delta = router.Directory.SpecOf(ExpertId.Parse("delta"))!;
         await router.GovernAsync(Configurations.Of(2, new() { Experts = new() { Removed = [delta.Id] } }));
-        await Eventually.HoldsAsync(() => router.Directory.Find(delta.Id) is null, "delta is removed");
+        await router.Directory.UntilAsync(() => router.Directory.Find(delta.Id) is null, "delta is removed");
         var (runner, admitted) = (router.Services.GetRequiredService<CheckRunner>(), Configurations.Of(3));
         var earlier = runner.ModelsOf(new("mesh", admitted, NoGates));
         await router.Services.GetRequiredService<TrialExperts>().WithAsync(delta, async () =>
@@ -65,7 +65,7 @@ public sealed class ChangeCheckTests : ICheckSource
             Assert.DoesNotContain("delta", await router.Client.GetStringAsync("/mesh/experts"));
             await router.GovernAsync(Configurations.Of(4, new() { Experts = new() { Removed = [delta.Id] } }));
         }, _ => { }, default);
-        await Eventually.HoldsAsync(() => router.Directory.Find(delta.Id) is null, "delta is gone");
+        await router.Directory.UntilAsync(() => router.Directory.Find(delta.Id) is null, "delta is gone");
     }
 
     [Fact]

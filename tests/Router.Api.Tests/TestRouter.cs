@@ -1,0 +1,66 @@
+using Mesh.Governance.Http;
+using Mesh.Platform.Network;
+using Mesh.Pools.Experts;
+using Mesh.Testing.Governance;
+using Mesh.Testing.Sidecars;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Router.Api.State;
+using Router.Api.Tests.Features.Learning;
+using Router.Api.Tests.Features.Memory;
+using Router.Api.Tests.Workers;
+using Router.Api.Workers;
+using ServiceDefaults;
+
+namespace Router.Api.Tests;
+
+/// <summary>How every router in the tests' process is built and reached. It has no sidecar, unless the settings name one.</summary>
+internal static class TestRouter
+{
+    /// <summary>Nobody listens there. At Dapr's default ports, a developer's own sidecar may.</summary>
+    private static readonly int NoSidecar = Ports.Free(1)[0];
+
+    /// <param name="first">Adds the workers, and whatever the router takes in place of a default of its own.</param>
+    /// <param name="last">Replaces the router's services.</param>
+    public static WebApplication Build(string[] settings, Action<WebApplicationBuilder> first, Action<WebApplicationBuilder>? last = null)
+    {
+        var builder = WebApplication.CreateBuilder(
+            [$"--DAPR_HTTP_PORT={NoSidecar}", $"--DAPR_GRPC_PORT={NoSidecar}", "--urls=http://127.0.0.1:0", .. settings]);
+        var services = builder.Services.AddSingleton<MemoryTransport>().AddSingleton<LocalAccounts, TestAccounts>();
+        services.AddSingleton<IConnectionListenerFactory>(provider => provider.GetRequiredService<MemoryTransport>()).AddCleanStop();
+        services.AddSingleton<ISpecStore>(new MemoryStore()).AddKeyedSingleton<IStateStore, MemoryLearningStore>(IStateStore.Learning);
+        services.AddKeyedSingleton<IStateStore, FakeMemoryStore>(IStateStore.Memories);
+        first(builder);
+        builder.AddExperts();
+        builder.AddRouterApi();
+        services.AddSingleton<IMeshNode>(new FakeNode());
+        last?.Invoke(builder);
+        builder.Logging.ClearProviders();
+        var app = builder.Build();
+        app.MapRouterApi();
+        return app;
+    }
+
+    /// <inheritdoc cref="Build"/>
+    public static async Task<WebApplication> StartAsync(string[] settings, Action<WebApplicationBuilder> first, Action<WebApplicationBuilder>? last = null)
+    {
+        var app = Build(settings, first, last);
+        await app.StartAsync();
+        return app;
+    }
+
+    /// <summary>It asks in memory, so its base address serves no other client. <see cref="OpenPort"/> gives one that does.</summary>
+    public static HttpClient CreateClient(this WebApplication router) => new(router.Services.GetRequiredService<MemoryTransport>().CreateHandler())
+    {
+        BaseAddress = new(router.Urls.First()),
+        Timeout = TimeSpan.FromMinutes(3),
+    };
+
+    public static Uri OpenPort(this WebApplication router)
+    {
+        router.Services.GetRequiredService<MemoryTransport>().OpenPort();
+        return new(router.Urls.First());
+    }
+}
