@@ -1,9 +1,6 @@
-using System.Text.Json.Serialization;
-
 namespace Mesh.Swarm;
 
 /// <summary>The size and the pace of a swarm. The learner and all units need the same.</summary>
-/// <remarks>Every call of a unit carries them as JSON, also to a process of an earlier release, so the JSON names must stay.</remarks>
 public sealed record SwarmOptions
 {
     /// <summary>The most agents that one question may go to: their names must fit into the note of an advice.</summary>
@@ -13,7 +10,6 @@ public sealed record SwarmOptions
     public int Founders { get; init; } = 8;
 
     /// <summary>Beyond this, a new learner replaces the least fit. 2 to 1000000.</summary>
-    [JsonPropertyName("mostAgents")]
     public int MaxLearners { get; init; } = 16;
 
     /// <summary>Learners asked per question. 1 to 32.</summary>
@@ -34,7 +30,6 @@ public sealed record SwarmOptions
     public int Copies { get; init; } = 3;
 
     /// <summary>Memories per shard. 1 to 100000.</summary>
-    [JsonPropertyName("mostMemories")]
     public int MaxMemories { get; init; } = 8192;
 
     /// <summary>Maximum age of a memory. Up to 10 years.</summary>

@@ -1,5 +1,3 @@
-using Mesh.Contracts.Settings;
-
 namespace Mesh.Experiments.Phases;
 
 /// <summary>How the phases turn. Nothing in it makes a token wait.</summary>
@@ -52,7 +50,7 @@ public sealed record PhaseOptions
         void Check(bool holds, string fault)
         {
             if (!holds)
-                faults.Add(RenamedSettings.WithOldNames(fault));
+                faults.Add(fault);
         }
     }
 }
