@@ -58,7 +58,7 @@ public sealed record ChildProgram(int Port, ChildStart Start, Task WorkerMayStar
         builder.Services.AddSingleton<HaltCheck>(() => (worker.Node.IsCompleted ? worker.Node.Result : null)?.RequireSpeech());
         builder.Services.AddHostedService(
             services => ActivatorUtilities.CreateInstance<LinkServer>(services, Port, token, Start == ChildStart.WorkerFirst));
-        builder.AddRunner(WorkerServices.StartPhases);
+        builder.AddRunner();
         builder.AddLocalRunner(new($"{RunnerLink.Scheme}://127.0.0.1:{Port}"));
     }
 }

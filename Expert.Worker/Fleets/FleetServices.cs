@@ -5,7 +5,6 @@ using Mesh.Gateway;
 using Mesh.Governance.Http;
 using Mesh.Governance.Http.Hosting;
 using Mesh.Governance.Members;
-using Mesh.Inference.Windows;
 using Mesh.Runner;
 using Mesh.Runner.Experts;
 using Mesh.Runner.Http;
@@ -23,7 +22,7 @@ internal static class FleetServices
     /// <summary>The last worker has nobody to hand its answers to, so it finishes them.</summary>
     private static readonly TimeSpan DrainTimeout = TimeSpan.FromMinutes(5);
 
-    public static void AddFleetWorker(this WebApplicationBuilder builder, Func<IConfiguration, IPhases> startPhases)
+    public static void AddFleetWorker(this WebApplicationBuilder builder)
     {
         var (services, settings) = (builder.Services, builder.Configuration);
         var gateways = GatewayDialler.Parse(settings.GetSection(FleetOptions.Section).Get<FleetOptions>()!.Gateways);
@@ -34,7 +33,7 @@ internal static class FleetServices
         services.PostConfigure<WorkerOptions>(options => options.OnlyFleets = false);
         // Services stop in reverse order, and the tunnels must outlast the runner's drain.
         services.AddHostedService(provider => provider.GetRequiredService<GatewayDialler>());
-        builder.AddRunner(startPhases);
+        builder.AddRunner();
         builder.AddLocalRunner(address: null);
         services.AddSingleton<HaltCheck>(provider => provider.GetRequiredService<IMeshNode>().RequireSpeech);
         services.AddSingleton<IStreamGuard, TunnelGuard>();

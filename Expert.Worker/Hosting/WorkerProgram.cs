@@ -12,7 +12,7 @@ public static class WorkerProgram
     private static void Add(WebApplicationBuilder builder)
     {
         if (FleetOptions.IsReplica(builder.Configuration))
-            builder.AddFleetWorker(WorkerServices.StartPhases);
+            builder.AddFleetWorker();
         else
             builder.AddExpertWorker();
     }

@@ -1,19 +1,17 @@
 using Expert.Worker.Actors;
 using Expert.Worker.Streams;
 using Mesh.Contracts.Experts;
-using Mesh.Experiments.Phases;
 using Mesh.Gateway;
 using Mesh.Governance.Http;
 using Mesh.Governance.Http.Hosting;
 using Mesh.Governance.Members;
 using Mesh.Inference.Gpus;
-using Mesh.Inference.Windows;
+using Mesh.Learning.Swarms;
 using Mesh.Runner;
 using Mesh.Runner.Experts;
 using Mesh.Runner.Http;
 using Mesh.Splitting;
 using Mesh.Splitting.StageHosting;
-using Mesh.Swarm.Dapr.Hosted;
 using Microsoft.Extensions.Options;
 using ServiceDefaults;
 
@@ -38,7 +36,7 @@ internal static partial class WorkerServices
         if (IsGateway(builder))
             builder.Services.AddHostedService<GatewayAnnouncer>();
         if (runner is null)
-            builder.AddRunner(StartPhases);
+            builder.AddRunner();
         else
             foreach (var part in RunnerParts)
                 builder.Services.AddSingleton(part, runner.GetRequiredService(part));
@@ -82,12 +80,11 @@ internal static partial class WorkerServices
             options.ActorIdleTimeout = TimeSpan.FromHours(24);
             options.DrainOngoingCallTimeout = TimeSpan.FromSeconds(3);
             options.DrainRebalancedActors = true;
-            options.RegisterSwarm();
+            // These types get no options of their own: daprd 1.16 would call them invalid and take its defaults, such as a minute to drain.
+            foreach (var type in ISwarmUnit.ActorTypes)
+                options.Actors.RegisterActor<SwarmActor>(type);
         });
     }
-
-    public static IPhases StartPhases(IConfiguration configuration) =>
-        new PhaseLoop(new(configuration.GetSection("Mesh:Phases").Get<PhaseOptions>() ?? new(), TimeProvider.System));
 
     private static bool IsGateway(WebApplicationBuilder builder) => GatewayListener.CanOpen(builder.Configuration);
 

@@ -5,6 +5,7 @@ using Mesh.Ensemble.Routing;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Governance.Http.Doors;
 using Mesh.Governance.Http.Hosting;
+using Mesh.Platform.Labs;
 using Mesh.Pools;
 using Mesh.Pools.Experts;
 using Mesh.Pools.Memory;
@@ -36,7 +37,8 @@ internal static class PoolServices
         services.TryAddSingleton<TokenLoopFactory>(provider => (experts, settings) => new EnsembleTokenLoop(
             experts, settings.Options, provider.GetRequiredService<TimeProvider>(), provider.GetRequiredService<ILogger<EnsembleTokenLoop>>(),
             provider.GetServices<IGatePrior>(), settings.GateModel,
-            provider.GetRequiredService<SelectionPriorSource>()(settings.Options, provider.GetRequiredService<TimeProvider>()))
+            settings.Options is { Fatigue: > 0 } or { Exploration: > 0 }
+                ? Lab.Experiments.Create<IPriorLab>().PriorsOf(settings.Options, provider.GetRequiredService<TimeProvider>()) : null)
         {
             MaySpeak = () => provider.GetRequiredService<IPoolRules>().MaySpeak,
         });

@@ -5,7 +5,6 @@ using Mesh.Governance.Http.Doors;
 using Mesh.Governance.Http.Hosting;
 using Mesh.Governance.Http.Joining;
 using Mesh.Governance.Members;
-using Mesh.Inference.Windows;
 using Mesh.Joining.Dialling;
 using Mesh.Joining.Fetching;
 using Mesh.Joining.Lending;
@@ -39,9 +38,6 @@ public sealed record JoinOptions(string Folder, string? Models, string BaseDirec
 
     /// <summary>Runs the router of an own machine, with <see cref="Settings"/>. Null: it has none, and cannot answer alone.</summary>
     public RunLocalRouter? RunRouter { get; init; }
-
-    /// <summary>See <see cref="RunnerServices.AddRunner"/>.</summary>
-    public Func<IConfiguration, IPhases>? StartPhases { get; init; }
 
     /// <summary>For <see cref="Admission"/>: the machine fetches its models only once it runs.</summary>
     public bool DefersFetch { get; init; }
@@ -151,7 +147,7 @@ public static class JoinedWorker
         builder.Services.AddSingleton<TimeProvider>(clock);
         builder.Services.AddCleanStop();
         builder.AddMeshNode(NodeKind.Worker);
-        builder.AddRunner(options.StartPhases);
+        builder.AddRunner();
         builder.Services.AddSingleton<IHostLifetime, CallersLifetime>();
         builder.Services.AddSingleton<IStreamGuard, DialledGuard>().AddSingleton<OnDemandLease>().AddSingleton<IConnectionListenerFactory>(listener);
         builder.Services.AddSingleton(new MachineRest(machine)).AddSingleton<MeshWork>().AddSingleton<LentModels>();

@@ -1,5 +1,4 @@
 using Mesh.Inference.Gpus;
-using Mesh.Inference.Windows;
 using Mesh.Platform.Catalog;
 using Mesh.Platform.Paths;
 using Mesh.Runner.Experts;
@@ -16,14 +15,11 @@ public static partial class RunnerServices
     private static readonly TimeSpan UnloadTime = TimeSpan.FromSeconds(20);
 
     /// <summary>For each of its hosts: a worker, the child of <c>mesh serve</c>, and a machine that joins.</summary>
-    /// <param name="startPhases">The experiment behind <c>Mesh:Phases</c>, which a library may not name. Null: it is left out.</param>
-    public static void AddRunner(this IHostApplicationBuilder builder, Func<IConfiguration, IPhases>? startPhases)
+    public static void AddRunner(this IHostApplicationBuilder builder)
     {
         builder.Services.AddOptions<WorkerOptions>().BindConfiguration(WorkerOptions.Section).ValidateDataAnnotations().ValidateOnStart();
         builder.Services.AddSingleton(services => Roots(builder, services.GetRequiredService<ILoggerFactory>().CreateLogger<ModelRoots>()));
         builder.Services.AddSingleton<IExpertLoader, LlamaExpertLoader>();
-        if (startPhases is not null)
-            builder.Services.AddSingleton(startPhases);
         builder.Services.AddSingleton(GpuSettings.Read(name => builder.Configuration[name], HardwareSearch.Probe))
             .AddSingleton(services => ActivatorUtilities.CreateInstance<HardwareSearch>(services, Console.Out));
         builder.Services.AddSingleton<IHardwareSource>(services => services.GetRequiredService<HardwareSearch>());

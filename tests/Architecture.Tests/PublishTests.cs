@@ -15,6 +15,8 @@ public sealed class PublishTests(PublishTests.Artifacts artifacts) : IClassFixtu
     public async Task It_has_the_libraries_of_its_system(string system, int processor, string extension)
     {
         var files = await PublishAsync("Router.Api", system);
+        // No code of the router needs them, so only a setting or a vote would show that they are missing.
+        Assert.Empty(((string[])["Mesh.Experiments.dll", "Mesh.Swarm.dll", "Mesh.Swarm.Dapr.dll"]).Except(files.Select(Path.GetFileName)));
         foreach (var library in (string[])["llama", "ggml-base", "mtmd", "libSkiaSharp", "sodium"])
         {
             var found = files.Where(file => Path.GetFileName(file) is var name && (name.StartsWith(library, StringComparison.Ordinal) || name.StartsWith("lib" + library, StringComparison.Ordinal))).ToArray();

@@ -2,11 +2,11 @@ namespace Architecture.Tests;
 
 public sealed class ReferenceTests
 {
-    /// <summary>AppHost -> services -> labs -> libs -> compat, one way; tests, tools and benchmarks look at anything and nothing looks at them.</summary>
+    /// <summary>AppHost -> services -> libs -> compat and labs -> libs, one way; tests, tools and benchmarks look at anything and nothing looks at them.</summary>
     private static readonly Dictionary<string, string[]> Allowed = new()
     {
         ["AppHost"] = ["services", "libs", "compat"],
-        ["services"] = ["labs", "libs", "compat"],
+        ["services"] = ["libs", "compat"],
         ["labs"] = ["labs", "libs"],
         ["libs"] = ["libs", "compat"],
         ["compat"] = ["compat"],

@@ -28,11 +28,19 @@ public sealed partial class SourceTests
         Assert.Empty(Sources().Where(f => RangeOfAType().IsMatch(File.ReadAllText(f))).Select(Relative));
 
     [Fact]
-    public void In_a_service_only_the_file_that_registers_labs_names_them()
+    public void No_service_or_library_names_a_lab_but_the_file_that_loads_them() =>
+        Assert.Equal(["libs/Mesh.Platform/Labs/Lab.cs"], FilesThatNameALab("AppHost", "services", "libs", "compat"));
+
+    /// <summary>The command also runs the services, in <c>mesh serve</c> and on a joined machine.</summary>
+    [Fact]
+    public void Only_the_commands_that_run_an_experiment_name_a_lab() => Assert.Equal(
+        ["tools/mesh/Learning/Comparison/Contenders.cs"],
+        FilesThatNameALab("tools").Where(path => !path.StartsWith("tools/mesh/Simulate/", StringComparison.Ordinal)));
+
+    private static IEnumerable<string> FilesThatNameALab(params string[] layers)
     {
         var labs = Repository.Projects.Where(p => p.Layer == "labs").Select(p => p.Name).ToArray();
-        Assert.Equal(["Expert.Worker/Hosting/WorkerServices.cs", "Router.Api/Labs.cs"], Sources()
-            .Where(f => Project.LayerOf(Relative(f)) == "services" && labs.Any(File.ReadAllText(f).Contains)).Select(Relative).Order());
+        return Sources().Where(f => layers.Contains(Project.LayerOf(Relative(f))) && labs.Any(File.ReadAllText(f).Contains)).Select(Relative);
     }
 
     private static IEnumerable<string> Sources() => Repository.Projects

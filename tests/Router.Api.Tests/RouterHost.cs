@@ -8,6 +8,7 @@ using Mesh.Governance.Http;
 using Mesh.Governance.Members;
 using Mesh.Inference;
 using Mesh.Inference.Experts;
+using Mesh.Learning.Swarms;
 using Mesh.Platform.Network;
 using Mesh.Pools;
 using Mesh.Pools.Experts;
@@ -171,7 +172,8 @@ internal sealed partial class RouterHost : IAsyncDisposable
         builder.AddExperts();
         builder.Services.AddSingleton<IResponseStore, MemoryResponses>();
         builder.Services.AddKeyedSingleton<IStateStore, MemoryLearningStore>(IStateStore.Learning);
-        builder.Services.AddSingleton<ISwarmUnits>(services => new LocalSwarm(services.GetRequiredService<IOptions<SwarmOptions>>().Value));
+        builder.Services.AddSingleton<ISwarmUnits>(services =>
+            new LocalSwarm(services.GetRequiredService<IConfiguration>().GetSection(ISwarmLab.Section).Get<SwarmOptions>() ?? new()));
         builder.Services.AddKeyedSingleton<IStateStore, FakeMemoryStore>(IStateStore.Memories);
         if (SharedDatabase.IsSet(builder.Configuration))
             builder.Services.AddKeyedSingleton<IStateStore, MemoryLearningStore>(IStateStore.Access);

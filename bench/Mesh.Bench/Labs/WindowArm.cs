@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
+using Mesh.Experiments.Windows;
 using Mesh.Inference.Experts;
 using Mesh.Inference.Windows;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -18,7 +19,7 @@ internal sealed class WindowArm : IAsyncDisposable
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(60);
     private readonly SliceClock _clock = new();
     private readonly List<LlamaExpert> _experts = [];
-    private readonly List<BatchWindow> _windows = [];
+    private readonly List<PolicyWindow> _windows = [];
     private readonly CancellationTokenSource _end = new();
     private readonly int _k;
     private readonly TimeSpan _way;
@@ -34,7 +35,7 @@ internal sealed class WindowArm : IAsyncDisposable
         var arm = new WindowArm(row.K, TimeSpan.FromMilliseconds(row.Way));
         for (var i = 0; i < row.Experts; i++)
         {
-            var window = new BatchWindow(arm._clock, row.Sessions, policy, TimeSpan.FromMilliseconds(3));
+            var window = new PolicyWindow(arm._clock, row.Sessions, policy, TimeSpan.FromMilliseconds(3));
             arm._windows.Add(window);
             arm._experts.Add(await LlamaExpert.LoadAsync(
                 new() { Id = ExpertId.Parse($"{policy.ToString().ToLowerInvariant()}-{i}"), ModelPath = model, Threads = 1 },

@@ -3,9 +3,11 @@ using Mesh.Ensemble.Gating;
 
 namespace Mesh.Experiments.Priors;
 
-public static class SelectionPriors
+public sealed class SelectionPriors : IPriorLab
 {
-    /// <inheritdoc cref="SelectionPriorSource"/>
+    public IEnumerable<IGatePrior> PriorsOf(EnsembleOptions options, TimeProvider time) => Of(options, time);
+
+    /// <inheritdoc cref="IPriorLab"/>
     public static IEnumerable<IGatePrior> Of(EnsembleOptions options, TimeProvider time)
     {
         if (options.Fatigue > 0)

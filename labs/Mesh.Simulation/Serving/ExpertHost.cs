@@ -1,6 +1,7 @@
 using System.Buffers;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
+using Mesh.Experiments.Windows;
 using Mesh.Inference.Windows;
 using Mesh.Simulation.Experts;
 using Mesh.Simulation.Nodes;
@@ -26,7 +27,7 @@ internal sealed class ExpertHost(SimulatedNode node, ToyExpert toy, IExpertChann
     private readonly Stack<(StepRequest Request, StepReply Reply)> _slots = [];
     private readonly Dictionary<SessionId, int> _seats = [];
     private readonly Stack<int> _free = new(Enumerable.Range(0, MostSessions));
-    private BatchWindow _window = NewWindow(node);
+    private PolicyWindow _window = NewWindow(node);
     private bool _decoding;
     private long _questions;
 
@@ -81,7 +82,7 @@ internal sealed class ExpertHost(SimulatedNode node, ToyExpert toy, IExpertChann
         toy.Restart();
     }
 
-    private static BatchWindow NewWindow(SimulatedNode node) => new(node.Clock, MostSessions, Policies[node.Mesh.Seed % Policies.Length], Gathering);
+    private static PolicyWindow NewWindow(SimulatedNode node) => new(node.Clock, MostSessions, Policies[node.Mesh.Seed % Policies.Length], Gathering);
 
     private void Leave(SessionId session)
     {

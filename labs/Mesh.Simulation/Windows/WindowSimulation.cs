@@ -1,4 +1,5 @@
 using Mesh.Experiments.Phases;
+using Mesh.Experiments.Windows;
 using Mesh.Inference.Windows;
 using Mesh.Simulation.Events;
 using Mesh.Statistics;
@@ -177,7 +178,7 @@ public sealed class WindowSimulation
         public int Number { get; }
         public string Name { get; }
         public CycleCounter Cycles { get; }
-        public BatchWindow Window { get; }
+        public PolicyWindow Window { get; }
         public List<Session> Waiting { get; } = [];
         public bool IsBusy { get; set; }
         public double IdleSince { get; set; }

@@ -13,4 +13,7 @@ public interface IGatePrior
 }
 
 /// <summary>The priors that <see cref="EnsembleOptions.Fatigue"/> and <see cref="EnsembleOptions.Exploration"/> turn on, new ones for each token loop.</summary>
-public delegate IEnumerable<IGatePrior> SelectionPriorSource(EnsembleOptions options, TimeProvider time);
+public interface IPriorLab
+{
+    IEnumerable<IGatePrior> PriorsOf(EnsembleOptions options, TimeProvider time);
+}

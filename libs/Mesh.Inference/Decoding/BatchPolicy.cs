@@ -1,4 +1,5 @@
 using Mesh.Inference.Windows;
+using Mesh.Platform.Labs;
 
 namespace Mesh.Inference.Decoding;
 
@@ -23,11 +24,13 @@ internal sealed class BatchPolicy : IDisposable
     public BatchPolicy(InferenceOptions options, int sequences, string lane, DecodeMetrics metrics)
     {
         (_phase, _metrics) = (options.Phases?.Join(lane), metrics);
-        _window = options.Window ?? new(TimeProvider.System, sequences, options.BatchWindow, Gathering, _phase);
+        _window = options.Window ?? (options.BatchWindow == WindowPolicy.AtOnce
+            ? new(TimeProvider.System, sequences, Gathering)
+            : Lab.Experiments.Create<IWindowLab>().WindowOf(options.BatchWindow, sequences, Gathering, _phase));
     }
 
     /// <summary>May be read by any thread, as may <see cref="Phase"/>.</summary>
-    public WindowState State => new(_window.Policy, _window.Trial?.Gain ?? 0, _window.Trial?.Trials ?? 0, _window.MeanBatch);
+    public WindowState State => _window.State;
 
     public PhaseNow? Phase => _phase?.Now;
 

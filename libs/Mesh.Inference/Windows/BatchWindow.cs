@@ -4,14 +4,12 @@ namespace Mesh.Inference.Windows;
 /// The one rule for when an expert that is idle begins its next decode: when every session that is expected is there, at the latest when the policy's patience ends. Expected is who was answered
 /// lately, has not ended, usually comes back before that and is not overdue. It learns this from arrivals and answers alone. For one thread, but
 /// for what is only read; nothing waits, nothing is allocated.
+/// This class is <see cref="WindowPolicy.AtOnce"/>. The other policies are an experiment, which <see cref="IWindowLab"/> derives from it.
 /// </summary>
-public sealed class BatchWindow
+public class BatchWindow
 {
     /// <summary>Less than a round trip: where so little may be waited for, the decode is too fast for waiting to pay.</summary>
     private static readonly TimeSpan LeastPatience = TimeSpan.FromMilliseconds(0.25);
-
-    /// <summary>However slow decodes are: nobody may take an expert that waits for one that hangs.</summary>
-    internal static readonly TimeSpan MostPatience = TimeSpan.FromSeconds(2);
 
     /// <summary>Part of a decode that beginning at once may gather for.</summary>
     private const int GatheringShare = 8;
@@ -22,49 +20,39 @@ public sealed class BatchWindow
     private const int DecodeShift = 2;   // a quarter of each decode's error goes into the mean
     private readonly TimeProvider _time;
     private readonly Seat[] _seats;
-    private readonly IPhaseBoundary? _phase;
-    private readonly WindowTrial? _trial;
-    private readonly long _least, _gathering, _most;
-    private WindowPolicy _inForce;
+    private readonly long _least, _gathering;
     private ReturnTime _returns;
     private int _taken, _present;
     private long _first, _limit, _began, _ended, _decode, _decodes, _works, _heldFrom, _heldUntil;
 
     /// <param name="seats">Sessions that may be there at once; each has a seat of a number below.</param>
     /// <param name="gathering">
-    /// Most that <see cref="WindowPolicy.AtOnce"/> waits for sessions that are due within an eighth of a decode; zero: not at all. Not where it is an arm of a trial: it would keep together those whom
-    /// the other arm has brought into step, also where that costs more than it brings.
+    /// Most that <see cref="WindowPolicy.AtOnce"/> waits for sessions that are due within an eighth of a decode; zero: not at all.
     /// Without this wait, sessions that were just answered stay in separate batches for ever, which can halve the throughput of a busy machine.
     /// </param>
-    /// <param name="phase">Whose boundary opens the windows of <see cref="WindowPolicy.Phases"/>.</param>
-    /// <param name="trial">Of <see cref="WindowPolicy.Auto"/>; one of its own unless given.</param>
-    /// <exception cref="ArgumentException">The policy needs a phase and none is given.</exception>
-    public BatchWindow(TimeProvider time, int seats, WindowPolicy policy, TimeSpan gathering = default, IPhaseBoundary? phase = null, WindowTrial? trial = null)
+    public BatchWindow(TimeProvider time, int seats, TimeSpan gathering)
     {
-        if (policy == WindowPolicy.Phases && phase is null)
-            throw new ArgumentException("Windows by phase need a phase.", nameof(phase));
-        gathering = policy == WindowPolicy.Auto ? TimeSpan.Zero : gathering;
-        (_time, _phase, Gathering) = (time, phase, gathering);
+        (_time, Gathering) = (time, gathering);
         _seats = new Seat[seats];
-        _trial = policy == WindowPolicy.Auto ? trial ?? new(time) : null;
-        _inForce = _trial?.Arm ?? policy;
-        (_least, _gathering, _most) = (Ticks(LeastPatience), Ticks(gathering), Ticks(MostPatience));
+        (_least, _gathering) = (Ticks(LeastPatience), Ticks(gathering));
     }
 
     /// <summary>Most that beginning at once waits.</summary>
     public TimeSpan Gathering { get; }
 
     /// <summary>The policy in force now: of <see cref="WindowPolicy.Auto"/> the arm of the hour.</summary>
-    public WindowPolicy Policy => _inForce;
+    public virtual WindowPolicy Policy => WindowPolicy.AtOnce;
 
-    /// <summary>What the trial has found so far; null where the policy is fixed.</summary>
-    public WindowTrial? Trial => _trial;
+    public virtual WindowState State => new(Policy, 0, 0, MeanBatch);
 
     /// <summary>Mean sessions of a decode, since the beginning.</summary>
     public double MeanBatch => Volatile.Read(ref _decodes) is > 0 and var decodes ? (double)Volatile.Read(ref _works) / decodes : 0;
 
     /// <summary>Mean of a decode lately.</summary>
     public TimeSpan DecodeTime => _time.GetElapsedTime(0, _decode);
+
+    /// <summary>Sessions that are there or expected.</summary>
+    protected int Taken => _taken;
 
     /// <summary>A session's next step is there; again before it was answered: nothing.</summary>
     /// <param name="at">When it came; it may be noticed later, after a decode.</param>
@@ -109,19 +97,16 @@ public sealed class BatchWindow
     }
 
     /// <summary>The decode has ended; <see cref="Answer"/> follows for each session it answered. Who is not answered is still there.</summary>
-    public void EndDecode()
+    public virtual void EndDecode()
     {
         _ended = _time.GetTimestamp();
         var took = _ended - _began;
         _decode = _decode == 0 ? took : _decode + ((took - _decode) >> DecodeShift);
         (_first, _limit) = (_ended, long.MaxValue);
-        _trial?.OnDecode(DecodeTime);
-        Follow();
     }
 
-    public void Answer(int seat)
+    public virtual void Answer(int seat)
     {
-        _trial?.OnAnswer();
         ref var s = ref _seats[seat];
         // Whose session ended while it was computed does not come back.
         if (s.State == SeatState.Empty)
@@ -141,7 +126,7 @@ public sealed class BatchWindow
         if (now < _heldUntil)
             return _time.GetElapsedTime(now, _heldUntil);
         // A boundary that was ahead and is passed opens, whatever the phase says of the next.
-        if (_limit <= now || (_limit = Limit()) <= now)
+        if (_limit <= now || (_limit = Limit(_first, _decode)) <= now)
             return TimeSpan.Zero;
         var until = now;
         foreach (ref var seat in _seats.AsSpan())
@@ -162,37 +147,24 @@ public sealed class BatchWindow
         return (seat.Answered < _heldUntil && seat.Answered + patience > _heldFrom ? _heldUntil : seat.Answered) + patience;
     }
 
-    /// <summary>Takes the arm of the moment; a change to waiting for all begins with a hold.</summary>
-    private void Follow()
+    /// <summary>Called before each wait is worked out, so that the policy can change.</summary>
+    protected virtual void Follow()
     {
-        if (_trial is null || _trial.Look() == _inForce)
-            return;
-        _inForce = _trial.Arm;
-        _limit = long.MaxValue;
-        // Who is alone has nobody to come into step with.
-        if (_inForce != WindowPolicy.AllExpected || _taken < 2)
-            return;
-        var rally = new Rally(_time, DecodeTime);
-        (_heldFrom, _heldUntil) = (rally.Begin, rally.HoldEnd);
     }
+
+    /// <summary>The policy has changed, so the limit that the last one set is void.</summary>
+    protected void ForgetLimit() => _limit = long.MaxValue;
+
+    /// <summary>No decode begins between these timestamps.</summary>
+    protected void Hold(long from, long until) => (_heldFrom, _heldUntil) = (from, until);
 
     /// <summary>When patience with the first that is there ends.</summary>
-    private long Limit() => Policy switch
-    {
-        WindowPolicy.AtOnce => Math.Min(_decode / GatheringShare, _gathering) is var patience && patience >= _least ? _first + patience : _first,
-        WindowPolicy.HalfDecode => _first + _decode / 2,
-        WindowPolicy.Phases => _phase!.NextAfter(_first),
-        _ => AllExpectedLimit(),
-    };
+    /// <param name="first">Since when it waits.</param>
+    /// <param name="decode">Mean of a decode, in units of timestamps.</param>
+    protected virtual long Limit(long first, long decode) =>
+        Math.Min(decode / GatheringShare, _gathering) is var patience && patience >= _least ? first + patience : first;
 
-    private long AllExpectedLimit()
-    {
-        var rally = new Rally(_time, DecodeTime);
-        var limit = _first + _decode;
-        return Math.Min(_first < rally.End ? Math.Max(limit, rally.End) : limit, _first + _most);
-    }
-
-    private long Ticks(TimeSpan span) => (long)(span.TotalSeconds * _time.TimestampFrequency);
+    protected long Ticks(TimeSpan span) => (long)(span.TotalSeconds * _time.TimestampFrequency);
 
     private enum SeatState : byte
     {

@@ -11,7 +11,7 @@ public enum WindowPolicy
     AllExpected,
     /// <summary>When every session that is expected is there, or the expert's phase passes its boundary.</summary>
     Phases,
-    /// <summary><see cref="AtOnce"/> or <see cref="AllExpected"/>, whichever a <see cref="WindowTrial"/> finds faster here.</summary>
+    /// <summary><see cref="AtOnce"/> or <see cref="AllExpected"/>, whichever a trial finds faster here.</summary>
     Auto,
 }
 

@@ -7,6 +7,7 @@ using Mesh.Inference.Experts;
 using Mesh.Inference.Loading;
 using Mesh.Inference.Windows;
 using Mesh.Platform.Catalog;
+using Mesh.Platform.Labs;
 using Mesh.Platform.Paths;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Hosting;
@@ -26,11 +27,9 @@ public sealed class LlamaExpertLoader : IExpertLoader, IDisposable
     private readonly TimeProvider _time;
     private readonly ConcurrentDictionary<ExpertId, Prepared> _prepared = [];
 
-    /// <param name="startPhases">Called where batches may wait. What it gives ends with the loader.</param>
     /// <exception cref="ArgumentException">The options of <c>Mesh:Phases</c> are out of range; the message lists every fault.</exception>
     public LlamaExpertLoader(
-        IConfiguration configuration, IHostEnvironment environment, ILoggerFactory loggers, Func<IConfiguration, IPhases>? startPhases = null,
-        OwnMachineCheck? isOwn = null, TimeProvider? time = null)
+        IConfiguration configuration, IHostEnvironment environment, ILoggerFactory loggers, OwnMachineCheck? isOwn = null, TimeProvider? time = null)
     {
         var catalogue = Catalogue(configuration, environment.ContentRootPath);
         var data = configuration[PathSettings.Data] is { Length: > 0 } given ? Path.GetFullPath(given, environment.ContentRootPath) : null;
@@ -48,7 +47,7 @@ public sealed class LlamaExpertLoader : IExpertLoader, IDisposable
             GpuFolder = data is null ? null : Path.Combine(data, "gpu", Environment.MachineName),
         };
         if (_options.BatchWindow != WindowPolicy.AtOnce)
-            _options = _options with { Phases = startPhases?.Invoke(configuration) };
+            _options = _options with { Phases = Lab.Experiments.Create<IWindowLab>().StartPhases(configuration) };
     }
 
     private sealed record Prepared(LlamaModel Model, FileStamp File);

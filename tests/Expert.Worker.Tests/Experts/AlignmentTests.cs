@@ -1,4 +1,3 @@
-using Expert.Worker.Hosting;
 using Mesh.Runner.Experts;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -20,6 +19,5 @@ public sealed class AlignmentTests
         Assert.Contains("Coupling is -1", Assert.Throws<ArgumentException>(() => Loader(("Mesh:Inference:BatchWindow", "Auto"), ("Mesh:Phases:Coupling", "-1"))).Message);
 
     private static LlamaExpertLoader Loader(params (string Key, string? Value)[] settings) => new(
-        new ConfigurationBuilder().AddInMemoryCollection(settings.Select(s => KeyValuePair.Create(s.Key, s.Value))).Build(), new Here(), NullLoggerFactory.Instance,
-        WorkerServices.StartPhases);
+        new ConfigurationBuilder().AddInMemoryCollection(settings.Select(s => KeyValuePair.Create(s.Key, s.Value))).Build(), new Here(), NullLoggerFactory.Instance);
 }

@@ -8,7 +8,7 @@ namespace Expert.Worker.Tests.Swarm;
 
 public sealed class SwarmActorsTests
 {
-    private static readonly string[] Types = ["SwarmBroker", "SwarmAgent", "SwarmShard"];
+    private static readonly string[] Types = [.. Enum.GetValues<UnitKind>().Select(UnitActors.TypeOf)];
 
     [Fact]
     public async Task A_worker_hosts_the_three_types_with_the_options_of_experts()

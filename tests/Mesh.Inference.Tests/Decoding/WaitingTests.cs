@@ -1,4 +1,5 @@
 using Mesh.Contracts.Steps;
+using Mesh.Experiments.Windows;
 using Mesh.Inference.Experts;
 using Mesh.Inference.Windows;
 using Mesh.Testing;
@@ -9,7 +10,7 @@ namespace Mesh.Inference.Tests.Decoding;
 public sealed class WaitingTests : IAsyncLifetime
 {
     private readonly FarBoundary _boundary = new();
-    private BatchWindow _window = null!;
+    private PolicyWindow _window = null!;
     private LlamaExpert _expert = null!;
     private Session _answered = null!;
 

@@ -9,6 +9,9 @@ public sealed class WindowSimulationTests
     private static readonly WindowPolicy[] Policies = Enum.GetValues<WindowPolicy>();
 
     [Fact]
+    public void The_number_of_rows_that_the_help_gives_is_right() => Assert.Equal(WindowRow.Count, WindowRow.All.Count);
+
+    [Fact]
     public void A_seed_is_one_run()
     {
         foreach (var policy in Policies)

@@ -1,5 +1,4 @@
 using System.Runtime.InteropServices;
-using Expert.Worker.Hosting;
 using Mesh.Hosting.Stopping;
 using Mesh.Joining;
 using Mesh.Platform.Files;
@@ -47,7 +46,7 @@ internal static class MachineProcess
         using var port = held is null || DataLock.IsHeld(options.Folder) ? null : new StopPort(options.Folder, stop.Cancel, TimeProvider.System);
         try
         {
-            options = options with { RunRouter = LocalRouter.RunAsync, StartPhases = WorkerServices.StartPhases };
+            options = options with { RunRouter = LocalRouter.RunAsync };
             await JoinedWorker.RunAsync(options, say, stop.Token);
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)

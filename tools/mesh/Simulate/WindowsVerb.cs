@@ -17,7 +17,7 @@ internal static class WindowsVerb
     {
         var seeds = new Option<int>("--seeds") { Description = "Runs, 2 to 10.", DefaultValueFactory = _ => 5 };
         var seconds = new Option<double?>("--seconds") { Description = "Virtual seconds. Default: 300, or 0.5 with --svg." };
-        var row = new Option<int?>("--row") { Description = $"Only this row, 1 to {WindowRow.All.Count}." };
+        var row = new Option<int?>("--row") { Description = $"Only this row, 1 to {WindowRow.Count}." };
         var svg = new Option<string?>("--svg") { Description = "Draw one run to this file instead." };
         var command = new Verb("windows", "Compare policies for when to start decoding.", "mesh simulate windows --seeds 5\nmesh simulate windows --row 1 --svg windows.svg")
         { seeds, seconds, row, svg };

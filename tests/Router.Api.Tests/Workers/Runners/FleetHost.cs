@@ -31,7 +31,7 @@ public sealed class FleetHost : RunnerHost
             ["--urls=http://127.0.0.1:0", $"--Mesh:Models={Spec.ModelPath}", $"--Mesh:Fleet:Gateways={port.LocalEndpoint}", .. Settings]);
         builder.Logging.ClearProviders();
         builder.Services.AddCleanStop();
-        builder.AddFleetWorker(WorkerServices.StartPhases);
+        builder.AddFleetWorker();
         builder.Services.AddSingleton(provider => ActivatorUtilities.CreateInstance<GatewayDialler>(provider, [Array.Empty<Uri>()]));
         (Worker = builder.Build()).MapFleetWorker();
         await Worker.StartAsync();

@@ -83,7 +83,7 @@ public sealed class DirectHost : RunnerHost
     private protected override async Task<DirectoryHost> StartAsync()
     {
         var builder = Host.CreateEmptyApplicationBuilder(new() { Args = [$"--Mesh:Models={Spec.ModelPath}", .. Settings] });
-        builder.AddRunner(startPhases: null);
+        builder.AddRunner();
         builder.AddLocalRunner(address: null);
         await (_host = builder.Build()).StartAsync();
         return await DirectoryHost.StartAsync(null!, Spec.ModelPath, runner: _host.Services.GetRequiredService<LocalRunner>());

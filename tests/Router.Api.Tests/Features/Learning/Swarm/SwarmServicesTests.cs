@@ -1,6 +1,6 @@
 using System.Net.Http.Json;
+using Mesh.Learning.Swarms;
 using Mesh.Swarm;
-using Mesh.Swarm.Dapr.Routing;
 using Mesh.Swarm.Remote;
 using Mesh.Swarm.Simulation;
 using Mesh.Swarm.Units;

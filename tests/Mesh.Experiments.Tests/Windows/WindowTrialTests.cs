@@ -1,7 +1,8 @@
+using Mesh.Experiments.Windows;
 using Mesh.Inference.Windows;
 using Microsoft.Extensions.Time.Testing;
 
-namespace Mesh.Inference.Tests.Windows;
+namespace Mesh.Experiments.Tests.Windows;
 
 public sealed class WindowTrialTests
 {

@@ -1,7 +1,8 @@
+using Mesh.Experiments.Windows;
 using Mesh.Inference.Windows;
 using Microsoft.Extensions.Time.Testing;
 
-namespace Mesh.Inference.Tests.Windows;
+namespace Mesh.Experiments.Tests.Windows;
 
 public sealed class BatchWindowTests
 {
@@ -10,17 +11,17 @@ public sealed class BatchWindowTests
     // Not at a whole second, where a rally would be.
     private readonly FakeTimeProvider _time = new(DateTimeOffset.UnixEpoch.AddMilliseconds(200));
 
-    private BatchWindow Window(WindowPolicy policy, double gathering = 0, IPhaseBoundary? phase = null) => new(_time, 8, policy, TimeSpan.FromMilliseconds(gathering), phase);
+    private PolicyWindow Window(WindowPolicy policy, double gathering = 0, IPhaseBoundary? phase = null) => new(_time, 8, policy, TimeSpan.FromMilliseconds(gathering), phase);
 
     private void Pass(double milliseconds) => _time.Advance(TimeSpan.FromMilliseconds(milliseconds));
 
-    private void Arrive(BatchWindow window, params int[] seats)
+    private void Arrive(PolicyWindow window, params int[] seats)
     {
         foreach (var seat in seats)
             window.Arrive(seat, _time.GetTimestamp());
     }
 
-    private void Decoded(BatchWindow window, params int[] seats)
+    private void Decoded(PolicyWindow window, params int[] seats)
     {
         window.BeginDecode(seats.Length);
         Pass(Decode);
@@ -30,7 +31,7 @@ public sealed class BatchWindowTests
     }
 
     /// <summary>A few rounds in which all come back together.</summary>
-    private BatchWindow Settled(WindowPolicy policy, int[] seats, double gathering = 0, double way = Way, IPhaseBoundary? phase = null)
+    private PolicyWindow Settled(WindowPolicy policy, int[] seats, double gathering = 0, double way = Way, IPhaseBoundary? phase = null)
     {
         var window = Window(policy, gathering, phase);
         for (var round = 0; round < 8; round++)

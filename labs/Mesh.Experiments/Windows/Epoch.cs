@@ -1,4 +1,4 @@
-namespace Mesh.Inference.Windows;
+namespace Mesh.Experiments.Windows;
 
 /// <summary>
 /// Spans that the wall clock alone is cut into, so that experts of about the same speed agree on them without a message: seconds or, for slow decodes, 4 or 16 of them, which begin where a second does.

@@ -1,6 +1,7 @@
+using Mesh.Experiments.Windows;
 using Mesh.Inference.Windows;
 
-namespace Mesh.Inference.Tests.Windows;
+namespace Mesh.Experiments.Tests.Windows;
 
 public sealed class AllocationTests
 {
@@ -8,7 +9,7 @@ public sealed class AllocationTests
     public void Nothing_is_allocated(WindowPolicy policy)
     {
         var time = new ManualTime();
-        var window = new BatchWindow(time, 8, policy);
+        var window = new PolicyWindow(time, 8, policy);
         for (var round = 0; round < 2000; round++)
             Round();
         var before = GC.GetAllocatedBytesForCurrentThread();

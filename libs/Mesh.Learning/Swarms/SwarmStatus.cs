@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 
-namespace Mesh.Swarm.Dapr.Routing;
+namespace Mesh.Learning.Swarms;
 
 /// <summary><c>GET /mesh/learning/swarm</c>. All numbers are 0 before the swarm's first lesson.</summary>
 /// <param name="Living">Agents that can be asked.</param>
@@ -23,4 +23,4 @@ public sealed record LivingAgent(long Number, int Generation, double Fitness, lo
 
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web, PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower)]
 [JsonSerializable(typeof(SwarmStatus))]
-internal sealed partial class SwarmStatusJson : JsonSerializerContext;
+public sealed partial class SwarmStatusJson : JsonSerializerContext;

@@ -1,4 +1,6 @@
-namespace Mesh.Inference.Windows;
+using Mesh.Inference.Windows;
+
+namespace Mesh.Experiments.Windows;
 
 /// <summary>
 /// Beginning at once against waiting for all expected, tried in turns by what counts: answered steps a second. The wall clock is cut into groups of four epochs, whose length follows from how long a decode takes; in a group of trial every expert of

@@ -1,4 +1,4 @@
-namespace Mesh.Inference.Windows;
+namespace Mesh.Experiments.Windows;
 
 /// <summary>
 /// Where experts that wait for the same sessions come into step: at the beginning of every <see cref="Epoch"/>, known to all without a message. Each waiting for somebody whom another one keeps, they would
@@ -9,7 +9,7 @@ internal readonly struct Rally
     /// <summary>Decodes that a rally takes: what is under way ends, the answers go and the sessions come back.</summary>
     private const int Decodes = 3;
 
-    /// <summary>A hold is this or a power of two times as long, so that experts of about the same speed agree on it; half an epoch or <see cref="BatchWindow.MostPatience"/> at most.</summary>
+    /// <summary>A hold is this or a power of two times as long, so that experts of about the same speed agree on it; half an epoch or <see cref="PolicyWindow.MostPatience"/> at most.</summary>
     private static readonly TimeSpan ShortestHold = TimeSpan.FromMilliseconds(125);
 
     /// <param name="decode">Mean of a decode.</param>
@@ -17,7 +17,7 @@ internal readonly struct Rally
     {
         var period = Epoch.For(decode, Epoch.Shortest);
         var hold = ShortestHold;
-        while (hold < Decodes * decode && hold < period / 2 && hold < BatchWindow.MostPatience)
+        while (hold < Decodes * decode && hold < period / 2 && hold < PolicyWindow.MostPatience)
             hold *= 2;
         Begin = time.GetTimestamp() - Timestamps(TimeSpan.FromTicks(time.GetUtcNow().Ticks % period.Ticks));
         (End, HoldEnd) = (Begin + Timestamps(Decodes * decode), Begin + Timestamps(hold));
