@@ -8,7 +8,7 @@ using Mesh.Governance.Http;
 using Mesh.Governance.Members;
 using Mesh.Inference;
 using Mesh.Inference.Experts;
-using Mesh.Learning.Pooling;
+using Mesh.Learning.Swarms;
 using Mesh.Pools;
 using Mesh.Pools.Experts;
 using Mesh.Swarm;
@@ -177,7 +177,8 @@ internal sealed partial class RouterHost : IAsyncDisposable
             // Each service gets its own sequence, so draws in the background do not shift those of a request.
             builder.Services.AddTransient<Random>(_ => new SeededRandom(Seed));
             builder.Services.AddSingleton<IResponseStore, MemoryResponses>();
-            builder.Services.AddSingleton<ISwarmUnits>(services => new LocalSwarm(services.GetRequiredService<IOptions<SwarmOptions>>().Value));
+            builder.Services.AddSingleton<ISwarmUnits>(services =>
+                new LocalSwarm(services.GetRequiredService<IConfiguration>().GetSection(ISwarmLab.Section).Get<SwarmOptions>() ?? new()));
             if (SharedDatabase.IsSet(builder.Configuration))
                 builder.Services.AddKeyedSingleton<IStateStore, MemoryLearningStore>(IStateStore.Access);
         }, builder =>
