@@ -7,14 +7,14 @@ from pathlib import Path
 from problem import Problem
 
 MAX_BYTES = 64 << 20
-MARKS = [(codecs.BOM_UTF32_LE, 'utf-32'), (codecs.BOM_UTF32_BE, 'utf-32'), (codecs.BOM_UTF16_LE, 'utf-16'), (codecs.BOM_UTF16_BE, 'utf-16'), (codecs.BOM_UTF8, 'utf-8')]
+MARKS = [(codecs.BOM_UTF32_LE, 'utf-32'), (codecs.BOM_UTF32_BE, 'utf-32'), (codecs.BOM_UTF16_LE, 'utf-16'), (codecs.BOM_UTF16_BE, 'utf-16')]
 # What may stand between entries. Files that were joined have a byte-order mark there.
 GAP = re.compile(r'(?:[\s,\ufeff]+|(?:#|//).*)*')
 TEXT_OR_LAST_COMMA = re.compile(r'("[^"\\\n]*(?:\\.[^"\\\n]*)*"?)|,(?=\s*[]}])')
 
 
 def read(path):
-    """UTF-8 or UTF-16, with a byte-order mark or without. Lines end with a newline alone."""
+    """UTF-8, or what its byte-order mark names. Lines end with a newline alone."""
     try:
         with Path(path).open('rb') as file:
             data = file.read(MAX_BYTES + 1)
@@ -22,7 +22,9 @@ def read(path):
         raise Problem(f"'{path}' cannot be read: {fault.strerror}.") from fault
     if len(data) > MAX_BYTES:
         raise Problem(f"'{path}' is larger than {MAX_BYTES >> 20} MiB.")
-    encoding = _encoding(data)
+    encoding = next((named for mark, named in MARKS if data.startswith(mark)), 'utf-8')
+    if encoding == 'utf-8' and 0 in data:
+        raise Problem(f"'{path}' is not in UTF-8: it has zero bytes. Save it as UTF-8.")
     try:
         return data.decode(encoding).removeprefix('\ufeff').replace('\r\n', '\n').replace('\r', '\n')
     except UnicodeDecodeError as fault:
@@ -99,15 +101,6 @@ class _Object(tuple):
 
 class _Number(str):
     """As it is written."""
-
-
-def _encoding(data):
-    for mark, encoding in MARKS:
-        if data.startswith(mark):
-            return encoding
-    # Text in UTF-8 has no zero bytes. In UTF-16 every space, digit and line end has one, all on the same side.
-    even, odd = data[::2].count(0), data[1::2].count(0)
-    return 'utf-8' if len(data) % 2 or even == odd else 'utf-16-le' if odd > even else 'utf-16-be'
 
 
 def _shown(value):

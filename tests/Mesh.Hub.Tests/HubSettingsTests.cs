@@ -21,7 +21,7 @@ public sealed class HubSettingsTests
         Assert.Null(From(new() { ["HF_HOME"] = folder.Path }).Token);
         folder.Write("token", "hf_file\n");
         Assert.Equal("hf_file", From(new() { ["HF_HOME"] = folder.Path }).Token);
-        File.WriteAllBytes(Path.Combine(folder.Path, "token"), System.Text.Encoding.Unicode.GetBytes("hf_wide\r\n"));
+        File.WriteAllText(Path.Combine(folder.Path, "token"), "hf_wide\r\n", System.Text.Encoding.Unicode);
         Assert.Equal("hf_wide", From(new() { ["HF_HOME"] = folder.Path }).Token);
         Assert.Equal("hf_other", From(new() { ["HF_HOME"] = folder.Path, ["HF_TOKEN_PATH"] = folder.Write("other", "hf_other") }).Token);
         Assert.Equal("hf_typed", From(new() { ["HF_HOME"] = folder.Path, ["HF_TOKEN"] = " hf_typed " }).Token);

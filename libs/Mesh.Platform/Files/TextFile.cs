@@ -1,20 +1,15 @@
-using System.Text;
+using System.Text.Unicode;
 
 namespace Mesh.Platform.Files;
 
 /// <summary>
-/// Reads text that people made or passed on, however their editor, shell or chat saved it: with a byte-order mark or without, in UTF-8 or UTF-16, with the line ends of any system.
-/// Whoever reads it gets lines that end with <c>\n</c>. What would have to be guessed, such as a code page, is refused with the file, the line and what to do.
+/// Reads text that people made or passed on: UTF-8, or what its byte order mark names. Lines then end with <c>\n</c>.
+/// Nothing is guessed. Any other file is refused with its name, the line and what to do.
 /// </summary>
 public static class TextFile
 {
     /// <summary>Unless a reader says otherwise.</summary>
     public const int MostBytes = 1 << 20;
-
-    private static readonly Encoding Utf8 = new UTF8Encoding(false, throwOnInvalidBytes: true);
-    private static readonly Encoding LittleEndian = new UnicodeEncoding(bigEndian: false, false, throwOnInvalidBytes: true);
-    private static readonly Encoding BigEndian = new UnicodeEncoding(bigEndian: true, false, throwOnInvalidBytes: true);
-    private static readonly Encoding Windows = CodePagesEncodingProvider.Instance.GetEncoding(1252)!;
 
     /// <exception cref="InvalidDataException">It is too large, or no text in UTF-8 or UTF-16; the message names the file.</exception>
     /// <exception cref="IOException">It cannot be read.</exception>
@@ -43,17 +38,18 @@ public static class TextFile
     /// <inheritdoc cref="Read(string, int)"/>
     public static string Decode(ReadOnlySpan<byte> bytes, string name)
     {
-        var (encoding, mark) = EncodingOf(bytes);
-        try
-        {
-            return encoding.GetString(bytes[mark..]).Replace("\r\n", "\n").Replace('\r', '\n');
-        }
-        catch (DecoderFallbackException fault)
-        {
-            throw new InvalidDataException(encoding == Utf8
-                ? NoUtf8(bytes, mark + fault.Index, name)
-                : $"{name} is damaged: it has the byte order mark of {(mark == 4 ? "UTF-32" : "UTF-16")} but is not valid in that encoding.");
-        }
+        using var reader = new StreamReader(new MemoryStream(bytes.ToArray()));
+        var text = reader.ReadToEnd().Replace("\r\n", "\n").Replace('\r', '\n');
+        // The reader puts U+FFFD for bytes that it cannot read.
+        if (!Utf8.IsValid(bytes) && text.IndexOf('\ufffd') is >= 0 and var wrong)
+            throw Refusal(wrong, "bytes of another encoding");
+        // UTF-16 without its mark would pass for UTF-8. A run of zeros is what a crash leaves, and the file's reader deals with that.
+        if (text.IndexOf('\0') is >= 0 and var zero && text.AsSpan(zero) is not [_, '\0', ..])
+            throw Refusal(zero, "a zero byte");
+        return text;
+
+        InvalidDataException Refusal(int at, string what) =>
+            new($"{name} is not in UTF-8: line {1 + text.AsSpan(0, at).Count('\n')} has {what}. Save it as UTF-8.");
     }
 
     /// <summary>A text in which every line counts, such as a signed note: without the blanks that a chat or an editor leaves at the ends of lines and of the text, and with the last newline that they take.</summary>
@@ -89,36 +85,6 @@ public static class TextFile
                 throw new InvalidDataException($"{name} is too large: at most {Size(most)} are read.");
         }
         return bytes.ToArray();
-    }
-
-    /// <returns>The encoding, and the length of its byte-order mark.</returns>
-    private static (Encoding Encoding, int Mark) EncodingOf(ReadOnlySpan<byte> bytes) => bytes switch
-    {
-        [0xEF, 0xBB, 0xBF, ..] => (Utf8, 3),
-        [0xFF, 0xFE, 0, 0, ..] => (new UTF32Encoding(bigEndian: false, false, throwOnInvalidCharacters: true), 4),
-        [0, 0, 0xFE, 0xFF, ..] => (new UTF32Encoding(bigEndian: true, false, throwOnInvalidCharacters: true), 4),
-        [0xFF, 0xFE, ..] => (LittleEndian, 2),
-        [0xFE, 0xFF, ..] => (BigEndian, 2),
-        // Text in UTF-8 has no zero bytes. In UTF-16 every space, digit and line end has one, all on the same side.
-        _ when bytes.Length % 2 == 0 && Zeros(bytes) is var (even, odd) && even != odd => (odd > even ? LittleEndian : BigEndian, 0),
-        _ => (Utf8, 0),
-    };
-
-    private static (int Even, int Odd) Zeros(ReadOnlySpan<byte> bytes)
-    {
-        var (even, odd) = (0, 0);
-        if (bytes.Contains((byte)0))
-            for (var i = 0; i < bytes.Length; i += 2)
-                (even, odd) = (even + (bytes[i] == 0 ? 1 : 0), odd + (bytes[i + 1] == 0 ? 1 : 0));
-        return (even, odd);
-    }
-
-    private static string NoUtf8(ReadOnlySpan<byte> bytes, int at, string name)
-    {
-        var line = 1 + bytes[..at].Count((byte)'\n');
-        var letter = Windows.GetString(bytes.Slice(at, 1));
-        var reading = char.IsControl(letter[0]) ? $"the byte {bytes[at]:X2}" : $"the byte {bytes[at]:X2}, which is '{letter}' in Windows-1252";
-        return $"{name} is not in UTF-8: line {line} has {reading}. Save it as UTF-8.";
     }
 
     private static string Size(int bytes) => bytes >= 1 << 20 ? $"{bytes >> 20} MiB" : $"{bytes >> 10} KiB";

@@ -61,7 +61,7 @@ public sealed class NodeFilesTests : IDisposable
     [InlineData("100000\r\n", "utf-16")]
     public void The_number_of_the_clock_is_read_as_people_save_it(string text, string encoding)
     {
-        File.WriteAllBytes(Path.Combine(_folder.Path, "lamport"), Encoding.GetEncoding(encoding).GetBytes(text));
+        File.WriteAllText(Path.Combine(_folder.Path, "lamport"), text, Encoding.GetEncoding(encoding));
         using var files = Open();
         Assert.True(files.Lamport.Tick() > 100_000);
     }
@@ -81,7 +81,7 @@ public sealed class NodeFilesTests : IDisposable
     {
         Open().Dispose();
         foreach (var path in new[] { "witness.json", "node.key" }.Select(name => Path.Combine(_folder.Path, name)))
-            File.WriteAllBytes(path, Encoding.Unicode.GetBytes(File.ReadAllText(path).ReplaceLineEndings("\r\n")));
+            File.WriteAllText(path, File.ReadAllText(path).ReplaceLineEndings("\r\n"), Encoding.Unicode);
         using var files = Open();
         Assert.Empty(files.Witness.Read());
     }

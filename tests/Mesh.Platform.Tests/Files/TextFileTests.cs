@@ -12,8 +12,7 @@ public sealed class TextFileTests
     public static TheoryData<string, Encoding, string> Saved => new()
     {
         { "UTF-8", new UTF8Encoding(false), "\n" }, { "UTF-8 with a mark", new UTF8Encoding(true), "\r\n" },
-        { "UTF-16", new UnicodeEncoding(false, true), "\r\n" }, { "UTF-16 BE", new UnicodeEncoding(true, true), "\n" },
-        { "UTF-16 without a mark", new UnicodeEncoding(false, false), "\r\n" }, { "UTF-16 BE without a mark", new UnicodeEncoding(true, false), "\r" },
+        { "UTF-16", new UnicodeEncoding(false, true), "\r\n" }, { "UTF-16 BE", new UnicodeEncoding(true, true), "\r" },
         { "UTF-32", new UTF32Encoding(false, true), "\r\n" },
     };
 
@@ -45,12 +44,18 @@ public sealed class TextFileTests
         Assert.Equal(["{", "  \"name\": \"Größe 回\"", "}"], TextFile.ReadLines(file));
     }
 
+    /// <summary>Each character stands for one byte.</summary>
+    [Theory]
+    [InlineData("eins\r\nGröße\n", "line 2 has bytes of another encoding")]
+    [InlineData("ï»¿eins\nGröße\n", "line 2 has bytes of another encoding")]
+    [InlineData("ÿþa\0\n\0b", "line 2 has bytes of another encoding")]
+    [InlineData("a\0b\0", "line 1 has a zero byte")]
+    public void An_encoding_is_not_guessed(string bytes, string cause) => Assert.Equal($"cat.json is not in UTF-8: {cause}. Save it as UTF-8.",
+        Assert.Throws<InvalidDataException>(() => TextFile.Decode(Encoding.Latin1.GetBytes(bytes), "cat.json")).Message);
+
     [Fact]
-    public void A_code_page_is_not_guessed()
-    {
-        var fault = Assert.Throws<InvalidDataException>(() => TextFile.Decode(Encoding.Latin1.GetBytes("eins\nGröße\n"), "cat.json"));
-        Assert.Equal("cat.json is not in UTF-8: line 2 has the byte F6, which is 'ö' in Windows-1252. Save it as UTF-8.", fault.Message);
-    }
+    public void A_saved_replacement_character_and_the_zeros_of_a_crash_are_passed_on() =>
+        Assert.Equal("a\ufffd\n\0\0\0", TextFile.Decode("a\ufffd\n\0\0\0"u8, "answers.jsonl"));
 
     [Fact]
     public void What_is_too_large_is_not_read() =>

@@ -46,7 +46,7 @@ public sealed class JsonLinesTests : IDisposable
     public void A_file_is_read_as_people_write_it(string text)
     {
         var path = Path.Combine(_folder.Path, "q.jsonl");
-        File.WriteAllBytes(path, Encoding.Unicode.GetBytes(text));
+        File.WriteAllText(path, text, Encoding.Unicode);
         Assert.Equal([("a,]", "2"), ("b", "2")], QuestionFile.ForTable(path).Select(question => (question.Question, question.Accept.Single())));
     }
 

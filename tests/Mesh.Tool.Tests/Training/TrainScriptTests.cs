@@ -89,7 +89,7 @@ public sealed class TrainScriptTests : IDisposable
         ];
         string[] paths = [.. files.Select((_, i) => Path.Combine(_folder.Path, $"{i}.jsonl"))];
         foreach (var (path, file) in paths.Zip(files))
-            await File.WriteAllBytesAsync(path, Encoding.Unicode.GetBytes(file.Text));
+            await File.WriteAllTextAsync(path, file.Text, Encoding.Unicode);
         var (code, said) = await RunAsync([$"PYTHONPATH={Folder}", Python, "-B", "-c", Program, .. paths]);
         Assert.True(code == 0, said);
         Assert.All(files.Zip(said.Split('\n')), pair => Assert.StartsWith(pair.First.Said, pair.Second));
