@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using Mesh.Platform.Catalog;
 using Mesh.Platform.Keys;
 
 namespace Mesh.Hosting.Starting;

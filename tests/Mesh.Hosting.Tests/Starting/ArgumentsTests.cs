@@ -13,6 +13,9 @@ public sealed class ArgumentsTests
     [InlineData("--Mesh__Port 9000 /Mesh:Data /a/b Mesh:GateFile=x/gate.json", "--Mesh:Port=9000 --Mesh:Data=/a/b --Mesh:GateFile=x/gate.json")]
     [InlineData("--mesh:apps:router=http://a --Logging:LogLevel:Mesh.Hub=Debug --urls x", "--mesh:apps:router=http://a --Logging:LogLevel:Mesh.Hub=Debug --urls=x")]
     [InlineData("--host :: --port=9 --cert a --cert-key b", "--Mesh:Host=:: --Mesh:Port=9 --Mesh:CertificateFile=a --Mesh:CertificateKeyFile=b")]
+    [InlineData("--lan server:localhost:11434 --port 1 --Mesh:Port=2", "--Mesh:Lan=true --Mesh:Port=1 --Mesh:Port=2 --Mesh:Models=server:localhost:11434")]
+    [InlineData("--lan=false --Mesh:GateFile= --port 1 --port 2 @a.gguf", "--Mesh:Lan=false --Mesh:GateFile= --Mesh:Port=1 --Mesh:Port=2 --Mesh:Models=@a.gguf")]
+    [InlineData("--Mesh:Data=/a=b --Mesh:Data c --operation publish", "--Mesh:Data=/a=b --Mesh:Data=c --operation=publish")]
     public void Models_and_settings_are_understood_in_every_form(string words, string settings) => Assert.Equal(settings, string.Join(' ', Arguments.Read(words.Split(' '))));
 
     [Theory]
@@ -22,6 +25,9 @@ public sealed class ArgumentsTests
     [InlineData("--Mesh:MaxContext=9", "Did you mean --Mesh:Inference:MaxContext=VALUE?")]
     [InlineData("-x", "Unknown option '-x'.")]
     [InlineData("--models", "--models has no value.")]
+    [InlineData("-m a.gguf -m", "-m has no value.")]
+    [InlineData("--Mesh:Port --verbose", "--Mesh:Port has no value.")]
+    [InlineData("start", "'start' is no file, folder or setting.")]
     [InlineData("llama3:8b", "'llama3:8b' is no file, folder or setting.")]
     public void Any_other_word_is_refused(string words, string message) =>
         Assert.Contains(message, Assert.Throws<StartException>(() => Arguments.Read(words.Split(' '))).Message);

@@ -14,7 +14,7 @@ public sealed class ServerAddressTests
     [InlineData("server:https://gpu.example/llm/v1?key_env=K#acme/Heron:4b", "server:https://gpu.example/llm?key_env=K#acme/Heron:4b", "gpu-example-llm.acme-heron-4b")]
     public void An_address_is_read_as_people_copy_it(string given, string path, string id)
     {
-        var spec = Assert.Single(ModelCatalog.ReadAll(GivenPath.Here.ResolveAll(StartArguments.Read([given]).Single().Value!), Environment.CurrentDirectory).Experts);
+        var spec = Assert.Single(ModelCatalog.ReadAll(GivenPath.Here.ResolveAll(given), Environment.CurrentDirectory).Experts);
         Assert.Equal((path, id), (spec.ModelPath, spec.Id.Value));
         Assert.Empty(ModelCatalog.Roots([spec]));
     }

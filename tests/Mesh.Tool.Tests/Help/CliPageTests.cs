@@ -35,7 +35,7 @@ public sealed class CliPageTests
     public void Every_option_that_the_hosts_read_is_listed()
     {
         var serve = CliPage.Write().Split("\n- ").Single(entry => entry.StartsWith("**`serve`", StringComparison.Ordinal));
-        var read = Regex.Matches(CliPage.Source("libs/Mesh.Platform/Catalog/StartArguments.cs"), "(?<=\")--?[a-z][a-z-]*(?=\")");
+        var read = Regex.Matches(CliPage.Source("libs/Mesh.Hosting/Starting/StartArguments.cs"), "(?<=\")--?[a-z][a-z-]*(?=\")");
         Assert.Contains(read, option => option.Value == "--lan");
         Assert.All(read, option => Assert.Matches($@"[ `]{option.Value}\b", serve));
     }

@@ -1,6 +1,5 @@
 using Mesh.Hosting.Starting;
 using Mesh.Joining.Dialling;
-using Mesh.Platform.Catalog;
 using Mesh.Platform.Paths;
 using Mesh.Tool.Joined;
 using Mesh.Tool.Serve.Phones;

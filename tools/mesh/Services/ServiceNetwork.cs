@@ -1,5 +1,4 @@
 using Mesh.Hosting.Starting;
-using Mesh.Platform.Catalog;
 using Mesh.Tool.Serve.Phones;
 using Microsoft.Extensions.Configuration;
 

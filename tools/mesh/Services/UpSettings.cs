@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Mesh.Platform.Catalog;
+using Mesh.Hosting.Starting;
 using Mesh.Platform.Keys;
 using Mesh.Tool.Parsing;
 

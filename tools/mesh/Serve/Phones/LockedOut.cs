@@ -1,4 +1,4 @@
-using Mesh.Platform.Catalog;
+using Mesh.Hosting.Starting;
 using Mesh.Platform.Files;
 using Mesh.Platform.Keys;
 using Microsoft.Extensions.Configuration;

@@ -3,7 +3,6 @@ using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using Mesh.Contracts.Settings;
 using Mesh.Hosting.Starting;
-using Mesh.Platform.Catalog;
 using Mesh.Platform.Discovery;
 using Mesh.Platform.Network;
 using Mesh.Platform.Paths;
