@@ -80,9 +80,13 @@ internal sealed class BackgroundMesh(string data, Terminal terminal, bool isMach
             start.Environment[ModelsVariable] = start.Environment.TryGetValue(ModelsVariable, out var named) && named is { Length: > 0 }
                 ? string.Join(';', named.Split(';').Prepend(firstModel).Distinct())
                 : firstModel;
+        // Whoever reads this command's output must not have to wait for the mesh, so it inherits no handle.
+        (start.RedirectStandardInput, start.RedirectStandardOutput, start.RedirectStandardError, start.InheritedHandles) = (true, true, true, []);
+        // On Windows it needs a hidden console, or each of its children would open a window.
+        (start.StartDetached, start.CreateNoWindow) = (!OperatingSystem.IsWindows(), true);
         try
         {
-            return Detachment.Start(start);
+            return Process.Start(start)!;
         }
         catch (Win32Exception fault)
         {
@@ -96,8 +100,7 @@ internal sealed class BackgroundMesh(string data, Terminal terminal, bool isMach
         using (child)
         {
             var error = new char[ChildRun.MaxCharacters];
-            // On a thread of its own: Windows reads this pipe only by blocking.
-            var length = await Task.Factory.StartNew(() => child.StandardError.ReadBlock(error), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+            var length = await child.StandardError.ReadBlockAsync(error);
             await child.WaitForExitAsync();
             var said = new string(error, 0, length).Trim().Replace("error: ", "").ReplaceLineEndings(" ");
             return new(ExitCode.Refused, $"The mesh has ended{(said.Length > 0 ? $": {said}" : $" with exit code {child.ExitCode}.")} Its log is {ServiceLog.FileIn(data)}.");

@@ -1,16 +1,12 @@
 using System.CommandLine.Parsing;
 using System.ComponentModel;
 using System.Diagnostics;
-using Mesh.Tool.Background;
 
 namespace Mesh.Tool.Browser;
 
 /// <summary>Opens an address in the browser that <c>BROWSER</c> names, or else in the desktop's.</summary>
 internal static class WebBrowser
 {
-    /// <summary>A browser outlives the terminal, and must not write into pipes that nobody reads.</summary>
-    private const string Detached = """trap '' HUP; exec "$@" </dev/null >/dev/null 2>&1""";
-
     /// <summary>A program that still runs after this time is the browser itself.</summary>
     private static readonly TimeSpan ExitTimeout = TimeSpan.FromSeconds(2);
 
@@ -20,9 +16,10 @@ internal static class WebBrowser
         foreach (var words in CommandsFor(url, terminal.Variable))
             try
             {
-                using var process = OperatingSystem.IsWindows()
-                    ? Process.Start(new ProcessStartInfo(words[0], words[1..]) { UseShellExecute = true })
-                    : Detachment.Start(new("/bin/sh", ["-c", Detached, "sh", .. words]));
+                // A browser outlives the terminal. The shell finds it, because .NET would look in the working folder first.
+                using var process = Process.Start(OperatingSystem.IsWindows()
+                    ? new ProcessStartInfo(words[0], words[1..]) { UseShellExecute = true }
+                    : new("/bin/sh", ["-c", "exec \"$@\"", "sh", .. words]) { StartDetached = true, InheritedHandles = [] });
                 if (process is null)
                     return true;
                 await process.WaitForExitAsync(cancellationToken).WaitAsync(ExitTimeout, terminal.Clock, cancellationToken);

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Mesh.Fieldprint.Records;
 using Mesh.Inference;
+using Mesh.Platform.Processes;
 
 namespace Mesh.Tool.Fieldprint;
 
@@ -30,18 +31,11 @@ internal static class KernelProcess
     public static async Task<(int Code, string Output, string Error)> RunAsync(
         string? kernels, IEnumerable<string> arguments, CancellationToken cancellationToken)
     {
-        var start = new ProcessStartInfo(Environment.ProcessPath!) { RedirectStandardOutput = true, RedirectStandardError = true };
-        if (Path.GetFileNameWithoutExtension(Environment.ProcessPath) == "dotnet")
-            start.ArgumentList.Add(typeof(KernelProcess).Assembly.Location);
-        foreach (var argument in arguments)
-            start.ArgumentList.Add(argument);
-        start.Environment["MESH_LLAMA_CPU"] = kernels;
-        using var process = Process.Start(start)!;
-        await using var stop = cancellationToken.Register(process.Kill);
-        var (output, error) = (process.StandardOutput.ReadToEndAsync(CancellationToken.None), process.StandardError.ReadToEndAsync(CancellationToken.None));
-        await process.WaitForExitAsync(CancellationToken.None);
+        var start = ChildRun.Own("mesh", arguments);
+        (start.RedirectStandardOutput, start.RedirectStandardError, start.Environment["MESH_LLAMA_CPU"]) = (true, true, kernels);
+        var ran = await Process.RunAndCaptureTextAsync(start, cancellationToken);
         cancellationToken.ThrowIfCancellationRequested();
-        return (process.ExitCode, await output, await error);
+        return (ran.ExitStatus.ExitCode, ran.StandardOutput, ran.StandardError);
     }
 
     private static List<Exchange[]> Read(string file)

@@ -24,10 +24,7 @@ internal static partial class Foreground
             else if ((value is null ? Unset(name) : Set(name, value, overwrite: 1)) != 0)
                 throw NotStarted(program, Marshal.GetLastPInvokeErrorMessage());
         if (OperatingSystem.IsWindows())
-        {
-            WindowsJob.Enter();
             return RunAsChild(program, arguments);
-        }
         // .NET ignores this signal, and the program would inherit that.
         _ = Signal(BrokenPipe, DefaultAction);
         _ = Execute(program, [program, .. arguments, null]);
@@ -38,6 +35,8 @@ internal static partial class Foreground
     internal static int RunAsChild(string program, IEnumerable<string> arguments)
     {
         using var child = new Process { StartInfo = new(program, arguments) };
+        if (OperatingSystem.IsWindows())
+            child.StartInfo.KillOnParentExit = true;
         using var ended = new ManualResetEventSlim();
         using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, signal => signal.Cancel = true);
         // Windows ends a process as soon as its handler of these returns.

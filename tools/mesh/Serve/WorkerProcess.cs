@@ -62,7 +62,7 @@ internal sealed class WorkerProcess(IReadOnlyDictionary<string, string> variable
         start.Environment[ProcessorLoad.ParentVariable] = $"{Environment.ProcessId}";
         using var child = Process.Start(start)!;
         ProcessId = child.Id;
-        var lines = Task.WhenAll(CopyAsync(child.StandardOutput, output.WriteLine), CopyAsync(child.StandardError, output.WriteError));
+        var lines = CopyOutputAsync(child, output);
         var exit = child.WaitForExitAsync(CancellationToken.None);
         if (await Task.WhenAny(exit.WaitAsync(stop), workerMayStart) == workerMayStart)
             await child.StandardInput.WriteAsync(StartSignal).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -90,10 +90,9 @@ internal sealed class WorkerProcess(IReadOnlyDictionary<string, string> variable
         Process.GetCurrentProcess().Kill();
     }
 
-    /// <summary>On a thread of its own: Windows reads these pipes only by blocking, which would starve a small thread pool.</summary>
-    private static Task CopyAsync(StreamReader from, Action<string> to) => Task.Factory.StartNew(() =>
+    private static async Task CopyOutputAsync(Process child, ServiceOutput output)
     {
-        while (from.ReadLine() is { } line)
-            to(line);
-    }, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        await foreach (var line in child.ReadAllLinesAsync())
+            (line.StandardError ? (Action<string>)output.WriteError : output.WriteLine)(line.Content);
+    }
 }

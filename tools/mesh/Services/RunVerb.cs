@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Runtime.InteropServices;
-using Mesh.Tool.Processes;
 
 namespace Mesh.Tool.Services;
 
@@ -20,10 +19,7 @@ internal static partial class RunVerb
             using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Stop);
             using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Stop);
             if (OperatingSystem.IsWindows())
-            {
-                WindowsJob.Enter();
                 _ = FreeConsole();   // closes the window that a task gets
-            }
             // Also after a failure, which is in the log: launchd restarts an agent after any other exit code.
             await new Supervisor(Path.GetDirectoryName(path)!, terminal.Clock).RunAsync(path, stop.Token);
             return ExitCode.Ok;

@@ -1,14 +1,14 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using System.Runtime.InteropServices;
+using Mesh.Platform.Files;
 
 namespace Mesh.Tool.Services;
 
 /// <summary>Does on macOS and Windows what systemd does on Linux: it runs a plan, keeps its output, and restarts it by the <see cref="RestartPolicy"/>.</summary>
 /// <param name="folder">That of the plan's file, which only its owner can read.</param>
-internal sealed partial class Supervisor(string folder, TimeProvider time)
+internal sealed class Supervisor(string folder, TimeProvider time)
 {
-    private const int Terminate = 15;
     private static readonly TimeSpan OutputTimeout = TimeSpan.FromSeconds(2), LockTimeout = TimeSpan.FromSeconds(2);
 
     private readonly ServiceLog _log = new(folder, time);
@@ -19,7 +19,7 @@ internal sealed partial class Supervisor(string folder, TimeProvider time)
     {
         if (!File.Exists(StateFile(folder)))
             return ServiceState.Stopped;
-        using var free = TryLock(folder);
+        using var free = FileLock.TryTake(LockFile(folder));
         using var reader = new StreamReader(OpenState(folder, FileMode.Open));
         var known = Enum.TryParse<ServiceState>(reader.ReadToEnd(), out var state) ? state : ServiceState.Running;
         return free is null || known == ServiceState.Failed ? known : ServiceState.Stopped;
@@ -66,14 +66,14 @@ internal sealed partial class Supervisor(string folder, TimeProvider time)
         (start.RedirectStandardOutput, start.RedirectStandardError, start.CreateNoWindow) = (true, true, true);
         foreach (var (name, value) in plan.Variables.Concat(plan.Secrets))
             start.Environment[name] = value;
+        // The Task Scheduler ends a task by killing it.
+        if (OperatingSystem.IsWindows())
+            start.KillOnParentExit = true;
         using var process = Process.Start(start)!;
-        var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        process.Exited += (_, _) => ended.TrySetResult();
-        process.EnableRaisingEvents = true;
-        var output = Task.WhenAll(CopyAsync(process.StandardOutput), CopyAsync(process.StandardError));
-        await ended.Task.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (!process.HasExited && !OperatingSystem.IsWindows() && Kill(process.Id, Terminate) == 0)
-            await ended.Task.WaitAsync(RestartPolicy.StopTimeout, time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var (exit, output) = (process.WaitForExitAsync(CancellationToken.None), CopyOutputAsync(process));
+        await exit.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!process.HasExited && !OperatingSystem.IsWindows() && process.Signal(PosixSignal.SIGTERM))
+            await exit.WaitAsync(RestartPolicy.StopTimeout, time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!process.HasExited)
             process.Kill(entireProcessTree: true);
         // Its children may keep the pipes open.
@@ -82,10 +82,10 @@ internal sealed partial class Supervisor(string folder, TimeProvider time)
         return process.ExitCode;
     }
 
-    private async Task CopyAsync(StreamReader output)
+    private async Task CopyOutputAsync(Process process)
     {
-        while (await output.ReadLineAsync() is { } line)
-            _log.Write(line);
+        await foreach (var line in process.ReadAllLinesAsync())
+            _log.Write(line.Content);
     }
 
     private void Keep(ServiceState state)
@@ -98,27 +98,14 @@ internal sealed partial class Supervisor(string folder, TimeProvider time)
     private async Task<FileStream> LockAsync(CancellationToken cancellationToken)
     {
         for (var began = time.GetTimestamp(); time.GetElapsedTime(began) < LockTimeout; await Task.Delay(LockTimeout / 20, time, cancellationToken))
-            if (TryLock(folder) is { } held)
+            if (FileLock.TryTake(LockFile(folder)) is { } held)
                 return held;
         throw new ToolException(ExitCode.Refused, "The service is already running.");
-    }
-
-    private static FileStream? TryLock(string folder)
-    {
-        try
-        {
-            return new(Path.Combine(folder, "service.lock"), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
-        }
-        catch (IOException)
-        {
-            return null;
-        }
     }
 
     private static FileStream OpenState(string folder, FileMode mode) => new(StateFile(folder), mode, FileAccess.ReadWrite, FileShare.ReadWrite);
 
     private static string StateFile(string folder) => Path.Combine(folder, "service.state");
 
-    [LibraryImport("libc", EntryPoint = "kill")]
-    private static partial int Kill(int process, int signal);
+    private static string LockFile(string folder) => Path.Combine(folder, "service.lock");
 }

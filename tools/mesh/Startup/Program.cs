@@ -46,7 +46,6 @@ static Task<int> ServeAsync(string[] words)
 
 static Task<int> ServeInBackgroundAsync(string data)
 {
-    Detachment.LeaveTerminal();
     BackgroundLog.Begin(data, TimeProvider.System);
     Environment.SetEnvironmentVariable("MESH_SERVICE", "1");   // keeps the sign-in link out of that log
     return ServeAsync([]);
