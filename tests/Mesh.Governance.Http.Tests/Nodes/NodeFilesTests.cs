@@ -58,10 +58,10 @@ public sealed class NodeFilesTests : IDisposable
     [Theory]
     [InlineData("100000\n", "utf-8")]
     [InlineData("\uFEFF 100000 \r\n", "utf-8")]
-    [InlineData("100000\r\n", "utf-16")]
+    [InlineData("\uFEFF100000\r\n", "utf-16")]
     public void The_number_of_the_clock_is_read_as_people_save_it(string text, string encoding)
     {
-        File.WriteAllText(Path.Combine(_folder.Path, "lamport"), text, Encoding.GetEncoding(encoding));
+        File.WriteAllBytes(Path.Combine(_folder.Path, "lamport"), Encoding.GetEncoding(encoding).GetBytes(text));
         using var files = Open();
         Assert.True(files.Lamport.Tick() > 100_000);
     }
