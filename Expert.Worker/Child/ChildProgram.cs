@@ -1,5 +1,6 @@
 using Expert.Worker.Hosting;
 using Mesh.Contracts.Streams;
+using Mesh.Platform.Processes;
 using Mesh.Runner;
 using Mesh.Runner.Experts;
 using Mesh.Runner.Http;
@@ -7,18 +8,6 @@ using OpenTelemetry.Logs;
 using ServiceDefaults;
 
 namespace Expert.Worker.Child;
-
-public enum ChildStart
-{
-    /// <summary>The router says what to load.</summary>
-    Idle,
-
-    /// <summary>See <see cref="EarlyLoad"/>.</summary>
-    ModelFirst,
-
-    /// <summary>The mesh may be halted, so the runner takes no call before the worker is up.</summary>
-    WorkerFirst,
-}
 
 /// <summary>The child of <c>mesh serve</c>. Its runner answers the router at once, without a web server or a sidecar.</summary>
 /// <param name="Port">Of the <see cref="RunnerLink"/>, whose token is <c>APP_API_TOKEN</c>.</param>

@@ -21,6 +21,8 @@ public sealed class RoomTests
         ["Mesh.Pools"] = ["Mesh.Ensemble", "Mesh.Training", "Mesh.Chat", "Mesh.Platform"],
         ["Mesh.Serving"] = ["Mesh.Pools"],
         ["Mesh.Diagnosis"] = ["Mesh.Pools", "Mesh.Governance"],
+        // AppHost loads it, so it reaches neither a runner nor ServiceDefaults.
+        ["Mesh.Hosting"] = ["Mesh.Hub", "Mesh.Pools", "Mesh.Governance.Http"],
         ["Mesh.Memory"] = [],
         ["Mesh.Mcp"] = ["Mesh.Platform"],
         ["Mesh.Ledger"] = ["Mesh.Platform"],

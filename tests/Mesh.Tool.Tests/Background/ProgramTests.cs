@@ -1,13 +1,13 @@
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
+using Mesh.Hosting.Services;
 using Mesh.Platform.Paths;
 using Mesh.Platform.Processes;
 using Mesh.Testing;
 using Mesh.Testing.Hub;
 using Mesh.Testing.Sidecars;
 using Mesh.Tool.Models;
-using Mesh.Tool.Services;
 using Mesh.Tool.Tests.Governance;
 
 namespace Mesh.Tool.Tests.Background;

@@ -1,6 +1,7 @@
 using System.IO.Compression;
 using System.Text.Json;
 using Mesh.Governance.Http.Certificates;
+using Mesh.Hosting.Backups;
 using Mesh.Hosting.Starting;
 using Mesh.Platform.Catalog;
 using Mesh.Platform.Files;

@@ -1,10 +1,10 @@
 using System.Net;
+using Mesh.Hosting.Serve.Phones;
 using Mesh.Hosting.Starting;
 using Mesh.Platform.Keys;
 using Mesh.Platform.Paths;
 using Mesh.Testing;
 using Mesh.Tool.Doctor;
-using Mesh.Tool.Serve.Phones;
 using Microsoft.Extensions.Configuration;
 
 namespace Mesh.Tool.Tests.Doctor;
@@ -20,7 +20,7 @@ public sealed class HouseholdChecksTests : IDisposable
     {
         var keys = Path.Combine(_data.Path, "api-keys");
         Assert.Empty(HouseholdChecks.Phones(Settings(), _data.Path));
-        SignInLink.Publish(new([IPAddress.Any], 9000, keys, null), ["192.0.2.1"], _data.Path, Settings());
+        SignInLink.Publish(new([IPAddress.Any], 9000, keys, null), ["192.0.2.1"], _data.Path, Settings(), _ => []);
         LastStart.Write(_data.Path, Settings("--Mesh:Host=0.0.0.0"));
         Assert.Empty(HouseholdChecks.Phones(Settings(), _data.Path));
 

@@ -80,7 +80,7 @@ internal static partial class CliPage
                 page.Append(Line(option));
         }
         page.Append("\n## Exit codes\n\n");
-        foreach (Match code in ExitCodes().Matches(Source("tools/mesh/ExitCode.cs")))
+        foreach (Match code in ExitCodes().Matches(Source("libs/Mesh.Hosting/ExitCode.cs")))
             page.Append($"- {code.Groups[2]}: {code.Groups[1]}\n");
         page.Append("\n## API keys\n\nThe router's own command `keys`, as in its container, works like `mesh api-keys`.\n");
         page.Append("`--file` defaults to `Mesh__ApiKeysFile`, else `.mesh/api-keys`. Exit codes are 0 to 2.\n");

@@ -1,7 +1,7 @@
 using System.Net;
+using Mesh.Hosting.Serve.Phones;
 using Mesh.Platform.Keys;
 using Mesh.Testing;
-using Mesh.Tool.Serve.Phones;
 using Microsoft.Extensions.Configuration;
 using ZXing;
 using ZXing.Common;
@@ -69,5 +69,6 @@ public sealed class SignInLinkTests : IDisposable
     }
 
     private SignInLink Publish(params string[] settings) => SignInLink.Publish(
-        new([IPAddress.IPv6Any], 8080, Keys.FilePath), ["2001:db8::1"], _data.Path, new ConfigurationBuilder().AddCommandLine(settings).Build());
+        new([IPAddress.IPv6Any], 8080, Keys.FilePath), ["2001:db8::1"], _data.Path, new ConfigurationBuilder().AddCommandLine(settings).Build(),
+        global::Router.Api.Http.QrCode.Draw);
 }

@@ -1,6 +1,6 @@
 using Mesh.Governance.Http.Joining;
+using Mesh.Hosting.Services;
 using Mesh.Testing;
-using Mesh.Tool.Services;
 using Mesh.Tool.Tests.Governance;
 
 namespace Mesh.Tool.Tests.Services;

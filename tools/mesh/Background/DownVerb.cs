@@ -1,9 +1,9 @@
 using System.CommandLine;
+using Mesh.Hosting.Services;
 using Mesh.Hosting.Stopping;
 using Mesh.Platform.Paths;
 using Mesh.Tool.Client;
 using Mesh.Tool.Joined;
-using Mesh.Tool.Services;
 
 namespace Mesh.Tool.Background;
 
@@ -36,7 +36,7 @@ internal static class DownVerb
     /// <param name="what">"mesh" or "machine".</param>
     public static async Task StopAsync(string what, string folder, Func<string, bool> runsOn, Terminal terminal, CancellationToken cancellationToken)
     {
-        var service = new LocalService(terminal).Manager;
+        var service = new LocalService(terminal.Clock).Manager;
         var wasRunning = service.IsInstalled && await service.StateAsync(cancellationToken) == ServiceState.Running;
         if (!await HoldsAsync(async () => await StopPort.AskAsync(folder, terminal.Clock, cancellationToken) || !runsOn(folder), AskTimeout))
             throw new ToolException(ExitCode.Unreachable,

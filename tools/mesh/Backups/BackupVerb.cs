@@ -1,12 +1,17 @@
 using System.CommandLine;
+using Mesh.Hosting.Backups;
 using Mesh.Hub.Progress;
 using Mesh.Tool.Client;
+using Router.Api.State;
 
 namespace Mesh.Tool.Backups;
 
 /// <summary><c>mesh backup</c>.</summary>
 internal static class BackupVerb
 {
+    public static RouterDatabases Databases =>
+        new(RouterFiles.Users, RouterFiles.Chats, RouterFiles.Usage, RouterFiles.Calls, CallSchema.ForgetApprovals);
+
     public static Command Create(Terminal terminal)
     {
         var file = new Argument<string>("file") { Description = $"A new file. {Passphrase.Help}" };
@@ -21,7 +26,7 @@ internal static class BackupVerb
             if (!Directory.Exists(Path.GetDirectoryName(path)))
                 throw ToolException.Usage($"The folder {Path.GetDirectoryName(path)} does not exist.");
             var folder = MeshOptions.RunningDataOf(terminal.Variable, arguments.GetValue(data));
-            var backup = new Backup(folder, terminal);
+            var backup = new Backup(folder, Databases, terminal.Variable, line => terminal.Say($"{line}"), terminal.Clock);
             backup.Check();
             backup.Write(path, await Passphrase.ReadAsync(terminal, isNew: true, cancellationToken), cancellationToken);
             terminal.Print($"Saved the mesh of {folder} in {path} ({Sizes.Of(new FileInfo(path).Length)}). The models' weights are not in it.");

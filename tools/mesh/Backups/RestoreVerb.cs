@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Mesh.Hosting.Backups;
 using Mesh.Mcp.Setup;
 using Mesh.Platform.Paths;
 
@@ -24,7 +25,7 @@ internal static class RestoreVerb
             var usual = FolderOf(terminal.Variable("Mesh__Data")) ?? Installation.DataOf(Installation.Root);
             var folder = FolderOf(arguments.GetValue(data)) ?? usual;
             string[] folders = [.. searched.Select(Path.GetFullPath), Path.Combine(folder, "models"), Path.GetDirectoryName(path)!];
-            var restore = new Restore(folder, folders, terminal);
+            var restore = new Restore(folder, folders, BackupVerb.Databases, terminal.Variable, terminal.Clock);
             restore.Check();
 
             await using var input = File.OpenRead(path);

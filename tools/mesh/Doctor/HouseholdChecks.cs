@@ -1,8 +1,8 @@
+using Mesh.Hosting.Serve.Phones;
 using Mesh.Hosting.Starting;
 using Mesh.Joining.Dialling;
 using Mesh.Platform.Paths;
 using Mesh.Tool.Joined;
-using Mesh.Tool.Serve.Phones;
 using Microsoft.Extensions.Configuration;
 
 namespace Mesh.Tool.Doctor;

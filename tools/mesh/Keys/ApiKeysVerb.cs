@@ -1,9 +1,10 @@
 using System.CommandLine;
+using Mesh.Hosting.Serve.Phones;
 using Mesh.Hosting.Starting;
 using Mesh.Platform.Keys;
 using Mesh.Platform.Paths;
 using Mesh.Tool.Client;
-using Mesh.Tool.Serve.Phones;
+using QrCode = global::Router.Api.Http.QrCode;
 using RouterProgram = global::Router.Api.RouterProgram;
 
 namespace Mesh.Tool.Keys;
@@ -86,7 +87,7 @@ internal static class ApiKeysVerb
             terminal.Out.Profile.Out.Writer.Write(output);
             terminal.Error.Profile.Out.Writer.Write(remarks);
             if (code == ExitCode.Ok && isOfStart)
-                SignInLink.Renew(data, $"{output}".Trim());
+                SignInLink.Renew(data, $"{output}".Trim(), QrCode.Draw);
             if (code == ExitCode.Ok)
                 link?.Explain(arguments, data);
             return Task.FromResult(code);

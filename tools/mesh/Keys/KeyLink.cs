@@ -1,8 +1,8 @@
 using System.CommandLine;
+using Mesh.Hosting.Serve.Phones;
 using Mesh.Platform.Keys;
 using Mesh.Platform.Paths;
 using Mesh.Tool.Client;
-using Mesh.Tool.Serve.Phones;
 
 namespace Mesh.Tool.Keys;
 

@@ -1,4 +1,4 @@
-using Mesh.Tool.Processes;
+using Mesh.Hosting.Processes;
 
 namespace Mesh.Tool.Launching;
 

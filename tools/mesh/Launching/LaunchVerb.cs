@@ -1,7 +1,7 @@
 using System.CommandLine;
+using Mesh.Hosting.Processes;
 using Mesh.Tool.Chat;
 using Mesh.Tool.Client;
-using Mesh.Tool.Processes;
 using Mesh.Tool.Pulling;
 
 namespace Mesh.Tool.Launching;

@@ -1,10 +1,10 @@
 using System.CommandLine;
 using System.Text;
 using System.Text.Json.Nodes;
+using Mesh.Hosting.Background;
 using Mesh.Hub;
 using Mesh.Platform.Files;
 using Mesh.Platform.Paths;
-using Mesh.Tool.Background;
 using Mesh.Tool.Client;
 using Mesh.Tool.Joined;
 
@@ -75,12 +75,15 @@ internal sealed class MeshAccess(MeshOptions options, ParseResult arguments, Ter
         found?.Dispose();
         if (!DataLock.IsHeld(data) && new JoinedComputer(data).IsMachine)
         {
-            await (_background = new(data, terminal, isMachine: true)).StartAsync(() => null, cancellationToken);
+            _background = new(data, terminal.Variable, Say, terminal.Clock, () => MachineProcess.IsRunningIn(new JoinedComputer(data).Folder));
+            await _background.StartAsync(() => null, cancellationToken);
             return Open(DoorAddress.Find(data), null);
         }
-        _background = new(data, terminal);
+        _background = new(data, terminal.Variable, Say, terminal.Clock);
         HasStarted = await _background.StartAsync(() => model is null ? null : EntryOf(model, data), cancellationToken);
         return Open(RouterAddress.Read(data), data);
+
+        void Say(string line) => terminal.Say($"{line}");
     }
 
     /// <summary>Does work with the mesh. If that was just started and has ended meanwhile, its own error takes the place of the lost connection.</summary>

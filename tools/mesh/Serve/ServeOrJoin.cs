@@ -1,4 +1,5 @@
 using Mesh.Contracts.Settings;
+using Mesh.Hosting.Serve;
 using Mesh.Hosting.Starting;
 using Mesh.Joining;
 using Mesh.Joining.Dialling;
@@ -16,7 +17,7 @@ internal static class ServeOrJoin
     /// <summary>Whoever gives one of these wants a mesh of their own.</summary>
     private static readonly string[] OfHome = ["Mesh:Lan", "Mesh:Host", "Mesh:Gateway:Address", "Mesh:ApiKeysFile", "Mesh:Oidc:Authority"];
 
-    /// <inheritdoc cref="ServeHost.RunAsync(string[], TimeProvider)"/>
+    /// <inheritdoc cref="ServeHost.RunAsync(string[], IServePrograms, TimeProvider)"/>
     public static async Task RunAsync(string[] words, TimeProvider time)
     {
         var configuration = new ConfigurationBuilder().AddEnvironmentVariables().AddCommandLine(Arguments.Read(words)).Build();
@@ -33,7 +34,7 @@ internal static class ServeOrJoin
                     Console.WriteLine("This computer has joined another mesh. With these settings it starts a separate one of its own.");
                 else if (computer.Refusal is { } refusal)
                     Console.WriteLine(PlainText.Of($"{refusal} {JoinedComputer.AfterRefusal}"));
-                await ServeHost.RunAsync(words, time);
+                await ServeHost.RunAsync(words, new ServePrograms(), time);
                 if (!computer.IsAskedToSwitch)
                     return;
             }

@@ -1,9 +1,9 @@
 using System.CommandLine;
 using System.CommandLine.Help;
 using System.CommandLine.Invocation;
+using Mesh.Hosting.Processes;
 using Mesh.Platform.Paths;
 using Mesh.Platform.Processes;
-using Mesh.Tool.Processes;
 
 namespace Mesh.Tool.Serve;
 

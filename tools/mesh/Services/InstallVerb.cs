@@ -1,11 +1,12 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Runtime.InteropServices;
+using Mesh.Hosting.Serve.Phones;
+using Mesh.Hosting.Services;
 using Mesh.Joining;
 using Mesh.Platform.Paths;
 using Mesh.Tool.Machines;
 using Mesh.Tool.Serve;
-using Mesh.Tool.Serve.Phones;
 
 namespace Mesh.Tool.Services;
 
@@ -14,6 +15,8 @@ internal sealed class InstallVerb(Terminal terminal)
 {
     private readonly Option<bool> _print = new("--print", "--dry-run") { Description = "Print the definition and install nothing.", Recursive = true };
     private readonly Option<string?> _format = new("--format") { Description = "With --print: the system to print it for. Default: this one.", Recursive = true };
+
+    private IEnumerable<(string, string)> Variables => terminal.VariableNames().Select(name => (name, terminal.Variable(name) ?? ""));
 
     public Command Create()
     {
@@ -30,7 +33,7 @@ internal sealed class InstallVerb(Terminal terminal)
             command.Does(terminal, async (arguments, cancellationToken) =>
             {
                 var settings = UpSettings.Read(arguments.UnmatchedTokens, install);
-                var network = new ServiceNetwork(settings, terminal);
+                var network = new ServiceNetwork(Variables.Concat(settings.Hidden), settings.Arguments, terminal.Clock);
                 var verb = command == serve || (command == install && network.IsWanted) ? serve : up;
                 var hasLink = await network.CheckAsync(isServe: verb == serve, isPrinted: arguments.GetValue(_print), cancellationToken);
                 var code = await InstallAsync(arguments, [verb.Name, .. settings.Arguments], settings.Hidden, _ => Installation.Folder is null && verb == up
@@ -71,8 +74,8 @@ internal sealed class InstallVerb(Terminal terminal)
             throw ToolException.Usage($"This machine cannot install a service for {format}. Add --print to see the definition.");
         var program = ToolCommand.Find(AppContext.BaseDirectory)
             ?? throw ToolException.Usage("A service needs the installed `mesh` command. Run `dotnet tool install` with --global or --tool-path.");
-        var plan = ServicePlan.Of(program, command, Environment.CurrentDirectory, terminal.VariableNames().Select(name => (name, terminal.Variable(name) ?? "")), secrets);
-        var service = new LocalService(terminal, format);
+        var plan = ServicePlan.Of(program, command, Environment.CurrentDirectory, Variables, secrets);
+        var service = new LocalService(terminal.Clock, format);
         if (Array.Find([program, service.Manager.Definition], path => path.Any(char.IsControl)) is { } odd)
             throw ToolException.Usage($"A service cannot use the path '{odd}', which contains a control character.");
         var files = service.Manager.FilesOf(isPrinted ? plan.WithoutSecrets() : plan);
@@ -84,7 +87,7 @@ internal sealed class InstallVerb(Terminal terminal)
         await prepare(service.Manager);
         var done = service.Manager.IsInstalled ? "Replaced the service with one" : "Installed a service";
         terminal.Print($"{done} that runs `mesh {command[0]}`. {await service.Manager.InstallAsync(files, cancellationToken)}");
-        return await service.StartAsync(cancellationToken);
+        return await ServiceVerb.StartAsync(service, terminal, cancellationToken);
     }
 
     /// <summary>Only the definition is on standard output, so that it can be redirected to a file.</summary>

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Runtime.InteropServices;
+using Mesh.Hosting.Services;
 
 namespace Mesh.Tool.Services;
 

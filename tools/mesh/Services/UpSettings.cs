@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Mesh.Hosting.Services;
 using Mesh.Hosting.Starting;
 using Mesh.Platform.Keys;
 using Mesh.Tool.Parsing;

@@ -1,9 +1,10 @@
 using System.CommandLine;
+using Mesh.Hosting.Background;
+using Mesh.Hosting.Serve;
 using Mesh.Inference.Gpus;
 using Mesh.Inference.Images;
 using Mesh.Platform.Network;
 using Mesh.Tool;
-using Mesh.Tool.Background;
 using Mesh.Tool.Models;
 using Mesh.Tool.Serve;
 using Mesh.Tool.Startup;
@@ -20,7 +21,7 @@ return await (args switch
     [RouterProgram.ConvertCommand, var pixels] => ConvertImage(pixels),
     [EncoderProgram.Command] => EncodeImages(),
     [RouterProgram.TrialCommand, var file] => TryTokenizer(file),
-    [WorkerProcess.Command] => WorkerProcess.RunChildAsync(),
+    [WorkerProcess.Command] => ServePrograms.RunChildAsync(),
     [ServeVerb.Name, .. var words] => ServeAsync(words),
     [BackgroundMesh.Command, var data] => ServeInBackgroundAsync(data),
     [ListVerb.Name or ListVerb.Alias] when TryList() => Task.FromResult(StandardStreams.CheckOutput(ExitCode.Ok)),

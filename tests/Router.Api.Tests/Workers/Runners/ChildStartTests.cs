@@ -1,7 +1,7 @@
-using Expert.Worker.Child;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Streams;
 using Mesh.Platform.Catalog;
+using Mesh.Platform.Processes;
 using Mesh.Testing;
 
 namespace Router.Api.Tests.Workers.Runners;

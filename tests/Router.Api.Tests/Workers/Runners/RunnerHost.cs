@@ -7,6 +7,7 @@ using Mesh.Governance.Http;
 using Mesh.Joining;
 using Mesh.Joining.Dialling;
 using Mesh.Joining.Replicas;
+using Mesh.Platform.Processes;
 using Mesh.Runner;
 using Mesh.Runner.Http;
 using Mesh.Testing;
@@ -102,7 +103,7 @@ public sealed class ChildHost : RunnerHost
     internal const string Token = "secret";
 
     private readonly CancellationTokenSource _stop = new();
-    private readonly Mesh.Tool.Serve.PrivatePorts _ports = new();
+    private readonly Mesh.Hosting.Serve.PrivatePorts _ports = new();
     private Task<int>? _running;
     private LinkRunner? _runner;
 
