@@ -26,8 +26,6 @@ internal static class OrphanGuard
         done
         """;
 
-    private const string InItsOwnSession = """command -v setsid >/dev/null && exec setsid /bin/sh -c "$1" mesh-guard "$2"; exec /bin/sh -c "$1" mesh-guard "$2" """;
-
     private static Process? _shell;
 
     public static void Start()
@@ -35,7 +33,7 @@ internal static class OrphanGuard
         ProcessTags.TagChildren();
         if (_shell is not null || !OperatingSystem.IsLinux())
             return;
-        var start = new ProcessStartInfo("/bin/sh", ["-c", InItsOwnSession, "mesh-guard", Script, ProcessTags.Own]) { RedirectStandardInput = true };
+        var start = new ProcessStartInfo("/bin/sh", ["-c", Script, "mesh-guard", ProcessTags.Own]) { RedirectStandardInput = true, StartDetached = true };
         ProcessTags.Untag(start);
         _shell = Process.Start(start);
         Environment.SetEnvironmentVariable("DCP_DISABLE_MONITOR_PROCESS", "1");
