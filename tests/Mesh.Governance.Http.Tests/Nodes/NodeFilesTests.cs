@@ -58,7 +58,7 @@ public sealed class NodeFilesTests : IDisposable
     [Theory]
     [InlineData("100000\n", "utf-8")]
     [InlineData("\uFEFF 100000 \r\n", "utf-8")]
-    [InlineData("100000\r\n", "utf-16")]
+    [InlineData("\uFEFF100000\r\n", "utf-16")]
     public void The_number_of_the_clock_is_read_as_people_save_it(string text, string encoding)
     {
         File.WriteAllBytes(Path.Combine(_folder.Path, "lamport"), Encoding.GetEncoding(encoding).GetBytes(text));
@@ -81,7 +81,7 @@ public sealed class NodeFilesTests : IDisposable
     {
         Open().Dispose();
         foreach (var path in new[] { "witness.json", "node.key" }.Select(name => Path.Combine(_folder.Path, name)))
-            File.WriteAllBytes(path, Encoding.Unicode.GetBytes(File.ReadAllText(path).ReplaceLineEndings("\r\n")));
+            File.WriteAllText(path, File.ReadAllText(path).ReplaceLineEndings("\r\n"), Encoding.Unicode);
         using var files = Open();
         Assert.Empty(files.Witness.Read());
     }
