@@ -57,8 +57,7 @@ public sealed class Service(Action<WebApplicationBuilder> add, Action<WebApplica
     private static void ReadSettings(IHostApplicationBuilder builder, Embedding? embedding)
     {
         embedding?.Apply(builder);
-        foreach (var (setting, value) in RenamedSettings.Resolve(setting => builder.Configuration[setting]))
-            builder.Configuration[setting] = value;
+        RenamedSettings.Refuse(setting => builder.Configuration[setting]);
         foreach (var (setting, path) in PathSettings.Resolve(GivenPath.Here, setting => builder.Configuration[setting]))
             builder.Configuration[setting] = path;
         MeshProxy.Install(PartAddresses.Read(builder.Configuration));

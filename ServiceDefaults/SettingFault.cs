@@ -13,9 +13,9 @@ public static partial class SettingFault
     public static IReadOnlyList<string>? Lines(Exception fault) => fault switch
     {
         SettingException => fault.Message.ReplaceLineEndings("\n").Split('\n', StringSplitOptions.RemoveEmptyEntries),
-        OptionsValidationException wrong => [.. wrong.Failures.Select(f => RenamedSettings.WithOldNames(Annotated().Replace(f, "$1")))],
+        OptionsValidationException wrong => [.. wrong.Failures.Select(f => Annotated().Replace(f, "$1"))],
         InvalidOperationException when Unread().Match(fault.Message) is { Success: true } unread =>
-            [$"{RenamedSettings.WithOldNames(unread.Groups["key"].Value.Replace(":", "__"))} is '{unread.Groups["value"].Value}'; "
+            [$"{unread.Groups["key"].Value.Replace(":", "__")} is '{unread.Groups["value"].Value}'; "
                 + $"it must be {Expected.InPlaceOf(unread.Groups["value"].Value, unread.Groups["type"].Value)}."],
         InvalidDataException or IOException or UnauthorizedAccessException or NewerFormatException => [fault.Message.ReplaceLineEndings(" ")],
         AggregateException { InnerExceptions: [var one] } => Lines(one),

@@ -148,7 +148,7 @@ public sealed record InferenceOptions
         void Check(bool sound, string fault)
         {
             if (!sound)
-                faults.Add(RenamedSettings.WithOldNames(fault));
+                faults.Add(fault);
         }
     }
 

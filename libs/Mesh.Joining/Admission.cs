@@ -19,6 +19,7 @@ public static class Admission
     /// <exception cref="InvalidDataException">The folder is another mesh's, or damaged.</exception>
     public static async Task EnsureAsync(JoinOptions options, Action<string> say, CancellationToken cancellationToken)
     {
+        JoinedWorker.RefuseOldSettings(options);
         if (options.Token is not { } token)
         {
             if (!MachineFolder.WasAdmittedIn(options.Folder))

@@ -61,6 +61,7 @@ public static class JoinedWorker
     /// <exception cref="InvalidDataException">The folder is another mesh's, or damaged.</exception>
     public static async Task RunAsync(JoinOptions options, Action<string> say, CancellationToken cancellationToken)
     {
+        RefuseOldSettings(options);
         using var folder = (options.Token is { } token ? MachineFolder.Make(options.Folder, token) : MachineFolder.Open(options.Folder))
             ?? throw Admission.NotJoined(options.Folder);
         var joined = folder.Joined;
@@ -89,6 +90,13 @@ public static class JoinedWorker
                 return;
             known = models.Membership;
         }
+    }
+
+    /// <exception cref="SettingException">A setting has its old name.</exception>
+    internal static void RefuseOldSettings(JoinOptions options)
+    {
+        var settings = new ConfigurationBuilder().AddEnvironmentVariables().AddCommandLine(options.Settings).Build();
+        RenamedSettings.Refuse(setting => settings[setting]);
     }
 
     private static Catalogue ReadNamed(JoinOptions options, string machine)
@@ -128,8 +136,6 @@ public static class JoinedWorker
         JoinOptions options, string machine, IReadOnlyList<ExpertSpec> specs, MeshFacts facts, MeshClock clock, DialledListener listener, Action<string> say)
     {
         var builder = WebApplication.CreateBuilder([$"--contentRoot={AppContext.BaseDirectory}", .. options.Settings]);
-        foreach (var (setting, value) in RenamedSettings.Resolve(setting => builder.Configuration[setting]))
-            builder.Configuration[setting] = value;
         const string Governance = GovernanceOptions.Section;
         builder.Configuration.AddInMemoryCollection(new Dictionary<string, string?>
         {

@@ -138,7 +138,7 @@ public sealed class SwarmTests
     private sealed class SwarmMesh(string sidecar, string models) : MeshFixture(
         $"--Mesh:Sidecar={sidecar}", $"--Mesh:Models={models}", "--Mesh:Governance:Enabled=false",
         "--Mesh:Learning:Method=SwarmMemories", "--Mesh:Learning:AdviceTimeout=00:01:00", "--Mesh:Learning:RefreshInterval=00:00:00.500",
-        $"--Mesh:Swarm:Founders={Founders}", $"--Mesh:Swarm:DivideAt={DivideAt}", $"--Mesh:Swarm:MostAgents={Places}",   // the old name of MaxLearners must work through AppHost
+        $"--Mesh:Swarm:Founders={Founders}", $"--Mesh:Swarm:DivideAt={DivideAt}", $"--Mesh:Swarm:MaxLearners={Places}",
         $"--Mesh:Swarm:Asked={Places}", $"--Mesh:Swarm:Copies={Copies}")
     {
         protected override int ReadyExperts => 2;

@@ -1,3 +1,4 @@
+using Mesh.Contracts.Settings;
 using Mesh.Contracts.Texts;
 using Mesh.Governance.Acts;
 using Mesh.Platform.Processes;
@@ -22,10 +23,16 @@ internal static class Faults
             return await work();
         }
         catch (Exception fault) when (fault is ToolException or InvalidDataException or ActRefusedException or IOException or UnauthorizedAccessException
-            or NewerFormatException)
+            or NewerFormatException or SettingException)
         {
             Write(error, fault.Message);
-            return fault switch { ToolException tool => tool.Code, NewerFormatException => ExitCode.Newer, _ => ExitCode.Refused };
+            return fault switch
+            {
+                ToolException tool => tool.Code,
+                NewerFormatException => ExitCode.Newer,
+                SettingException => ExitCode.Usage,
+                _ => ExitCode.Refused,
+            };
         }
         catch (OperationCanceledException)
         {

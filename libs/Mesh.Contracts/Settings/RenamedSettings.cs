@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Mesh.Contracts.Settings;
 
-/// <summary>Settings that were released under another name. The old names keep working.</summary>
+/// <summary>Settings that have had another name. An old name stops the start, since its value would be ignored in silence.</summary>
 public static class RenamedSettings
 {
     public static IReadOnlyList<(string Section, string Old, string New)> All { get; } =
@@ -27,14 +27,14 @@ public static class RenamedSettings
         ("Mesh:Phases", "MostPeriod", "MaxPeriod"),
     ];
 
-    /// <summary>Call it before any default is added: a value under the new name wins.</summary>
     /// <param name="valueOf">What a setting was given, or null.</param>
-    /// <returns>The new name and the value of every setting that was given under its old name only.</returns>
-    public static IEnumerable<(string Setting, string Value)> Resolve(Func<string, string?> valueOf)
+    /// <exception cref="SettingException">An old name is given. The message has a line for each, with the new name.</exception>
+    public static void Refuse(Func<string, string?> valueOf)
     {
-        foreach (var (section, old, name) in All)
-            if (valueOf($"{section}:{name}") is null && valueOf($"{section}:{old}") is { } value)
-                yield return ($"{section}:{name}", value);
+        string[] lines = [.. All.Where(setting => valueOf($"{setting.Section}:{setting.Old}") is not null)
+            .Select(setting => $"{setting.Section}:{setting.Old} is now called {setting.Section}:{setting.New}. Use that name.".Replace(":", "__"))];
+        if (lines.Length > 0)
+            throw new SettingException(string.Join('\n', lines));
     }
 
     /// <summary>Adds the old name to each renamed setting in a message, since the user may have typed that one.</summary>

@@ -73,11 +73,17 @@ public sealed class MeshSettings
     /// <summary>The trained gate; null or empty: none.</summary>
     public string? GateFile => _values.GetValueOrDefault(GateKey);
 
-    /// <exception cref="StartException">Mesh__Port or Mesh__GrpcPort is no port.</exception>
+    /// <exception cref="StartException">Mesh__Port or Mesh__GrpcPort is no port, or a setting has its old name.</exception>
     public static MeshSettings Read(IConfiguration configuration, string repository)
     {
-        foreach (var (setting, value) in RenamedSettings.Resolve(setting => configuration[setting]))
-            configuration[setting] = value;
+        try
+        {
+            RenamedSettings.Refuse(setting => configuration[setting]);
+        }
+        catch (SettingException renamed)
+        {
+            throw new StartException(renamed.Message);
+        }
         var values = configuration.GetSection("Mesh").AsEnumerable(makePathsRelative: true)
             .Where(v => v.Value is not null).ToDictionary(v => "Mesh__" + v.Key.Replace(":", "__"), v => v.Value!, StringComparer.OrdinalIgnoreCase);
         // Services run in other folders than the one where the command was typed.

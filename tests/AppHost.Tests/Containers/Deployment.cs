@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using Mesh.Contracts.Settings;
 using Mesh.Testing;
 using YamlDotNet.Core;
 using YamlDotNet.Serialization;
@@ -73,11 +72,8 @@ internal static partial class Deployment
     private static IEnumerable<(string Name, string Value)> ImageSettings(string image)
     {
         var groups = File.ReadAllText(Path.Combine(Folder, "Images.targets")).Split("</ItemGroup>");
-        return groups.Take(image == "mesh-worker" ? 2 : 1).SelectMany(group => ImageVariable().Matches(group)).Select(m => (NewName(m.Groups[1].Value), m.Groups[2].Value));
+        return groups.Take(image == "mesh-worker" ? 2 : 1).SelectMany(group => ImageVariable().Matches(group)).Select(m => (m.Groups[1].Value, m.Groups[2].Value));
     }
-
-    private static string NewName(string variable) =>
-        RenamedSettings.Resolve(name => name == variable.Replace("__", ":") ? "" : null).Select(renamed => renamed.Setting.Replace(":", "__")).SingleOrDefault(variable);
 
     private static string FlagOf(List<object> command, string flag) => (string)command[command.IndexOf(flag) + 1];
 

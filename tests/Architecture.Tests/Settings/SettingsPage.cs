@@ -79,7 +79,7 @@ internal static class SettingsPage
 
         ## Old names
 
-        These still work (new name in parentheses). If both names are set, the new one wins.
+        Each of these stops the start. Use the new name, which is in parentheses.
 
         {string.Join('\n', RenamedSettings.All.GroupBy(renamed => renamed.Section).Select(OldNames))}
 

@@ -16,13 +16,9 @@ public sealed class MeshSettingsTests
     }
 
     [Fact]
-    public void An_old_name_wins_over_the_default_and_loses_to_the_new_name()
-    {
-        const string Name = "Mesh__Inference__PromptCacheFolder";
-        Assert.Equal(Path.GetFullPath("old"), Passed(new() { ["Mesh:Inference:AnchorsFolder"] = "old" })[Name]);
-        Assert.Equal("", Passed(new() { ["Mesh:Inference:AnchorsFolder"] = "" })[Name]);
-        Assert.Equal(Path.GetFullPath("new"), Passed(new() { ["Mesh:Inference:AnchorsFolder"] = "old", ["Mesh:Inference:PromptCacheFolder"] = "new" })[Name]);
-    }
+    public void An_old_name_stops_the_start() => Assert.Contains(
+        "is now called Mesh__Inference__PromptCacheFolder",
+        Assert.Throws<StartException>(() => Passed(new() { ["Mesh:Inference:AnchorsFolder"] = "old" })).Message);
 
     [Fact]
     public void The_key_of_another_model_is_handed_to_no_service_but_the_one_that_asks_it()

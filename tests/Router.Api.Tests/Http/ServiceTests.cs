@@ -49,17 +49,8 @@ public sealed class ServiceTests
     }
 
     [Fact]
-    public async Task A_service_reads_a_setting_under_its_old_name()
-    {
-        (string? Path, string? Count) read = default;
-        string[] arguments = ["--Mesh:Inference:AnchorsFolder=old", "--Mesh:Swarm:MostAgents=4", "--Mesh:Swarm:MaxLearners=8"];
-        await new Service(builder =>
-        {
-            read = (builder.Configuration["Mesh:Inference:PromptCacheFolder"], builder.Configuration["Mesh:Swarm:MaxLearners"]);
-            throw new SettingException("This test needs no running service.");
-        }, _ => { }).RunAsync(arguments);
-        Assert.Equal((Path.GetFullPath("old"), "8"), read);
-    }
+    public async Task A_setting_under_its_old_name_stops_the_start() => Assert.Equal(
+        SettingException.ExitCode, await new Service(_ => Assert.Fail("It has started."), _ => { }).RunAsync(["--Mesh:Swarm:MostAgents=4"]));
 
     private sealed class Failing(IHostApplicationLifetime life, Exception fault) : BackgroundService
     {

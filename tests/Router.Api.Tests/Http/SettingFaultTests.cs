@@ -19,8 +19,8 @@ public sealed class SettingFaultTests
     [InlineData("Mesh:Transport", "pigeon", "Mesh__Transport is 'pigeon'; it must be one of Direct, Actor.")]
     [InlineData("Mesh:WatchInterval", "01:00:00", "WatchInterval must be between 00:00:00.0500000 and 00:01:00.")]
     [InlineData("Mesh:Router:MaxQueued", "-1", "Mesh:Router:MaxQueued must be 0 or more.")]
-    [InlineData("Mesh:Fieldprint:ReferenceKeepAlive", "long", "Mesh__Fieldprint__ReferenceKeepAlive (formerly KeepEqual) is 'long'; it must be a length of time such as 00:01:30.")]
-    [InlineData("Mesh:Fieldprint:ReferenceKeepAlive", "02:00:00", "ReferenceKeepAlive (formerly KeepEqual) must be between 00:00:00 and 01:00:00.")]
+    [InlineData("Mesh:Fieldprint:ReferenceKeepAlive", "long", "Mesh__Fieldprint__ReferenceKeepAlive is 'long'; it must be a length of time such as 00:01:30.")]
+    [InlineData("Mesh:Fieldprint:ReferenceKeepAlive", "02:00:00", "ReferenceKeepAlive must be between 00:00:00 and 01:00:00.")]
     public void A_wrong_setting_is_named_with_what_is_allowed(string setting, string value, string message)
     {
         var services = new ServiceCollection();

@@ -65,7 +65,7 @@ internal static class CacheVerb
         var data = MeshOptions.RunningDataOf(terminal.Variable, given);
         if (given is not null && !Directory.Exists(data))
             throw ToolException.Usage($"The folder {data} does not exist.");
-        var setting = ValueOf(FolderSetting) ?? RenamedSettings.Resolve(ValueOf).FirstOrDefault(old => old.Setting == FolderSetting).Value;
+        var setting = ValueOf(FolderSetting);
         string[] named = string.IsNullOrEmpty(setting) ? [] : [Path.GetFullPath(setting)];
         return [.. named.Union([PathSettings.PromptCacheIn(data), PathSettings.PromptCacheIn(new JoinedComputer(data).Folder)])];
 
