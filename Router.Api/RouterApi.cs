@@ -106,6 +106,7 @@ public static class RouterApi
     {
         // They start counting now. The meter makes the pools, so a gate file that cannot be used ends the start, not the first request.
         _ = (app.Services.GetRequiredService<RouterClock>(), app.Services.GetRequiredService<RouterMeter>(), app.Services.GetRequiredService<AnswerBuffers>());
+        app.UseProtocolCheck();
         app.UseDraining();
         app.UseMiddleware<ReverseProxy>();
         app.Use(DoorRequests.StripPrefixAsync);

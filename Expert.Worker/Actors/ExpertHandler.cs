@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 using Expert.Worker.Streams;
+using Mesh.Contracts;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
 using Mesh.Runner;
@@ -109,7 +110,7 @@ internal sealed class ExpertHandler(
     private async Task<ExpertStatus> WantAsync(Wanted wanted, ExpertSpec? spec)
     {
         if (spec is null)
-            return new() { Id = owner.Expert, State = ExpertState.Unknown, Worker = identity.Name };
+            return new() { Id = owner.Expert, State = ExpertState.Unknown, Worker = identity.Name, Protocol = MeshProtocol.Number };
         if (spec.Id != owner.Expert)
             throw new ArgumentException($"Actor '{owner.Expert}' was given the specification of '{spec.Id}'.");
         if (spec != _spec)
@@ -124,7 +125,7 @@ internal sealed class ExpertHandler(
         var status = await Runner.WantAsync(wanted, spec);
         if (wanted != Wanted.Unchanged || status.Model is null)
             _pending.Clear();
-        return Fleet is not null ? status with { StreamUrl = identity.StreamUrlOf(spec.Id) } : identity.Stamp(status);
+        return Fleet is not null ? identity.Stamp(status) with { Worker = status.Worker } : identity.Stamp(status);
     }
 
     /// <summary>What was computed while the mesh was being halted is not told.</summary>

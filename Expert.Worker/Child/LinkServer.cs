@@ -92,7 +92,7 @@ internal sealed class LinkServer(
         try
         {
             Func<FrameSender, ISessionSigner>? signer = node is null ? null : sender => new SessionHeads(call.Replica.Name, node, sender);
-            await runner.ServeAsync(new(expert, time, signer, call.IdleBeats, notices: true), link.Stream, link.Stream, end.Token);
+            await runner.ServeAsync(new(expert, time, signer, call.IdleBeats), link.Stream, link.Stream, end.Token);
         }
         finally
         {

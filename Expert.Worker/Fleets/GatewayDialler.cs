@@ -1,5 +1,6 @@
 using System.Net;
 using System.Security.Authentication;
+using Mesh.Contracts;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Settings;
 using Mesh.Contracts.Timing;
@@ -78,7 +79,11 @@ internal sealed partial class GatewayDialler(
         request.Headers.Connection.Add("Upgrade");
         request.Headers.Upgrade.Add(new(Tunnel.Protocol));
         request.Headers.Add(FleetWorker.Header, _tag);
+        request.Headers.Add(MeshProtocol.Header, MeshProtocol.Text);
         using var response = await client.SendAsync(request, deadline.Token);
+        if (response.StatusCode is HttpStatusCode.SwitchingProtocols or HttpStatusCode.ServiceUnavailable
+            && MeshProtocol.Mismatch(MeshProtocol.Of(response), "the gateway", "this worker") is { } mismatch)
+            throw new HttpRequestException(mismatch);
         if (response.StatusCode != HttpStatusCode.SwitchingProtocols)
         {
             await response.Content.LoadIntoBufferAsync(4096, deadline.Token);

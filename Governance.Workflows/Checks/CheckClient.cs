@@ -25,16 +25,14 @@ internal sealed class CheckClient(MeshNodes nodes, IMeshNode node, IHttpClientFa
         foreach (var router in nodes.RouterUrls)
         {
             var request = new CheckRequest(configuration.Mesh, node.Name, operation, configuration.Version, time.GetUtcNow().ToUnixTimeSeconds());
-            var answer = await AskAsync(router, node.Sign(SignedAct.TextOf(request))!.ToString(), onProgress, cancellationToken);
-            if ((result = answer ?? result) is { Status: not CheckStatus.Unavailable })
+            result = await AskAsync(router, node.Sign(SignedAct.TextOf(request))!.ToString(), onProgress, cancellationToken);
+            if (result.Status != CheckStatus.Unavailable)
                 return result;
         }
-        return result ?? (nodes.Router is null ? Unavailable("No router has an address.")
-            : CheckReport.Without(CheckStatus.Skipped, "It was not checked, because the routers are of an earlier release."));
+        return result ?? Unavailable("No router has an address.");
     }
 
-    /// <returns>Null: the router does not know checks.</returns>
-    private async Task<CheckReport?> AskAsync(Uri router, string note, Func<CheckReport, bool> onProgress, CancellationToken cancellationToken)
+    private async Task<CheckReport> AskAsync(Uri router, string note, Func<CheckReport, bool> onProgress, CancellationToken cancellationToken)
     {
         using var silence = new Deadline(SilenceTimeout, time, cancellationToken);
         using var request = new HttpRequestMessage(HttpMethod.Post, $"{router.AbsoluteUri.TrimEnd('/')}/{CheckRequest.Path}");
@@ -42,9 +40,6 @@ internal sealed class CheckClient(MeshNodes nodes, IMeshNode node, IHttpClientFa
         try
         {
             using var response = await clients.CreateClient(MeshNodes.Client).SendAsync(request, HttpCompletionOption.ResponseHeadersRead, silence.Token);
-            // An ingress also says 404 while a fleet has no replica, but then the node's own route is missing too.
-            if (response.StatusCode == HttpStatusCode.NotFound && await IsNodeAsync(router, silence.Token))
-                return null;
             if (!response.IsSuccessStatusCode)
                 return Unavailable($"The router answered with status {(int)response.StatusCode}.");
             var lines = await response.Content.ReadAsStreamAsync(silence.Token);
@@ -62,12 +57,6 @@ internal sealed class CheckClient(MeshNodes nodes, IMeshNode node, IHttpClientFa
         {
             return Unavailable("The router did not answer.");
         }
-    }
-
-    private async Task<bool> IsNodeAsync(Uri router, CancellationToken cancellationToken)
-    {
-        using var status = await clients.CreateClient(MeshNodes.Client).GetAsync($"{router.AbsoluteUri.TrimEnd('/')}/chorus/node", cancellationToken);
-        return status.IsSuccessStatusCode;
     }
 
     private static CheckReport Unavailable(string why) => CheckReport.Without(CheckStatus.Unavailable, $"It could not be checked. {why}");

@@ -25,7 +25,7 @@ internal static class DryRunEndpoint
             .WithSummary("Shows what an operation would change, with the joined machines unless machines=false.").Refuses();
 
     private static async Task<Ok<DryRun>> RunAsync(
-        DryRunRequest request, GovernanceLedger ledger, NodeFormats formats, TimeProvider time, bool? machines, CancellationToken cancellationToken)
+        DryRunRequest request, GovernanceLedger ledger, bool? machines, CancellationToken cancellationToken)
     {
         var operation = Read(request.Operation);
         var row = TierTable.Of(operation);
@@ -36,8 +36,7 @@ internal static class DryRunEndpoint
                 throw new ActRefusedException(ActCode.Halted, "The mesh is halted.");
             if (state.Locked.TryGetValue(row.Domain, out var rejected))
                 throw new ActRefusedException(ActCode.DomainReadOnly, $"The domain is read-only because the proposal {rejected} was rejected.");
-            var change = state.ChangeOf(operation, time.GetUtcNow().ToUnixTimeMilliseconds());
-            formats.RequireReadable(change.Before, change.After);
+            var change = state.ChangeOf(operation);
             var (before, after) = (Shown(change.Before), Shown(change.After));
             return TypedResults.Ok(new DryRun(row.Tier, row.Domain, TierTable.NeedsCanary(change.Operation), before, after, change.Diff, change.BlastRadius, null));
         }

@@ -35,7 +35,6 @@ internal sealed class Refusals(IProblemDetailsService problems) : IExceptionHand
         ActCode.UnknownMember or ActCode.WrongSignature or ActCode.WrongRole or ActCode.OwnProposal => StatusCodes.Status403Forbidden,
         ActCode.NotFound => StatusCodes.Status404NotFound,
         ActCode.Late or ActCode.TooEarly or ActCode.DoubleVote or ActCode.NotApproved or ActCode.DomainReadOnly or ActCode.Conflict => StatusCodes.Status409Conflict,
-        ActCode.UpgradeNeeded => StatusCodes.Status409Conflict,
         ActCode.TooLarge => StatusCodes.Status413PayloadTooLarge,
         ActCode.Halted => StatusCodes.Status503ServiceUnavailable,
         _ => StatusCodes.Status400BadRequest,

@@ -30,6 +30,7 @@ using Mesh.Contracts.Labels;
 using Mesh.Governance;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Canaries;
+using Mesh.Governance.Http;
 using Mesh.Governance.Http.Hosting;
 using Mesh.Governance.Http.Nodes;
 using Mesh.Governance.Members;
@@ -91,7 +92,6 @@ internal static class GovernanceServices
         // It starts before the ledger opens.
         services.AddSingleton(new ReceiverSettings(builder.Configuration)).AddSingleton<Notifier>().AddHostedService(provider => provider.GetRequiredService<Notifier>());
         services.AddHostedService<Beginning>();
-        services.AddSingleton<NodeFormats>().AddHostedService(provider => provider.GetRequiredService<NodeFormats>());
         services.AddSingleton<NewsDelivery>().AddSingleton<MeshSleep>().AddSingleton<Cosigning>().AddHostedService(provider => provider.GetRequiredService<Cosigning>());
         services.AddHostedService<HaltCatchUp>().AddSingleton<IRequiredWorkflows, DueWorkflows>();
         services.AddSingleton<Collector>().AddHostedService<RoundSchedule>();
@@ -105,6 +105,7 @@ internal static class GovernanceServices
     {
         app.UseExceptionHandler();
         app.UseStatusCodePages();
+        app.UseProtocolCheck();
         app.UseCallerCheck();
         app.MapMeshNode();
         app.MapGovernanceStatus();

@@ -4,7 +4,7 @@ using Mesh.Governance.State;
 namespace Governance.Workflows.Ledger;
 
 /// <summary>Writes the next version of the configuration, which is not a matter of choice: it follows from the newest and from what was decided.</summary>
-internal sealed class ConfigurationWriter(GovernanceLedger ledger, NodeFormats formats)
+internal sealed class ConfigurationWriter(GovernanceLedger ledger)
 {
     private const int Attempts = 5;
 
@@ -23,7 +23,6 @@ internal sealed class ConfigurationWriter(GovernanceLedger ledger, NodeFormats f
                 return;
             }
             var next = state.Next(stage, id);
-            formats.RequireReadable(state.Configuration!, next);   // an old machine may have joined since the proposal
             var draft = Drafts.Configuration(stage, id, next);
             try
             {

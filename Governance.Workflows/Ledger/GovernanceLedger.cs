@@ -62,7 +62,7 @@ internal readonly record struct VersionPlace(long Version, long Index, IReadOnly
     private const int MaxMachines = 128;
 
     public static VersionPlace Of(MeshConfiguration configuration, long index) =>
-        new(configuration.Version, index, configuration.Machines is { Count: <= MaxMachines } ? configuration.Shown(machines: null).Machines : null);
+        new(configuration.Version, index, configuration.Machines is { Count: <= MaxMachines } ? configuration.Machines : null);
 }
 
 /// <param name="Index">The entry that made them witnesses.</param>

@@ -11,7 +11,7 @@ using Microsoft.AspNetCore.Http.HttpResults;
 namespace Governance.Workflows.Machines;
 
 /// <param name="Gateways">Those that it has dialled; none: it is not connected.</param>
-/// <param name="Format">The highest data format that it reads. 0: its release reports none. Null: it has not been heard from.</param>
+/// <param name="Format">The highest data format that it reads. Null: it is not connected.</param>
 public sealed record MachineView(string Name, bool Own, IReadOnlyList<ExpertId> Experts, IReadOnlyList<string> Gateways, int? Format = null);
 
 /// <param name="Machine">The name that it will have.</param>
@@ -24,7 +24,7 @@ public sealed record GatewayView(string Name, string Address);
 
 /// <param name="Invitations">Those that are open, or were used and have not expired.</param>
 /// <param name="Authority">Fingerprint of the certificate authority.</param>
-/// <param name="Upgrade">The nodes and listed machines that read an older format than governance does.</param>
+/// <param name="Upgrade">The nodes that speak another protocol than governance does.</param>
 public sealed record MachineRecords(
     IReadOnlyList<MachineView> Machines, IReadOnlyList<InvitationView> Invitations, IReadOnlyList<GatewayView> Gateways, string Authority,
     IReadOnlyList<string> Upgrade);
@@ -53,7 +53,7 @@ internal static class MachineEndpoints
     }
 
     private static async Task<Ok<MachineRecords>> ListAsync(
-        GovernanceLedger ledger, MachineOffice office, Gateways gateways, NodeFormats formats, TimeProvider time, string? name,
+        GovernanceLedger ledger, MachineOffice office, Gateways gateways, MeshNodes nodes, TimeProvider time, string? name,
         [Description("Names of the only machines to list, separated by commas. Used invitations are then left out.")] string? only, CancellationToken cancellationToken)
     {
         var state = await ledger.RefreshAsync(cancellationToken);
@@ -61,7 +61,8 @@ internal static class MachineEndpoints
         var names = only?.Split(',').ToHashSet();
         var machines = (name is null ? names : [name])?.Select(state.Configuration!.FindMachine).OfType<Machine>() ?? state.Configuration!.Machines ?? [];
         var listed = machines.Where(m => names?.Contains(m.Name) != false)
-            .Select(m => new MachineView(m.Name, m.Own, m.Experts, gateways.Of(m.Name), formats.Of(m.Name))).ToArray();
+            .Select(m => new MachineView(m.Name, m.Own, m.Experts, gateways.Of(m.Name)))
+            .Select(m => m.Gateways is [] ? m : m with { Format = DataFormat.Current }).ToArray();
         return TypedResults.Ok(new MachineRecords(
             listed,
             [.. state.Invitations.Values.Where(i => name is null || i.Act.Machine == name)
@@ -69,7 +70,7 @@ internal static class MachineEndpoints
                 .OrderBy(i => i.Act.Expires)
                 .Select(i => new InvitationView(i.Act.Machine, i.Act.Member, i.Act.Expires, i.Act.Own, i.UsedBy is not null))],
             [.. gateways.Known.Select(g => new GatewayView(g.Gateway, g.LanAddress ?? g.Address))], office.Authority.Fingerprint,
-            [.. state.Configuration!.Nodes.Select(n => n.Name).Concat(listed.Select(m => m.Name)).Where(n => formats.Of(n) < DataFormat.Current)]));
+            [.. state.Configuration!.Nodes.Select(n => n.Name).Where(nodes.HasOtherProtocol)]));
     }
 
     private static async Task<Ok<MachineAnswer>> InviteAsync(HttpRequest request, MachineOffice office, GovernanceLedger ledger, CancellationToken cancellationToken) =>

@@ -1,6 +1,8 @@
+using System.Collections.Concurrent;
 using System.Text.Json;
 using Governance.Workflows.Ledger;
 using Governance.Workflows.Settings;
+using Mesh.Contracts;
 using Mesh.Governance.Canaries;
 using Mesh.Governance.Http;
 using Mesh.Governance.Http.Client;
@@ -22,15 +24,18 @@ public sealed record NodeAnswer(string Name, NodeStatus? Status);
 internal sealed record BroadcastResult(IReadOnlyList<Acknowledgement> Acknowledged, IReadOnlyList<string> Unreached);
 
 /// <summary>The nodes of this mesh, all asked at once: one that does not answer holds up nobody else.</summary>
-internal sealed class MeshNodes(
+internal sealed partial class MeshNodes(
     GovernanceLedger ledger, Gateways gateways, IHttpClientFactory clients, IOptions<GovernanceOptions> governance, IOptions<ServiceOptions> options, TimeProvider time,
-    LamportClock? lamport = null, FleetReplicas? replicas = null)
+    LamportClock? lamport = null, FleetReplicas? replicas = null, ILogger<MeshNodes>? log = null)
 {
     public const string Client = "nodes";
 
     /// <summary>The client for what routers answer to callers with an API key.</summary>
     public const string Routers = "routers";
     private readonly IReadOnlyDictionary<string, Uri> _urls = governance.Value.Urls();
+
+    /// <summary>By the name of each node that speaks another protocol, what was logged of it.</summary>
+    private readonly ConcurrentDictionary<string, string> _mismatches = [];
 
     /// <summary>The governed ones; none before genesis.</summary>
     public IReadOnlyList<MeshNode> Known => ledger.Opened.IsCompletedSuccessfully ? ledger.State.Configuration!.Nodes : [];
@@ -39,6 +44,9 @@ internal sealed class MeshNodes(
     public IReadOnlyCollection<string> Named => [.. _urls.Keys];
 
     public Uri? UrlOf(string name) => _urls.GetValueOrDefault(name) ?? (Known.FirstOrDefault(n => n.Name == name)?.Url is { } url && Uri.TryCreate(url, UriKind.Absolute, out var uri) ? uri : null);
+
+    /// <summary>Whether its last status was refused for its protocol.</summary>
+    public bool HasOtherProtocol(string name) => _mismatches.ContainsKey(name);
 
     public Uri? Router => RouterUrls.FirstOrDefault();
 
@@ -51,7 +59,8 @@ internal sealed class MeshNodes(
     public async Task<IReadOnlyList<NodeAnswer>> StatusesAsync(CancellationToken cancellationToken) =>
         await Task.WhenAll(Known.Select(async n => new NodeAnswer(n.Name, await StatusAsync(n.Name, cancellationToken))));
 
-    public Task<NodeStatus?> StatusAsync(string name, CancellationToken cancellationToken) => TryAsync(name, (client, url) => client.StatusAsync(url, cancellationToken), cancellationToken);
+    public Task<NodeStatus?> StatusAsync(string name, CancellationToken cancellationToken) =>
+        AskStatusAsync(name, (client, url) => client.StatusAsync(url, cancellationToken), cancellationToken);
 
     /// <summary>What each governed router, and each router fleet that reports, measured of a proposal that is tried.</summary>
     public async Task<IReadOnlyList<RouterReport>> CanariesAsync(string proposal, CancellationToken cancellationToken) =>
@@ -73,9 +82,8 @@ internal sealed class MeshNodes(
     /// <summary>The most experts of a pool that could answer at a router, loaded or not; null: no router answers.</summary>
     /// <param name="family">Null: the default pool.</param>
     public async Task<int?> ExpertsOnlineAsync(string? family, CancellationToken cancellationToken) =>
-        (await AskRoutersAsync(status => (int?)(status.TryGetProperty("pools", out _)
-            ? PoolIn(status, family)?.GetProperty("phase").GetProperty("experts_online").GetInt32() ?? 0
-            : status.GetProperty("experts_ready").GetInt32()), cancellationToken)).Max();
+        (await AskRoutersAsync(
+            status => (int?)(PoolIn(status, family)?.GetProperty("phase").GetProperty("experts_online").GetInt32() ?? 0), cancellationToken)).Max();
 
     /// <summary>The experts that a test of the pool's mixture asks; null: no router has that pool.</summary>
     public async Task<string[]?> SampleOfAsync(string family, CancellationToken cancellationToken) =>
@@ -86,7 +94,8 @@ internal sealed class MeshNodes(
         TryAsync(name, (client, url) => client.AddCheckpointAsync(url, ask, cancellationToken), cancellationToken);
 
     /// <returns>What the node then says of itself; null: it did not answer.</returns>
-    public Task<NodeStatus?> TellAsync(string name, HeadNews news, CancellationToken cancellationToken) => TryAsync(name, (client, url) => client.TellAsync(url, news, cancellationToken), cancellationToken);
+    public Task<NodeStatus?> TellAsync(string name, HeadNews news, CancellationToken cancellationToken) =>
+        AskStatusAsync(name, (client, url) => client.TellAsync(url, news, cancellationToken), cancellationToken);
 
     /// <summary>Returns when the node wakes or is gone, or if it does not sleep at all. It does not throw unless it is cancelled.</summary>
     public Task SleepAsync(string name, string note, CancellationToken cancellationToken) => TryAsync(name, async (_, url) =>
@@ -117,6 +126,23 @@ internal sealed class MeshNodes(
 
     public Task<BroadcastResult> ResumeAsync(string note, IReadOnlyCollection<string>? names, CancellationToken cancellationToken) =>
         TellAllAsync(names, (client, url) => client.ResumeAsync(url, note, cancellationToken), cancellationToken);
+
+    private Task<NodeStatus?> AskStatusAsync(string name, Func<NodeClient, Uri, Task<NodeStatus>> ask, CancellationToken cancellationToken) =>
+        TryAsync(name, async (client, url) =>
+        {
+            try
+            {
+                var status = await ask(client, url);
+                _mismatches.TryRemove(name, out _);
+                return status;
+            }
+            catch (NodeRefusedException refused) when (refused.Code == MeshProtocol.Code)
+            {
+                if (_mismatches.TryAdd(name, refused.Message) && log is not null)
+                    LogMismatch(log, name, refused.Message);
+                throw;
+            }
+        }, cancellationToken);
 
     private static JsonElement? PoolIn(JsonElement status, string? family) => status.GetProperty("pools").EnumerateArray().Cast<JsonElement?>()
         .FirstOrDefault(pool => family is null ? pool!.Value.GetProperty("default").GetBoolean() : pool!.Value.GetProperty("family").GetString() == family);
@@ -160,4 +186,7 @@ internal sealed class MeshNodes(
             return default;
         }
     }
+
+    [LoggerMessage(LogLevel.Warning, "Node {Node} is left out. {Mismatch}")]
+    private static partial void LogMismatch(ILogger logger, string node, string mismatch);
 }

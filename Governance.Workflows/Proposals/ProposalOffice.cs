@@ -23,7 +23,7 @@ public sealed record ProposalReceipt(string Hash, Tier Tier, long Deadline, long
 /// </summary>
 internal sealed class ProposalOffice(
     GovernanceLedger ledger, IMeshNode node, Decider decider, ProposalWorkflows next, WorkflowStarter starter, DaprWorkflowClient workflows, ProposalViews views,
-    NodeFormats formats, CheckRuns checks, ArtifactStore artifacts, GovernanceMeter meter, TimeProvider time)
+    CheckRuns checks, ArtifactStore artifacts, GovernanceMeter meter, TimeProvider time)
 {
     public async Task<ProposalReceipt> ProposeAsync(string note, CancellationToken cancellationToken)
     {
@@ -31,10 +31,9 @@ internal sealed class ProposalOffice(
         RequireRunning();
         GrantChanges.RequireServerId(act.Act.Operation);
         await CheckEndpoints.RequireUploadedAsync(act.Act.Operation, artifacts, cancellationToken);
-        var format = ledger.State.Proposals.ContainsKey(act.Hash) ? null : NewFormatOf(act.Act);
         var tier = TierTable.Of(act.Act);
         var recorded = await ledger.AppendAsync(
-            EntryTypes.Proposal, EntryIds.Proposal(act.Hash), new(note, act.Hash, tier, format), GovernanceJson.Default.ProposalBody, cancellationToken);
+            EntryTypes.Proposal, EntryIds.Proposal(act.Hash), new(note, act.Hash, tier), GovernanceJson.Default.ProposalBody, cancellationToken);
         var proposal = ledger.State.Find(act.Hash);
         var due = next.For(proposal);
         checks.Prepare(proposal);
@@ -80,23 +79,6 @@ internal sealed class ProposalOffice(
     {
         await starter.WithoutFailingAsync(() => decider.DecideAsync(hash, cancellationToken));
         await starter.WithoutFailingAsync(() => workflows.RaiseEventAsync(ApprovalWorkflow.IdOf(hash), ApprovalWorkflow.Voted, member, cancellationToken));
-    }
-
-    /// <returns>Null: the proposal keeps the format.</returns>
-    /// <exception cref="ActRefusedException">A node could not read the new format.</exception>
-    private int? NewFormatOf(Proposal proposal)
-    {
-        try
-        {
-            var change = ledger.State.ChangeOf(proposal.Operation, time.GetUtcNow().ToUnixTimeMilliseconds());
-            formats.RequireReadable(change.Before, change.After);
-            return change.After.Format > change.Before.Format ? change.After.Format : null;
-        }
-        catch (ActRefusedException refused) when (refused.Code != ActCode.UpgradeNeeded)
-        {
-            // The ledger reports other faults, after it has checked the signature and the role.
-            return null;
-        }
     }
 
     private void RequireRunning()

@@ -30,7 +30,7 @@ public sealed record QuorumView(int Needed, long Size, long Committed, IReadOnly
 public sealed record PhaseView(int Current, int Effective, int Experts, int Threshold, string? Degraded);
 
 /// <param name="Configuration">The version that it runs.</param>
-/// <param name="UnreadEntries">Committed entries that a router or worker has not read; it may accept machines that they revoke. An earlier release reads none.</param>
+/// <param name="UnreadEntries">Committed entries that a router or worker has not read; it may accept machines that they revoke.</param>
 public sealed record NodeView(string Name, NodeKind Kind, bool Reachable, long? Configuration, bool Halted, LeaseState? Lease, long? UnreadEntries = null)
 {
     internal static NodeView Of(MeshNode node, NodeStatus? status, long committed) => status is null ? new(node.Name, node.Kind, false, null, false, null)
@@ -91,7 +91,8 @@ internal static class StatusEndpoints
             state.Unfinished.Count(h => state.Proposals[h].Status == ProposalStatus.Open), configuration.Canary?.Proposal,
             [.. state.Locked.Select(l => new LockView(l.Key, l.Value))],
             [.. configuration.Nodes.Select(n => NodeView.Of(n, seen[n.Name], committed))], configuration.Fleets,
-            configuration.Fleets?.SelectMany(f => replicas.Of(f.Name).Select(r => new ReplicaView(f.Name, r.Replica, r.Runs, r.Halted, r.Format))).ToArray()));
+            configuration.Fleets?.SelectMany(f => replicas.Of(f.Name)
+                .Select(r => new ReplicaView(f.Name, r.Replica, r.Runs, r.Halted, DataFormat.Current))).ToArray()));
     }
 
     private static async Task<PhaseView?> PhaseAsync(MeshConfiguration configuration, MeshNodes nodes, CancellationToken cancellationToken)

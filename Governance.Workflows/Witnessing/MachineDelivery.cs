@@ -28,7 +28,7 @@ internal sealed class MachineDelivery(TimeProvider time)
             }
     }
 
-    /// <summary>Those to try again now: at once after the first failure, then after pauses that double. A machine of an earlier release may refuse for ever.</summary>
+    /// <summary>Those to try again now: at once after the first failure, then after pauses that double. A machine may refuse for ever.</summary>
     public string[] TakeFailed()
     {
         var (now, failed) = (time.GetElapsedTime(0), new List<string>());

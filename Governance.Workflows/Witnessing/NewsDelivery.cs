@@ -17,7 +17,7 @@ namespace Governance.Workflows.Witnessing;
 /// comes to it, and what governance missed comes from it. Orders go round also while the store or the quorum is away.
 /// </summary>
 internal sealed partial class NewsDelivery(
-    GovernanceLedger ledger, MeshNodes nodes, Gateways gateways, NodeFormats formats, IMeshNode node, ILedgerStore store, TimeProvider time,
+    GovernanceLedger ledger, MeshNodes nodes, Gateways gateways, IMeshNode node, ILedgerStore store, TimeProvider time,
     ILogger<NewsDelivery> log)
 {
     private readonly ConcurrentDictionary<string, CoalescingRunner> _handingOut = [];
@@ -85,7 +85,6 @@ internal sealed partial class NewsDelivery(
         // Who does not know the newest witnesses refuses the head, and is given the versions that made them.
         if (await nodes.TellAsync(to.Name, news, cancellationToken) is not { } status && (status = await nodes.StatusAsync(to.Name, cancellationToken)) is null)
             return false;
-        formats.Record(to.Name, status.Format);
         if (!status.Halts.ToHashSet().SetEquals(node.Halts))
             await LearnAsync(to, cancellationToken);
         if (head is null)
@@ -109,13 +108,8 @@ internal sealed partial class NewsDelivery(
         }
         // Whatever a joined machine says of itself, it gets no entries: they name other machines.
         var readsEntries = nodes.Known.Any(n => n.Name == to.Name && n.Kind != NodeKind.Governance);
-        if (readsEntries && status.Entries is null && status.Configuration == state.Configuration!.Version)
-        {
-            if (IsNewFault(to, "release"))
-                LogReadsNoEntries(to.Name);
-        }
         // A later round has asked for another turn, which brings its head and halts and then goes on with the entries.
-        else if (readsEntries && status.Entries is { } read && !await EntryDelivery.SendAsync(
+        if (readsEntries && status.Entries is { } read && !await EntryDelivery.SendAsync(
             ledger, read, head, page => nodes.GiveAsync(to.Name, page, cancellationToken), () => Interlocked.Read(ref _round) != round, cancellationToken))
         {
             if (IsNewFault(to, $"entry {read}"))
@@ -164,14 +158,11 @@ internal sealed partial class NewsDelivery(
         }
     }
 
-    [LoggerMessage(LogLevel.Warning, "Node {Node} did not accept version {Version} of the configuration; retrying. If it runs an earlier release, upgrade it.")]
+    [LoggerMessage(LogLevel.Warning, "Node {Node} did not accept version {Version} of the configuration; retrying.")]
     private partial void LogNotConfigured(string node, long version);
 
     [LoggerMessage(LogLevel.Warning, "Node {Node} did not accept the ledger's entries from {First} on, so it may accept revoked machines; retrying.")]
     private partial void LogNotRead(string node, long first);
-
-    [LoggerMessage(LogLevel.Warning, "Node {Node} runs an earlier release that does not learn of joined or revoked machines. Upgrade it.")]
-    private partial void LogReadsNoEntries(string node);
 
     [LoggerMessage(LogLevel.Warning, "Failed to send the latest checkpoint to node {Node}; it will get the next one: {Fault}")]
     private partial void LogNotHandedOut(string node, string fault);

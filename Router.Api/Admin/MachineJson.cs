@@ -24,7 +24,7 @@ public sealed record MachineView(
     [property: Description("worker or joined.")] string Kind,
     [property: Description("That of its most available model, as in /mesh/experts. away: it is not connected. resting: it yields to its owner.")] string State,
     [property: Description("own or untrusted.")] string Trust,
-    [property: Description("As it reports it. Null until it has connected, or if it runs an earlier release.")] HardwareView? Hardware,
+    [property: Description("As it reports it. Null until it has connected.")] HardwareView? Hardware,
     [property: Description("At most 16; those that match the search come first.")] IReadOnlyList<MachineModelView> Models,
     int ModelCount,
     [property: Description("Of its fastest loaded model, for one session.")] float? TokensPerSecond,
@@ -33,7 +33,7 @@ public sealed record MachineView(
     [property: Description("Tokens that it computed for this router within window_seconds.")] long Tokens,
     [property: Description("Its part of the tokens of all machines, 0 to 1.")] double Share)
 {
-    [Description("The host name of a worker's computer. For a joined machine, and a worker of an earlier release, it is the name.")]
+    [Description("The host name of a worker's computer. For a joined machine, it is the name.")]
     public string HostName { get; init; } = Name;
 
     [Description("Why it rests, for people. Left out while it lends.")]

@@ -97,7 +97,7 @@ public sealed record ExpertView(
     /// <summary>When its <c>keep_alive</c> ends. Null: it is not loaded, or has no time limit.</summary>
     public DateTimeOffset? ExpiresAt { get; init; }
 
-    [Description("cpu, or its GPUs, such as CUDA0 (NVIDIA GeForce RTX 4090). Null while it is not loaded, or if its worker is of an earlier release.")]
+    [Description("cpu, or its GPUs, such as CUDA0 (NVIDIA GeForce RTX 4090). Null while it is not loaded.")]
     public string? Device { get; init; }
 
     [Description("How many of its layers are on a GPU. Null when device is.")]

@@ -1,3 +1,4 @@
+using Mesh.Contracts;
 using Mesh.Contracts.Experts;
 using Mesh.Pools.Replicas;
 using Router.Api.Workers.Actors;
@@ -24,7 +25,7 @@ internal sealed class ActorRunner(IActorCalls actors, MachineRoutes routes, Func
             _ => (ExpertActorContract.Retire, null),
         };
         if (wanted is not (Wanted.Elsewhere or Wanted.Rejected or Wanted.Gone))
-            return await AskAsync<ExpertStatus>(method, argument, cancellationToken);
+            return Checked(await AskAsync<ExpertStatus>(method, argument, cancellationToken));
         await TellAsync(method, argument, cancellationToken);
         return new() { Id = replica.Name, State = ExpertState.Unknown };
     }
@@ -71,6 +72,12 @@ internal sealed class ActorRunner(IActorCalls actors, MachineRoutes routes, Func
         await actors.TellAsync(type, id, method, argument, cancellationToken);
         return true;
     }, cancellationToken);
+
+    /// <summary>A replica on a worker of another protocol is away, and so comes back by itself after the upgrade.</summary>
+    private static ExpertStatus Checked(ExpertStatus status) =>
+        MeshProtocol.Mismatch(status.Protocol, $"the worker '{status.Worker}'", "the router") is { } mismatch
+            ? throw new ExpertUnreachableException(status.Id, mismatch)
+            : status;
 
     /// <summary>An empty answer means that the work goes on.</summary>
     private async Task<T> PollAsync<T>(string method, object? argument, CancellationToken cancellationToken)

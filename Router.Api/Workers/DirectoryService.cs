@@ -50,7 +50,6 @@ internal sealed partial class DirectoryService(
             Name = Path.GetFileName(path),
             ModelPath = path,
             TokenizerFingerprint = tokenizer.Fingerprint,
-            OrdinaryTokens = tokenizer.OrdinaryTokens,
             Family = tokenizer.Family,
             PromptFormat = tokenizer.PromptFormat,
             VocabularySize = tokenizer.VocabularySize,

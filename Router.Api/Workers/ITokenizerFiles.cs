@@ -8,7 +8,7 @@ internal interface ITokenizerFiles
     /// <summary>A file that is here and safe to load; null where there is none yet.</summary>
     string? Find(ModelCard card);
 
-    /// <summary>Has the expert's worker send the file, unless it is here. A worker of an earlier release sends none: then <see cref="Find"/> may still find nothing.</summary>
+    /// <summary>Has the expert's worker send the file, unless it is here.</summary>
     /// <param name="isProven">A worker of this mesh has loaded this vocabulary, so llama.cpp will not end the process for it.</param>
     /// <exception cref="ExpertUnreachableException">The worker did not send it.</exception>
     /// <exception cref="InvalidDataException">It is not the file that the card names, or it cannot be used.</exception>

@@ -104,7 +104,7 @@ internal sealed class LiveWorkers(IWorkers workers, NodeSleep sleep, TimeProvide
         }
         catch (Exception fault) when (fault is ExpertUnreachableException || Stopping.IsCancellationRequested)
         {
-            // No worker is up, or all are of an earlier release. The experts' own states tell of that.
+            // No worker is up. The experts' own states tell of that.
         }
     }
 

@@ -30,7 +30,7 @@ internal sealed class MachineReplicaHost(
         return Task.CompletedTask;
     }
 
-    /// <summary>A current gateway that answers tells of every change, through <see cref="Changed"/>.</summary>
+    /// <summary>A gateway that answers tells of every change, through <see cref="Changed"/>.</summary>
     public override Task FollowAsync(Replica replica, CancellationToken cancellationToken) =>
         replica.Report is { Revision: > 0 } && routes.Of(replica.Id) is { IsDown: false }
             ? Task.Delay(Timeout.Infinite, cancellationToken)
@@ -63,7 +63,7 @@ internal sealed class MachineReplicaHost(
         };
     }
 
-    /// <summary>A resting machine says "refused" for the sake of earlier releases. But nothing is wrong with its model, which keeps its place.</summary>
+    /// <summary>A resting machine says "refused", but nothing is wrong with its model, which keeps its place.</summary>
     private static ExpertStatus AwayIfResting(Replica replica, ExpertStatus status) => status is { Rest: not null, State: ExpertState.Refused, IsHost: false }
         ? status with { State = ExpertState.Unreachable, IsAway = true, Model = status.Model ?? replica.Card, StreamUrl = null, Speed = null, UsedBytes = 0 }
         : status;

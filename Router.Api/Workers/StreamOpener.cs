@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Security;
 using System.Text;
+using Mesh.Contracts;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Streams;
 using Mesh.Platform.Network;
@@ -43,7 +44,7 @@ internal sealed class StreamOpener(StreamAdmission admission, SslClientAuthentic
         };
         request.Headers.Authorization = new(StreamContract.TicketScheme, admission.Ticket);
         request.Headers.Add(StreamContract.IdleBeatsHeader, $"{stream.IdleBeats}");
-        request.Headers.Add(StreamContract.NoticesHeader, "1");
+        request.Headers.Add(MeshProtocol.Header, MeshProtocol.Text);
         if (stream.Signs)
             request.Headers.Add(StreamContract.HeadsHeader, "1");
         var response = await client.SendAsync(request, cancellationToken);

@@ -35,8 +35,6 @@ internal sealed partial class TokenizerSource(
             ? Load(expert, card, $"The tokenizer of '{expert}'")
             : Current;
 
-    public IReadOnlyList<int> SuppressedBy(ModelCard card) => card.IsJoined && _loaded.TryGetValue(Key.Of(card), out var own) ? own.Suppressed : [];
-
     public bool IsPrepared(ModelCard? card) => family.Leader is not { Model: { } common } || _loaded.ContainsKey(Key.Of(card is not null && HasOwn(card) ? card : common));
 
     public async Task PrepareAsync(ExpertStatus? expert, CancellationToken cancellationToken)

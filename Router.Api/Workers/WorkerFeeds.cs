@@ -5,7 +5,7 @@ namespace Router.Api.Workers;
 
 /// <summary>
 /// The statuses that workers push. One open call to each worker waits for its changes, however many replicas it has.
-/// A worker is polled while that call fails, and one of an earlier release always. Safe for concurrent use.
+/// A worker is polled while that call fails. Safe for concurrent use.
 /// </summary>
 internal sealed class WorkerFeeds : IDisposable
 {

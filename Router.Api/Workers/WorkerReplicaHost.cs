@@ -10,7 +10,7 @@ internal sealed class WorkerReplicaHost(
     TimeProvider time)
     : RunnerReplicaHost(runners, transport, tokenizers, node)
 {
-    /// <summary>Workers of an earlier release keep no list, and the call for it only times out.</summary>
+    /// <summary>While the list moves to another worker, a call for it waits.</summary>
     private static readonly TimeSpan ListTimeout = TimeSpan.FromMilliseconds(500);
 
     private readonly IWorkers _runners = runners;

@@ -24,7 +24,7 @@ internal sealed class Observer(MeshClient mesh, AgentKeys keys, TimeProvider tim
         var status = await ReadAsync("mesh/status");
         var settings = status.GetProperty("ensemble").Deserialize<EnsembleOptions>()!;
         var reader = status.TryGetProperty("gate_reader", out var named) ? named.GetString() : null;
-        var pools = status.TryGetProperty("pools", out var listed) ? listed.EnumerateArray().Select(Pool).ToArray() : null;
+        var pools = status.GetProperty("pools").EnumerateArray().Select(Pool).ToArray();
         var experts = new List<SeenExpert>();
         for (int offset = 0, total = 1; offset < total; offset += ExpertsPerPage)
         {

@@ -1,3 +1,4 @@
+using Mesh.Contracts;
 using Mesh.Contracts.Requests;
 using Mesh.Governance.Http.Doors;
 
@@ -48,6 +49,7 @@ internal sealed class DoorExchange(HttpContext context, DoorForwarder gateways, 
     private async Task<HttpResponseMessage> AskHomeAsync(HttpRequestMessage message, CancellationToken cancellationToken)
     {
         await using var timeout = cancellationToken.Register(_leave.Cancel);
+        message.Headers.Add(MeshProtocol.Header, MeshProtocol.Text);
         message.Headers.Add(DoorErrors.StreamHeader, "1");
         if (kept is { Body.IsWhole: true })
             message.Headers.Add(DoorJournal.Header, DoorJournal.Version);
@@ -62,7 +64,7 @@ internal sealed class DoorExchange(HttpContext context, DoorForwarder gateways, 
             var response = await wait.ForAsync(sending);
             var reader = new ResponseReader(response, context.Request.Path, wait, _leave.Token);
             await reader.ReadAsync();
-            if (kept is not null && RouterErrors.AbsenceOf(response, reader.Batch.Span) is { } absence
+            if (kept is not null && RouterErrors.AbsenceOf(response) is { } absence
                 && await wait.IsLostAsync(null, absence) && !kept.Body.IsSpent)
                 throw new HttpRequestException(HttpRequestError.ConnectionError, "The home's router is away.");
             if (IsLeftHere = kept?.IsLeftToThisMachine(RouterErrors.CodeOf(response) ?? reader.Code) == true)

@@ -1,4 +1,5 @@
 using Mesh.Contracts.Requests;
+using Mesh.Governance.Http;
 using Mesh.Governance.Http.Doors;
 using Yarp.ReverseProxy.Forwarder;
 
@@ -19,7 +20,7 @@ internal sealed class DoorMiddleware(DoorForwarder gateways, DoorCallers callers
 
     public Task InvokeAsync(HttpContext context, RequestDelegate next) => callers.Mark(context) is var (code, message)
         ? DoorErrors.SendAsync(context, StatusCodes.Status403Forbidden, code, message)
-        : AnswerAsync(context, next);
+        : ProtocolCheck.RefuseCommand(context) ?? AnswerAsync(context, next);
 
     /// <summary>Cuts off the requests that still run then. A router's host would wait much longer for them.</summary>
     public void CloseAfter(TimeSpan delay) => _closed.CancelAfter(delay);

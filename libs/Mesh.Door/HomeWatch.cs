@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
+using Mesh.Contracts;
 using Mesh.Governance.Http.Doors;
 
 namespace Mesh.Door;
@@ -12,7 +13,11 @@ internal sealed class HomeWatch(FailoverHandler gateways, TimeProvider time, IDo
     /// <summary>A slow probe still counts, but another starts beside it, since its connection may be dead.</summary>
     private static readonly TimeSpan SlowProbe = TimeSpan.FromSeconds(3), ProbeTimeout = TimeSpan.FromSeconds(8);
 
-    private readonly HttpClient _client = new(gateways.InnerHandler!, disposeHandler: false) { MaxResponseContentBufferSize = 64 << 10 };
+    private readonly HttpClient _client = new(gateways.InnerHandler!, disposeHandler: false)
+    {
+        MaxResponseContentBufferSize = 64 << 10,
+        DefaultRequestHeaders = { { MeshProtocol.Header, MeshProtocol.Text } },
+    };
     private readonly ConcurrentDictionary<string, Line> _lines = [];
     private readonly Lock _changing = new();
     private volatile ITimer? _returning;
@@ -90,7 +95,7 @@ internal sealed class HomeWatch(FailoverHandler gateways, TimeProvider time, IDo
         try
         {
             using var response = await _client.GetAsync(new Uri(gateway, DoorProof.ProbePath), timeout.Token);
-            if (RouterErrors.AbsenceOf(response, await response.Content.ReadAsByteArrayAsync(timeout.Token)) is not null)
+            if (RouterErrors.AbsenceOf(response) is not null)
                 return null;
             OnSign(gateway);
             gateways.Prefer(gateway);

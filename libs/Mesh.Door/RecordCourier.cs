@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Http.Headers;
 using System.Text.Json;
+using Mesh.Contracts;
 using Mesh.Contracts.Records;
 using Mesh.Contracts.Requests;
 using Mesh.Contracts.Timing;
@@ -16,7 +17,7 @@ internal sealed class RecordCourier
     /// <summary>A list of requests waits so long for the records, and is then sent without them.</summary>
     private static readonly TimeSpan ListTimeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>After a refusal, such as by a home of an earlier release.</summary>
+    /// <summary>After a refusal.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromMinutes(10);
 
     private readonly Lock _gate = new();
@@ -84,6 +85,7 @@ internal sealed class RecordCourier
     private async Task SendAsync(AloneRecords batch, CancellationToken cancellationToken)
     {
         using var request = new HttpRequestMessage(HttpMethod.Post, $"http://mesh.invalid{DoorProof.Prefix}{AloneRecords.Path}");
+        request.Headers.Add(MeshProtocol.Header, MeshProtocol.Text);
         request.Content = new ByteArrayContent(JsonSerializer.SerializeToUtf8Bytes(batch, RecordJson.Default.AloneRecords));
         request.Content.Headers.ContentType = new MediaTypeHeaderValue("application/json");
         using var response = await _gateways.Client.SendAsync(request, cancellationToken);

@@ -44,7 +44,7 @@ internal sealed class ResponseReader(HttpResponseMessage response, PathString pa
     public string? Error { get; private set; }
 
     /// <summary>The code of that error, if it is known.</summary>
-    public string? Code { get => field ?? RouterErrors.CodeOfReleased(Error); private set; }
+    public string? Code { get; private set; }
 
     public bool IsLast { get; private set; }
 

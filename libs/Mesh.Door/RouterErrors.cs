@@ -10,25 +10,16 @@ internal static class RouterErrors
 {
     /// <summary>The code of a response which says that the router is away. Null for any other, and so for every refusal.</summary>
     /// <remarks>A machine that was away for a day has an expired certificate. It stays alone for the seconds until it has a new one.</remarks>
-    public static string? AbsenceOf(HttpResponseMessage response, ReadOnlySpan<byte> body)
+    public static string? AbsenceOf(HttpResponseMessage response)
     {
         if (response.StatusCode is not (HttpStatusCode.BadGateway or HttpStatusCode.ServiceUnavailable or HttpStatusCode.Forbidden))
             return null;
-        var code = CodeOf(response) ?? CodeOfReleased(MessageOf(body));
+        var code = CodeOf(response);
         return code is DoorErrors.Unreachable or DoorErrors.CertificateRequired or ApiErrors.ShuttingDown ? code : null;
     }
 
-    /// <summary>Null for a success, and from a release that sends no codes.</summary>
+    /// <summary>Null for a success.</summary>
     public static string? CodeOf(HttpResponseMessage response) => response.Headers.TryGetValues(DoorErrors.Header, out var codes) ? codes.First() : null;
-
-    /// <summary>The adapter for homes of a release that sends no codes.</summary>
-    public static string? CodeOfReleased(string? message) => message switch
-    {
-        DoorErrors.NoRouter or DoorErrors.Broke or DoorErrors.StoppedReading => DoorErrors.Unreachable,
-        DoorErrors.NoCertificate => DoorErrors.CertificateRequired,
-        "The router is shutting down. Please try again in a moment." => ApiErrors.ShuttingDown,
-        _ => null,
-    };
 
     /// <summary>The message of an error body or an error event of any API; null if it is none.</summary>
     public static string? MessageOf(ReadOnlySpan<byte> text)

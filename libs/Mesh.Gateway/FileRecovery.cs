@@ -60,8 +60,7 @@ internal sealed partial class FileRecovery(
                 return;
             var pause = _failures.TryGetValue(replica, out var last) ? last.Pause * 2 : MinFailurePause;
             _failures[replica] = (time.GetTimestamp(), pause < MaxFailurePause ? pause : MaxFailurePause);
-            LogFailed(lost.Spec.Id, machine, fault is HttpRequestException { StatusCode: System.Net.HttpStatusCode.NotFound }
-                ? "It sends no files. Upgrade `mesh` there." : fault.Message);
+            LogFailed(lost.Spec.Id, machine, fault.Message);
         }
 
         Task<byte[]> AskAsync(string path, CancellationToken token) =>

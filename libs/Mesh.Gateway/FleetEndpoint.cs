@@ -1,4 +1,5 @@
 using Mesh.Contracts.Experts;
+using Mesh.Governance.Http;
 using Mesh.Governance.Http.Certificates;
 using Mesh.Governance.Members;
 using Mesh.Tunnels;
@@ -21,6 +22,8 @@ public static class FleetEndpoint
     {
         if (certificate.ReplicaOf(context.Connection.ClientCertificate) is not { } name)
             return Problem(StatusCodes.Status401Unauthorized, "A valid certificate of one of this mesh's fleets is required.");
+        if (ProtocolCheck.RefusePeer(context, $"the fleet '{name.Name}'", "the gateway") is { } refusal)
+            return refusal;
         if (!IsAdmitted())
             return Problem(StatusCodes.Status403Forbidden, $"There is no fleet of workers '{name.Name}' with this key, or it was revoked.");
         if (context.Features.Get<IHttpUpgradeFeature>() is not { IsUpgradableRequest: true } upgrade || context.Request.Headers.Upgrade != Tunnel.Protocol

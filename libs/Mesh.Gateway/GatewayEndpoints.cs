@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Mesh.Contracts;
 using Mesh.Contracts.Timing;
 using Mesh.Governance.Configurations;
 using Mesh.Governance.Http;
@@ -24,15 +25,16 @@ public static class GatewayEndpoints
     public static void MapGateway(this IEndpointRouteBuilder app)
     {
         var gateway = app.MapGroup("").WithMetadata(new GatewayPortOnly()).AllowAnonymous();   // acts are signed, the rest asks for a certificate
-        gateway.MapGet("/mesh", Tell);
-        foreach (var path in (string[])["machines", "certificates", "pairing/resignations"])
-            gateway.MapPost($"/{path}", (HttpContext context, [FromServices] ActForwarder acts) =>
-                path != "pairing/resignations" && RefusalOfOldRelease(context) is { } refusal ? Task.FromResult(refusal)
-                : acts.SendAsync(CallerOf(context)?.Name, path, context.Request.Body, context.RequestAborted));
+        // A machine of any protocol can leave, and can tell a home that it was replaced.
+        var peers = gateway.MapGroup("").AddEndpointFilter((call, next) => Refuse(call.HttpContext) is { } refusal ? new(refusal) : next(call));
+        peers.MapGet("/mesh", Tell);
+        foreach (var (group, path) in new[] { (peers, "machines"), (peers, "certificates"), (gateway, "pairing/resignations") })
+            group.MapPost($"/{path}", (HttpContext context, [FromServices] ActForwarder acts) =>
+                acts.SendAsync(CallerOf(context)?.Name, path, context.Request.Body, context.RequestAborted));
         gateway.MapOffers(ForMachineAsync);
         gateway.MapPost("/replaced", (HttpContext context, [FromServices] ReplacedEndpoint replaced) => replaced.TakeAsync(context));
         gateway.MapGet("/genesis", TellGenesisAsync);
-        gateway.MapGet("/tunnel", OpenAsync).DisableRequestTimeout();
+        peers.MapGet("/tunnel", OpenAsync).DisableRequestTimeout();
         gateway.MapGet("/door-facts", (HttpContext context, [FromServices] DoorRelay doors) =>
             ForMachineAsync(context, Patience, machine => Task.FromResult(Results.Json(doors.FactsFor(machine, context.Connection), JsonSerializerOptions.Web))));
         gateway.Map(DoorProof.Prefix + "/{**path}", RelayAsync).DisableRequestTimeout();
@@ -51,8 +53,6 @@ public static class GatewayEndpoints
     {
         if (context.Features.Get<IHttpUpgradeFeature>() is not { IsUpgradableRequest: true } upgrade || context.Request.Headers.Upgrade != MachineTunnel.Protocol)
             return Problem(StatusCodes.Status426UpgradeRequired, $"A tunnel begins with 'Upgrade: {MachineTunnel.Protocol}'.");
-        if (RefusalOfOldRelease(context) is { } refusal)
-            return refusal;
         var stopping = context.RequestServices.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
         if (stopping.IsCancellationRequested)
             return Problem(StatusCodes.Status503ServiceUnavailable, "This gateway is stopping.");
@@ -72,8 +72,11 @@ public static class GatewayEndpoints
             context.Features.Get<IConnectionLifetimeNotificationFeature>()?.RequestClose();   // the next connection may show a renewed one
             return DoorErrors.SendAsync(context, StatusCodes.Status403Forbidden, DoorErrors.CertificateRequired, DoorErrors.NoCertificate);
         }
+        // To a door, a home of another protocol is away. So an own machine answers alone.
         if (node.Configuration!.FindMachine(name.Name) is { } machine && name.IsOf(machine.Verifier))
-            return doors.SendAsync(context, machine, listener.Connections);
+            return ProtocolCheck.MismatchOf(context, $"the machine '{name.Name}'", MeshProtocol.Home) is { } mismatch
+                ? DoorErrors.SendAsync(context, StatusCodes.Status503ServiceUnavailable, DoorErrors.Unreachable, mismatch)
+                : doors.SendAsync(context, machine, listener.Connections);
         var (code, message) = DoorAccess.Revoked(name.Name);
         return DoorErrors.SendAsync(context, StatusCodes.Status403Forbidden, code, message);
     }
@@ -89,15 +92,11 @@ public static class GatewayEndpoints
             : Problem(StatusCodes.Status403Forbidden, $"There is no machine '{name.Name}' in this mesh, or it was revoked.");
     }
 
-    /// <summary>After a 403 for its tunnel, a released machine asks for a certificate. It prints the refusal of that, and ends.</summary>
-    private static IResult? RefusalOfOldRelease(HttpContext context)
-    {
-        var needed = context.RequestServices.GetRequiredService<IMeshNode>().Configuration?.Format;
-        var format = int.TryParse(context.Request.Headers[DataFormat.Header], out var told) ? told : DataFormat.Unreported;
-        return format < needed
-            ? Problem(StatusCodes.Status403Forbidden, $"This machine cannot read the mesh's format {needed}. Upgrade `mesh` here, and join again.")
-            : null;
-    }
+    private static IResult? Refuse(HttpContext context) => ProtocolCheck.RefusePeer(context, NameOf(context), MeshProtocol.Home);
+
+    /// <summary>Reading a certificate takes milliseconds, and only a refusal needs the name.</summary>
+    private static string NameOf(HttpContext context) =>
+        context.Request.Headers[MeshProtocol.Header] != MeshProtocol.Text && CallerOf(context) is { } caller ? $"the machine '{caller.Name}'" : "the machine";
 
     private static CertifiedName? CallerOf(HttpContext context) => context.RequestServices.GetRequiredService<NodeCertificate>().MachineOf(context.Connection.ClientCertificate);
 

@@ -24,7 +24,7 @@ public sealed class GatewayListener
     public int? Port { get; private set; }
 
     /// <summary>What machines are told to dial, <c>host:port</c>.</summary>
-    /// <remarks>The switch does not rename a port that is always open. A machine of an earlier release would dial both names, and each tunnel would end the other.</remarks>
+    /// <remarks>The switch does not rename a port that is always open. A machine would dial both names.</remarks>
     public string Advertised => _switched is null ? _configured : LanAddress;
 
     /// <summary>What new machines are told.</summary>

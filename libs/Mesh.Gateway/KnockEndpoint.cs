@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using Mesh.Contracts;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Http;
 using Mesh.Governance.Http.Joining;
@@ -17,6 +18,8 @@ public static class KnockEndpoint
     private static async Task<IResult> KnockAsync(
         HttpContext context, [FromServices] GatewayListener listener, [FromServices] IMeshNode node, [FromServices] NodeSleep sleep, [FromServices] ActForwarder acts)
     {
+        if (ProtocolCheck.RefusePeer(context, "the machine", MeshProtocol.Home) is { } refusal)
+            return refusal;
         if (!listener.IsLan)
             return Results.Problem(PairingView.Off, statusCode: StatusCodes.Status409Conflict);
         var body = new byte[MaxBodyBytes + 1];

@@ -23,18 +23,16 @@ internal sealed class MachineDoor(JoinOptions options, MachineFolder folder, Tls
     private IDisposable? _published;
 
     /// <summary>Waits for a gateway that answers.</summary>
-    /// <returns>Null: the mesh runs an earlier release.</returns>
-    public static async Task<DoorFacts?> AskAsync(Entrance entrance, TimeProvider time, CancellationToken cancellationToken)
+    public static async Task<DoorFacts> AskAsync(Entrance entrance, TimeProvider time, CancellationToken cancellationToken)
     {
         while (true)
             try
             {
                 return await entrance.AnyAsync(gateway => gateway.DoorAsync(cancellationToken), cancellationToken);
             }
-            catch (JoinRefusedException refused)
+            catch (JoinRefusedException)
             {
-                // Only an unknown path is refused without a reason.
-                return refused.Message.Length == 0 ? null : new(MayAsk: false, []);
+                return new(MayAsk: false, []);
             }
             catch (Exception fault) when (fault is HttpRequestException or OperationCanceledException)
             {
@@ -82,8 +80,7 @@ internal sealed class MachineDoor(JoinOptions options, MachineFolder folder, Tls
     {
         if (facts is not { MayAsk: true })
         {
-            say(facts is null ? "The mesh runs an earlier release, so programs on this machine cannot ask it at localhost."
-                : "Programs on this machine may not ask the mesh. That needs an invitation with --may-ask or --own.");
+            say("Programs on this machine may not ask the mesh. That needs an invitation with --may-ask or --own.");
             return;
         }
         var settings = new ConfigurationBuilder().AddEnvironmentVariables().AddCommandLine(options.Settings).Build();

@@ -34,7 +34,7 @@ internal sealed class ModelFollower(
                 continue;
             try
             {
-                // An earlier release does not say what it has removed.
+                // A router that is starting does not know yet what was removed.
                 if (KeyOf(offers) != _followed && (offers.Listed is not null || models.All.Count == 0))
                     await FetchAsync(offers, cancellationToken);
                 else

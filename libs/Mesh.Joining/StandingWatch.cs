@@ -63,7 +63,7 @@ internal sealed class StandingWatch(
         }
         catch (Exception fault) when (fault is HttpRequestException or JoinRefusedException || (fault is OperationCanceledException && !cancellationToken.IsCancellationRequested))
         {
-            // A mesh of an earlier release refuses the question, and would do so again.
+            // A mesh that refuses the question would do so again.
             return fault is JoinRefusedException;
         }
     }

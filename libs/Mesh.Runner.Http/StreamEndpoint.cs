@@ -45,6 +45,8 @@ public static class StreamEndpoint
             return Results.Problem($"'{name}' is not a valid expert name.", statusCode: StatusCodes.Status404NotFound);
         if (!guard.Check(id, TicketOf(context.Request), out var router))
             return Results.Problem(router, statusCode: StatusCodes.Status401Unauthorized);
+        if (ProtocolCheck.RefusePeer(context, "the router", $"the worker of '{id}'") is { } refusal)
+            return refusal;
         var find = context.RequestServices.GetService<ExpertFinder>() ?? experts.Find;
         var (expert, machine) = (find(id), context.RequestServices.GetService<MachineRelay>()?.Find(id));
         var fleet = expert is null && machine is null ? context.RequestServices.GetService<FleetRelay>()?.Find(id) : null;
@@ -72,8 +74,7 @@ public static class StreamEndpoint
                 return Results.Empty;
             }
             var idleBeats = int.TryParse(context.Request.Headers[StreamContract.IdleBeatsHeader], out var beats) ? beats : 1;
-            var steps = new StepStream(expert, time, signs ? sender => new SessionHeads(id, node, sender) : null, idleBeats,
-                context.Request.Headers.ContainsKey(StreamContract.NoticesHeader));
+            var steps = new StepStream(expert, time, signs ? sender => new SessionHeads(id, node, sender) : null, idleBeats);
             context.Features.Get<IStreamWatcher>()?.OnOpened(steps);
             using var leased = lease is null ? null : new LeasedInput(context.Request.Body, lease, steps.IsBusy, () =>
             {

@@ -107,7 +107,7 @@ public sealed class LocalRunner(
         async Task ReplyAsync()
         {
             await using Stream input = steps.Reader.AsStream(), output = replies.Writer.AsStream();
-            await ServeAsync(new(expert, time, null, request.IdleBeats, notices: true), input, output, request.Stop);
+            await ServeAsync(new(expert, time, null, request.IdleBeats), input, output, request.Stop);
         }
     }
 

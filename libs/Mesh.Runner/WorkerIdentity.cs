@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using Mesh.Contracts;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Streams;
 using Mesh.Runner.Experts;
@@ -23,7 +24,8 @@ public sealed class WorkerIdentity(IConfiguration configuration, Func<Uri?> stre
     public string? StreamUrlOf(ExpertId expert) => streams() is { } address ? new Uri(address, StreamContract.PathOf(expert)).AbsoluteUri : null;
 
     /// <summary>A runner knows neither its host's name nor its address.</summary>
-    public ExpertStatus Stamp(ExpertStatus status) => status with { Worker = Name, StreamUrl = StreamUrlOf(status.Id) };
+    public ExpertStatus Stamp(ExpertStatus status) =>
+        status with { Worker = Name, StreamUrl = StreamUrlOf(status.Id), Protocol = MeshProtocol.Number };
 
     private static string HashOnThisHost(string text) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{Environment.MachineName}\n{text}")).AsSpan(0, 8));
 }

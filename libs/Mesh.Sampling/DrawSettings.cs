@@ -13,7 +13,7 @@ public sealed record DrawSettings(
 {
     private const int MaxBreakers = 1024, MaxBreakerBytes = 255;
 
-    /// <summary>Little-endian fields in the order of <see cref="Read"/>. Later releases may add more behind them.</summary>
+    /// <summary>Little-endian fields in the order of <see cref="Read"/>.</summary>
     public byte[] Write()
     {
         using var bytes = new MemoryStream();

@@ -147,7 +147,7 @@ public sealed partial class Sampler
         mixture.Ids.CopyTo(_ids);
         mixture.LogProbabilities.CopyTo(_logits);
         _count = mixture.Count;
-        // An expert of an earlier release says nothing of biased tokens that it does not list.
+        // An expert that was not told the biases says nothing of biased tokens that it does not list.
         foreach (var token in _raised)
             if ((uint)token < (uint)mixture.VocabularySize && !mixture.Lists(token))
                 Add(token, mixture.UnlistedLogProbability);

@@ -60,6 +60,6 @@ public sealed partial class DeletionRelay(TimeProvider time, ILogger<DeletionRel
         }
     }
 
-    [LoggerMessage(LogLevel.Warning, "{Runner} has not deleted a user's saved prompts, and is asked again. It may need an upgrade. {Reason}")]
+    [LoggerMessage(LogLevel.Warning, "{Runner} has not deleted a user's saved prompts, and is asked again. {Reason}")]
     private partial void LogNotDeleted(string runner, string reason);
 }

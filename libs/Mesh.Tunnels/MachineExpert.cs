@@ -19,7 +19,7 @@ public sealed class MachineExpert
         {
             // The router may come from a gateway that has just lost the machine, and an idle tunnel is checked only rarely.
             await tunnel.CheckAsync();
-            if (Told is { State: ExpertState.Refused, Memory: not null, IsHost: false })
+            if (Told is { State: ExpertState.Refused, IsHost: false })
                 await tunnel.OrderAsync(id, MachineOrder.Inspect);
         });
     }
@@ -59,13 +59,13 @@ public sealed class MachineExpert
 
     private ExpertStatus? Told => Tunnel.Experts.FirstOrDefault(e => e.Id == _id);
 
-    /// <summary>Passes it on after the earlier ones. A machine of an earlier release takes none: it keeps its models loaded.</summary>
+    /// <summary>Passes it on after the earlier ones.</summary>
     public void Order(MachineOrder order)
     {
         lock (_gate)
         {
             var isRepeated = !Orders.IsCompleted && (order == _last || order == MachineOrder.Inspect);
-            if (Told is not { Memory: not null, IsHost: false } || isRepeated || (order == MachineOrder.Load && Status.State == ExpertState.Ready))
+            if (Told is not { IsHost: false } || isRepeated || (order == MachineOrder.Load && Status.State == ExpertState.Ready))
                 return;
             var before = Orders;
             (_last, Orders) = (order, Task.Run(async () =>

@@ -9,8 +9,8 @@ namespace Mesh.Tunnels;
 /// <summary>The connection that a machine has dialled. It carries the streams of its experts and what governance says.</summary>
 public sealed class MachineTunnel : Tunnel
 {
-    /// <summary>Between two questions for news: at least, and for a machine that cannot wait for them.</summary>
-    private static readonly TimeSpan MinPause = TimeSpan.FromMilliseconds(100), PollPause = TimeSpan.FromSeconds(1);
+    /// <summary>Between two questions for news.</summary>
+    private static readonly TimeSpan MinPause = TimeSpan.FromMilliseconds(100);
 
     /// <summary>The machine gives the line up a little later than the gateway does.</summary>
     private static readonly TimeSpan Margin = TimeSpan.FromSeconds(2);
@@ -21,7 +21,6 @@ public sealed class MachineTunnel : Tunnel
     private volatile IReadOnlyList<string> _gateways = [];
     private volatile ExpertStatus? _stageHost;
     private volatile string? _tag;
-    private volatile bool _isOfEarlierRelease;
 
     /// <summary>What <see cref="Machine"/> was when its experts were last read.</summary>
     private Machine? _read;
@@ -36,15 +35,12 @@ public sealed class MachineTunnel : Tunnel
 
     public TunnelLease Lease { get; }
 
-    /// <summary>It has to be polled, and needs every head.</summary>
-    public bool IsOfEarlierRelease => _isOfEarlierRelease;
-
     /// <summary>As it says; none until it has said so.</summary>
     public IReadOnlyList<ExpertStatus> Experts => _experts;
 
     /// <summary>
     /// Set while it takes stages. An own machine is asked to end its list of experts with an entry for itself, which costs no further question. Where it has no
-    /// model, that entry is also the status of its name. A machine of an earlier release adds none.
+    /// model, that entry is also the status of its name.
     /// </summary>
     public ExpertStatus? StageHost => _stageHost;
 
@@ -102,11 +98,9 @@ public sealed class MachineTunnel : Tunnel
         while (true)
         {
             await RefreshAsync();
-            var told = _experts;
-            var pause = _isOfEarlierRelease && !told.Any(e => e.State is ExpertState.Loading or ExpertState.Draining) ? PollPause : MinPause;
             do
-                await Task.Delay(pause, Time, Ended);
-            while (!_isOfEarlierRelease && !await HasNewsAsync() && _gateways.SequenceEqual(_host.Gateways));
+                await Task.Delay(MinPause, Time, Ended);
+            while (!await HasNewsAsync() && _gateways.SequenceEqual(_host.Gateways));
         }
     }
 
@@ -114,17 +108,8 @@ public sealed class MachineTunnel : Tunnel
     private async Task<bool> HasNewsAsync()
     {
         var (wait, timeout) = (_host.IdleWait * (1 - Random.Shared.NextDouble() / 4), _host.Timeout);
-        try
-        {
-            var path = $"/news?seen={_tag}&wait={(int)wait.TotalMilliseconds}&timeout={(int)(timeout + Margin).TotalMilliseconds}{(Machine.HasDoor ? "&stages=true" : "")}";
-            return await AskAsync(path, null, wait + timeout, CancellationToken.None) is not [];
-        }
-        catch (HttpRequestException refused) when (refused.StatusCode == HttpStatusCode.NotFound)
-        {
-            _isOfEarlierRelease = true;
-            Lease.Wake();
-            return true;
-        }
+        var path = $"/news?seen={_tag}&wait={(int)wait.TotalMilliseconds}&timeout={(int)(timeout + Margin).TotalMilliseconds}{(Machine.HasDoor ? "&stages=true" : "")}";
+        return await AskAsync(path, null, wait + timeout, CancellationToken.None) is not [];
     }
 
     private async Task RefreshAsync()

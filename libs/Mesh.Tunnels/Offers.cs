@@ -18,7 +18,7 @@ public sealed record Offers(IReadOnlyList<Offer> Experts, int Withheld, int Miss
     /// <summary>The mesh has a model to split, but this machine is untrusted.</summary>
     public bool WithholdsStages { get; init; }
 
-    /// <summary>See <see cref="MeshNeeds.Listed"/>. An untrusted machine is told only those that it can get, and an earlier release tells none.</summary>
+    /// <summary>See <see cref="MeshNeeds.Listed"/>. An untrusted machine is told only those that it can get.</summary>
     public IReadOnlyList<ExpertId>? Listed { get; init; }
 
     public IReadOnlyList<EnsembleSpec> Ensembles { get; init; } = [];
@@ -44,13 +44,13 @@ public sealed record Offer(ExpertId Expert, string? Hub, int Weights, long Weigh
 /// <param name="Parts">None for a model of the hub.</param>
 public sealed record OfferedFiles(IReadOnlyList<OfferedFile> Parts, IReadOnlyList<OfferedFile> Adapters, string? ChatTemplate, string? Description, int? ContextLength)
 {
-    /// <summary>Set where the mesh sends it. Machines of earlier releases ignore it, and serve text.</summary>
+    /// <summary>Set where the mesh sends it.</summary>
     public OfferedFile? Projector { get; init; }
 
     /// <summary>The projector's name on the hub, or <see cref="ExpertSpec.NoProjector"/>. Without either field, a model of the hub has that of its repository.</summary>
     public string? ProjectorName { get; init; }
 
-    /// <summary>The file of its draft head, where the mesh sends the model. Machines of earlier releases ignore it.</summary>
+    /// <summary>The file of its draft head, where the mesh sends the model.</summary>
     public OfferedFile? Head { get; init; }
 }
 

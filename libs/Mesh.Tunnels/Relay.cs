@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Net;
+using Mesh.Contracts;
 using Mesh.Contracts.Streams;
 
 namespace Mesh.Tunnels;
@@ -10,7 +11,7 @@ public static class Relay
     /// <summary>An idle stream holds two of them, and a gateway has thousands of streams.</summary>
     private const int BufferBytes = 8 << 10;
 
-    private static readonly string[] Handed = ["Content-Type", "x-mesh-lamport", StreamContract.HeadsHeader, StreamContract.IdleBeatsHeader, StreamContract.NoticesHeader];
+    private static readonly string[] Handed = ["Content-Type", "x-mesh-lamport", StreamContract.HeadsHeader, StreamContract.IdleBeatsHeader, MeshProtocol.Header];
 
     /// <param name="path">At the machine.</param>
     /// <param name="onSent">Is called before each part of the request's body goes to the machine.</param>

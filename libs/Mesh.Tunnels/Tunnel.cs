@@ -1,4 +1,5 @@
 using System.Net;
+using Mesh.Contracts;
 using Mesh.Contracts.Timing;
 using Mesh.Platform.Network;
 
@@ -47,6 +48,7 @@ public abstract class Tunnel : IDisposable
         using var deadline = new Deadline(patience, Time, cancellationToken, Ended);
         deadline.Token.ThrowIfCancellationRequested();
         using var request = Request(body is null ? HttpMethod.Get : HttpMethod.Post, path);
+        request.Headers.Add(MeshProtocol.Header, MeshProtocol.Text);
         request.Content = body is null ? null : new ByteArrayContent(body);
         using var response = await Client.SendAsync(request, deadline.Token);
         response.EnsureSuccessStatusCode();

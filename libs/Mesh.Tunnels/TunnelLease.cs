@@ -57,13 +57,12 @@ public sealed class TunnelLease(MachineTunnel tunnel, ITunnelHost host, TimeProv
             _isResting = true;
             Interlocked.Exchange(ref _woken, woken);
             var (news, isBusy) = (host.News, IsBusy);
-            var needsHeads = isBusy || tunnel.IsOfEarlierRelease;
             _isResting = !isBusy;
-            if (news != told && (needsHeads || news.Acts != (told?.Acts ?? ActsSnapshot.None)))
+            if (news != told && (isBusy || news.Acts != (told?.Acts ?? ActsSnapshot.None)))
                 await AskAsync("/chorus/head", (told = news).Json, isBusy ? BusyTimeout : host.Timeout);
             else if (isBusy)
                 await AskAsync("/alive", null, BusyTimeout);
-            if (needsHeads)
+            if (isBusy)
                 await ((Task)Task.WhenAny(news.Outdated, woken.Task).WaitAsync(Beat, time, tunnel.Ended)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             else
                 await woken.Task.WaitAsync(tunnel.Ended);

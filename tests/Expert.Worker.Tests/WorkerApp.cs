@@ -1,5 +1,6 @@
 using Expert.Worker.Hosting;
 using Expert.Worker.Streams;
+using Mesh.Contracts;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Streams;
 using Mesh.Governance.Http;
@@ -61,7 +62,7 @@ internal sealed class WorkerApp : IAsyncDisposable
     public string Ticket(ExpertId expert) => Tickets.Issue(expert, "test").Ticket;
 
     /// <summary>Opens a stream whose request body is <paramref name="body"/>.</summary>
-    public Task<HttpResponseMessage> OpenAsync(string url, string? ticket, HttpContent body, Version? version = null)
+    public Task<HttpResponseMessage> OpenAsync(string url, string? ticket, HttpContent body, Version? version = null, int? protocol = MeshProtocol.Number)
     {
         var request = new HttpRequestMessage(HttpMethod.Post, url)
         {
@@ -69,6 +70,8 @@ internal sealed class WorkerApp : IAsyncDisposable
             VersionPolicy = HttpVersionPolicy.RequestVersionExact,
             Content = body,
         };
+        if (protocol is not null)
+            request.Headers.Add(MeshProtocol.Header, $"{protocol}");
         if (ticket is not null)
             request.Headers.Authorization = new(StreamContract.TicketScheme, ticket);
         return _client.SendAsync(request, CancellationToken.None).WaitAsync(TimeSpan.FromSeconds(30));

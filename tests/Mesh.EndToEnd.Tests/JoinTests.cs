@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Http.Json;
 using System.Text.Json.Nodes;
+using Mesh.Contracts;
 using Mesh.EndToEnd.Tests.Halting;
 using Mesh.Governance.Http.Joining;
 using Mesh.Platform.Paths;
@@ -160,9 +161,6 @@ public abstract class JoinContract<TMesh>(TMesh mesh) : IClassFixture<TMesh>, ID
             Assert.True(code == 0 && said.Contains(command.Length == 1 ? "arithmetic" : "17 + 25", StringComparison.Ordinal), said);
         }
 
-        // Commands of earlier releases read these, and refuse a field that they do not know.
-        foreach (var path in (string[])["/governance/configuration", "/governance/history"])
-            Assert.DoesNotContain("may_ask", await mesh.Router.GetStringAsync(path));
         Assert.Equal(0, (await MeshTool.RunAsync(mesh.Data, "ledger", "verify", "--url", mesh.Router.BaseAddress.ToString())).Code);
 
         Assert.Equal((0, 0), ((await mesh.RevokeAsync("dot")).Code, (await mesh.RevokeAsync("gil")).Code));
@@ -184,6 +182,7 @@ public abstract class JoinContract<TMesh>(TMesh mesh) : IClassFixture<TMesh>, ID
         Assert.True(code == 1 && said.Contains("The mesh already has an expert 'code'", StringComparison.Ordinal), said);
 
         using var passerBy = new HttpClient(new SocketsHttpHandler { SslOptions = new() { RemoteCertificateValidationCallback = (_, shown, _, _) => shown is not null } });
+        passerBy.DefaultRequestHeaders.Add(MeshProtocol.Header, MeshProtocol.Text);
         Assert.DoesNotContain("ada", await passerBy.GetStringAsync($"https://{token.Gateways[0]}/mesh"));
         Assert.Equal(HttpStatusCode.Unauthorized, (await passerBy.GetAsync($"https://{token.Gateways[0]}/genesis")).StatusCode);
     }

@@ -49,7 +49,7 @@ internal class SimulatedRouter : IPoolSource, IPoolRules, IEmbedder, ISpecStore,
 
     public SimulatedHosts Hosts { get; }
 
-    /// <summary>For hosts of an earlier release.</summary>
+    /// <summary>For hosts that push no status.</summary>
     public StatusPoll Poll { get; }
 
     public Residency Residency { get; }

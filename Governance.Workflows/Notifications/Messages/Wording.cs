@@ -148,7 +148,7 @@ internal sealed class Wording(string publicUrl)
         IReadOnlyList<FieldChange> diff;
         try
         {
-            diff = Change.Of(about.Proposal.Act.Operation, about.Basis with { Canary = null }, about.Time).Diff;
+            diff = Change.Of(about.Proposal.Act.Operation, about.Basis with { Canary = null }).Diff;
         }
         catch (ActRefusedException)
         {

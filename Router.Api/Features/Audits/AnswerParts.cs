@@ -35,7 +35,7 @@ internal sealed class AnswerParts(TimeProvider time, IRunners? runners = null)
             .OrderByDescending(m => m.Untrusted).ThenByDescending(m => m.Share).ThenBy(m => m.Replica.Value, StringComparer.Ordinal)];
     }
 
-    /// <summary>The joined machines that had a stage of these replicas during an answer. The weight stays with the worker, so shares add up as in earlier releases.</summary>
+    /// <summary>The joined machines that had a stage of these replicas during an answer. The weight stays with the worker, so the shares still add up to 1.</summary>
     /// <param name="began">The answer's timestamp.</param>
     public async Task<AnswerMachine[]> StagesOfAsync(IEnumerable<ExpertPeer> replicas, long began, CancellationToken cancellationToken)
     {

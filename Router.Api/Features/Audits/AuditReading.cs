@@ -27,7 +27,7 @@ internal sealed class AuditReading(
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, equal.Needed, deadline.Token);
         try
         {
-            await using var reading = new ReplayReader(equal.Channel, office.BeginAudit, equal.Replica.Card is { TakesScopes: true })
+            await using var reading = new ReplayReader(equal.Channel, office.BeginAudit)
                 .CompareAsync(replay, stop.Token).GetAsyncEnumerator(stop.Token);
             while (await NextAsync(reading, equal, pace, deadline, stop.Token))
                 comparisons.AddRange(reading.Current);

@@ -26,15 +26,10 @@ internal sealed class EqualModels(
     /// <summary>A copy that could not be loaded is not tried again for so long.</summary>
     private static readonly TimeSpan CopyPause = TimeSpan.FromSeconds(10);
 
-    /// <summary>For so long it holds which expert has the files of a machine of an earlier release.</summary>
-    private static readonly TimeSpan TwinTime = TimeSpan.FromMinutes(1);
-
-    private readonly ConcurrentDictionary<ExpertId, (ExpertId? Expert, long At)> _twins = new();
     private readonly Dictionary<(ExpertId Model, string? Beside), (string Reason, string Message, long At)> _failedCopies = [];
 
     /// <summary>False where it is known that no trusted machine has its model. It asks no actor.</summary>
-    public bool CanAudit(ExpertId replica) => !IsSplit(replica)
-        && (TrustedOf(directory.ExpertOf(replica)).Any() || (directory.Find(replica)?.Model?.Digest is null && (!TryGetTwin(replica, out var twin) || twin is not null)));
+    public bool CanAudit(ExpertId replica) => !IsSplit(replica) && TrustedOf(directory.ExpertOf(replica)).Any();
 
     /// <exception cref="NoEqualModelException">It no longer exists.</exception>
     public Hosted Find(ExpertId replica)
@@ -52,7 +47,7 @@ internal sealed class EqualModels(
     {
         if (!rules.MaySpeak)
             throw new NoEqualModelException("halted", "The mesh is halted, so no session is audited.");
-        var trusted = TrustedOf(await ExpertOfAsync(audited, cancellationToken));
+        var trusted = TrustedOf(directory.ExpertOf(audited.Name));
         var specs = (audited.IsJoined ? trusted : [audited.Name]).Select(directory.SpecOf).OfType<ExpertSpec>();
         // A copy would go to a fixed worker, which loads nothing where the expert is parked.
         var own = trusted.Any(IsParked) ? null : specs.FirstOrDefault(spec => spec.Source.Machine is null);
@@ -146,35 +141,5 @@ internal sealed class EqualModels(
             _failedCopies[key] = (none.Reason, none.Message, time.GetTimestamp());
             throw;
         }
-    }
-
-    /// <summary>A machine of an earlier release tells no digest and is nobody's replica. It is audited where a worker has the same files and build.</summary>
-    private async Task<ExpertId> ExpertOfAsync(Hosted audited, CancellationToken cancellationToken)
-    {
-        var expert = directory.ExpertOf(audited.Name);
-        if (audited.Card?.Digest is not null || TrustedOf(expert).Any())
-            return expert;
-        if (!TryGetTwin(audited.Name, out var twin))
-        {
-            twin = await TwinAsync(audited, cancellationToken);
-            _twins[audited.Name] = (twin, time.GetTimestamp());
-        }
-        return twin ?? expert;
-    }
-
-    private async Task<ExpertId?> TwinAsync(Hosted audited, CancellationToken cancellationToken)
-    {
-        var identity = await hashes.IdentityAsync(audited, cancellationToken);
-        foreach (var like in directory.ListOwn().Where(e => e.State is ExpertState.Ready or ExpertState.Unloaded && e.Model?.Parameters == audited.Card?.Parameters))
-            if (!IsSplit(like.Id) && await hashes.IdentityAsync(Find(like.Id), cancellationToken) == identity)
-                return directory.ExpertOf(like.Id);
-        return null;
-    }
-
-    private bool TryGetTwin(ExpertId replica, out ExpertId? twin)
-    {
-        var isKnown = _twins.TryGetValue(replica, out var known) && time.GetElapsedTime(known.At) < TwinTime;
-        twin = known.Expert;
-        return isKnown;
     }
 }

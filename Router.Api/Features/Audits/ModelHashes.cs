@@ -9,13 +9,11 @@ internal sealed class ModelHashes(IRunners runners, TimeProvider time)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2), MachineTimeout = TimeSpan.FromSeconds(2);
 
-    /// <summary>By their digests, which leave the build out. A machine or worker of an earlier release has none, so there the builds must be equal too.</summary>
+    /// <summary>By their digests, which leave the build out.</summary>
     /// <exception cref="NoEqualModelException">One of them does not say what it has.</exception>
     /// <exception cref="ExpertUnreachableException">One of them did not answer.</exception>
     public async Task<bool> AreEqualAsync(Hosted one, Hosted other, CancellationToken cancellationToken) =>
-        await DigestAsync(one, cancellationToken) is { } digest && await DigestAsync(other, cancellationToken) is { } others
-            ? digest == others
-            : await IdentityAsync(one, cancellationToken) == await IdentityAsync(other, cancellationToken);
+        await DigestAsync(one, cancellationToken) is { } digest && digest == await DigestAsync(other, cancellationToken);
 
     /// <summary>For two with equal models. False also where one does not say, which must not end an audit.</summary>
     public async Task<bool> HaveOneBuildAsync(Hosted one, Hosted other, CancellationToken cancellationToken)
@@ -31,21 +29,11 @@ internal sealed class ModelHashes(IRunners runners, TimeProvider time)
     }
 
     /// <inheritdoc cref="IRunner.IdentifyAsync"/>
-    public Task<string> IdentityAsync(Hosted replica, CancellationToken cancellationToken) =>
+    private Task<string> IdentityAsync(Hosted replica, CancellationToken cancellationToken) =>
         AskAsync(replica, runners.Of(new ReplicaId(replica.Name)).IdentifyAsync, cancellationToken);
 
-    private async Task<string?> DigestAsync(Hosted replica, CancellationToken cancellationToken)
-    {
-        try
-        {
-            return replica.IsJoined ? replica.Card?.Digest
-                : await AskAsync(replica, runners.Of(new ReplicaId(replica.Name)).DigestAsync, cancellationToken);
-        }
-        catch (ExpertUnreachableException)
-        {
-            return null;
-        }
-    }
+    private async Task<string?> DigestAsync(Hosted replica, CancellationToken cancellationToken) =>
+        replica.IsJoined ? replica.Card?.Digest : await AskAsync(replica, runners.Of(new ReplicaId(replica.Name)).DigestAsync, cancellationToken);
 
     /// <summary>A machine gets little time. It may be gone for good or keep silent, and all other audits wait behind this one.</summary>
     private async Task<string> AskAsync(Hosted replica, Func<ReplicaId, CancellationToken, Task<string>> ask, CancellationToken cancellationToken)

@@ -29,7 +29,7 @@ internal sealed class ReceiptDesk(IMeshNode node, AuditReporter reporter, MeshAp
         var parts = await answerParts.OfAsync(weights, cancellationToken);
         var act = new AnswerStatement(configuration.Mesh, node.Fleet?.Name ?? node.Name, completion.Id, completion.Created, label, texts, parts,
             Spans: SpansOf(completion), Images: images is [] ? null : images);
-        // Without joined machines and replicas the list says nothing new, and earlier releases cannot read it.
+        // Without joined machines and replicas the list says nothing new.
         if (configuration.Machines is not null || weights.Keys.Any(peer => peer.Card.IsSplit) || machines.Any(one => one.Untrusted || one.Replica != one.Expert))
             act = act.With(machines);
         if (node.Sign(SignedAct.TextOf(act))?.ToString() is not { } note)

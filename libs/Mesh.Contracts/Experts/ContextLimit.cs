@@ -3,7 +3,7 @@ namespace Mesh.Contracts.Experts;
 /// <summary>What keeps an expert's context from being longer. Numbers are the wire format.</summary>
 public enum ContextLimit
 {
-    /// <summary>It is the model's own, or the worker does not tell.</summary>
+    /// <summary>It is the model's own.</summary>
     Model = 0,
     /// <summary><c>Mesh:Inference:MaxContext</c>.</summary>
     Setting = 1,

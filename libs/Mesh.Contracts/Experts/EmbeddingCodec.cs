@@ -4,7 +4,7 @@ namespace Mesh.Contracts.Experts;
 
 /// <summary>
 /// Wire form of texts to embed and of their vectors, little-endian. Texts: for each its number of tokens (u32), then the tokens (u32 each). A first
-/// number with all bits set asks for the state at each text's last token in place of its embedding; a worker that does not know this refuses it as malformed.
+/// number with all bits set asks for the state at each text's last token in place of its embedding.
 /// The same holds for -3, which asks for embeddings that are not normalised.
 /// Vectors: the length of each (u32), then the values (f32 each), one vector after the other.
 /// </summary>

@@ -5,7 +5,7 @@ namespace Mesh.Contracts.Experts;
 /// <summary>What an expert is made of: kept in the state of its actor, so that any worker can load it.</summary>
 public sealed record ExpertSpec
 {
-    /// <summary>The largest number that earlier releases accept, so that their tools can read, sign and verify it.</summary>
+    /// <summary>The largest number that a configuration accepts.</summary>
     public const int FittingLayers = 10_000;
 
     public const int MaxReplicas = 64;
@@ -55,7 +55,7 @@ public sealed record ExpertSpec
         init => ReplicasUnlessOne = value == 1 ? null : value;
     }
 
-    /// <summary><see cref="Replicas"/> in JSON. Leaving out 1 keeps stored and signed data readable for earlier releases.</summary>
+    /// <summary><see cref="Replicas"/> in JSON. Leaving out 1 keeps the bytes of stored and signed data.</summary>
     [JsonPropertyName("replicas"), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public int? ReplicasUnlessOne { get; init; }
 

@@ -28,7 +28,7 @@ public sealed record ExpertStatus
     public required ExpertId Id { get; init; }
     public required ExpertState State { get; init; }
 
-    /// <summary>Rises with each change on its runner. 0: its host pushes no changes, as in an earlier release.</summary>
+    /// <summary>Rises with each change on its runner. 0: no runner has it.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long Revision { get; init; }
 
@@ -52,7 +52,7 @@ public sealed record ExpertStatus
     public bool IsDownloading => State == ExpertState.Loading && Download is { Failure: null };
 
     /// <summary>What this status says in the table's states. Only the table knows whether a replica that is ready is also connected.</summary>
-    /// <remarks>In every release, a host gives a reason for loading only while it waits for files. A split model has its memory by then.</remarks>
+    /// <remarks>A host gives a reason for loading only while it waits for files. A split model has its memory by then.</remarks>
     [JsonIgnore]
     public ReplicaState ReplicaState => State switch
     {
@@ -71,7 +71,7 @@ public sealed record ExpertStatus
     public bool HasProvenVocabulary =>
         this is { Model.IsJoined: false } and ({ ReplicaState: ReplicaState.Ready } or { ReplicaState: ReplicaState.Loading, Progress: > 0, Model.IsSplit: false });
 
-    /// <summary>It is refused because it needs more memory than its machine has. A worker of an earlier release does not tell.</summary>
+    /// <summary>It is refused because it needs more memory than its machine has.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsTooLarge { get; init; }
 
@@ -109,27 +109,31 @@ public sealed record ExpertStatus
     /// <summary>The worker that hosts it, for people: instance name.</summary>
     public string? Worker { get; init; }
 
+    /// <summary>The <see cref="MeshProtocol.Number"/> of that worker.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int Protocol { get; init; }
+
     /// <summary>Where its direct stream is served (an absolute URL of HTTP/2 or of a <c>RunnerLink</c>), if at all.</summary>
     public string? StreamUrl { get; init; }
 
     public int ActiveSessions { get; init; }
 
-    /// <summary>How fast it has been lately; null while it is not loaded, and from a worker that does not tell.</summary>
+    /// <summary>How fast it has been lately; null while it is not loaded.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ExpertSpeed? Speed { get; init; }
 
-    /// <summary>Null until it has worked for a second, and from an earlier release.</summary>
+    /// <summary>Null until it has worked for a second.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ProcessorUse? Processor { get; init; }
 
     /// <summary>Null where its batches are not aligned.</summary>
     public Alignment? Alignment { get; init; }
 
-    /// <summary>The memory that it is loaded into. Null from a worker of an earlier release, which keeps all its experts loaded.</summary>
+    /// <summary>The memory that it is loaded into.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public MachineMemory? Memory { get; init; }
 
-    /// <summary>What it runs on. Null from an earlier release.</summary>
+    /// <summary>What it runs on.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public Computer? Computer { get; init; }
 
@@ -157,7 +161,7 @@ public sealed record ExpertStatus
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool AwaitsUnload { get; init; }
 
-    /// <summary>Its host follows a <see cref="ModelTuning"/>. An earlier release does not.</summary>
+    /// <summary>Its host follows a <see cref="ModelTuning"/>. Other servers and untrusted machines do not.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool TakesTuning { get; init; }
 

@@ -31,7 +31,7 @@ public sealed record Offload(string Device, int GpuLayers, int Layers, long GpuB
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int CpuExpertLayers { get; init; }
 
-    /// <summary>Tokens whose cache is part of <see cref="GpuBytes"/>. 0 from an earlier release.</summary>
+    /// <summary>Tokens whose cache is part of <see cref="GpuBytes"/>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int CacheTokens { get; init; }
 

@@ -13,8 +13,7 @@ public sealed record PromptImage(ImageFile File, int[] Tokens, int MaxTokens = I
 /// A channel for the steps of a prompt with images. The expert asks for an image when it comes to cells that it has not cached, and only then is the image sent and encoded.
 /// So a later turn costs nothing, and any replica can take over.
 /// </summary>
-/// <param name="takesLimit">False for an earlier release. It can take over only the images that their limit has not scaled down.</param>
-public sealed class ImageChannel(IExpertChannel channel, IReadOnlyList<PromptImage> images, bool takesLimit = true) : IExpertChannel
+public sealed class ImageChannel(IExpertChannel channel, IReadOnlyList<PromptImage> images) : IExpertChannel
 {
     /// <summary>An expert may drop an image for those of others before it has used it.</summary>
     private const int MaxTries = 4;
@@ -46,8 +45,7 @@ public sealed class ImageChannel(IExpertChannel channel, IReadOnlyList<PromptIma
                 return;
             if (tries == MaxTries * images.Count || Find(request.Tokens, reply.NeedFrom - request.Position) is not { } image)
                 throw Dropped(channel);
-            var maxTokens = takesLimit ? image.MaxTokens : ImageTokenLimits.Max;
-            if (!(await AskAsync(channel, ImageAction.Encode, image.File, maxTokens, cancellationToken)).SequenceEqual(image.Tokens))
+            if (!(await AskAsync(channel, ImageAction.Encode, image.File, image.MaxTokens, cancellationToken)).SequenceEqual(image.Tokens))
                 throw new ImageException(
                     $"'{Expert}' and another replica tokenize this image differently. Give both the same release and Mesh__Inference__BatchTokens.", isInvalid: false);
         }

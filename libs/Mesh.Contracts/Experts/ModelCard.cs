@@ -19,15 +19,11 @@ public sealed record ModelCard
     /// <summary>SHA-256, lower-case hex, over the ordered vocabulary, its merges and special ids.</summary>
     public required string TokenizerFingerprint { get; init; }
 
-    /// <summary>SHA-256 over the ordinary tokens and merges alone: models that agree in it can answer together. Null from a worker that does not tell.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public string? OrdinaryTokens { get; init; }
-
-    /// <summary>As <see cref="OrdinaryTokens"/>, whatever the vocabulary is padded to. Null from a worker of an earlier release.</summary>
+    /// <summary>SHA-256 over the ordinary tokens and merges alone, without padding: models that agree in it can answer together.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Family { get; init; }
 
-    /// <summary>SHA-256 that names the tokenizer file which its worker sends (<see cref="ExpertActorContract.Tokenizer"/>). Null from a worker that sends none.</summary>
+    /// <summary>SHA-256 that names the tokenizer file which its worker sends (<see cref="ExpertActorContract.Tokenizer"/>).</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? TokenizerFile { get; init; }
 
@@ -38,11 +34,9 @@ public sealed record ModelCard
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Digest { get; init; }
 
-    /// <summary>Null from a worker of an earlier release.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public WeightsFile? Weights { get; init; }
 
-    /// <summary>Null from a worker of an earlier release.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ModelDetails? Details { get; init; }
 
@@ -110,7 +104,7 @@ public sealed record ModelCard
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Kernels { get; init; }
 
-    /// <summary>Where it computes. Null until it is loaded, and from a worker of an earlier release.</summary>
+    /// <summary>Where it computes. Null until it is loaded.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public Offload? Offload { get; init; }
     public string? Description { get; init; }
@@ -147,35 +141,25 @@ public sealed record ModelCard
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool KeepsContinuation { get; init; }
 
-    /// <summary>Its steps may have <see cref="Steps.StepRequest.Biases"/>. An earlier release would take them for a broken stream.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public bool TakesBiases { get; init; }
-
-    /// <summary>Its steps may have <see cref="Steps.StepRequest.OnProgress"/>. An earlier release would close the stream.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public bool ReportsProgress { get; init; }
-
-    /// <summary>Its steps may have a <see cref="Steps.StepRequest.Scope"/>. An earlier release would take that for a broken stream.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public bool TakesScopes { get; init; }
+    [JsonIgnore]
+    public bool TakesScopes => true;
 
     /// <summary>
     /// The most <see cref="Steps.StepRequest.Credit"/> that it takes. Above 0, its steps may also have a <see cref="Steps.StepSampling"/>.
-    /// It is 0 if it is split, and from an earlier release, which would take both for a broken stream.
+    /// It is 0 if it is split.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int MaxCredit { get; init; }
 
-    /// <summary>It reads every prompt whole, as tiny models and deterministic workers do. An earlier release does not tell.</summary>
+    /// <summary>It reads every prompt whole, as tiny models and deterministic workers do.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool LacksPromptCache { get; init; }
 
-    /// <summary>It is loaded and answers a <see cref="Steps.StateStep"/>. An earlier release would take that for a broken stream.</summary>
-    /// <remarks>The name says which blocks it exchanges.</remarks>
-    [JsonPropertyName("sharesStates41"), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    /// <summary>It is loaded and answers a <see cref="Steps.StateStep"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool SharesStates { get; init; }
 
-    /// <summary>Null where its file says nothing of it, and from an earlier release.</summary>
+    /// <summary>Null where its file says nothing of it.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ModelSampling? Sampling { get; init; }
 
@@ -202,7 +186,7 @@ public sealed record ModelCard
 /// <param name="MemoryBytes">What it takes from the first image on, beside <see cref="ModelCard.MemoryBytes"/>.</param>
 public sealed record ProjectorCard(string Id, string Type, long MemoryBytes)
 {
-    /// <summary>The limit on an image's tokens that suits its encoder. Null: it takes no limit, like those of earlier releases.</summary>
+    /// <summary>The limit on an image's tokens that suits its encoder. Null: it takes no limit.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public int? ImageTokens { get; init; }
 }
@@ -215,7 +199,7 @@ public sealed record ProjectorCard(string Id, string Type, long MemoryBytes)
 /// <param name="Width">Numbers in a final hidden state, and so in an embedding.</param>
 public sealed record WeightsFile(string Id, long Bytes, DateTimeOffset Modified, string Architecture, string Quantization, int Width = 0)
 {
-    /// <summary>Ollama's <c>/api/embeddings</c> does not normalise this model's vectors. Only a worker that can give them so says it.</summary>
+    /// <summary>Ollama's <c>/api/embeddings</c> does not normalise this model's vectors.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool HasRawEmbeddings { get; init; }
 }

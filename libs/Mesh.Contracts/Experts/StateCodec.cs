@@ -4,7 +4,7 @@ namespace Mesh.Contracts.Experts;
 
 /// <summary>
 /// Wire form of a request for the hidden states at all tokens of some texts, and of those states, little-endian. The request is the number -2 (i32) and then the texts
-/// as <see cref="EmbeddingCodec"/> writes them; a worker that does not know this refuses it as malformed. The answer is the width of a state (u32), then the values
+/// as <see cref="EmbeddingCodec"/> writes them. The answer is the width of a state (u32), then the values
 /// (f16 each), token by token and text by text.
 /// </summary>
 public static class StateCodec

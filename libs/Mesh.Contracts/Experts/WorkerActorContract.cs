@@ -8,7 +8,7 @@ public static class WorkerActorContract
     /// <summary><c>WorkerProfile -> ()</c>: lists the worker for three times <see cref="AnnounceInterval"/>.</summary>
     public const string Announce = "AnnounceAsync";
 
-    /// <summary><c>() -> WorkerProfile[]</c>. It lacks workers for a while after the actor has moved, and workers of an earlier release always.</summary>
+    /// <summary><c>() -> WorkerProfile[]</c>. It lacks workers for a while after the actor has moved.</summary>
     public const string List = "ListAsync";
 
     /// <summary><c>() -> WorkerProfile</c>: of the worker that hosts the actor.</summary>
@@ -38,7 +38,7 @@ public sealed record WorkerProfile(string Key, string Name, Hardware? Hardware, 
     /// <summary>The same for workers that see the same model files.</summary>
     public string Files { get; init; } = "";
 
-    /// <summary>Its computer's host name, for people. Null from an earlier release.</summary>
+    /// <summary>Its computer's host name, for people.</summary>
     public string? HostName { get; init; }
 
     /// <inheritdoc cref="ExpertStatus.Computer"/>

@@ -20,6 +20,6 @@ public static class ImageTokenLimits
     /// <summary>The default for an encoder on a CPU.</summary>
     public const int Cpu = 1024;
 
-    /// <summary>Leaves a projector its own limit, as earlier releases do.</summary>
+    /// <summary>Leaves a projector its own limit.</summary>
     public const int Max = 4096;
 }

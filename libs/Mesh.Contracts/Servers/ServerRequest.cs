@@ -10,7 +10,6 @@ namespace Mesh.Contracts.Servers;
 public sealed record ServerRequest(string Model, int? MaxTokens)
 {
     /// <summary>The router's setting <c>MaxTokens</c>. It ends an answer that has no limit.</summary>
-    [JsonIgnore]
     public int Ceiling { get; init; } = 131_072;
 
     /// <summary>The most tokens that are read, and the number for a server that needs one.</summary>

@@ -24,9 +24,9 @@ public sealed record ImageStep(ImageAction Action, string Hash, int Length, int 
     /// <summary>Of each piece but the last. Other sessions' steps wait behind a piece.</summary>
     public const int PieceBytes = 256 << 10;
 
-    private const int HashBytes = 32, HasLimit = 128;
+    private const int HashBytes = 32;
 
-    /// <summary>1 to <see cref="ImageTokenLimits.Max"/>. Earlier releases refuse a step with less than that.</summary>
+    /// <summary>1 to <see cref="ImageTokenLimits.Max"/>.</summary>
     public int MaxTokens { get; init; } = ImageTokenLimits.Max;
 
     public int Pieces => (Length + PieceBytes - 1) / PieceBytes;
@@ -35,30 +35,25 @@ public sealed record ImageStep(ImageAction Action, string Hash, int Length, int 
 
     public int BytesOf(int piece) => Math.Min(PieceBytes, Length - piece * PieceBytes);
 
-    /// <summary>
-    /// The action (byte), the hash, the length and the piece (varints), and for an upload its bytes.
-    /// A limit adds <see cref="HasLimit"/> to the action, and follows the piece (varint).
-    /// </summary>
+    /// <summary>The action (byte), the hash, the length, the piece and the limit (varints), and for an upload its bytes.</summary>
     internal void Write(ref WireWriter writer)
     {
-        var isLimited = MaxTokens != ImageTokenLimits.Max;
-        writer.Byte((byte)((int)Action + (isLimited ? HasLimit : 0)));
+        writer.Byte((byte)Action);
         writer.Bytes(Convert.FromHexString(Hash));
         writer.Varint((uint)Length);
         writer.Varint((uint)Piece);
-        if (isLimited)
-            writer.Varint((uint)MaxTokens);
+        writer.Varint((uint)MaxTokens);
         writer.Bytes(Bytes.Span);
     }
 
     internal static ImageStep Read(ref WireReader reader)
     {
-        var action = reader.Byte();
         var step = new ImageStep(
-            (ImageAction)(action % HasLimit), Convert.ToHexStringLower(reader.Take(HashBytes)),
-            reader.Varint(ImageLimits.Bytes, "the image's length"), reader.Varint(int.MaxValue, "the piece"));
-        if (action >= HasLimit)
-            step = step with { MaxTokens = reader.Varint(ImageTokenLimits.Max, "the limit on the image's tokens") };
+            (ImageAction)reader.Byte(), Convert.ToHexStringLower(reader.Take(HashBytes)),
+            reader.Varint(ImageLimits.Bytes, "the image's length"), reader.Varint(int.MaxValue, "the piece"))
+        {
+            MaxTokens = reader.Varint(ImageTokenLimits.Max, "the limit on the image's tokens"),
+        };
         if (step.MaxTokens == 0)
             reader.Fail("An image needs at least one token.");
         if (step.Action > ImageAction.Encode || step.Piece >= step.Pieces)

@@ -9,13 +9,13 @@ namespace Mesh.Contracts.Steps;
 /// Request: session (u64), turn, position, tokens, drafts, scores, continuation (varints), if a continuation is wanted its temperature (f32) and, above 0, key (u64), token ids (varints).
 /// Reply: session (u64), turn (varint), status (byte), need-from, microseconds (varints), scores (varint count, f32 each), distributions (varint count,
 /// <see cref="SparseCodec"/> each), continuation (varint count, varints).
-/// With the status Ok, need-from holds the cached tokens: older workers send 0 there, and older routers do not look at it.
+/// With the status Ok, need-from holds the cached tokens.
 /// A request with biases has <see cref="Extended"/> added to its continuation, and ends with them. A reply with extra tokens has it added to its count of distributions,
-/// and each distribution is followed by its own. Both are <see cref="TokenValues"/>. Earlier releases refuse such messages, and are never sent any.
-/// The same holds for images. A request with <see cref="AboutImage"/> as its position goes on with an <see cref="ImageStep"/>. Its reply ends with the tokens
+/// and each distribution is followed by its own. Both are <see cref="TokenValues"/>.
+/// A request with <see cref="AboutImage"/> as its position goes on with an <see cref="ImageStep"/>. Its reply ends with the tokens
 /// (varint count, varints) or the fault (varint length, UTF-8), where its status has those.
-/// It also holds for a request with a <see cref="CacheScope"/>,
-/// which has <see cref="Extended"/> added to its drafts. <see cref="CacheScope.Packed"/> (u64) and the position (varint) follow them.
+/// A request with a <see cref="CacheScope"/>
+/// has <see cref="Extended"/> added to its drafts. <see cref="CacheScope.Packed"/> (u64) and the position (varint) follow them.
 /// With <see cref="AboutStates"/> as its position, a request goes on with a <see cref="StateStep"/>. Its reply ends with a length and bytes.
 /// A request may have a <see cref="StepSampling"/> before it.
 /// </summary>
@@ -29,11 +29,9 @@ public static class StepCodec
     private const uint AboutImage = 1 << 30, AboutStates = AboutImage + 1;
     private const int MaxFaultBytes = 1024;
 
-    public static void Write(StepRequest request, IBufferWriter<byte> target) => Write(request, request.Scope, target);
-
-    /// <param name="scope">Is written in place of the request's own.</param>
-    public static void Write(StepRequest request, CacheScope scope, IBufferWriter<byte> target)
+    public static void Write(StepRequest request, IBufferWriter<byte> target)
     {
+        var scope = request.Scope;
         StepSampling.Write(request, target);
         var about = request.Image?.MaxBytes ?? request.State?.MaxBytes ?? 0;
         var writer = new WireWriter(target.GetSpan(16 + 7 * Varint + 12 + Varint * request.TokenCount + request.Biases.MaxBytes + about));

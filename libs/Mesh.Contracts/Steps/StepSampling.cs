@@ -6,7 +6,7 @@ namespace Mesh.Contracts.Steps;
 /// How the router draws the tokens that follow a step, so that the expert can foresee them. Reusable.
 /// On the wire it stands before the step: session (u64), turn, <see cref="AboutSampling"/> and the length of the rest (varints),
 /// the step's credit (varint), Mirostat's limit (f64), the settings and the form (varint length and bytes each).
-/// It is no part of what an expert signs, so earlier releases can read every transcript.
+/// It is no part of what an expert signs.
 /// </summary>
 public sealed class StepSampling
 {

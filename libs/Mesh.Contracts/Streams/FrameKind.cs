@@ -27,8 +27,7 @@ public enum FrameKind : byte
     Head = 5,
 
     /// <summary>
-    /// From the expert, without a payload: its worker is about to stop. It answers the sessions that it has and begins no others. This kind and those below go only to
-    /// a router that asked for them by <see cref="StreamContract.NoticesHeader"/>.
+    /// From the expert, without a payload: its worker is about to stop. It answers the sessions that it has and begins no others.
     /// </summary>
     Leaving = 6,
 
@@ -77,11 +76,8 @@ public static class StreamContract
     /// <summary>Scheme of the <c>Authorization</c> header; the ticket follows.</summary>
     public const string TicketScheme = "Bearer";
 
-    /// <summary>Header of a request for a stream, with the value <c>1</c>: the router wants a <see cref="FrameKind.Head"/> of every session. A worker that does not know it sends none.</summary>
+    /// <summary>Header of a request for a stream, with the value <c>1</c>: the router wants a <see cref="FrameKind.Head"/> of every session.</summary>
     public const string HeadsHeader = "x-mesh-heads";
-
-    /// <summary>Header of a request for a stream, with the value <c>1</c>: the router understands <see cref="FrameKind.Leaving"/> and the kinds after it.</summary>
-    public const string NoticesHeader = "x-mesh-notices";
 
     /// <summary>A larger number in <see cref="FrameKind.OtherSessions"/> counts as this one.</summary>
     public const int MaxOtherSessions = 1024;

@@ -13,7 +13,7 @@ namespace Mesh.Ensemble.Gating;
 /// </summary>
 public sealed class GateModel
 {
-    /// <summary>The file format of a gate without a <see cref="Question"/>, which older builds read too.</summary>
+    /// <summary>The file format of a gate without a <see cref="Question"/>.</summary>
     public const int Version = 1;
 
     /// <summary>That of a gate with one.</summary>

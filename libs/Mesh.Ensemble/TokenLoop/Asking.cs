@@ -49,8 +49,7 @@ internal sealed class Asking(
         request.Reset(lane.Seat.Session, ++_turn, from);
         request.Append(text.Tokens[from..]);
         // A slide of the window moves later tokens up to the anchor.
-        if (lane.Peer.Card.TakesScopes)
-            request.Scope = scope.NoLaterThan(text.Anchor);
+        request.Scope = scope.NoLaterThan(text.Anchor);
         if (lane.IsVoter)
         {
             request.Append(drafting.Draft);
@@ -62,10 +61,10 @@ internal sealed class Asking(
             sampling.Share(lane, isAlone: roster.Lanes.Count == 1);
         }
         // In a geometric mix, an untrusted expert could veto any token by giving it next to no probability.
-        if (lane.Peer.Card.TakesBiases && (!lane.Peer.IsUntrusted || roster.Lanes.Count == 1 || routing.Options.Mix == MixMode.Arithmetic))
+        if (!lane.Peer.IsUntrusted || roster.Lanes.Count == 1 || routing.Options.Mix == MixMode.Arithmetic)
             choice.ShareBiases(request);
         request.Scores = IsScored ? evidence.Wanted(lane, request.TokenCount, request.Drafts) : 0;
-        if (lane.Peer.Card.ReportsProgress && (request.TokenCount > LongStep || (ShowsProgress && round.Number == 1)))
+        if (request.TokenCount > LongStep || (ShowsProgress && round.Number == 1))
             request.OnProgress = lane.Step.OnProgress;
         var expected = lane.Pace.Expected(request.TokenCount, request.Continuation).Ticks;
         var patience = Math.Max(routing.Options.MinimumDeadline.Ticks, (long)(expected * routing.Options.DeadlineFactor));

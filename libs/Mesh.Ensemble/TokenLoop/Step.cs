@@ -117,7 +117,7 @@ internal sealed class Step
     private IExpertChannel ChannelOf(ExpertPeer peer)
     {
         if (_images.Count > 0 && _channel?.Plain != peer.Channel)
-            _channel = (peer.Channel, new(peer.Channel, _images, takesLimit: peer.Card.Projector?.ImageTokens is not null));
+            _channel = (peer.Channel, new(peer.Channel, _images));
         return _channel?.WithImages ?? peer.Channel;
     }
 

@@ -7,8 +7,7 @@ namespace Mesh.Fieldprint.Audits;
 /// <summary>Has an equal model read a session as one prompt, and compares what it says with what the audited expert said.</summary>
 /// <param name="equal">Same weights and K/V types as the audited expert; whatever else it does goes on beside.</param>
 /// <param name="newSession">Gives the id of each session at the equal model. Default: a random one.</param>
-/// <param name="takesScopes">What the equal model's card says. The session then stays off its disk, and a private one stays private.</param>
-public sealed class ReplayReader(IExpertChannel equal, Func<SessionId>? newSession = null, bool takesScopes = false)
+public sealed class ReplayReader(IExpertChannel equal, Func<SessionId>? newSession = null)
 {
     /// <summary>Most tokens in a step, so that a caller who wants to pause does not wait for a whole prompt.</summary>
     public const int MostStepTokens = 256;
@@ -35,7 +34,7 @@ public sealed class ReplayReader(IExpertChannel equal, Func<SessionId>? newSessi
                 for (var (next, compared) = (segment.Position, segment.Position); next < text.Count;)
                 {
                     request.Reset(session, request.Turn + 1, next);
-                    request.Scope = takesScopes ? replay.Scope.InMemory() : default;
+                    request.Scope = replay.Scope.InMemory();   // it stays off the disk, and a private session stays private
                     Ask(request, text, compared);
                     await equal.StepAsync(request, reply, cancellationToken);
                     if (reply.Status == StepStatus.NeedFrom && reply.NeedFrom < next && misses++ < MostMisses)

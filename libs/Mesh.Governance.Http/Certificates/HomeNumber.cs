@@ -33,7 +33,7 @@ public sealed record HomeNumber(long Value)
     /// <exception cref="IOException">It is not known to be on disk.</exception>
     public void Write(string path) => DurableFile.Write(path, Encoding.ASCII.GetBytes(Value.ToString(CultureInfo.InvariantCulture)));
 
-    /// <summary>The extension is not critical, so machines of earlier releases ignore it.</summary>
+    /// <summary>The extension is not critical, because TLS libraries refuse critical ones that they do not know.</summary>
     internal void AddTo(CertificateRequest request)
     {
         if (Value == 0)

@@ -6,7 +6,7 @@ namespace Mesh.Governance.Http.Certificates;
 /// <summary>The extension in which each certificate of a mesh carries the mesh's root.</summary>
 internal static class RootExtension
 {
-    /// <summary>An arc that anybody may use, made of a random UUID. Released machines know no other.</summary>
+    /// <summary>An arc that anybody may use, made of a random UUID. Stored certificates have it, so it must stay.</summary>
     public const string Oid = "2.25.81491584063482835428642502473581551196";
 
     private static readonly Asn1Tag Extensions = new(TagClass.ContextSpecific, 3, isConstructed: true);

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Mesh.Contracts;
 using Mesh.Governance.Http.Nodes;
 using Microsoft.AspNetCore.Http;
 
@@ -17,6 +18,10 @@ internal sealed class LamportFilter(GovernedNode node) : IEndpointFilter
         var http = context.HttpContext;
         try
         {
+            // Nodes keep in touch by these two. People and other programs may call the rest without a number.
+            if ((ProtocolCheck.IsNamed(http) || http.Request.Path.Value!.Split('/')[^1] is "head" or "follow")
+                && ProtocolCheck.MismatchOf(http, $"the node that calls from {http.Connection.RemoteIpAddress}", $"the node '{node.Name}'") is { } mismatch)
+                throw new NodeRefusedException(StatusCodes.Status409Conflict, MeshProtocol.Code, mismatch);
             var result = await next(context);
             Stamp(http);
             return result;

@@ -4,6 +4,7 @@ using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using Mesh.Contracts;
 using Mesh.Contracts.Texts;
 using Mesh.Governance.Http.Chorus;
 using Mesh.Governance.Http.Configurations;
@@ -124,9 +125,17 @@ public sealed class NodeClient(HttpClient http, TimeSpan deadline, TimeProvider 
         var mayWrite = !LamportFilter.IsOrder(path);
         if (lamport is not null && lamport.TryTick(out var sent, mayWrite))
             request.Headers.Add(LamportFilter.Header, sent.ToString(CultureInfo.InvariantCulture));
+        // Halts and resumes must reach a node of any protocol.
+        var isChecked = !LamportFilter.IsOrder(path);
+        if (isChecked)
+            request.Headers.Add(MeshProtocol.Header, MeshProtocol.Text);
         try
         {
             using var response = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, either.Token);
+            // An error without a number may be a proxy's.
+            if (isChecked && MeshProtocol.Of(response) is var number && (number > 0 || response.IsSuccessStatusCode)
+                && MeshProtocol.Mismatch(number, $"the node at {node}", "this program") is { } mismatch)
+                throw new NodeRefusedException((int)HttpStatusCode.Conflict, MeshProtocol.Code, mismatch);
             await response.Content.LoadIntoBufferAsync(MostAnswerBytes, either.Token);
             if (response.IsSuccessStatusCode && response.Headers.TryGetValues(LamportFilter.Header, out var stamps)
                 && LamportFilter.TryRead(stamps.First(), out var stamp))

@@ -8,12 +8,11 @@ public static class DoorErrors
     /// <summary>Has the code of an error response, since the bodies of most APIs have no place for it.</summary>
     public const string Header = "x-mesh-error";
 
-    /// <summary>By this a door asks for a <see cref="CodePrefix"/> line. A released door would pass that line on to its client.</summary>
+    /// <summary>By this a door asks for a <see cref="CodePrefix"/> line.</summary>
     public const string StreamHeader = "x-mesh-stream-errors";
 
     public const string Unreachable = "mesh_unreachable", CertificateRequired = "certificate_required";
 
-    /// <summary>Released doors know these by their text, which must stay.</summary>
     public const string NoRouter = "The mesh's gateway cannot reach its router. Please try again later.",
         Broke = "The connection to the mesh broke before it answered. Please try again.",
         StoppedReading = "The mesh stopped reading the request. Its body may be too large.",

@@ -4,7 +4,6 @@ namespace Mesh.Governance.Http.Doors;
 /// <param name="LocalPorts">The routers' ports, if the machine is on the mesh's own computer. Otherwise there are none.</param>
 public sealed record DoorFacts(bool MayAsk, IReadOnlyList<int> LocalPorts)
 {
-    /// <summary>False also from a mesh of an earlier release, which has no policy for answering alone.</summary>
     public bool IsOwn { get; init; }
 
     /// <summary>Of the configuration that the next two are from. The machine gets that version only once it is connected.</summary>

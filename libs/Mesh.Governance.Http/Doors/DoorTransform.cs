@@ -1,3 +1,4 @@
+using Mesh.Contracts;
 using Microsoft.AspNetCore.Http;
 using Yarp.ReverseProxy.Forwarder;
 
@@ -20,6 +21,7 @@ public class DoorTransform(PathString path, string? host, string? proof) : HttpT
     ];
 
     public static bool Passes(string header) => !header.Equals(DoorProof.Header, StringComparison.OrdinalIgnoreCase)
+        && !header.Equals(MeshProtocol.Header, StringComparison.OrdinalIgnoreCase)
         && Array.Exists(PassedHeaders, start => header.StartsWith(start, StringComparison.OrdinalIgnoreCase));
 
     public override async ValueTask TransformRequestAsync(

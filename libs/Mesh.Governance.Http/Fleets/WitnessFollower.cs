@@ -109,7 +109,6 @@ internal sealed partial class WitnessFollower(GovernedNode node, WitnessCalls ca
         var configuration = node.Configuration!;
         var report = new ReplicaReport(configuration.Mesh, node.Name, _run, clock.GetUtcNow().ToUnixTimeMilliseconds(), configuration.Version)
         {
-            Format = DataFormat.Current,
             Seen = last?.Tag,
             SeenOrders = _answers.HasOrdersOf(witness) ? last?.OrdersTag : null,
         };

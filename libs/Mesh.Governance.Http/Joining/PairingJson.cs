@@ -20,8 +20,8 @@ public sealed record ResignationAnswer(bool Removed);
 
 /// <param name="Lan">Whether machines on the local network can find the mesh and knock.</param>
 /// <param name="Revision">An order that changes the switch must name it.</param>
-/// <param name="Confirmed">The last knocks that were confirmed. Null from an earlier release.</param>
-public sealed record PairingView(bool Lan, string Revision, IReadOnlyList<KnockView> Knocks, IReadOnlyList<KnockView>? Confirmed = null)
+/// <param name="Confirmed">The last knocks that were confirmed.</param>
+public sealed record PairingView(bool Lan, string Revision, IReadOnlyList<KnockView> Knocks, IReadOnlyList<KnockView> Confirmed)
 {
     public const string Off = "This mesh does not pair with machines. Start it with --lan, or turn that on under Machines in its console.";
 }

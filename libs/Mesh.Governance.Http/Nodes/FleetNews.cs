@@ -31,9 +31,6 @@ public sealed record ReplicaReport(string Mesh, string Replica, string Run, long
 
     public bool Halted { get; init; }
 
-    /// <summary>The highest data format that it reads.</summary>
-    public int Format { get; init; }
-
     /// <summary>The entries of the ledger that it has read; null: it needs none.</summary>
     public long? Entries { get; init; }
 

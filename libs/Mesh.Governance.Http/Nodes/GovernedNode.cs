@@ -211,7 +211,7 @@ internal sealed partial class GovernedNode : IMeshNode, IDisposable
         Name, Key?.Verifier.As(IsReplica ? KeyKind.Note : KeyKind.Cosignature).Text ?? "", _kind, _configuration?.Mesh, Lease,
         IsGoverned ? (long)_lease.Remaining.TotalMilliseconds : 0,
         _configuration?.Version ?? 0, IsHalted, Halts, Lamport.Now, IsGoverned ? _witness?.SizeOf(_genesis!.LogKey.Name) : 0, canary?.Report(), applied?.Applied,
-        EntriesRead, MaySleep && _sleep.IsIdle, DataFormat.Current)
+        EntriesRead, MaySleep && _sleep.IsIdle)
     {
         Proves = Chain?.Version,
     };

@@ -14,14 +14,13 @@ namespace Mesh.Governance.Http.Nodes;
 /// <param name="Canary">What the service measures while a change is tried there.</param>
 /// <param name="Applied">The version that its service has applied; null where nothing has to be.</param>
 /// <param name="Entries">The entries of the ledger that it has read to know the machines; null where it reads none.</param>
-/// <param name="Idle">It has had no work for a while, and would sleep. An earlier release never says so.</param>
-/// <param name="Format">The highest data format that it reads; 0 from a release that reports none.</param>
+/// <param name="Idle">It has had no work for a while, and would sleep.</param>
 public sealed record NodeStatus(
     string Name, string Key, NodeKind Kind, string? Mesh, LeaseState Lease, long LeaseRemainingMs, long Configuration, bool Halted, IReadOnlyList<string> Halts,
     long Lamport, long? WitnessSize, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] JsonNode? Canary = null,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] long? Applied = null,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] long? Entries = null,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Idle = false, int Format = 0)
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Idle = false)
 {
     /// <summary>The version up to which it can prove the changes of witnesses to a replica; null in a mesh without fleets.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

@@ -44,7 +44,7 @@ public sealed record AnswerReceipt(int Version, string Note, LedgerPart? Ledger 
 
     public byte[] ToJson() => JsonSerializer.SerializeToUtf8Bytes(this, ReceiptsJson.Default.AnswerReceipt);
 
-    /// <summary>With the versions that it needs to verify. Most need none, and stay as earlier releases wrote them.</summary>
+    /// <summary>With the versions that it needs to verify. Most need none.</summary>
     /// <param name="versions">See <see cref="Configurations"/>.</param>
     public AnswerReceipt With(IReadOnlyList<ConfigurationReceipt> versions, GenesisDocument genesis)
     {

@@ -38,7 +38,4 @@ public static class ActCode
     /// <summary>Another came first: a canary, a version, the same entry.</summary>
     public const string Conflict = "conflict";
     public const string NotFound = "not_found";
-
-    /// <summary>A node that must obey the change could not read it.</summary>
-    public const string UpgradeNeeded = "upgrade_needed";
 }

@@ -13,8 +13,8 @@ public enum SeedEvent
 }
 
 /// <summary>
-/// How a router that has lost a seed commits to seeds and reveals them from then on. Earlier releases accept no other <see cref="AuditReport.Draw"/> than that of the lost seed,
-/// and no new field. So it is written as a report about no notes: its root is the value, and its only finding names the event. To them it says nothing, and it verifies.
+/// How a router that has lost a seed commits to seeds and reveals them from then on. The ledger accepts no other <see cref="AuditReport.Draw"/> than that of the lost seed.
+/// So it is written as a report about no notes: its root is the value, and its only finding names the event.
 /// </summary>
 /// <param name="Value">64 lower hex digits.</param>
 public sealed record SeedReport(SeedEvent Event, string Value)

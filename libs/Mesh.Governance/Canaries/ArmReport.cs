@@ -23,7 +23,7 @@ public sealed record CanaryReport(string Proposal, ArmReport Control, ArmReport 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public double DownloadSeconds { get; init; }
 
-    /// <summary>Null from a router of an earlier release, and in a sum with one: the others' pairs say nothing of its answers.</summary>
+    /// <summary>Null from a router that pairs no questions, and in a sum with one: the others' pairs say nothing of its answers.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public PairReport? Pairs { get; init; }
 

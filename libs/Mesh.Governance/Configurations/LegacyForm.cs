@@ -7,7 +7,7 @@ namespace Mesh.Governance.Configurations;
 
 /// <summary>
 /// The adapter for formats 10 to 21, which store <see cref="VotedSettings"/> as promotions that expired in 1970.
-/// Released commands recompute each version and compare its bytes, so the order and the evictions here must never change.
+/// Verifying a stored ledger recomputes each version and compares its bytes, so the order and the evictions here must never change.
 /// </summary>
 /// <remarks>
 /// A memory is its hash, and <c>alone</c> is a hash of ones or zeros. The rest are ASCII words, separated and padded by spaces,
@@ -28,18 +28,16 @@ internal static class LegacyForm
     public static Promotion[] PromotionsIn(LabelSettings? labels) => [.. All(labels).Where(p => KindOf(p) is null)];
 
     /// <summary>
-    /// Makes a change in the old form if that can hold the result, and otherwise in typed fields. There is no way back,
-    /// because a released node could not follow a change of witnesses that was made meanwhile.
+    /// The first change to these settings or to the promotions moves a mesh to typed fields, and there is no way back (format 47).
     /// </summary>
-    /// <param name="time">Unix ms. Promotions that have expired by then may make room.</param>
-    public static MeshConfiguration Apply(MeshConfiguration before, Func<MeshConfiguration, MeshConfiguration> change, long time)
+    /// <param name="isReplay">For a stored entry, which kept the old form while that could hold the result.</param>
+    public static MeshConfiguration Apply(MeshConfiguration before, Func<MeshConfiguration, MeshConfiguration> change, bool isReplay)
     {
         var after = change(before);
-        if (before.Voted is not null || (after.Labels == before.Labels && Fits(after)))
+        if (before.Voted is not null || ((isReplay || after.Labels == before.Labels) && Fits(after)))
             return after;
         var voted = before.Settings.WithModels(before.Tunings, before.EnsembleVoters);
-        var typed = change(before with { Voted = voted, Labels = LabelSettings.Of(before.Promotions) });
-        return Fits(after) && typed.Promotions.Except(after.Promotions).All(lost => lost.Until <= time / 1000) ? after : typed;
+        return change(before with { Voted = voted, Labels = LabelSettings.Of(before.Promotions) });
     }
 
     /// <summary>Whether its own form has room for its settings.</summary>
@@ -79,15 +77,6 @@ internal static class LegacyForm
         VotedSettings.CheckMemories(faults, [.. Only(labels, Memory).Select(p => p.Hash)]);
         LabelSettings.Of([.. Without(labels, Memory)])?.Check(faults);
     }
-
-    /// <summary>Tells approvers who could not read the result. It is empty, or starts with a space.</summary>
-    public static string WarningOf(MeshConfiguration before, MeshConfiguration after) =>
-        after.Format > before.Format
-            ? $" The configuration moves to format {after.Format} for good. Older `mesh` commands cannot read it. Upgrade them."
-        : All(after.Labels).Count > LabelSettings.MostPromotions
-            ? $" Joined machines and commands of releases without memories cannot read more than {LabelSettings.MostPromotions} "
-                + "shared memories and promoted values. Upgrade them."
-        : "";
 
     private static VotedSettings Decode(LabelSettings labels)
     {

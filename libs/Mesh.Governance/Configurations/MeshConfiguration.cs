@@ -47,10 +47,6 @@ public sealed record MeshConfiguration
     /// <summary>What a node may safely ignore, by 1 to 64 names; null: nothing. Every change keeps the entries that it does not know.</summary>
     public IReadOnlyDictionary<string, JsonElement>? Extensions { get; init; }
 
-    /// <summary>The <see cref="DataFormat"/> that a node must report to run this version.</summary>
-    [JsonIgnore]
-    public int Format => Fleets is not null ? DataFormat.Fleets : Voted is null && Extensions is null ? DataFormat.Unreported : DataFormat.TypedFields;
-
     /// <summary>The promoted values. Some may have expired.</summary>
     [JsonIgnore]
     public IReadOnlyList<Promotion> Promotions => LegacyForm.PromotionsIn(Labels);
@@ -140,9 +136,7 @@ public sealed record MeshConfiguration
     public MeshConfiguration WithoutMachines() => Machines is null ? this : this with { Machines = null };
 
     /// <summary>As the API shows it.</summary>
-    /// <param name="machines">Null: with machines, but without <see cref="Machine.MayAsk"/>. Commands of earlier releases ask so, and refuse a field that they do not know.</param>
-    public MeshConfiguration Shown(bool? machines) => machines == false ? WithoutMachines()
-        : machines is null && Machines?.Any(m => m.MayAsk) == true ? this with { Machines = [.. Machines.Select(m => m with { MayAsk = false })] } : this;
+    public MeshConfiguration Shown(bool? machines) => machines == false ? WithoutMachines() : this;
 
     /// <summary>As one pool sees it: both routings are that pool's, and no other pool is named.</summary>
     public MeshConfiguration For(string family, bool isDefault)

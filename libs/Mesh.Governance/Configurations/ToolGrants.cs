@@ -8,13 +8,12 @@ namespace Mesh.Governance.Configurations;
 /// <param name="ServerId">Tells the server from others that have had its name. Null: the grant is from before format 42.</param>
 public sealed record ToolGrant(string Server, string User, string? ServerId = null)
 {
-    /// <summary>In the extension: <c>NAME@ID</c>. A router from before format 42 has no server of such a name.</summary>
+    /// <summary>In the extension: <c>NAME@ID</c>.</summary>
     internal string Key => ServerId is null ? Server : $"{Server}@{ServerId}";
 }
 
 /// <summary>
 /// Format 37: the extension <c>tool-grants</c>, which lists users by server. It is an extension because a node that ignores it grants nothing.
-/// So nodes, fleets and commands that read format 22 need no upgrade.
 /// </summary>
 public static class ToolGrants
 {
@@ -30,7 +29,7 @@ public static class ToolGrants
           let parts = server.Name.Split('@', 2)
           select new ToolGrant(parts[0], user.GetString()!, parts.ElementAtOrDefault(1));
 
-    /// <summary>Sorted as the ledger sorts names, so that every node computes the same bytes. An empty entry stays, because a format is never lowered.</summary>
+    /// <summary>Sorted as the ledger sorts names, so that every node computes the same bytes. An empty entry stays, as in stored versions.</summary>
     internal static MeshConfiguration With(MeshConfiguration configuration, IEnumerable<ToolGrant> grants)
     {
         var servers = new JsonObject();

@@ -15,16 +15,14 @@ public sealed record BlastRadius(IReadOnlyList<string> Experts, double SessionsS
     {
         if (change.Operation is SetVoters voters)
             return new([.. voters.Experts.Select(id => id.Value)], 1, change.After.Nodes.Count,
-                $"The model {voters.Ensemble ?? "mesh"}: all sessions at once; {change.After.Nodes.Count} nodes.{WarningOf(change)}");
+                $"The model {voters.Ensemble ?? "mesh"}: all sessions at once; {change.After.Nodes.Count} nodes.");
         if (change.Operation is TuneModels or EndTrial)
             return OfSettings(change);
         if (change.Operation is FleetOperation fleet)
             return new([], fleet is RevokeFleet or RemoveFleetKey ? 1 : 0, change.After.Nodes.Count,
-                $"{FleetChanges.ReachOf(fleet)}; {change.After.Nodes.Count} nodes.{FleetChanges.WarningOf(change)}"
-                + LegacyForm.WarningOf(change.Before, change.After));
+                $"{FleetChanges.ReachOf(fleet)}; {change.After.Nodes.Count} nodes.{FleetChanges.WarningOf(change)}");
         if (change.Operation is GrantOperation grant)
-            return new([], 0, change.After.Nodes.Count, $"{GrantChanges.EffectOf(grant, change.After)}; {change.After.Nodes.Count} nodes."
-                + LegacyForm.WarningOf(change.Before, change.After));
+            return new([], 0, change.After.Nodes.Count, $"{GrantChanges.EffectOf(grant, change.After)}; {change.After.Nodes.Count} nodes.");
         string[] experts = change.Operation switch
         {
             QuarantineExpert o => [o.Expert.Value],
@@ -43,14 +41,10 @@ public sealed record BlastRadius(IReadOnlyList<string> Experts, double SessionsS
         return new(experts, share, nodes,
             !change.IsDeployed ? "No effect on answers."
             : (SecurityChanges.ReachOf(change.Operation) ?? LabelChanges.ReachOf(change.Operation) ?? MemoryChanges.ReachOf(change.Operation)) is { } reached
-                ? $"{reached}, at all routers at once; {nodes} nodes.{WarningOf(change)}"
-            : share == 0 ? $"No sessions; {nodes} nodes apply the new members or rules.{WarningOf(change)}"
+                ? $"{reached}, at all routers at once; {nodes} nodes."
+            : share == 0 ? $"No sessions; {nodes} nodes apply the new members or rules."
             : $"{(experts.Length == 0 ? all : $"Mixtures with {string.Join(", ", experts)}")}: {tried}; {nodes} nodes.");
     }
-
-    private static string WarningOf(Change change) =>
-        change.Operation is SetVoters or TuneModels or EndTrial or ShareMemories or PromoteValue or SetAlone
-            ? LegacyForm.WarningOf(change.Before, change.After) : "";
 
     private static BlastRadius OfSettings(Change change)
     {
@@ -59,6 +53,6 @@ public sealed record BlastRadius(IReadOnlyList<string> Experts, double SessionsS
         var nodes = change.After.Nodes.Count;
         return new([.. experts.Select(id => id.Value)], 1, nodes,
             $"Only {string.Join(", ", settings.Select(setting => setting.Name))}: all sessions at once; {nodes} nodes. "
-            + TuningChanges.EffectOf(change, experts) + WarningOf(change));
+            + TuningChanges.EffectOf(change, experts));
     }
 }

@@ -8,9 +8,6 @@ namespace Mesh.Governance.Operations;
 /// <param name="After">One version later; the same as <paramref name="Before"/> for an operation that changes no configuration.</param>
 public sealed record Change(Operation Operation, MeshConfiguration Before, MeshConfiguration After)
 {
-    /// <summary>The time by which the ledger checks entries that an earlier release may have written: it dropped live promotions too.</summary>
-    internal const long AllExpired = long.MaxValue;
-
     private const int MostText = 20_000;
 
     /// <summary>Whether there is a version of the configuration to be made.</summary>
@@ -23,15 +20,15 @@ public sealed record Change(Operation Operation, MeshConfiguration Before, MeshC
     /// <summary>Whether an operation ends as a version of the configuration; else as a text or a report.</summary>
     public static bool IsDeployable(Operation operation) => TierTable.Of(operation).Tier >= Tier.DeployMinor;
 
-    /// <param name="time">Unix ms. Promotions that have expired by then may be dropped.</param>
+    /// <param name="isReplay">See <see cref="LegacyForm.Apply"/>.</param>
     /// <exception cref="ActRefusedException">It cannot be applied to this configuration; the message says why and what is allowed.</exception>
-    public static Change Of(Operation operation, MeshConfiguration before, long time = 0) =>
-        Checked(operation, before, configuration => Applied(operation, configuration), time);
+    public static Change Of(Operation operation, MeshConfiguration before, bool isReplay = false) =>
+        Checked(operation, before, configuration => Applied(operation, configuration), isReplay);
 
     /// <inheritdoc cref="Of"/>
-    internal static Change Checked(Operation operation, MeshConfiguration before, Func<MeshConfiguration, MeshConfiguration> apply, long time)
+    internal static Change Checked(Operation operation, MeshConfiguration before, Func<MeshConfiguration, MeshConfiguration> apply, bool isReplay)
     {
-        var after = LegacyForm.Apply(before, apply, time);
+        var after = LegacyForm.Apply(before, apply, isReplay);
         if (IsDeployable(operation) && operation is not LiftDomain && after == before)
             throw new ActRefusedException(ActCode.Invalid, "It changes nothing: the configuration already has these values.");
         if (ConfigurationCheck.Faults(after) is { Count: > 0 } faults)

@@ -24,7 +24,7 @@ internal static class FleetChanges
         RevokeFleet(var name) => $"All replicas of '{name}' stop serving at once",
         AddFleetKey(var name, _) => $"Whoever has either key is trusted as a replica of '{name}'",
         RemoveFleetKey(var name, _) => $"Replicas of '{name}' that still use this key stop serving at once",
-        SetFleetFormat(var name, var format) => $"'{name}' can never go back to a release before format {format}",
+        SetFleetFormat(var name, var format) => $"The entry of '{name}' notes format {format}",
         _ => throw new ArgumentException($"{operation.GetType().Name} is not an operation on fleets.", nameof(operation)),
     };
 

@@ -31,7 +31,7 @@ public static class GrantChanges
     /// <summary>For new proposals. The ledger's older ones have no id, and must still be replayed.</summary>
     /// <exception cref="Acts.ActRefusedException">It grants a server by its name alone.</exception>
     public static void RequireServerId(Operation operation) => Change.Require(operation is not GrantTools { ServerId: null },
-        "A grant needs 'server_id', the id that GET /mesh/tools shows. `mesh mcp grant` of this release adds it.");
+        "A grant needs 'server_id', the id that GET /mesh/tools shows. `mesh mcp grant` adds it.");
 
     internal static MeshConfiguration Apply(GrantOperation operation, MeshConfiguration before)
     {

@@ -40,7 +40,7 @@ internal static class ConfigurationEntries
         var id = (body.Stage == Stage.HaltUndo ? (body.Halt, body.Proposal) : (body.Proposal, body.Halt)) is ({ } named, null)
             ? named : throw new ActRefusedException(ActCode.Invalid, "A version must name its proposal, or the halt if a halt caused it.");
         entry.RequireId(EntryIds.Configuration(body.Stage, id));
-        var (before, after) = (state.Governed, Next(state, body.Stage, id, body.Configuration.Voted is null ? Change.AllExpired : state.Time));
+        var (before, after) = (state.Governed, Next(state, body.Stage, id, isReplay: body.Configuration.Voted is null));
         // Formats 3 and 4 repeated the machines in every version.
         RequireSame(body.Configuration, body.Configuration.Machines is null ? after.WithoutMachines() : after);
 
@@ -67,7 +67,7 @@ internal static class ConfigurationEntries
     }
 
     /// <inheritdoc cref="GovernanceState.Next"/>
-    public static MeshConfiguration Next(GovernanceState state, Stage stage, string id, long time)
+    public static MeshConfiguration Next(GovernanceState state, Stage stage, string id, bool isReplay)
     {
         var now = state.Governed;
         if (stage == Stage.HaltUndo)
@@ -99,7 +99,7 @@ internal static class ConfigurationEntries
             $"The proposal is {proposal.Status.ToString().ToLowerInvariant()}{(TierTable.NeedsCanary(operation) ? "; it must pass its canary first" : "")}.");
         if (operation is LiftDomain lift)
             Require(state.Locked.ContainsKey(lift.Domain), ActCode.Invalid, "That domain is no longer read-only.");
-        return (isTried ? Change.Of(operation, now with { Canary = null }, time) : state.ChangeOf(operation, time)).After;
+        return (isTried ? Change.Of(operation, now with { Canary = null }, isReplay) : state.ChangeOf(operation, isReplay)).After;
     }
 
     /// <summary>An approval holds as long as those who gave it: a key that was taken away, because somebody else may have it, may have voted too.</summary>
@@ -128,7 +128,7 @@ internal static class ConfigurationEntries
         var routing = Last(state) is [.., var oldest] ? LearningChanges.KeepExpelled(state.History[oldest].Before.Routing, now.Routing) : now.Routing;
         var quarantined = routing.Experts.Quarantined.Union(now.Routing.Experts.Quarantined).ToArray();
         var pools = Last(state) is [.., var first] ? state.History[first].Before.Pools : now.Pools;
-        // The format stays as it is, because a halt cannot wait for nodes to upgrade.
+        // The form stays as it is, so that stored undos verify.
         if (Last(state) is [.., var earliest] && state.History[earliest].Before is var found)
             now = now.WithoutModels().WithVoters(found.Voters).WithModels(found.Tunings, found.EnsembleVoters);
         // What was unshared since then stays so.

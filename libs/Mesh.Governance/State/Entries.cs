@@ -118,10 +118,7 @@ public enum Stage
 /// <param name="Log">The log's verifier key; its name is the ledger's origin.</param>
 public sealed record GenesisBody(MeshConfiguration Configuration, string Log);
 
-/// <param name="Format">
-/// The <see cref="DataFormat"/> that the proposal would move the mesh to; null: it keeps the format.
-/// An earlier release sees the unknown field and asks for an upgrade. Without it, that release would report a broken rule.
-/// </param>
+/// <param name="Format">Only in entries of formats 22 to 46: the format that the proposal would move the mesh to.</param>
 public sealed record ProposalBody(string Note, string Hash, Tier Tier, int? Format = null);
 
 /// <summary>Of a vote, a withdrawal, a halt, a resume, a step of a self-improvement, a ruling, an override, an invitation: the act says all.</summary>

@@ -131,12 +131,12 @@ public sealed record GovernanceState
     public ProposalState? PoolOf(string round) => Proposals.Values.FirstOrDefault(p => p.Act.Operation is SetPool set && set.Round == round);
 
     /// <summary>What an operation would do to the newest configuration.</summary>
-    /// <param name="time">Unix ms, which tells expired promotions from live ones; null: that of the last entry.</param>
+    /// <param name="isReplay">See <see cref="LegacyForm.Apply"/>.</param>
     /// <exception cref="ActRefusedException">It cannot be applied now.</exception>
-    public Change ChangeOf(Operation operation, long? time = null)
+    public Change ChangeOf(Operation operation, bool isReplay = false)
     {
         CheckEntries.RequirePossible(this, operation);
-        return operation is EndTrial end ? TrialEntries.ChangeOf(this, end, time ?? Time) : Change.Of(operation, Governed, time ?? Time);
+        return operation is EndTrial end ? TrialEntries.ChangeOf(this, end, isReplay) : Change.Of(operation, Governed, isReplay);
     }
 
     /// <summary>How a proposal's votes stand.</summary>
@@ -172,7 +172,7 @@ public sealed record GovernanceState
     /// <summary>The next version of the configuration, as the entry of a stage has to have it.</summary>
     /// <param name="id">The proposal's hash, for <see cref="Stage.HaltUndo"/> the halt's id.</param>
     /// <exception cref="ActRefusedException">The stage is against the rules now.</exception>
-    public MeshConfiguration Next(Stage stage, string id) => ConfigurationEntries.Next(this, stage, id, Time);
+    public MeshConfiguration Next(Stage stage, string id) => ConfigurationEntries.Next(this, stage, id, isReplay: false);
 
     /// <summary>Whether the machine that asks is, or was invited as, one of the mesh's own.</summary>
     public bool IsOwn(MachineRequest request) =>

@@ -40,7 +40,7 @@ internal static class ProposalEntries
             Require(state.Locked.ContainsKey(lift.Domain), ActCode.Invalid, "That domain is not read-only.");
         if (act.Operation is EndTrial end)
             TrialEntries.RequireAllowed(state, end, proposer.Name, entry.Time);
-        _ = state.ChangeOf(act.Operation, Change.AllExpired);
+        _ = state.ChangeOf(act.Operation, isReplay: true);
         state.RequireOwnKey(act.Operation);
         RoundEntries.Check(state, act.Operation, isOfGovernance: node is not null);
 

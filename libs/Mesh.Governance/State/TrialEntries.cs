@@ -18,7 +18,7 @@ internal static class TrialEntries
         Require(state.Unfinished.All(hash => state.Find(hash).Act.Operation != end), ActCode.Invalid, "The trial is already being ended.");
     }
 
-    public static Change ChangeOf(GovernanceState state, EndTrial end, long time)
+    public static Change ChangeOf(GovernanceState state, EndTrial end, bool isReplay)
     {
         var (trial, now) = (InForce(state, end), state.Governed);
         // Also a setting that was changed and changed back: people have chosen its value since.
@@ -27,7 +27,7 @@ internal static class TrialEntries
         var changed = TrialSetting.Between(trial.Before, trial.After).Select(s => s.Name).Intersect(later.Select(s => s.Name)).ToArray();
         Require(changed.Length == 0, ActCode.Invalid,
             $"A later vote has changed {string.Join(", ", changed)}. Undoing the trial needs a vote now.");
-        return Change.Checked(end, now, configuration => TrialSetting.Repeat(configuration, trial.After, trial.Before), time);
+        return Change.Checked(end, now, configuration => TrialSetting.Repeat(configuration, trial.After, trial.Before), isReplay);
     }
 
     /// <param name="by">The proposal that ends it.</param>

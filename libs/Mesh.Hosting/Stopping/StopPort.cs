@@ -31,7 +31,7 @@ public sealed class StopPort : IDisposable
     }
 
     /// <summary>Asks the host that runs on a data folder to stop. It has stopped once the folder's lock is free.</summary>
-    /// <returns>False: no host took the request. None runs, or it is of an earlier version.</returns>
+    /// <returns>False: no host took the request.</returns>
     public static async Task<bool> AskAsync(string data, TimeProvider time, CancellationToken cancellationToken)
     {
         using var deadline = new CancellationTokenSource(CallTimeout, time);

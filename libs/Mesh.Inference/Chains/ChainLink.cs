@@ -23,9 +23,6 @@ public sealed class ChainLink(Stream stream, LayerRange layers)
     /// <summary>The stage has answered the first message.</summary>
     internal bool IsGreeted { get; set; }
 
-    /// <inheritdoc cref="LinkHello.TakesScopes"/>
-    internal bool TakesScopes { get; set; }
-
     /// <summary>Heartbeats in a row without a message from the stage.</summary>
     internal int Silence { get; set; }
 

@@ -7,7 +7,7 @@ namespace Mesh.Inference.Chains;
 /// <summary>One step on its way through a chain. It checks what each stage sends, and passes it on. It is reused, and used under the chain's lock.</summary>
 internal sealed class ChainStep(ChainLink[] links, RowFormat format, int vocabulary, TimeProvider time) : IValueTaskSource<bool>, IThreadPoolWorkItem
 {
-    private readonly ArrayBufferWriter<byte> _encoded = new(), _unscoped = new();
+    private readonly ArrayBufferWriter<byte> _encoded = new();
     private readonly Place[] _places = new Place[links.Length];
     private ManualResetValueTaskSourceCore<bool> _source;
     private StepRequest _request = null!;
@@ -26,9 +26,6 @@ internal sealed class ChainStep(ChainLink[] links, RowFormat format, int vocabul
         _source.Reset();
         _encoded.ResetWrittenCount();
         StepCodec.Write(request, _encoded);
-        _unscoped.ResetWrittenCount();
-        if (request.Scope.Owner != 0 && Array.Exists(links, static link => !link.TakesScopes))
-            StepCodec.Write(request, scope: default, _unscoped);
         Array.Fill(_places, new() { NextRow = request.Position, Needed = _isPrompt ? -1 : request.Position });
         Open(_isPrompt ? links.Length - 1 : 0);
         return new(this, _source.Version);
@@ -38,8 +35,7 @@ internal sealed class ChainStep(ChainLink[] links, RowFormat format, int vocabul
     public void Open(int stage, bool flushes = true)
     {
         (_places[stage].IsOpen, _places[stage].SentAt) = (true, time.GetTimestamp());
-        var encoded = _unscoped.WrittenCount > 0 && !links[stage].TakesScopes ? _unscoped : _encoded;
-        links[stage].Link.Send(new(LinkKind.Step, Id, _places[stage].NextRow), encoded.WrittenSpan, flushes);
+        links[stage].Link.Send(new(LinkKind.Step, Id, _places[stage].NextRow), _encoded.WrittenSpan, flushes);
     }
 
     /// <returns>The rows that the first stage has to compute, if only that one is still to be opened; else 0.</returns>

@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Mesh.Contracts;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
 using Mesh.Inference.Decoding;
@@ -57,11 +58,7 @@ internal readonly record struct LinkMessage(LinkKind Kind, uint Step = 0, int Po
 /// <param name="MessageEnds">See <see cref="CheckpointPlaces.EndsMessage"/>.</param>
 internal sealed record LinkHello(int Version, int Stages, LayerRange Layers, RowFormat Rows, int[] MessageEnds, bool HasPreamble)
 {
-    public const int Current = 1, MaxMessageEnds = 256;
-
-    /// <summary>From a stage: its steps may have a <see cref="CacheScope"/>. An earlier release leaves this out of its answer.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public bool TakesScopes { get; init; }
+    public const int Current = MeshProtocol.Number, MaxMessageEnds = 256;
 
     /// <exception cref="IOException">It is malformed, or about something else.</exception>
     public static LinkHello Read(ReadOnlySpan<byte> body, LayerRange layers, int width)

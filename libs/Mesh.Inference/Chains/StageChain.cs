@@ -184,10 +184,10 @@ public sealed class StageChain : IAsyncDisposable
 
     private void OnHello(int stage, LinkHello hello)
     {
-        (_links[stage].IsGreeted, _links[stage].TakesScopes) = (true, hello.TakesScopes);
+        _links[stage].IsGreeted = true;
         if (stage == _links.Length - 1)
             foreach (var link in _links[..^1])
-                link.Link.Send(new(LinkKind.Hello), (hello with { Stages = _links.Length, Layers = link.Layers, Rows = _format, TakesScopes = false }).ToBytes());
+                link.Link.Send(new(LinkKind.Hello), (hello with { Stages = _links.Length, Layers = link.Layers, Rows = _format }).ToBytes());
         if (Array.TrueForAll(_links, link => link.IsGreeted))
             _opened.TrySetResult();
     }

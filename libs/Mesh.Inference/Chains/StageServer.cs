@@ -114,7 +114,7 @@ public sealed class StageServer(LlamaExpert stage, TimeProvider time)
             };
         else
             (places.EndsMessage, places.HasPreamble) = (hello.MessageEnds.ToHashSet().Contains, hello.HasPreamble);
-        _link.Send(new(LinkKind.Hello), (hello with { TakesScopes = true }).ToBytes());
+        _link.Send(new(LinkKind.Hello), hello.ToBytes());
     }
 
     private void Start(Slot slot, LinkMessage message, ReadOnlySpan<byte> body)

@@ -30,7 +30,7 @@ internal sealed class SessionDraws(ConstraintReader reader, int vocabulary)
         var encoded = request.Sampling.Settings;
         if (!encoded.SequenceEqual(_encoded))
             (_settings, Forecast) = (DrawSettings.Read(_encoded = encoded.ToArray()), null);
-        // An earlier release tells only the temperature and the key.
+        // A step without settings tells only the temperature and the key.
         if (encoded.IsEmpty && (_settings?.Options.Temperature, _settings?.Key) != (request.DraftTemperature, request.DraftKey))
             (_settings, Forecast) = (new(new() { Temperature = request.DraftTemperature }, default, vocabulary, 0, request.DraftKey), null);
         if (!request.Biases.IsSameAs(_biases))

@@ -49,7 +49,6 @@ internal sealed record ExpertPlan(ExpertSpec Spec, InferenceOptions Options, Mod
         Name = Model.Facts.Name,
         ModelPath = Spec.ModelPath,
         TokenizerFingerprint = Model.Header.Hashes.Fingerprint,
-        OrdinaryTokens = Model.Header.Hashes.OrdinaryTokens,
         Family = Model.Header.Hashes.Family,
         TokenizerFile = Model.Header.TokenizerFile,
         Weights = Model.Header.Weights,
@@ -71,9 +70,6 @@ internal sealed record ExpertPlan(ExpertSpec Spec, InferenceOptions Options, Mod
         Description = Spec.Description,
         Examples = ExampleQuestions.OrNull(Model.File.Strings("mesh.examples")),
         Sampling = Model.Header.Sampling,
-        ReportsProgress = true,
-        TakesBiases = true,
-        TakesScopes = true,
         MaxCredit = Model.Header.Stage is not null || Model.Embeddings.OnlyEmbeds ? 0
             : Model.Cache.Window > 0 && !Model.IsExact ? StepLimits.SlidingCredit : StepLimits.Credit,
         LacksPromptCache = Model.IsExact,

@@ -32,7 +32,7 @@ internal sealed unsafe class LlamaLayout
         Model = [new(0, 0, 80)], Context = [new(0, 0, 112), new(120, 112, 48)],
     };
 
-    /// <summary>@node-llama-cpp 3.21.1, which earlier releases have on Windows and Apple Silicon.</summary>
+    /// <summary>@node-llama-cpp 3.21.1.</summary>
     public static readonly LlamaLayout Ggml023 = new()
     {
         GgmlVersion = "0.23.0", LlamaVersion = "0.4.0-dev", Origin = "@node-llama-cpp 3.21.1", LoadMode = -1, LazyMode = 1, ModelBytes = 80,

@@ -34,7 +34,6 @@ public sealed unsafe class ModelTokenizer : ITokenizer, IDisposable
         _infill = new(this, _vocabulary);
         VocabularySize = Vocabulary.llama_vocab_n_tokens(_vocabulary);
         EndTokens = Enumerable.Range(0, VocabularySize).Where(t => Vocabulary.llama_vocab_is_eog(_vocabulary, t) != 0).ToFrozenSet();
-        Suppressed = SamplingKeys.Read(file, VocabularySize)?.Suppressed ?? [];
         (_pieces, _ends) = ReadPieces();
         ChatTemplate = chatTemplate ?? model.ChatTemplate ?? ChatMarkup.Default;
         var (texts, end) = (file.Strings("tokenizer.ggml.tokens") ?? [], Vocabulary.llama_vocab_eos(_vocabulary));
@@ -63,9 +62,6 @@ public sealed unsafe class ModelTokenizer : ITokenizer, IDisposable
     public int Begin => Vocabulary.llama_vocab_bos(_vocabulary);
 
     public IReadOnlySet<int> EndTokens { get; }
-
-    /// <summary>Of the file that it was read from. They are no part of the <see cref="Fingerprint"/>, so a model that shares this tokenizer may have others.</summary>
-    public IReadOnlyList<int> Suppressed { get; }
 
     public int End => Vocabulary.llama_vocab_eos(_vocabulary) is >= 0 and var end ? end : Vocabulary.llama_vocab_eot(_vocabulary);
 

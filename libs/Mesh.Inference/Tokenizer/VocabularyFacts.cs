@@ -6,14 +6,14 @@ namespace Mesh.Inference.Tokenizer;
 /// <summary>What a card must say of a <see cref="VocabularyFile"/>. It is read without llama.cpp, so any file is safe to read.</summary>
 public sealed class VocabularyFacts
 {
-    private readonly string _fingerprint, _ordinaryTokens, _family;
+    private readonly string _fingerprint, _family;
     private readonly string? _promptFormat;
     private readonly int _size;
 
     private VocabularyFacts(GgufFile file)
     {
         _size = VocabularyFile.TokensOf(file).Count;
-        (_fingerprint, _ordinaryTokens, _family) = TokenizerFingerprint.Of(file);
+        (_fingerprint, _, _family) = TokenizerFingerprint.Of(file);
         _promptFormat = TokenizerFingerprint.OfPrompts(file, _fingerprint, null);
     }
 
@@ -26,7 +26,7 @@ public sealed class VocabularyFacts
     {
         _ when card.VocabularySize != _size => "vocabulary size",
         _ when card.TokenizerFingerprint != _fingerprint => "tokenizer",
-        _ when (card.Family ?? _family) != _family || (card.OrdinaryTokens ?? _ordinaryTokens) != _ordinaryTokens => "family",
+        _ when card.Family != _family => "family",
         _ when card.PromptFormat != (card.ChatTemplate is { } template ? TokenizerFingerprint.OfPrompts(_fingerprint, template) : _promptFormat) => "chat template",
         _ => null,
     };

@@ -47,7 +47,7 @@ internal sealed partial class Entrance
         }
         catch (JoinRefusedException)
         {
-            // An earlier release does not know this call.
+            // It would refuse again.
         }
         catch (Exception failure) when (failure is HttpRequestException or JsonException or IOException or OperationCanceledException)
         {

@@ -37,8 +37,8 @@ internal sealed partial class Entrance(MachineFolder folder, MeshTrust trust, Tl
     /// <inheritdoc cref="JoinHooks.Connect"/>
     public Func<SocketsHttpConnectionContext, CancellationToken, ValueTask<Stream>>? Connect { get; init; }
 
-    /// <summary>The addresses of the gateways, the most promising first. Empty if only an old home is known.</summary>
-    public string[] Gateways => Array.FindAll(_addresses.BestFirst, IsOfNewestHome);
+    /// <summary>The addresses of the gateways, the most promising first. Empty if only an old home is known, or one of another protocol.</summary>
+    public string[] Gateways => Array.FindAll(_addresses.BestFirst, address => IsOfNewestHome(address) && ClientOf(address).Mismatch is null);
 
     private string Machine => folder.Joined.Machine;
 
@@ -46,7 +46,7 @@ internal sealed partial class Entrance(MachineFolder folder, MeshTrust trust, Tl
     /// <exception cref="HttpRequestException">A new machine reaches none.</exception>
     public async Task<MeshFacts> ReachAsync(bool isNew, CancellationToken cancellationToken)
     {
-        var isSaid = false;
+        (bool IsSaid, string? Mismatch) last = default;
         for (var pause = Pause; ; pause = Longer(pause))
         {
             try
@@ -65,9 +65,10 @@ internal sealed partial class Entrance(MachineFolder folder, MeshTrust trust, Tl
                     continue;
                 if (!mayWait || (isNew && !GatewayClient.IsBusy(fault)))
                     throw;
-                if (!isSaid)
+                var now = (true, _addresses.All.Select(address => ClientOf(address).Mismatch).FirstOrDefault(mismatch => mismatch is not null));
+                if (last != now)
                     say($"{fault.Message} Trying again.");
-                isSaid = true;
+                last = now;
             }
             await PauseAsync(pause, cancellationToken);
         }
@@ -172,6 +173,7 @@ internal sealed partial class Entrance(MachineFolder folder, MeshTrust trust, Tl
         for (var pause = Pause; _addresses.All.Contains(gateway.Address); isFirst = false)
         {
             SemaphoreSlim? held = null;
+            var mismatch = gateway.Mismatch;
             try
             {
                 if (!isFirst || gateway.Node is null)
@@ -201,7 +203,7 @@ internal sealed partial class Entrance(MachineFolder folder, MeshTrust trust, Tl
             }
             catch (Exception fault) when (!cancellationToken.IsCancellationRequested && fault is HttpRequestException or IOException)
             {
-                _addresses.Note(gateway.Address, isConnected: false, fault.Message);
+                _addresses.Note(gateway.Address, isConnected: false, fault.Message, isNews: gateway.Mismatch != mismatch);
                 _alone.OnFailed(_addresses.Faults);
                 await TellIfOldAsync(gateway, fault, cancellationToken);
             }
@@ -251,8 +253,7 @@ internal sealed partial class Entrance(MachineFolder folder, MeshTrust trust, Tl
             var order = SignedNote.Sign(identity.OrderOf(folder.Joined.Mesh, Machine), folder.Key).ToString();
             var answer = await AnyAsync(gateway => gateway.PostAsync("certificates", order, cancellationToken), cancellationToken);
             identity.Take(answer.GetProperty("certificate").GetBytesFromBase64());
-            if (answer.TryGetProperty("gateways", out var known))
-                _addresses.Replace([.. known.EnumerateArray().Select(g => g.GetString()!)]);
+            _addresses.Replace([.. answer.GetProperty("gateways").EnumerateArray().Select(g => g.GetString()!)]);
         }
         finally
         {
@@ -278,7 +279,7 @@ internal sealed partial class Entrance(MachineFolder folder, MeshTrust trust, Tl
                 await TellIfOldAsync(ClientOf(address), fault, cancellationToken);
             }
         var busy = faults.OfType<HttpRequestException>().Where(GatewayClient.IsBusy).MaxBy(fault => fault.StatusCode is not null);
-        throw new HttpRequestException(string.Join(' ', faults.Select(fault => fault.Message)), busy, busy?.StatusCode);
+        throw new HttpRequestException(string.Join(' ', faults.Select(fault => fault.Message).Distinct()), busy, busy?.StatusCode);
     }
 
     private GatewayClient ClientOf(string address)

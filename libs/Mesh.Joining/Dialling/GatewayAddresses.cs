@@ -45,17 +45,18 @@ public sealed class GatewayAddresses(MachineFolder folder, TimeProvider time, Ac
         get
         {
             lock (_gate)
-                return string.Join(' ', All.Select(_faults.GetValueOrDefault).OfType<string>());
+                return string.Join(' ', All.Select(_faults.GetValueOrDefault).OfType<string>().Distinct());
         }
     }
 
     /// <summary>Says once when no gateway at all can be reached.</summary>
-    public void Note(string address, bool isConnected, string? fault = null)
+    /// <param name="isNews">It is said again for this fault, because people must act on it.</param>
+    public void Note(string address, bool isConnected, string? fault = null, bool isNews = false)
     {
         lock (_gate)
         {
             _faults[address] = fault;
-            _isSaidCutOff &= !isConnected;
+            _isSaidCutOff &= !isConnected && !isNews;
             if (_isSaidCutOff || !IsCutOff)
                 return;
             _isSaidCutOff = true;

@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
+using Mesh.Contracts;
 using Mesh.Contracts.Timing;
 using Mesh.Governance.Configurations;
 using Mesh.Governance.Http.Certificates;
@@ -46,7 +47,7 @@ internal sealed partial class GatewayClient : IDisposable
             BaseAddress = new($"https://{address}/"),
             Timeout = Timeout.InfiniteTimeSpan,
             MaxResponseContentBufferSize = MostAnswerBytes,
-            DefaultRequestHeaders = { { DataFormat.Header, $"{DataFormat.Current}" } },
+            DefaultRequestHeaders = { { MeshProtocol.Header, MeshProtocol.Text } },
         };
     }
 
@@ -57,6 +58,9 @@ internal sealed partial class GatewayClient : IDisposable
 
     /// <summary>The home whose certificate was shown there last, even if it was refused.</summary>
     public HomeNumber? Home { get; private set; }
+
+    /// <summary>Set while it speaks another protocol, as of the last <see cref="AskAsync"/>.</summary>
+    public string? Mismatch { get; private set; }
 
     /// <summary>Null: any home of the mesh is accepted.</summary>
     public NewestHome? Newest { get; init; }
@@ -136,6 +140,9 @@ internal sealed partial class GatewayClient : IDisposable
         using var deadline = new Deadline(Patience, _clock, cancellationToken);
         using var request = new HttpRequestMessage(method, path) { Content = note is null ? null : new StringContent(note) };
         using var response = await TryAsync(token => _http.SendAsync(request, token), deadline.Token, cancellationToken);
+        // Every connection begins with one of these two.
+        if (path is "mesh" or "knocks" && (Mismatch = MeshProtocol.Mismatch(MeshProtocol.Of(response), MeshProtocol.Home, "this machine")) is { } mismatch)
+            throw new HttpRequestException(mismatch);
         if (response.IsSuccessStatusCode)
             return await response.Content.ReadFromJsonAsync<JsonElement>(deadline.Token);
         var why = DetailOf(await response.Content.ReadAsStringAsync(deadline.Token));

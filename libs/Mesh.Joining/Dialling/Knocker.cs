@@ -53,7 +53,7 @@ public static class Knocker
 
     /// <summary>Frees the name of a machine that has left.</summary>
     /// <param name="note">Its signed resignation.</param>
-    /// <returns>Whether the mesh has removed it. A mesh of an earlier release never does.</returns>
+    /// <returns>Whether the mesh has removed it.</returns>
     public static async Task<bool> ResignAsync(ProvedGateway gateway, string note, TimeProvider time, CancellationToken cancellationToken)
     {
         using var noCertificate = new TlsIdentity("");
@@ -77,10 +77,6 @@ public static class Knocker
             return json.Deserialize(PairingJson.Default.KnockAnswer) is { } answer && IsHash(answer.Nonce) && (answer.Invitation is null || IsHash(answer.Invitation))
                 ? answer
                 : throw new JsonException();
-        }
-        catch (JoinRefusedException refused) when (refused.Message.Length == 0)
-        {
-            throw new JoinRefusedException("This mesh is of an earlier release, which cannot pair. Ask an admin for a token from `mesh invite`.");
         }
         catch (Exception fault) when (fault is JsonException or InvalidOperationException)
         {

@@ -118,11 +118,6 @@ public sealed class ModelFetcher(string folder, Func<Func<IOfferSource, Task>, T
         {
             throw new JoinRefusedException($"Failed to fetch the mesh's models. {fault.Message} {OfferChoice.Advice}");
         }
-        // Only an unknown path is refused without a reason.
-        catch (JoinRefusedException refused) when (refused.Message.Length == 0)
-        {
-            throw new JoinRefusedException($"The mesh runs an earlier release, which sends no models. {OfferChoice.Advice}");
-        }
     }
 
     /// <summary>In the mesh's order, which chooses the family of the default model.</summary>
@@ -271,7 +266,6 @@ public sealed class ModelFetcher(string folder, Func<Func<IOfferSource, Task>, T
             ["description"] = files.Description,
             ["contextLength"] = files.ContextLength,
         };
-        // Left out otherwise: an earlier release refuses a catalogue with a field that it does not know.
         if (files.Projector is not null)
             entry["projector"] = expert.Names[expert.Required.Length];
         else if (files.ProjectorName is { } projector)

@@ -14,7 +14,7 @@ public sealed class MachineRest(string machine)
 
     public Task Changed => _now.Over.Task;
 
-    /// <summary>Uses only states that every release knows: one for a replica whose answers are moving, and one for a replica that cannot run.</summary>
+    /// <summary>A replica is draining while its answers move, and then refused. A router tells that from a fault by <see cref="ExpertStatus.Rest"/>.</summary>
     public ExpertStatus Mark(ExpertStatus status) => _now is not { Reason: { } reason } now || status is { State: ExpertState.Refused, IsHost: false }
         ? status
         : status with

@@ -16,9 +16,6 @@ public sealed class JoinedServers(
     IReadOnlyList<ExpertSpec> all, Action<string> say, IMeshNode node, OnDemandLease lease, IHardwareSource hardware, IOptions<WorkerOptions> options, TimeProvider time,
     MeshWork work) : IAsyncDisposable
 {
-    /// <summary>Only a gateway of an earlier release shows it.</summary>
-    private const string NeedsUpdate = "It is another server, which this mesh can use only after an update.";
-
     private readonly ExpertSpec[] _specs = [.. all.Where(spec => spec.Source.Kind == SourceKind.Server)];
     private readonly ConcurrentDictionary<ExpertId, string> _said = [];
     private readonly ConcurrentDictionary<Task, bool> _running = [];
@@ -39,7 +36,6 @@ public sealed class JoinedServers(
         ? new ExpertStatus { Id = spec.Id, State = ExpertState.Loading, Reason = "Its machine is asking the server for its models." }
         : ExpertStatus.OfServer(spec.Id, _isLeaving ? listing with { Fault = "Its machine is leaving." } : listing) with
         {
-            Reason = NeedsUpdate,
             ServerExamples = ExampleQuestions.OrNull(spec.Examples),
             Computer = OwnComputer.With(hardware.Found.IsCompletedSuccessfully ? hardware.Found.Result : null),
         });

@@ -45,7 +45,7 @@ public sealed record ApiKey(string Name, string Hash, ApiKeyRole? Role)
     /// <summary>An admin's key has none.</summary>
     public ApiKey WithBudget(long? tokensPerDay) => IsAdmin ? this : this with { Limits = Limits with { TokensPerDay = tokensPerDay } };
 
-    /// <summary>Limits and the user are further words. Earlier releases refuse such a line, so they never misread the key.</summary>
+    /// <summary>Limits and the user are further words.</summary>
     /// <exception cref="ArgumentException">An admin's key has a list of models or a budget.</exception>
     public string ToLine() => IsAdmin && Limits.NeedsUserRole
         ? throw new ArgumentException(

@@ -7,7 +7,7 @@ public static class RouterAddress
 {
     public static void Write(string data, string address) => File.WriteAllText(FileOf(data), address);
 
-    /// <summary>Null: no mesh runs on that folder, or an earlier version.</summary>
+    /// <summary>Null: no mesh runs on that folder.</summary>
     public static string? Read(string data) => File.Exists(FileOf(data)) ? TextFile.Read(FileOf(data)).Trim() : null;
 
     public static void Forget(string data) => File.Delete(FileOf(data));

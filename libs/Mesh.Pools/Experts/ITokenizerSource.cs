@@ -18,7 +18,6 @@ public interface ITokenizerSource
     /// <summary>For texts that this expert alone reads: <see cref="Current"/>, unless it has a markup of its own or only embeds.</summary>
     ITokenizer Of(ExpertId expert, ModelCard card);
 
-    /// <summary>The suppressed tokens in the tokenizer file of a joined machine, if that is loaded. The card of an earlier release does not have them.</summary>
     IReadOnlyList<int> SuppressedBy(ModelCard card) => [];
 
     /// <summary>Whether <see cref="PrepareAsync"/> has nothing to do.</summary>

@@ -35,10 +35,8 @@ public sealed class ExpertFamilies
         FirstListed = before.FirstListed;
         var given = wanted.Tokenizer is { } tokenizer ? FamilyOf(tokenizer) : null;
         var usable = rows.Where(row => row is { State: not ReplicaState.Refused, IsServer: false }).ToList();
-        // A replica that brings no tokenizer can only join a family that is there.
-        foreach (var row in usable.Where(row => row.Card is not null).OrderBy(row => !row.HasTokenizer))
-            if ((row.IsOnServer ? FamilyOnServers(groups.ExpertOf(row.Id.Name)) : FamilyOf(row, usable, wanted.Tokenizer)) is { } family)
-                _byReplica[row.Id.Name] = family;
+        foreach (var row in usable.Where(row => row.HasTokenizer))
+            _byReplica[row.Id.Name] = row.IsOnServer ? FamilyOnServers(groups.ExpertOf(row.Id.Name)) : FamilyOf(row.Card!);
         var members = usable.Where(row => Of(row.Id.Name) is not null).ToLookup(row => Of(row.Id.Name)!);
         // An expert whose first replica is refused lives on in its others.
         foreach (var (replica, family) in _byReplica.Where(known => !_byReplica.ContainsKey(groups.ExpertOf(known.Key))).ToArray())
@@ -90,7 +88,7 @@ public sealed class ExpertFamilies
     internal Members MembersOf(ExpertFamily family) => _members.GetValueOrDefault(family, Nobody);
 
     private static ExpertStatus? LeaderOf(IEnumerable<Replica> members) =>
-        members.Where(row => row.HasTokenizer).OrderBy(row => row.Card!.EmbeddingsOnly).FirstOrDefault() is { } leader ? leader.Status with { Model = leader.Card } : null;
+        members.OrderBy(row => row.Card!.EmbeddingsOnly).FirstOrDefault() is { } leader ? leader.Status with { Model = leader.Card } : null;
 
     private static Members Gather(IEnumerable<Replica> online, ExpertStatus? leader, ReplicaGroups groups, Members before)
     {
@@ -116,7 +114,7 @@ public sealed class ExpertFamilies
     private ExpertFamily FamilyOf(ModelCard card)
     {
         // A joined machine can send null for any field.
-        var key = card.Family ?? card.OrdinaryTokens ?? card.TokenizerFingerprint ?? "";
+        var key = card.Family ?? card.TokenizerFingerprint ?? "";
         return FamilyOf(key, isOnServer: false);
     }
 
@@ -125,17 +123,6 @@ public sealed class ExpertFamilies
 
     private ExpertFamily FamilyOf(string key, bool isOnServer) =>
         _known.GetValueOrDefault((key, isOnServer)) ?? (_known[(key, isOnServer)] = new(key, _now) { IsOnServer = isOnServer });
-
-    private ExpertFamily? FamilyOf(Replica row, List<Replica> all, ModelCard? given)
-    {
-        var card = row.Card!;
-        // A worker of an earlier release names no family, only its hashes.
-        if (card.Family is null && all.Find(other => Of(other.Id.Name) is { IsOnServer: false } && IsAlike(other.Card!)) is { } relative)
-            return Of(relative.Id.Name);
-        return given is not null && IsAlike(given) ? FamilyOf(given) : row.HasTokenizer ? FamilyOf(card) : null;
-
-        bool IsAlike(ModelCard other) => other.TokenizerFingerprint == card.TokenizerFingerprint || (card.OrdinaryTokens is { } own && own == other.OrdinaryTokens);
-    }
 
     /// <returns>Null: the default family stays as it is.</returns>
     private ExpertFamily? Elect(List<Replica> usable, IReadOnlyList<IReadOnlyList<ExpertId>> folders, TimeSpan grace, TimeProvider time)

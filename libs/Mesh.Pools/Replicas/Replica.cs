@@ -111,10 +111,10 @@ public sealed record Replica(ExpertSpec Spec)
     /// <summary>The examples of its card. They stay the same object until they change.</summary>
     internal ExampleQuestions? Examples { get; init; }
 
-    /// <summary>The hash of a worker's files. Null: it is not read yet. Empty: the worker does not tell.</summary>
+    /// <summary>The hash of a worker's files. Null: it is not read yet. Empty: the worker did not answer.</summary>
     internal string? Digest { get; init; }
 
-    /// <summary>False for a machine of an earlier release, which sends no tokenizer.</summary>
+    /// <summary>A joined machine can leave it out of its card.</summary>
     internal bool HasTokenizer => Card is not null && (!IsJoined || IsOnServer || Card.TokenizerFile is not null);
 
     internal ExpertStanding Standing { get; init; } = new();

@@ -2,7 +2,7 @@ using Mesh.Contracts.Experts;
 
 namespace Mesh.Pools.Replicas;
 
-/// <summary>When to ask a host that pushes no status: a worker or gateway of an earlier release, or another server.</summary>
+/// <summary>When to ask a host that pushes no status: another server, or a worker or gateway whose feed has failed.</summary>
 /// <param name="replicas">How many the mesh has now.</param>
 public sealed class StatusPoll(Func<int> replicas, ReplicaOptions options, TimeProvider time)
 {

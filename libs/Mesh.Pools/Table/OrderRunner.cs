@@ -17,7 +17,7 @@ internal sealed class OrderRunner(
     /// <summary>How long a machine's model waits for the workers' digests before it becomes ready, so that it is not first one thing and then another.</summary>
     private static readonly TimeSpan DigestWait = TimeSpan.FromSeconds(10);
 
-    /// <summary>A worker of an earlier release never tells a digest. One that is only away is asked again.</summary>
+    /// <summary>A worker that is away is asked again for its digest.</summary>
     private static readonly TimeSpan DigestGrace = TimeSpan.FromSeconds(5), MaxDigestPause = TimeSpan.FromMinutes(1);
 
     /// <summary>A row reads the news of its move only while the move may go on. Unread news must not make it spin.</summary>
@@ -215,12 +215,7 @@ internal sealed class OrderRunner(
         if (row.Card!.Digest is not null && ModelTraits.Of(row.Card) is var traits)
             await WhileAsync(
                 table => table.Groups.Compared.Any(id => table.Find(id) is { Digest: null } own && ModelTraits.Of(own.Card!) == traits), DigestWait, cancellationToken);
-        if (row.HasTokenizer)
-            return null;
-        await WhileAsync(table => table.IsStarting, options.TokenizerGrace, cancellationToken);
-        return now().Families.Of(row.Id.Name) is null || row.Card.EmbeddingsOnly
-            ? "Its machine runs an earlier release, which can only serve a model of one of the mesh's families. Update the machine."
-            : null;
+        return row.HasTokenizer ? null : "Its machine names no tokenizer.";
     }
 
     private async Task WhileAsync(Func<ReplicaSnapshot, bool> isPending, TimeSpan timeout, CancellationToken cancellationToken)

@@ -53,7 +53,7 @@ public sealed class ReplicaTable
     /// <summary>Completes when <see cref="Now"/> shows all that <see cref="Residency"/> has decided so far. As a rule it is complete.</summary>
     public Task Settled => _residency.HasDecisions ? ChangeAsync(() => { }) : _turn;
 
-    /// <summary>The mesh's own workers, also those without a replica. Workers of an earlier release are not in the list.</summary>
+    /// <summary>The mesh's own workers, also those without a replica.</summary>
     public IReadOnlyList<WorkerProfile> Workers => [.. _hosts.SelectMany(host => host.Workers)];
 
     public static bool IsReferenceName(ExpertId name) => name.Value.StartsWith(Membership.ReferencePrefix, StringComparison.Ordinal);

@@ -28,7 +28,7 @@ internal sealed record ConnectionClosed(ReplicaId Id, IExpertConnection Connecti
 /// <summary>A request waits for the memory of the row's move.</summary>
 internal sealed record MoveRecalled(ReplicaId Id) : RowEvent(Id);
 
-/// <param name="Digest">Empty: the worker does not tell.</param>
+/// <param name="Digest">Empty: the worker did not answer.</param>
 internal sealed record DigestRead(ReplicaId Id, Order Order, string Digest) : RowEvent(Id);
 
 /// <summary>The order is carried out. The types below say what came of it, where anything did.</summary>

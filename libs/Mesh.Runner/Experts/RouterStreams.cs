@@ -25,8 +25,7 @@ public sealed class RouterStreams(Func<bool> isAlive)
     /// <summary>Sessions that the routers have not released.</summary>
     public int Sessions => Volatile.Read(ref _sessions);
 
-    /// <param name="notices">Null: the router has not asked for notices.</param>
-    public Member Open(FrameSender? notices)
+    public Member Open(FrameSender notices)
     {
         var member = new Member(this, notices);
         lock (_gate)
@@ -34,9 +33,9 @@ public sealed class RouterStreams(Func<bool> isAlive)
             _members.Add(member);
             // So a router that has just started finds the conversations that began at others.
             for (var at = Math.Max(0, _marked - MaxMarks); at < _marked; at = (at / PromptMarks.Max + 1) * PromptMarks.Max)
-                notices?.Prompt(_marks.AsSpan((int)(at % MaxMarks), (int)Math.Min(PromptMarks.Max - at % PromptMarks.Max, _marked - at)));
+                notices.Prompt(_marks.AsSpan((int)(at % MaxMarks), (int)Math.Min(PromptMarks.Max - at % PromptMarks.Max, _marked - at)));
             if (_isLeaving)
-                notices?.Leaving();
+                notices.Leaving();
             OnChanged();
         }
         return member;
@@ -49,7 +48,7 @@ public sealed class RouterStreams(Func<bool> isAlive)
         lock (_gate)
         {
             if (!_isLeaving)
-                _members.ForEach(member => member.Notices?.Leaving());
+                _members.ForEach(member => member.Notices.Leaving());
             _isLeaving = true;
             OnChanged();
         }
@@ -61,7 +60,7 @@ public sealed class RouterStreams(Func<bool> isAlive)
     public Task CloseAsync(string reason)
     {
         lock (_gate)
-            _members.ForEach(member => member.Notices?.Complete(reason));
+            _members.ForEach(member => member.Notices.Complete(reason));
         return _closed.Task;
     }
 
@@ -73,10 +72,10 @@ public sealed class RouterStreams(Func<bool> isAlive)
         _awake = _sessions == 0 ? null : _awake ?? KeepAwake.Shared.Hold();
         foreach (var member in _members)
             if (_sessions - member.Sessions is var others && others != member.Told && isAlive())
-                member.Notices?.OtherSessions(member.Told = others);
+                member.Notices.OtherSessions(member.Told = others);
         if (_isLeaving && _sessions == 0)
             _released.TrySetResult();
-        if (_isLeaving && _members.TrueForAll(member => member.Notices is null))
+        if (_isLeaving && _members.Count == 0)
             _closed.TrySetResult();
     }
 
@@ -84,7 +83,7 @@ public sealed class RouterStreams(Func<bool> isAlive)
     {
         lock (_gate)
         {
-            member.Notices?.Leaving();
+            member.Notices.Leaving();
             member.Farewell = reason;
             member.EndIfLeft();
         }
@@ -121,7 +120,7 @@ public sealed class RouterStreams(Func<bool> isAlive)
             other.Prompt(marks);
     }
 
-    private FrameSender[] OthersOf(Member one) => [.. _members.Where(member => member != one).Select(member => member.Notices).OfType<FrameSender>()];
+    private FrameSender[] OthersOf(Member one) => [.. _members.Where(member => member != one).Select(member => member.Notices)];
 
     private void Remove(Member member)
     {
@@ -134,9 +133,9 @@ public sealed class RouterStreams(Func<bool> isAlive)
     }
 
     /// <summary>One router's stream. Its sessions end with it.</summary>
-    public sealed class Member(RouterStreams all, FrameSender? notices) : IDisposable
+    public sealed class Member(RouterStreams all, FrameSender notices) : IDisposable
     {
-        public FrameSender? Notices => notices;
+        public FrameSender Notices => notices;
 
         public int Sessions { get; set; }
 
@@ -164,7 +163,7 @@ public sealed class RouterStreams(Func<bool> isAlive)
         internal void EndIfLeft()
         {
             if (Farewell is not null && Sessions == 0)
-                notices?.Complete(Farewell);
+                notices.Complete(Farewell);
         }
     }
 }

@@ -30,13 +30,11 @@ public sealed partial class StepStream
 
     /// <param name="signer">Signs what is answered, where the router wants that.</param>
     /// <param name="idleBeats">See <see cref="StreamContract.IdleBeatsHeader"/>.</param>
-    /// <param name="notices">See <see cref="StreamContract.NoticesHeader"/>.</param>
-    public StepStream(
-        HostedExpert expert, TimeProvider time, Func<FrameSender, ISessionSigner>? signer = null, int idleBeats = 1, bool notices = false)
+    public StepStream(HostedExpert expert, TimeProvider time, Func<FrameSender, ISessionSigner>? signer = null, int idleBeats = 1)
     {
         (_expert, _time, _completed, _idleBeats) = (expert, time, Finish, idleBeats);
         _heads = signer?.Invoke(_sender);
-        _member = expert.Routers.Open(notices ? _sender : null);
+        _member = expert.Routers.Open(_sender);
     }
 
     /// <summary>To be set before it runs.</summary>

@@ -8,16 +8,7 @@ using Mesh.Servers.Wire;
 namespace Mesh.Servers.Relaying;
 
 /// <summary>The body of a POST. It has exactly one of its fields.</summary>
-internal sealed record RelayCall(ServerRequest? Answer = null, ServerTexts? Embed = null, string? Unload = null, ServerRequest? Count = null)
-{
-    /// <summary>Released peers need a number of tokens. From this one on, it is only the ceiling of an answer without a limit.</summary>
-    private const int MinCeiling = 131_072;
-
-    public static ServerRequest ToWire(ServerRequest request) => request with { MaxTokens = request.TokenBound };
-
-    public static ServerRequest FromWire(ServerRequest request) =>
-        request.MaxTokens >= MinCeiling ? request with { MaxTokens = null, Ceiling = request.TokenBound } : request;
-}
+internal sealed record RelayCall(ServerRequest? Answer = null, ServerTexts? Embed = null, string? Unload = null, ServerRequest? Count = null);
 
 /// <summary>A line of the reply. It has one of its fields.</summary>
 /// <param name="Tokens">Ends the reply to a call that embeds, counts or unloads.</param>
@@ -59,7 +50,6 @@ internal sealed record RelayFault(string? Message, bool IsOfRequest = false, boo
 
 internal static class RelayJson
 {
-    /// <summary>A newer machine may tell more than this mesh reads.</summary>
     public static JsonSerializerOptions Replies { get; } = new()
     {
         PropertyNamingPolicy = JsonNamingPolicy.CamelCase,
@@ -68,6 +58,6 @@ internal static class RelayJson
         MaxDepth = 128,
     };
 
-    /// <summary>An older machine must not drop a field that it does not know.</summary>
+    /// <summary>A machine must not drop a field that it does not know.</summary>
     public static JsonSerializerOptions Calls { get; } = new(Replies) { UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow, RespectNullableAnnotations = true };
 }

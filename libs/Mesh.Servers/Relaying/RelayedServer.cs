@@ -11,21 +11,13 @@ public sealed class RelayedServer(Func<HttpContent, CancellationToken, Task<Http
 {
     public IAsyncEnumerable<ServerEvent> AnswerAsync(ServerRequest request, CancellationToken cancellationToken) =>
         AnswerStream.ReadAsync(
-            async token => new(await PostAsync(new(Answer: RelayCall.ToWire(request)), token), new Parser(request)), time, cancellationToken);
+            async token => new(await PostAsync(new(Answer: request), token), new Parser(request)), time, cancellationToken);
 
     public async Task<int?> CountAsync(ServerRequest request, CancellationToken cancellationToken)
     {
-        try
-        {
-            var (_, tokens) = await TimedCalls.RunAsync(
-                ServerLimits.FirstPieceTimeout, time, token => CallAsync(new(Count: RelayCall.ToWire(request)), 0, token), cancellationToken);
-            return tokens is > 0 and <= ServerLimits.MaxTokenCount ? tokens : null;
-        }
-        catch (ApiException)
-        {
-            // A machine of an earlier release does not know this call.
-            return null;
-        }
+        var (_, tokens) = await TimedCalls.RunAsync(
+            ServerLimits.FirstPieceTimeout, time, token => CallAsync(new(Count: request), 0, token), cancellationToken);
+        return tokens is > 0 and <= ServerLimits.MaxTokenCount ? tokens : null;
     }
 
     public async Task<ServerVectors> EmbedAsync(ServerTexts request, CancellationToken cancellationToken)

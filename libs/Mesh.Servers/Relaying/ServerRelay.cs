@@ -22,7 +22,7 @@ public static class ServerRelay
             switch (await ReadAsync(request, cancellationToken))
             {
                 case ({ } answer, null, null, null) when IsWhole(answer):
-                    await foreach (var piece in server.AnswerAsync(RelayCall.FromWire(answer), cancellationToken))
+                    await foreach (var piece in server.AnswerAsync(answer, cancellationToken))
                         await WriteAsync(new(Event: piece));
                     break;
                 case (null, { Model: not null } texts, null, null) when IsWhole(texts.Texts):
@@ -39,7 +39,7 @@ public static class ServerRelay
                     await WriteAsync(new(Tokens: 0));
                     break;
                 default:
-                    throw ApiErrors.Unsupported("model", "The machine that has this model does not understand the request. Update the mesh command on that machine.");
+                    throw ApiErrors.Unsupported("model", "The machine that has this model does not understand the request.");
             }
         }
         catch (Exception fault) when (fault is ApiException or ServerException)
@@ -77,7 +77,7 @@ public static class ServerRelay
 
     /// <summary>The serializer checks neither missing fields nor the items of lists.</summary>
     private static bool IsWhole(ServerRequest request) =>
-        request is { Model: not null, MaxTokens: > 0 } and ({ Continues: false } or { Prompt: null, Messages: [.., { Role: "assistant" }] })
+        request is { Model: not null, TokenBound: > 0 } and ({ Continues: false } or { Prompt: null, Messages: [.., { Role: "assistant" }] })
         && IsWhole(request.Stops) && IsWhole(request.Tools) && request.Messages.All(message => message is { Role: not null } && IsWhole(message.Texts)
             && message.Texts.Count == message.Images.Count + 1 && message.Calls.All(call => call is (not null, not null, not null)));
 

@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using Mesh.Contracts;
 using Mesh.Gateway;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Http;
@@ -24,8 +25,9 @@ namespace Expert.Worker.Tests.Gateway;
 /// <summary>A gateway's real port. Its clock stands still and connections may idle for an hour, so only the limit closes a connection.</summary>
 public sealed class GatewayConnectionsTests : IAsyncLifetime
 {
-    private const string Ask = "GET /mesh HTTP/1.1\r\nHost: gateway\r\n\r\n";
-    private const string Dial = $"GET /tunnel HTTP/1.1\r\nHost: gateway\r\nConnection: Upgrade\r\nUpgrade: {MachineTunnel.Protocol}\r\n\r\n";
+    private static readonly string Protocol = $"{MeshProtocol.Header}: {MeshProtocol.Number}\r\n";
+    private static readonly string Ask = $"GET /mesh HTTP/1.1\r\nHost: gateway\r\n{Protocol}\r\n";
+    private static readonly string Dial = $"GET /tunnel HTTP/1.1\r\nHost: gateway\r\nConnection: Upgrade\r\nUpgrade: {MachineTunnel.Protocol}\r\n{Protocol}\r\n";
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(1);
     private readonly TemporaryFolder _folder = new();
     private readonly int _port = Ports.Free(1)[0];
@@ -87,13 +89,10 @@ public sealed class GatewayConnectionsTests : IAsyncLifetime
     public async Task A_machine_that_has_only_TLS_1_2_as_a_Mac_gets_its_tunnel() =>
         Assert.StartsWith("HTTP/1.1 101", await SendAsync(await ConnectAsync(_sam.Certificate, SslProtocols.Tls12), Dial));
 
-    [Theory, InlineData("Accept: */*", 403), InlineData("x-mesh-format: 21", 403), InlineData("x-mesh-format: 22", 101)]
-    public async Task A_machine_gets_a_tunnel_only_if_it_reads_the_format_of_the_mesh(string header, int status)
-    {
-        var node = (FakeNode)_app.Services.GetRequiredService<IMeshNode>();
-        node.Configuration = node.Configuration! with { Voted = new() };
-        Assert.StartsWith($"HTTP/1.1 {status}", await SendAsync(await ConnectAsync(_sam.Certificate), $"{Dial[..^2]}{header}\r\n\r\n"));
-    }
+    /// <summary>After a 4xx it would take itself for revoked.</summary>
+    [Theory, InlineData("GET /mesh"), InlineData("GET /tunnel")]
+    public async Task A_machine_without_a_protocol_is_told_that_the_home_is_away(string call) =>
+        Assert.StartsWith("HTTP/1.1 503", await SendAsync(await ConnectAsync(_sam.Certificate), $"{call} HTTP/1.1\r\nHost: gateway\r\n\r\n"));
 
     [Fact]
     public async Task A_gateway_that_is_stopping_opens_no_tunnel()

@@ -59,7 +59,7 @@ public sealed class LostFilesTests : IDisposable
         Assert.Empty(_offsets);
     }
 
-    /// <summary>Machines of earlier releases compute it too.</summary>
+    /// <summary>Stored digests must still match.</summary>
     [Fact]
     public void The_digest_has_its_released_form()
     {

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
+using Mesh.Contracts;
 using Mesh.Contracts.Experts;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Http.Certificates;
@@ -38,6 +39,7 @@ public sealed class EntranceTests : IAsyncLifetime
     private readonly TaskCompletionSource _connected = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly WebApplication _app;
     private SslProtocols _protocols;
+    private volatile string? _number = MeshProtocol.Text;
     private Func<long> _tell = () => DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
 
     public EntranceTests()
@@ -55,7 +57,11 @@ public sealed class EntranceTests : IAsyncLifetime
             https.OnAuthenticate = (_, options) => options.EnabledSslProtocols = _protocols;
         })));
         _app = builder.Build();
-        _app.MapGet("/mesh", () => new MeshFacts(_tell(), 5, 1));
+        _app.MapGet("/mesh", (HttpResponse response) =>
+        {
+            response.Headers[MeshProtocol.Header] = _number;
+            return new MeshFacts(_tell(), 5, 1);
+        });
         _app.MapPost("/machines", () => Results.Problem("governance says so", statusCode: _joins.TryDequeue(out var status) ? status : 500));
         _app.MapPost("/pairing/resignations", () => _joins.TryDequeue(out var status) ? Results.StatusCode(status)
             : Results.Json(new ResignationAnswer(Removed: true)));
@@ -69,7 +75,7 @@ public sealed class EntranceTests : IAsyncLifetime
         var folder = Path.Combine(_folder.Path, "leaver");
         Assert.False(await Admission.ResignAsync(folder, CancellationToken.None));
         MachineFolder.Make(folder, new("lab", "sam", _authority.Fingerprint, "", [], [new Uri(_app.Urls.Single()).Authority])).Dispose();
-        _joins.Enqueue(404);   // an earlier release
+        _joins.Enqueue(404);
         Assert.False(await Admission.ResignAsync(folder, CancellationToken.None));
         Assert.True(await Admission.ResignAsync(folder, CancellationToken.None));
         await _app.StopAsync();
@@ -87,6 +93,27 @@ public sealed class EntranceTests : IAsyncLifetime
         Assert.Same(_connected.Task, await Task.WhenAny(serving, _connected.Task).WaitAsync(Limit));
         await leave.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => serving);
+    }
+
+    [Theory, InlineData(null, "Upgrade the mesh's home:"), InlineData(MeshProtocol.Number + 1, "Upgrade this machine:")]
+    public Task One_whose_home_has_another_protocol_says_so_and_connects_after_the_upgrade(int? number, string sentence)
+    {
+        _number = number?.ToString(System.Globalization.CultureInfo.InvariantCulture);
+        return EnterAsync(Address, async entrance =>
+        {
+            using var leave = new CancellationTokenSource(Limit);
+            var serving = entrance.ServeAsync(new(), leave.Token);
+            await Eventually.HoldsAsync(() => AloneNote.Read(Path.Combine(_folder.Path, "sam")) is not null);
+            Assert.StartsWith(sentence, Assert.Single(_said));
+            Assert.Empty(entrance.Gateways);
+
+            _number = MeshProtocol.Text;
+
+            Assert.Same(_connected.Task, await Task.WhenAny(serving, _connected.Task));
+            Assert.Equal([Address], entrance.Gateways);
+            await leave.CancelAsync();
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => serving);
+        });
     }
 
     [Fact]
@@ -304,7 +331,8 @@ public sealed class EntranceTests : IAsyncLifetime
             return Results.Problem($"governance says {status}", statusCode: status);
         using var reader = new StreamReader(request.Body);
         using var sam = SigningKey.Create("sam");
-        return Results.Json(new { certificate = Convert.ToBase64String(Issue(await reader.ReadToEndAsync(), sam, isMachine: true)) });
+        var certificate = Convert.ToBase64String(Issue(await reader.ReadToEndAsync(), sam, isMachine: true));
+        return Results.Json(new { certificate, gateways = Array.Empty<string>() });
     }
 
     private async Task<IResult> OpenAsync(HttpContext context, CancellationToken cancellationToken)

@@ -90,15 +90,6 @@ public sealed class JoinedExpertsTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_machine_of_the_earlier_release_is_never_unloaded()
-    {
-        _says = status => status with { Memory = null };
-        await ReachAsync(Unix);
-        await Relay.WantAsync(Wanted.Unloaded, Remote(Unix));
-        Assert.Equal((ExpertState.Ready, null, 0), (Status(Unix).State, Status(Unix).Memory, _loader.Disposed));
-    }
-
-    [Fact]
     public async Task A_machine_cannot_claim_other_memory_or_impossible_numbers()
     {
         _says = status => status with { Memory = new("the router's", -1), UsedBytes = -5, Model = status.Model! with { MemoryBytes = long.MaxValue, BytesPerToken = -1 } };

@@ -23,13 +23,6 @@ public sealed class MachineHostTests
     }
 
     [Fact]
-    public async Task A_machine_of_an_earlier_release_is_no_host()
-    {
-        await using var mesh = await new StageMesh { IsOfEarlierRelease = true, Serves = "code" }.StartAsync();
-        Assert.Equal((null, false), (mesh.Tunnel.StageHost, Assert.Single(mesh.Hosts.All).IsJoined));
-    }
-
-    [Fact]
     public async Task The_name_of_a_machine_without_models_says_that_it_only_hosts_stages()
     {
         await using var mesh = await new StageMesh().StartAsync();

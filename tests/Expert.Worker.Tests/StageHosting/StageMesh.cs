@@ -33,8 +33,6 @@ internal sealed class StageMesh : IAsyncDisposable
 
     public bool IsOwn { get; init; } = true;
 
-    public bool IsOfEarlierRelease { get; init; }
-
     /// <summary>The machine's only model, if any.</summary>
     public string? Serves { get; init; }
 
@@ -77,12 +75,6 @@ internal sealed class StageMesh : IAsyncDisposable
         };
         ExpertSpec[] specs = Serves is null ? [] : [Checkout.Spec(Serves) with { Id = ExpertId.Parse("sam") }];
         Machine = JoinedWorker.Build(options, "sam", specs, new(0, 5, 1), new(TimeProvider.System), _listener, Said.Enqueue);
-        Machine.Use((context, next) =>
-        {
-            if (IsOfEarlierRelease)
-                context.Request.QueryString = QueryString.Create(context.Request.Query.Where(part => part.Key != "stages"));
-            return next(context);
-        });
         Machine.Use(Machine.Services.GetRequiredService<MeshWork>().InvokeAsync);
         Machine.MapExpertNews(_ => { });
         Machine.MapStages();
@@ -109,7 +101,7 @@ internal sealed class StageMesh : IAsyncDisposable
         _ = _listener.ServeAsync(dialled.GetStream(), default);
         _ = tunnels.HoldAsync(sam, accepted.GetStream(), default);
         await Eventually.HoldsAsync(() =>
-            IsOwn && !IsOfEarlierRelease ? worker.Services.GetRequiredService<IStageHosts>().All.Count == 2 : tunnels.Find("sam")?.Experts is [{ Model: not null }]);
+            IsOwn ? worker.Services.GetRequiredService<IStageHosts>().All.Count == 2 : tunnels.Find("sam")?.Experts is [{ Model: not null }]);
     }
 
     public void Cut() => _lines.ForEach(line => line.Dispose());

@@ -24,7 +24,7 @@ public sealed class NoticeTests : IAsyncLifetime
     [Fact]
     public async Task A_router_hears_of_the_sessions_and_prompts_of_another_one()
     {
-        await using Line one = new(_expert, notices: true), other = new(_expert, notices: true);
+        await using Line one = new(_expert), other = new(_expert);
         await one.SendAsync(frames => frames.Step(Steps.Request(1, Prompt)));
         await one.ExpectAsync(FrameKind.Step);
         Assert.Equal(1, (await other.ExpectAsync(FrameKind.OtherSessions)).ReadOtherSessions());
@@ -38,31 +38,20 @@ public sealed class NoticeTests : IAsyncLifetime
     [Fact]
     public async Task A_router_that_comes_later_hears_of_the_prompts_before_it()
     {
-        await using Line first = new(_expert, notices: true);
+        await using Line first = new(_expert);
         await first.SendAsync(frames => frames.Step(Steps.Request(1, Prompt)));
         await first.ExpectAsync(FrameKind.Step);
 
-        await using Line later = new(_expert, notices: true);
+        await using Line later = new(_expert);
 
         var marks = new ulong[PromptMarks.Max];
         Assert.Equal(marks[..PromptMarks.Write(Prompt, marks)], (await later.ExpectAsync(FrameKind.Prompt)).ReadMarks(new ulong[PromptMarks.Max]).ToArray());
     }
 
     [Fact]
-    public async Task A_router_that_has_not_asked_gets_no_notice()
-    {
-        await using Line one = new(_expert, notices: true), old = new(_expert, notices: false);
-        await one.SendAsync(frames => frames.Step(Steps.Request(1, Prompt)));
-        await one.ExpectAsync(FrameKind.Step);
-        _ = _expert.Routers.LeaveAsync();
-        await old.SendAsync(frames => frames.Step(Steps.Request(2, 5)));
-        await old.ExpectAsync(FrameKind.Step);
-    }
-
-    [Fact]
     public async Task A_worker_that_stops_says_so_and_answers_its_sessions_until_they_are_released()
     {
-        await using var router = new Line(_expert, notices: true);
+        await using var router = new Line(_expert);
         await router.SendAsync(frames => frames.Step(Steps.Request(1, Prompt)));
         await router.ExpectAsync(FrameKind.Step);
         var draining = _worker.Experts.DrainAsync();
@@ -100,10 +89,10 @@ public sealed class NoticeTests : IAsyncLifetime
         private readonly FrameReader _frames;
         private readonly Task _serving;
 
-        public Line(HostedExpert expert, bool notices)
+        public Line(HostedExpert expert)
         {
             _frames = new(_answered.Reader.AsStream());
-            _serving = new StepStream(expert, TimeProvider.System, notices: notices).RunAsync(_asked.Reader.AsStream(), _answered.Writer.AsStream(), default);
+            _serving = new StepStream(expert, TimeProvider.System).RunAsync(_asked.Reader.AsStream(), _answered.Writer.AsStream(), default);
         }
 
         public async Task SendAsync(Action<FrameBuffer> write)

@@ -1,4 +1,5 @@
 using System.Net;
+using Mesh.Contracts;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
 using Mesh.Contracts.Streams;
@@ -167,6 +168,15 @@ public sealed class StreamEndpointTests : IAsyncLifetime
         Assert.Equal(HttpStatusCode.NotFound, await StatusAsync(_worker.Url + StreamContract.PathOf(Unix.Id), _worker.Ticket(Unix.Id), HttpVersion.Version11));
         Assert.Equal(HttpStatusCode.NotFound, await StatusAsync(new Uri(new Uri(url), "/actors/ExpertActor/unix/method/StepAsync").AbsoluteUri, null));
         Assert.Equal(HttpStatusCode.NotFound, await StatusAsync(new Uri(new Uri(url), "/health").AbsoluteUri, null));
+    }
+
+    [Theory, InlineData(null, "Upgrade the router:"), InlineData(MeshProtocol.Number + 1, "Upgrade the worker of")]
+    public async Task A_router_of_another_protocol_gets_no_stream(int? number, string sentence)
+    {
+        using var response = await _worker.OpenAsync(_worker.StreamUrl(Unix.Id), _worker.Ticket(Unix.Id), new ByteArrayContent([]), protocol: number);
+
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, response.StatusCode);
+        Assert.Contains(sentence, await response.Content.ReadAsStringAsync());
     }
 
     private async Task<HttpStatusCode> StatusAsync(string url, string? ticket, Version? version = null)

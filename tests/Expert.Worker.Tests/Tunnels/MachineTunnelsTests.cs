@@ -27,7 +27,6 @@ public sealed class MachineTunnelsTests : IAsyncLifetime
     private readonly TaskCompletionSource<string?[]> _told = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ConcurrentQueue<string> _heads = [];
     private readonly TaskCompletionSource _waiting = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private volatile bool _isOfEarlierRelease;
     private readonly TcpClient _line = new();
     private readonly ConcurrentQueue<PromptDeletions> _deleted = [];
     private readonly DeletionRelay _deletions;
@@ -50,8 +49,7 @@ public sealed class MachineTunnelsTests : IAsyncLifetime
         _machine.MapGet("/news", async (CancellationToken cancellationToken) =>
         {
             _waiting.TrySetResult();
-            await Task.Delay(_isOfEarlierRelease ? 0 : Timeout.Infinite, cancellationToken);
-            return Results.NotFound();
+            await Task.Delay(Timeout.Infinite, cancellationToken);
         });
         _machine.MapPost("/chorus/head", async (Stream body, CancellationToken cancellationToken) =>
         {
@@ -141,15 +139,6 @@ public sealed class MachineTunnelsTests : IAsyncLifetime
         _time.Advance(TimeSpan.FromSeconds(4));
         await held.WaitAsync(Limit);
         Assert.Equal(["sam"], _tunnels.Changes.Read(0).Gone);
-    }
-
-    [Fact]
-    public async Task A_machine_of_the_earlier_release_gets_heads_while_it_is_idle()
-    {
-        _isOfEarlierRelease = true;
-        _ = HoldAsync();
-        await AdvanceUntilAsync(() => _waiting.Task.IsCompleted);
-        await Eventually.HoldsAsync(() => !_heads.IsEmpty);
     }
 
     public async Task InitializeAsync()

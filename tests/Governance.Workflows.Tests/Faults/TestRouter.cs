@@ -46,7 +46,8 @@ internal sealed class TestRouter : ICanaryReport, IContributor, IAsyncDisposable
         _app.Use(ListenAsync);
         _app.Use(AuthenticateAsync);
         _app.MapMeshNode();
-        _app.MapGet("/mesh/status", () => Interlocked.Exchange(ref _missesStatus, false) ? Results.StatusCode(503) : Results.Json(new { experts_ready = 6 }));
+        _app.MapGet("/mesh/status", () => Interlocked.Exchange(ref _missesStatus, false) ? Results.StatusCode(503)
+            : Results.Json(new { pools = new[] { new { @default = true, family = "", phase = new { experts_online = 6 } } } }));
         _app.MapPost("/v1/chat/completions", () => Answer());
         _app.MapPost("/v1/completions", () => TypedResults.Json(new { choices = new[] { new { logprobs = new { token_logprobs = new double?[] { null, -1.5, -0.25 } } } } }));
     }

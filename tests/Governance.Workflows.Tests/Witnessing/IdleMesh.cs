@@ -180,8 +180,7 @@ internal sealed class IdleMesh : IAsyncDisposable, IHttpClientFactory, IRequired
         Ledger.Open(log);
         var gateways = new Gateways(Ledger, Sleep("governance"));
         var nodes = Calling = new MeshNodes(Ledger, gateways, this, governance, options, Time, replicas: Replicas);
-        var formats = new NodeFormats(Ledger, _apps["governance"].Configuration, Time, NullLogger<NodeFormats>.Instance);
-        var news = new NewsDelivery(Ledger, nodes, gateways, formats, node, store, Time, NullLogger<NewsDelivery>.Instance);
+        var news = new NewsDelivery(Ledger, nodes, gateways, node, store, Time, NullLogger<NewsDelivery>.Instance);
         Cosigning = new(Ledger, nodes, news, new(Ledger, nodes, news, this, node, Time), store, new(), governance, Time, NullLogger<Cosigning>.Instance);
         await Cosigning.StartAsync(default);
     }

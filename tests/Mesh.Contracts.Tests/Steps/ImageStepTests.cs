@@ -44,13 +44,13 @@ public sealed class ImageStepTests
         Assert.Equal(("a bc", 1024), (read.ImageFault[..4], read.ImageFault.Length));
     }
 
-    [Theory, InlineData(4096, "01", "", true), InlineData(256, "81", "8002", true), InlineData(0, "81", "00", false)]
-    public void Only_a_step_with_a_limit_differs_from_those_of_earlier_releases(int maxTokens, string action, string end, bool isRead)
+    [Theory, InlineData(4096, "8020", true), InlineData(256, "8002", true), InlineData(0, "00", false)]
+    public void A_step_ends_with_its_limit(int maxTokens, string end, bool isRead)
     {
         var (wire, read) = (new ArrayBufferWriter<byte>(), new StepRequest());
         StepCodec.Write(new StepRequest { Image = new(ImageAction.Tokenize, Hash, 3) { MaxTokens = maxTokens } }, wire);
         var bytes = wire.WrittenSpan;
-        Assert.EndsWith($"{action}{Hash}0300{end}", Convert.ToHexStringLower(bytes));
+        Assert.EndsWith($"01{Hash}0300{end}", Convert.ToHexStringLower(bytes));
         Assert.Equal(isRead, StepCodec.TryRead(ref bytes, read, out _));
         Assert.Equal((ImageAction.Tokenize, maxTokens), (read.Image!.Action, read.Image.MaxTokens));
     }

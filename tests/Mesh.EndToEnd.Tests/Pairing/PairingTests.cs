@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Http.Json;
+using Mesh.Contracts;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Http.Joining;
 using Mesh.Ledger.Signing;
@@ -21,6 +22,7 @@ public sealed class LoopbackLan : IAsyncLifetime
         Router = new() { BaseAddress = new($"http://127.0.0.1:{port}") };
         Gateway = new(new SocketsHttpHandler { SslOptions = { RemoteCertificateValidationCallback = (_, shown, _, _) => shown is not null } })
         {
+            DefaultRequestHeaders = { { MeshProtocol.Header, MeshProtocol.Text } },
             BaseAddress = new($"https://127.0.0.1:{gateway}"),
         };
     }

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Mesh.Contracts;
 using Mesh.Governance.Http.Certificates;
 using Mesh.Ledger.Signing;
 using Microsoft.AspNetCore.Builder;
@@ -26,6 +27,7 @@ internal static class Relay
         app.MapPost("/knocks", async (HttpRequest request) =>
         {
             using var answer = await gateway.PostAsync("/knocks", new StreamContent(request.Body));
+            request.HttpContext.Response.Headers[MeshProtocol.Header] = MeshProtocol.Text;
             return Results.Text(await answer.Content.ReadAsStringAsync(), "application/json", statusCode: (int)answer.StatusCode);
         });
         await app.StartAsync();

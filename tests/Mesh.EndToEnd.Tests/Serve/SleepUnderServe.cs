@@ -1,5 +1,6 @@
 using System.Net.Http.Json;
 using System.Text.Json;
+using Mesh.Contracts;
 using Mesh.Testing;
 
 namespace Mesh.EndToEnd.Tests.Serve;
@@ -30,7 +31,9 @@ public sealed class SleepUnderServe
     /// <summary>News without a head is the one way to read a node's status that does not wake it.</summary>
     private static Task AsleepAsync(HttpClient router) => Eventually.AnswersAsync(async () =>
     {
-        using var answer = await router.PostAsync("/chorus/head", new StringContent("""{"head":null,"halts":[],"resumes":[],"configuration":1}"""));
+        using var news = new StringContent("""{"head":null,"halts":[],"resumes":[],"configuration":1}""");
+        news.Headers.Add(MeshProtocol.Header, MeshProtocol.Text);
+        using var answer = await router.PostAsync("/chorus/head", news);
         return (await answer.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("lease").GetString() == "asleep";
     }, "the router is asleep", MeshRun.Limit);
 }

@@ -59,13 +59,12 @@ public sealed class BiasTests
     }
 
     [Theory]
-    [InlineData(true, false, MixMode.Geometric, 1), InlineData(false, false, MixMode.Arithmetic, 0)]
-    [InlineData(true, true, MixMode.Arithmetic, 1), InlineData(true, true, MixMode.Geometric, 0)]
-    public void Biases_go_neither_to_an_earlier_release_nor_to_an_untrusted_expert_that_could_veto(bool takesBiases, bool isUntrusted, MixMode mode, int sent)
+    [InlineData(false, MixMode.Geometric, 1), InlineData(true, MixMode.Arithmetic, 1), InlineData(true, MixMode.Geometric, 0)]
+    public void Biases_do_not_go_to_an_untrusted_expert_that_could_veto(bool isUntrusted, MixMode mode, int sent)
     {
         var (pool, toy) = (new ToyPool(new() { Mix = mode }), new ToyExpert(ExpertId.Parse("watched"), new(Vocabulary, 1)));
         var watched = new Watched(toy);
-        var card = toy.Card with { TakesBiases = takesBiases, ModelPath = isUntrusted ? ModelSource.OnMachine("far").ModelPath : toy.Card.ModelPath };
+        var card = toy.Card with { ModelPath = isUntrusted ? ModelSource.OnMachine("far").ModelPath : toy.Card.ModelPath };
         pool.Add("other");
         pool.Put(new ExpertPeer(card, watched) { Standing = new() { IsOwn = !isUntrusted } });
 

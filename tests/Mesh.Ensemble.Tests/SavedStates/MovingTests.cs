@@ -144,7 +144,7 @@ public sealed class MovingTests
     }
 
     [Theory, InlineData(false, true), InlineData(true, false)]
-    public void Untrusted_machines_and_earlier_releases_neither_get_nor_give(bool isOwn, bool shares)
+    public void Untrusted_machines_and_replicas_without_saved_states_neither_get_nor_give(bool isOwn, bool shares)
     {
         _pool.Set(_desk.Peer, _laptop.Connect(isOwn, shares));
         Turn();

@@ -36,7 +36,7 @@ internal sealed class SavingReplica(string name, VirtualTime time) : IExpertChan
 
     /// <summary>As a router sees it that knows nothing of it.</summary>
     public ExpertPeer Connect(bool isOwn = true, bool shares = true) =>
-        Peer = new(_toy.Card with { SharesStates = shares, TakesScopes = true, PromptTokensPerSecond = 100 }, this)
+        Peer = new(_toy.Card with { SharesStates = shares, PromptTokensPerSecond = 100 }, this)
         {
             Id = ExpertId.Parse("desk"),
             Standing = new() { IsOwn = isOwn },

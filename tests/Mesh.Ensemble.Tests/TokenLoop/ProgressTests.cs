@@ -18,13 +18,6 @@ public sealed class ProgressTests
         Assert.Equal([(0, 0), (100, 5), (200, 10), (300, 15), (400, 20)], Follow());
     }
 
-    [Fact]
-    public void An_earlier_release_is_not_asked_and_only_the_end_is_told()
-    {
-        Add("old", seconds: 1, reports: false);
-        Assert.Equal([(400, 4)], Follow());
-    }
-
     [Theory, InlineData(false, 1), InlineData(true, 2)]
     public void A_prompt_that_advances_times_out_only_on_an_untrusted_machine(bool isUntrusted, int steps)
     {
@@ -47,12 +40,12 @@ public sealed class ProgressTests
         return told;
     }
 
-    private Reader Add(string name, int seconds, bool reports = true, bool isUntrusted = false)
+    private Reader Add(string name, int seconds, bool isUntrusted = false)
     {
         var toy = new ToyExpert(ExpertId.Parse(name), new(30, 1), 4096);
         var reader = new Reader(toy, _pool.Time, TimeSpan.FromSeconds(seconds));
         var path = isUntrusted ? ModelSource.OnMachine(name).ModelPath : toy.Card.ModelPath;
-        _pool.Put(new ExpertPeer(toy.Card with { ReportsProgress = reports, ModelPath = path }, reader)
+        _pool.Put(new ExpertPeer(toy.Card with { ModelPath = path }, reader)
         {
             Standing = new() { IsOwn = !isUntrusted },
         });

@@ -47,7 +47,7 @@ public sealed class MeshTrustTests : IDisposable
     }
 
     [Fact]
-    public void The_root_is_where_released_machines_look_for_it()
+    public void The_root_is_where_stored_certificates_have_it()
     {
         using var identity = new TlsIdentity(Path.Combine(_folder.Path, "tls.pem"));
         using var authority = Open("lab");

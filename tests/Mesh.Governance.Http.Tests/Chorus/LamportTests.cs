@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Mesh.Contracts;
 using Mesh.Governance.Http.Client;
 using Mesh.Governance.Http.Nodes;
 using Mesh.Ledger.Clocks;
@@ -104,6 +105,7 @@ public sealed class LamportTests : IDisposable
     {
         using var request = new HttpRequestMessage(HttpMethod.Post, new Uri(host.Url, $"chorus/{path}")) { Content = new StringContent(body) };
         request.Headers.Add("x-mesh-lamport", $"{stamp}");
+        request.Headers.Add(MeshProtocol.Header, MeshProtocol.Text);
         using var response = await host.Plain.SendAsync(request, NodeHost.Soon);
         return long.Parse(response.Headers.GetValues("x-mesh-lamport").Single());
     }

@@ -10,7 +10,7 @@ public sealed class GenesisFileTests
 {
     private readonly GenesisDocument _genesis = new TestMesh().Genesis();
 
-    /// <summary>Earlier releases refuse any other field. A new one must be left out unless its feature is used.</summary>
+    /// <summary>Stored data must keep its bytes. A new one must be left out unless its feature is used.</summary>
     [Fact]
     public void A_plain_genesis_has_only_the_released_fields()
     {

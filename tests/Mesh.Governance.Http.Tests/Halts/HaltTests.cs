@@ -1,3 +1,4 @@
+using Mesh.Contracts;
 using Mesh.Governance.Acts;
 using Mesh.Testing;
 
@@ -187,7 +188,8 @@ public sealed class HaltTests : IDisposable
     public async Task What_is_no_news_is_refused(string body)
     {
         await using var host = await NodeHost.StartGovernedAsync(_data, _mesh);
-        using var response = await host.Plain.PostAsync(new Uri(host.Url, "chorus/head"), new StringContent(body), NodeHost.Soon);
+        using var news = new StringContent(body) { Headers = { { MeshProtocol.Header, MeshProtocol.Text } } };
+        using var response = await host.Plain.PostAsync(new Uri(host.Url, "chorus/head"), news, NodeHost.Soon);
         Assert.Equal(400, (int)response.StatusCode);
     }
 

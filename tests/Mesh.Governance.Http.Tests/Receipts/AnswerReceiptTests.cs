@@ -78,7 +78,7 @@ public sealed class AnswerReceiptTests
         Assert.Equal(machines[..(count - (act.MoreMachines ?? 0))], act.Machines);
     }
 
-    /// <summary>Earlier releases refuse any other field. A new one must be left out unless its feature is used.</summary>
+    /// <summary>Stored receipts must keep their bytes. A new one must be left out unless its feature is used.</summary>
     [Fact]
     public void A_plain_receipt_has_only_the_released_fields()
     {

@@ -59,7 +59,7 @@ public sealed class PairedJudgeTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void Pairs_add_up_over_routers_unless_one_is_of_an_earlier_release()
+    public void Pairs_add_up_over_routers_unless_one_has_none()
     {
         var (newer, json) = (Alike(new(Same(4, -1), Same(2, 0), 1)), JsonSerializer.Serialize(Alike(null)));
         Assert.Equal(new(Same(8, -1), Same(4, 0), 2), (newer + newer).Pairs);

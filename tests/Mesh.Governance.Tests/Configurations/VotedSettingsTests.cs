@@ -15,7 +15,7 @@ public sealed class VotedSettingsTests
     private static readonly TuneModels Tuning = new([new(A) { KeepAliveSeconds = 5 }]);
 
     [Fact]
-    public void No_setting_evicts_a_live_promotion_and_approvers_are_told_of_the_new_format()
+    public void No_setting_evicts_a_live_promotion()
     {
         var full = Full(until: Chronicle.Start + 1);
         foreach (var operation in new Operation[] { Tuning, new SetVoters([A]), new SetVoters([A]) { Ensemble = "x" }, new SetAlone(false) })
@@ -23,14 +23,12 @@ public sealed class VotedSettingsTests
             var change = full.State.ChangeOf(operation);
             Assert.Equal(change.Before.Labels, change.After.Labels);
             Assert.Single(change.Diff);
-            Assert.Contains("format 22", change.BlastRadius.Text);
             Assert.Equal(change.After, Read(Json(change.After)));
         }
     }
 
     [Fact]
-    public void An_expired_promotion_makes_room_so_that_released_nodes_can_follow() =>
-        Assert.Null(Json(Full(until: Chronicle.Start).State.ChangeOf(Tuning).After)["voted"]);
+    public void The_first_setting_is_written_in_typed_fields() => Assert.NotNull(Json(new Chronicle().State.ChangeOf(Tuning).After)["voted"]);
 
     [Fact]
     public void Trials_halts_and_replays_work_across_the_change_of_format_which_stays()
@@ -52,11 +50,11 @@ public sealed class VotedSettingsTests
     }
 
     [Fact]
-    public void An_entry_cannot_use_the_new_format_without_need()
+    public void An_entry_cannot_change_the_form_without_changing_a_setting()
     {
         var ledger = new Chronicle();
-        var proposal = ledger.Approve(Dan, Tuning);
-        var typed = Configuration with { Version = 2, Voted = new() { Tunings = Tuning.Models } };
+        var proposal = ledger.Approve(Dan, new QuarantineExpert(A));
+        var typed = ledger.State.Next(Stage.Promoted, proposal) with { Voted = new() };
         ledger.Refused(ActCode.Conflict, () => ledger.Configure(Stage.Promoted, proposal, typed));
     }
 

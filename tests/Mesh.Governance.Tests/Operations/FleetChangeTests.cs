@@ -16,11 +16,8 @@ public sealed class FleetChangeTests
     private static readonly string First = Routers.Keys[0], Second = Key("routers", 1).Verifier.Text;
 
     [Fact]
-    public void A_mesh_without_fleets_keeps_its_bytes_and_its_format()
-    {
+    public void A_mesh_without_fleets_keeps_its_bytes() =>
         Assert.DoesNotContain("fleet", JsonSerializer.Serialize(Configuration, GovernanceJson.Default.MeshConfiguration));
-        Assert.Equal(DataFormat.Unreported, Configuration.Format);
-    }
 
     [Fact]
     public void The_first_fleet_raises_the_format_for_good()
@@ -29,7 +26,7 @@ public sealed class FleetChangeTests
         Assert.Equal(["fleets.routers"], change.Diff.Select(field => field.Path));
         Assert.Contains("format 24 for good", change.BlastRadius.Text);
         var revoked = Change.Of(new RevokeFleet("routers"), change.After).After;
-        Assert.Equal((null, DataFormat.Fleets), (revoked.FindFleet("routers"), revoked.Format));
+        Assert.Null(revoked.FindFleet("routers"));
     }
 
     [Fact]

@@ -16,18 +16,16 @@ public sealed class GrantChangeTests
     private MeshConfiguration Now => _ledger.State.Configuration!;
 
     [Fact]
-    public void A_grant_is_voted_shown_and_revoked_and_the_format_stays()
+    public void A_grant_is_voted_shown_and_revoked()
     {
         var change = _ledger.State.ChangeOf(new GrantTools("files", [Ann, "*"]));
         Assert.Equal(["grants.files.*", $"grants.files.{Ann}"], change.Diff.Select(field => field.Path));
-        Assert.Contains("moves to format 22", change.BlastRadius.Text);
         Assert.Equal($"Let ann ({Ann[4..12]}), every user use the MCP server files", GrantChanges.InWords((GrantOperation)change.Operation));
 
         _ledger.Apply(Ada, change.Operation);
         Assert.Contains("still use it", _ledger.State.ChangeOf(new RevokeTools("files", [Ann])).BlastRadius.Text);
         _ledger.Apply(Fay, new RevokeTools("files", [Ann, "*"]));
         Assert.Empty(ToolGrants.In(Now));
-        Assert.Equal(DataFormat.TypedFields, Now.Format);
     }
 
     [Fact]

@@ -21,16 +21,6 @@ public sealed class MemoryChangeTests
     }
 
     [Fact]
-    public void They_are_stored_in_fields_that_earlier_releases_know()
-    {
-        Apply(new ShareMemories(Hashes(1, 1)));
-        var json = JsonSerializer.Serialize(_now, GovernanceJson.Default.MeshConfiguration);
-        Assert.Contains($$"""{"promotions":[{"hash":"{{1:x64}}","purpose":"memory","until":1}]}""", json);
-        Assert.DoesNotContain("shared", json);
-        Assert.Equal(Hashes(1, 1), JsonSerializer.Deserialize(json, GovernanceJson.Default.MeshConfiguration)!.SharedMemories);
-    }
-
-    [Fact]
     public void Sharing_promotes_nothing_and_promoting_neither_shares_nor_unshares()
     {
         Apply(new ShareMemories(Hashes(1, 1)));
@@ -44,10 +34,10 @@ public sealed class MemoryChangeTests
     }
 
     [Fact]
-    public void Their_number_is_bounded_and_voters_are_told_when_earlier_releases_cannot_follow()
+    public void Their_number_is_bounded()
     {
         for (var shared = 0; shared < VotedSettings.MaxSharedMemories; shared += MemoryChanges.MaxHashes)
-            Assert.Equal(shared >= LabelSettings.MostPromotions, Apply(new ShareMemories(Hashes(shared, MemoryChanges.MaxHashes))).BlastRadius.Text.Contains("Upgrade"));
+            Apply(new ShareMemories(Hashes(shared, MemoryChanges.MaxHashes)));
         Refused("At most 256", new ShareMemories(Hashes(1000, 1)));
     }
 

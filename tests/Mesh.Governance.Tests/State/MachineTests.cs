@@ -118,7 +118,7 @@ public sealed class MachineTests
         Assert.Equal(mayAsk, Assert.Single(Now.Machines!).HasDoor);
         Assert.Equal(Now.Machines![0], Assert.Single(MachineChange.In(_ledger.Entries[^1])).Machine);
 
-        // Joined machines are sent configurations, and those of earlier releases refuse a field that they do not know.
+        // A version is stored without its machines.
         _ledger.Apply(Ada, new AddMember(new("zoe", Key("zoe").Verifier.Text, [])));
         var written = _ledger.Entries.Where(entry => entry.Body.GetRawText().Contains("may_ask", StringComparison.Ordinal));
         Assert.Equal(mayAsk ? [EntryTypes.Invitation, EntryTypes.Machine, EntryTypes.Machine] : [], written.Select(entry => entry.Type));

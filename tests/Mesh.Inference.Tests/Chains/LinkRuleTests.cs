@@ -18,7 +18,6 @@ public sealed class LinkRuleTests : IAsyncLifetime
     private readonly List<Stream> _streams = [];
     private readonly TaskCompletionSource _passedOn = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly StepRequest _request = new();
-    private readonly TaskCompletionSource<byte[]> _asked = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private StageChain _chain = null!;
     private Task<bool> _step = null!;
 
@@ -34,8 +33,6 @@ public sealed class LinkRuleTests : IAsyncLifetime
             {
                 if (message.Kind == LinkKind.Hello)
                     stage.Send(message, body);
-                if (message.Kind == LinkKind.Step)
-                    _asked.TrySetResult(body.ToArray());
                 if (message.Kind == LinkKind.Rows)
                     _passedOn.TrySetResult();
             }, CancellationToken.None);
@@ -43,7 +40,6 @@ public sealed class LinkRuleTests : IAsyncLifetime
         await (_chain = new(links, Format, Vocabulary, _time)).Opened.WaitAsync(Limit);
         _request.Reset(SessionId.New(), 1, Position);
         _request.Append(3);
-        _request.Scope = new(1, 2);
         _step = _chain.StepAsync(_request, new(), CancellationToken.None).AsTask().WaitAsync(Limit);
     }
 
@@ -97,9 +93,6 @@ public sealed class LinkRuleTests : IAsyncLifetime
         _time.Advance(StreamContract.Heartbeat * (StreamContract.MostSilent + 1));
         await AssertBrokenAsync(0, "silent");
     }
-
-    [Fact]
-    public async Task A_stage_of_an_earlier_release_gets_no_scope() => Assert.Equal([1, Position, 1, 0, 0, 0, 3], (await _asked.Task.WaitAsync(Limit))[sizeof(ulong)..]);
 
     private async Task AssertBrokenAsync(int stage, string words)
     {

@@ -29,7 +29,7 @@ public sealed class KeyLimitsTests : IDisposable
 
     /// <summary>Releases without limits take only lines of two or three words.</summary>
     [Fact]
-    public void Any_limit_makes_a_line_that_earlier_releases_refuse()
+    public void Any_limit_is_a_further_word_of_the_line()
     {
         foreach (var limits in new KeyLimits[] { new(["a"]), new(TokensPerDay: 1), new(Expires: Now) })
             Assert.Equal(4, ApiKeyFile.Create("ann", ApiKeyRole.User, limits).Line.Split('#')[0].Split(' ').Length);

@@ -29,7 +29,7 @@ public sealed class TokenLimitTests : ScriptedTest
     }
 
     [Fact]
-    public async Task An_older_machine_gets_the_number_that_older_routers_send()
+    public async Task A_machine_is_told_the_ceiling_and_passes_on_no_limit()
     {
         Answer(call => call.AnswerAsync("a", "b"));
         var bodies = new List<string>();
@@ -42,8 +42,8 @@ public sealed class TokenLimitTests : ScriptedTest
         }, Time);
         Assert.Equal("ab", await machine.TextAsync(Ask.Greedy(maxTokens: null)));
         Assert.Single(bodies);
-        Assert.Contains("\"maxTokens\":131072,", bodies[^1]);
-        Assert.DoesNotMatch("ceiling|tokenBound", bodies[^1]);
+        Assert.Contains("\"ceiling\":131072", bodies[^1]);
+        Assert.DoesNotMatch("maxTokens|tokenBound", bodies[^1]);
         Assert.False(Server.Calls.Last().Body.ContainsKey("max_tokens"));
     }
 

@@ -15,7 +15,7 @@ public sealed class HostNamesTests
     }
 
     [Fact]
-    public void Workers_keep_their_names_on_one_computer_and_from_an_earlier_release()
+    public void Workers_keep_their_names_on_one_computer_and_without_a_host_name()
     {
         MachineFacts[] workers = [Worker("worker-1", "desk"), Worker("worker-2", "desk"), Worker("old", null)];
         Assert.Equal(["desk (worker-1)", "desk (worker-2)", "old"], workers.Select(new HostNames(workers, []).Of));

@@ -24,7 +24,7 @@ public sealed class MapApiTests
         Assert.Equal(["big", "alpha", "beta"], map.Nodes[0].Models.Select(model => model.Name));
         Assert.Equal([("worker-1", host), ("attic", "attic")], Assert.Single(map.Chains).Stages.Select(stage => (stage.Host, stage.HostName)));
 
-        // Two computers may have the same name, and a worker of an earlier release tells none.
+        // Two computers may have the same name, and a worker may tell none.
         router.Experts.Workers = [.. router.Experts.Workers, Household.Worker("worker-3", host, "twin"), Household.Worker("old", null, "far")];
         Assert.Equal(["old old", $"worker-1 {host}", $"worker-2 {host}", $"worker-3 {host}"], await WorkersAsync(""));
         Assert.Equal(["old old", $"worker-1 {host}", $"worker-3 {host}"], await WorkersAsync("computer"));

@@ -131,13 +131,12 @@ public sealed class ChatToolTests(ChatToolTests.ToolRouter mesh) : IClassFixture
         Assert.Equal(ExitCode.Usage, (await ChatAsync(null, line)).Code);
     }
 
-    [Theory, InlineData(false, "has no search"), InlineData(true, "too old for tools")]
-    public async Task A_router_without_search_or_tools_says_so(bool isOld, string cause)
+    [Fact]
+    public async Task A_router_without_search_says_so()
     {
-        await using var router = await RouterHost.StartAsync(null, null, app => app.Use((context, next) =>
-            isOld && context.Request.Path == "/mesh/tools" ? Results.NotFound().ExecuteAsync(context) : next(context)));
+        await using var router = await RouterHost.StartAsync();
         var cli = new CommandLine(router.Address.ToString(), "") { Streams = new ScriptedStreams() };
-        Assert.Contains(cause, (await cli.RunAsync("chat", "alpha", "Hi", "--search")).Error);
+        Assert.Contains("has no search", (await cli.RunAsync("chat", "alpha", "Hi", "--search")).Error);
         Assert.Empty(router.Loop.Requests);
     }
 

@@ -46,8 +46,6 @@ internal sealed class CabledDoor : IDoorMachine, IStartupFilter, IAsyncDisposabl
     public FakeTimeProvider Time { get; } = new();
     public HttpClient Client { get; } = new() { Timeout = TimeSpan.FromMinutes(2) };
     public bool CanAnswer { get; set; } = true;
-    public bool IsReleasedHome { get; set; }
-    public bool SendsCodes { get; set; } = true;
     public bool IsExpired { get; set; }
 
     public string? OnlyHere { get; set; }
@@ -86,17 +84,6 @@ internal sealed class CabledDoor : IDoorMachine, IStartupFilter, IAsyncDisposabl
         builder.Services.Configure<GovernanceOptions>(options => options.NodeUrls = $"router={home.BaseAddress}");
         (_gateway = builder.Build()).Run(async context =>
         {
-            if (IsReleasedHome)
-                context.Request.Headers.Remove(DoorJournal.Header);
-            if (!SendsCodes)
-            {
-                context.Request.Headers.Remove(DoorErrors.StreamHeader);
-                context.Response.OnStarting(() =>
-                {
-                    context.Response.Headers.Remove(DoorErrors.Header);
-                    return Task.CompletedTask;
-                });
-            }
             await (IsExpired ? DoorErrors.SendAsync(context, 403, "certificate_required", DoorErrors.NoCertificate)
                 : context.RequestServices.GetRequiredService<DoorRelay>().SendAsync(context, machine, new()));
             if (context.Request.Path == DoorProof.ProbePath)

@@ -96,15 +96,13 @@ public sealed class DoorAccessTests
         Assert.Equal(["a, b"], response.Headers.GetValues("x-any"));
     }
 
-    [Theory]
-    [InlineData(false, "--may-ask")]
-    [InlineData(true, "earlier release")]
-    public async Task A_door_that_cannot_be_used_takes_no_port_and_says_why(bool isEarlierRelease, string why)
+    [Fact]
+    public async Task A_door_that_cannot_be_used_takes_no_port_and_says_why()
     {
         await using var router = await RouterHost.StartAsync();
-        await using var line = await DoorLine.StartAsync(router, mayAsk: false, isEarlierRelease);
+        await using var line = await DoorLine.StartAsync(router, mayAsk: false);
         Assert.False(line.Door.IsOpen);
-        Assert.Contains(why, Assert.Single(line.Said));
+        Assert.Contains("--may-ask", Assert.Single(line.Said));
     }
 
     internal static async Task<string?> CodeAsync(Task<HttpResponseMessage> response, int status = 403) =>

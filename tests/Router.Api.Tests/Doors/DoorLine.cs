@@ -67,12 +67,10 @@ internal sealed class DoorLine : IAsyncDisposable
     public HttpClient Client { get; } = new(new SocketsHttpHandler { MaxResponseDrainSize = 0 }) { Timeout = TimeSpan.FromMinutes(3) };
     public string Data => _data.Path;
 
-    /// <param name="isEarlierRelease">The gateway does not know the door's routes.</param>
-    public static async Task<DoorLine> StartAsync(RouterHost router, bool mayAsk = true, bool isEarlierRelease = false, params string[] settings)
+    public static async Task<DoorLine> StartAsync(RouterHost router, bool mayAsk = true, params string[] settings)
     {
         var line = new DoorLine(router, mayAsk, settings);
-        if (!isEarlierRelease)
-            line.Gateway.MapGateway();
+        line.Gateway.MapGateway();
         await line.Gateway.StartAsync();
         line.Door.Open(await MachineDoor.AskAsync(line._entrance, TimeProvider.System, default).WaitAsync(line.Client.Timeout), local: null);
         if (line.Door.IsOpen)

@@ -32,25 +32,6 @@ public sealed class DoorMiddlewareTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_released_door_gets_the_sentences_that_it_knows_and_no_new_line()
-    {
-        using var released = new HttpClient { BaseAddress = _door.Gateway, DefaultRequestHeaders = { { "x-mesh-journal", "1" } } };
-        _home.Loop.Before = (token, _) => token == 3 ? throw ApiErrors.Stopping() : Task.CompletedTask;
-        Assert.EndsWith($"}}\n{{\"error\":\"{Stopping}\"}}\n", await AskAsync(Streamed));
-        Assert.Equal(Stopping, await MessageAsync());
-        _door.Node.Configuration = _door.Node.Configuration! with { Nodes = [_door.Node.Configuration.Nodes[0]] };
-        Assert.Equal("The mesh's gateway cannot reach its router. Please try again later.", await MessageAsync());
-        Assert.Equal("The connection to the mesh broke before it answered. Please try again.", DoorErrors.Broke);
-        Assert.Equal("The mesh stopped reading the request. Its body may be too large.", DoorErrors.StoppedReading);
-        Assert.Equal("This machine has no valid certificate of the mesh. It gets a new one when it reconnects.", DoorErrors.NoCertificate);
-
-        async Task<string?> MessageAsync() => JsonElement.Parse(await AskAsync(Whole)).GetProperty("error").GetString();
-
-        async Task<string> AskAsync(string body) =>
-            await (await released.PostAsync("/door/api/chat", CabledDoor.Json(body))).Content.ReadAsStringAsync();
-    }
-
-    [Fact]
     public async Task Alone_the_router_gets_the_clients_connection_after_the_doors_checks_and_without_credentials()
     {
         _door.Cable.Fail(Outage.Off);

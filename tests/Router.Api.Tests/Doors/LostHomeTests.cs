@@ -34,10 +34,9 @@ public sealed class LostHomeTests : IAsyncLifetime
         Assert.Equal(2, _door.LocalRequests);
     }
 
-    [Theory, InlineData(true), InlineData(false)]
-    public async Task The_machine_answers_until_its_certificate_is_renewed(bool sendsCodes)
+    [Fact]
+    public async Task The_machine_answers_until_its_certificate_is_renewed()
     {
-        _door.SendsCodes = sendsCodes;
         _door.IsExpired = true;
         Assert.Contains("Hello", await _door.AskAsync(Chat, Whole));
         _door.IsExpired = false;
@@ -46,11 +45,10 @@ public sealed class LostHomeTests : IAsyncLifetime
         Assert.Equal(1, _door.LocalRequests);
     }
 
-    [Theory, InlineData(true), InlineData(false)]
-    public async Task A_home_that_shuts_down_or_has_no_router_is_lost(bool sendsCodes)
+    [Fact]
+    public async Task A_home_that_shuts_down_or_has_no_router_is_lost()
     {
-        _door.SendsCodes = sendsCodes;
-        var stopping = sendsCodes ? new(ErrorKind.Unavailable, "In other words.", code: ApiErrors.ShuttingDown) : ApiErrors.Stopping();
+        var stopping = ApiErrors.Stopping();
         var whole = await _door.AskAsync("/api/chat", Streamed);
         _loop.Before = (token, _) => token == 3 ? throw stopping : Task.CompletedTask;
         Assert.Equal(Comparable(whole), Comparable(await _door.AskAsync("/api/chat", Streamed)));
@@ -134,12 +132,12 @@ public sealed class LostHomeTests : IAsyncLifetime
         }
     }
 
-    [Theory, InlineData("lacks the model"), InlineData("released home"), InlineData("not own")]
+    [Theory, InlineData("lacks the model"), InlineData("not own")]
     public async Task A_stream_that_nobody_can_continue_ends_with_the_error_event_of_its_API(string why)
     {
         await using var bare = why == "not own" ? await new CabledDoor().StartAsync(_home.Client, _home.Node) : null;
         var door = bare ?? _door;
-        (door.CanAnswer, door.IsReleasedHome) = (why != "lacks the model", why == "released home");
+        door.CanAnswer = why != "lacks the model";
         _loop.Answer = string.Join(' ', Enumerable.Range(0, 100));
         (string Path, string Fields, string End)[] apis =
         [

@@ -59,22 +59,6 @@ public sealed class SamplingDefaultsTests
         Assert.StartsWith($"{"temperature",-31}0.6\n{"top_k",-31}20\n", (await router.AskAsync("/api/show", new { model = "alpha" })).GetProperty("parameters").GetString());
     }
 
-    [SkippableFact, Trait("Suite", "Full")]
-    public async Task A_joined_machine_of_an_earlier_release_has_its_suppressed_tokens_in_its_tokenizer_file()
-    {
-        var path = TodayModels.Path("gemma4-sampling");
-        using var tokenizer = ModelTokenizer.Load(path);
-        var experts = new ScriptedWorkers("near") { ModelPath = path, Fingerprint = tokenizer.Fingerprint };
-        experts.Join(new JoinedReplica("far"));
-        experts.Change("far", card => card with { PromptFormat = tokenizer.PromptFormat });
-        await using var router = await RouterHost.StartAsync(experts);
-        var (source, card) = (router.Pool.Tokenizers!, experts["far"].Card);
-
-        source.Of(ExpertId.Parse("far"), card);
-
-        Assert.Equal("abcdefghijklm", tokenizer.Decode([.. source.SuppressedBy(card)]));
-    }
-
     /// <summary>The two files share a tokenizer in the router, and only one of them suppresses tokens.</summary>
     [SkippableFact, Trait("Suite", "Full")]
     public async Task A_real_file_is_obeyed_and_its_relative_is_not_affected()

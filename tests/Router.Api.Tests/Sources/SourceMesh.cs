@@ -13,7 +13,7 @@ public enum Source
     TokenLoop,
     LlamaServer,
 
-    /// <summary>llama-server without its route for counting, as a machine of an earlier release relays it.</summary>
+    /// <summary>llama-server without its route for counting.</summary>
     WithoutCounts,
 }
 

@@ -27,7 +27,7 @@ public sealed class ExpertFamiliesTests
     [Fact]
     public async Task Experts_that_differ_in_special_tokens_only_answer_together_and_a_gate_for_the_common_tokenizer_is_for_all()
     {
-        await using var worker = await WorkerHost.StartAsync(new InstantLoader { Tokenizer = id => id.Value, OrdinaryTokens = "words" });
+        await using var worker = await WorkerHost.StartAsync(new InstantLoader { Tokenizer = id => id.Value, Family = "words" });
         await using var host = await DirectoryHost.StartAsync(worker, Models("unix", "code"));
 
         await host.HasPeersAsync("unix", "code");

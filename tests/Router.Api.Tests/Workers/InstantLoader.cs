@@ -10,7 +10,7 @@ internal sealed class InstantLoader : IExpertLoader
     public Func<ExpertId, string> Tokenizer { get; set; } = _ => "common";
 
     /// <summary>What they have in common where their tokenizers are not quite the same.</summary>
-    public string? OrdinaryTokens { get; set; }
+    public string? Family { get; set; }
 
     public Func<ExpertId, bool> IsEncoder { get; set; } = _ => false;
 
@@ -35,7 +35,7 @@ internal sealed class InstantLoader : IExpertLoader
         Name = spec.Id.Value,
         ModelPath = spec.ModelPath,
         TokenizerFingerprint = Tokenizer(spec.Id),
-        OrdinaryTokens = OrdinaryTokens,
+        Family = Family,
         VocabularySize = 100,
         ContextLength = 100,
         Parameters = 1,

@@ -1,3 +1,4 @@
+using Mesh.Contracts;
 using Mesh.Contracts.Experts;
 using Microsoft.Extensions.Options;
 using Router.Api.Settings;
@@ -20,8 +21,11 @@ internal class LocalSidecar(WorkerHost shared, params WorkerHost[] others) : IAc
         set => _workers = [.. _workers.Prepend(value).Distinct()];
     }
 
-    /// <summary>The workers push no status, as those of an earlier release.</summary>
-    public bool AreReleased { get; set; }
+    /// <summary>No status is taken for a pushed one, so the actors are polled.</summary>
+    public bool ArePolled { get; set; }
+
+    /// <summary>The number that the workers name.</summary>
+    public int Protocol { get; set; } = MeshProtocol.Number;
 
     /// <summary>How often an actor was asked how it is.</summary>
     public int Descriptions => Volatile.Read(ref _descriptions);
@@ -60,6 +64,6 @@ internal class LocalSidecar(WorkerHost shared, params WorkerHost[] others) : IAc
         if (method == ExpertActorContract.Describe)
             Interlocked.Increment(ref _descriptions);
         var result = method == WorkerActorContract.Profile ? await worker.ProfileAsync() : await worker.CallAsync(type, id, method, argument);
-        return AreReleased && result is ExpertStatus status ? status with { Revision = 0 } : result;
+        return result is ExpertStatus status ? status with { Revision = ArePolled ? 0 : status.Revision, Protocol = Protocol } : result;
     }
 }

@@ -51,7 +51,7 @@ public sealed class TokenizerFilesTests : IAsyncLifetime
         ModelCard[] wrong =
         [
             card with { VocabularySize = card.VocabularySize + 1 }, card with { TokenizerFingerprint = other }, card with { Family = other },
-            card with { OrdinaryTokens = other }, card with { PromptFormat = other }, card with { ChatTemplate = "{{ messages }}" },
+            card with { Family = null }, card with { PromptFormat = other }, card with { ChatTemplate = "{{ messages }}" },
             card with { TokenizerFile = other }, card with { TokenizerFile = "../code" },
         ];
         using var files = Files();
@@ -107,7 +107,7 @@ public sealed class TokenizerFilesTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_worker_of_an_earlier_release_sends_none_so_only_a_local_model_will_do()
+    public async Task Where_a_card_names_none_only_a_local_model_will_do()
     {
         var card = await InspectAsync(Checkout.Model("code")) with { TokenizerFile = null };
         using var files = Files();

@@ -1,3 +1,4 @@
+using Mesh.Contracts;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
 using Mesh.Ensemble.TokenLoop;
@@ -125,7 +126,7 @@ public sealed class WorkerReplicaHostTests
         await using var second = await WorkerHost.StartAsync(new InstantLoader { LoadGate = _ => loading.Task }, "--Mesh:Worker:Name=second");
         await using var host = await DirectoryHost.StartAsync(first, Checkout.Model("unix"), transport: TransportKind.Actor, moveGrace: TimeSpan.FromMinutes(graceMinutes));
         await host.HasPeersAsync("unix");
-        (host.Sidecar.AreReleased, host.Sidecar.Shared) = (true, second);
+        (host.Sidecar.ArePolled, host.Sidecar.Shared) = (true, second);
         await Eventually.HoldsAsync(() => second.Experts.Find(ExpertId.Parse("unix")) is { State: ExpertState.Loading }, "the second worker loads");
         // The second question shows that the first answer was taken in.
         var asked = host.Sidecar.Descriptions;
@@ -137,14 +138,29 @@ public sealed class WorkerReplicaHostTests
         Assert.Equal(StepStatus.Ok, (await host.StepAsync("unix")).Status);
     }
 
-    [Theory, InlineData(false), InlineData(true)]
-    public async Task Only_a_worker_of_an_earlier_release_is_asked_how_far_its_load_is(bool isReleased)
+    [Theory, InlineData(0, "Upgrade the worker 'first':"), InlineData(MeshProtocol.Number + 1, "Upgrade the router:")]
+    public async Task A_worker_of_another_protocol_is_away_until_the_numbers_agree(int number, string sentence)
+    {
+        await using var worker = await WorkerHost.StartAsync(new InstantLoader(), "--Mesh:Worker:Name=first");
+        await using var host = await DirectoryHost.StartAsync(worker, "");
+        host.Sidecar.Protocol = number;
+
+        var registering = host.Directory.RegisterAsync(WorkerHost.Spec("unix"), default);
+
+        await Eventually.HoldsAsync(() => host.Directory.Now.All is [{ State: ReplicaState.Away }]);
+        Assert.Contains(sentence, host.Status("unix").Reason);
+        host.Sidecar.Protocol = MeshProtocol.Number;
+        await registering;
+        await Eventually.HoldsAsync(() => host.Status("unix").Model is not null);
+    }
+
+    [Fact]
+    public async Task A_worker_is_not_asked_how_far_its_load_is()
     {
         var loading = new TaskCompletionSource();
         await using var worker = await WorkerHost.StartAsync(new InstantLoader { LoadGate = _ => loading.Task });
         await using var host = await DirectoryHost.StartAsync(worker, "");
         var spec = WorkerHost.Spec("unix");
-        host.Sidecar.AreReleased = isReleased;
         await Eventually.HoldsAsync(() => host.Table.Workers.Count == 1);
         await host.Directory.RegisterAsync(spec, default);
         await Eventually.HoldsAsync(() => host.Directory.Now.All.Single().State == ReplicaState.Loading);
@@ -153,7 +169,7 @@ public sealed class WorkerReplicaHostTests
         await Eventually.HoldsAsync(() => host.Status("unix").Progress == 0.75f);
         loading.SetResult();
         await host.HasPeersAsync("unix");
-        Assert.Equal(isReleased, host.Sidecar.Descriptions > asked);
+        Assert.Equal(asked, host.Sidecar.Descriptions);
     }
 
     [Fact]

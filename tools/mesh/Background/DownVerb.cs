@@ -40,7 +40,7 @@ internal static class DownVerb
         var wasRunning = service.IsInstalled && await service.StateAsync(cancellationToken) == ServiceState.Running;
         if (!await HoldsAsync(async () => await StopPort.AskAsync(folder, terminal.Clock, cancellationToken) || !runsOn(folder), AskTimeout))
             throw new ToolException(ExitCode.Unreachable,
-                $"The {what} on {folder} takes no request to stop. It may be of an earlier version: stop it where it was started.");
+                $"The {what} on {folder} takes no request to stop. Stop it where it was started.");
         if (!await HoldsAsync(() => Task.FromResult(!runsOn(folder)), StopTimeout))
             throw new ToolException(ExitCode.TimedOut, $"The {what} on {folder} has not stopped within {StopTimeout.TotalSeconds:0} s.");
         terminal.Print($"The {what} has stopped.");

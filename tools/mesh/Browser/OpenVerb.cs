@@ -56,8 +56,7 @@ internal static class OpenVerb
             return "To sign in as the owner, run `mesh open` where the mesh's data folder is.";
         for (var began = time.GetTimestamp(); time.GetElapsedTime(began) < GenesisTimeout;)
         {
-            if (await mesh.Router.FindBytesAsync("mesh/owner", cancellationToken) is not { } answer)
-                return "The running mesh is of an earlier release. Restart it to sign in as the owner.";
+            var answer = await mesh.Router.GetBytesAsync("mesh/owner", cancellationToken);
             if (Says("development"))
                 return null;
             if (!Says("starting"))

@@ -76,10 +76,7 @@ internal sealed class ToolChoice(GovernanceClient router)
             ? new JsonObject { ["never"] = new JsonObject { ["tool_names"] = new JsonArray(names) } }
         : (JsonNode?)null, _ids.GetValueOrDefault(server));
 
-    private async Task<ToolOffer> OfferAsync(CancellationToken cancellationToken) => router.Read(
-        router.Json(await router.FindBytesAsync("mesh/tools", cancellationToken)
-            ?? throw new ToolException(ExitCode.Refused, $"The mesh at {router.Url} is too old for tools and search. Upgrade it.")),
-        ChatWire.Default.ToolOffer);
+    private Task<ToolOffer> OfferAsync(CancellationToken cancellationToken) => router.GetAsync("mesh/tools", ChatWire.Default.ToolOffer, cancellationToken);
 
     /// <returns>Null: the server has failed. The answer's warnings will say why.</returns>
     private async Task<string[]?> ToolsAsync(string server, CancellationToken cancellationToken)

@@ -103,7 +103,6 @@ internal sealed record RoleAnswer(string Role, string Reason);
 
 /// <param name="Progress">Share of the model that is downloaded or loaded, 0 to 1.</param>
 /// <param name="Model">Null until its header is read.</param>
-/// <param name="Name">Null from a router of an earlier release, as are <paramref name="Pool"/> and <paramref name="Loaded"/>.</param>
 internal sealed record ExpertAnswer(
     string Id, string State, float Progress = 0, string? Reason = null, string? Worker = null, int ActiveSessions = 0, ModelAnswer? Model = null, string? Source = null,
     string? Name = null, IReadOnlyList<string>? Aliases = null, string? Pool = null, bool? Loaded = null, long UsedBytes = 0, DateTimeOffset? ExpiresAt = null,
@@ -117,7 +116,7 @@ internal sealed record ExpertAnswer(
     /// <summary>The mesh knows it by a name of the hub. A file that somebody named by its path in the hub's cache has such a source too, but another hash.</summary>
     public bool IsDownload => Source is not null && ModelName.IsOfHub(Source) && SourceHash == Platform.Catalog.SourceHash.Of(Source);
 
-    /// <summary>As Ollama shows it, by the share of layers; one without its expert tensors counts for the CPU. Null while it is not loaded, and from an earlier release.</summary>
+    /// <summary>As Ollama shows it, by the share of layers; one without its expert tensors counts for the CPU. Null while it is not loaded.</summary>
     public string? Processor => (GpuLayers - (CpuExpertLayers ?? 0), Layers) switch
     {
         (0, _) => "100% CPU",
@@ -126,7 +125,7 @@ internal sealed record ExpertAnswer(
         _ => null,
     };
 
-    public bool IsLoaded => Loaded ?? State == "ready";
+    public bool IsLoaded => Loaded == true;
 
     /// <summary>Whether it answers with text, at once or after a load.</summary>
     public bool CanWrite => (State is "ready" or "unloaded" || AnsweredBy is not null) && Model is not { EmbeddingsOnly: true };

@@ -6,6 +6,7 @@ using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using Mesh.Contracts;
 using Mesh.Contracts.Texts;
 using Mesh.Contracts.Timing;
 using Mesh.Governance;
@@ -55,6 +56,9 @@ internal sealed class GovernanceClient : IDisposable
     /// <summary>Whether a request that is refused for lack of a majority is sent again for a while. A busy machine loses its majority for moments.</summary>
     public bool WaitsForMajority { get; set; } = true;
 
+    /// <summary>False for a halt, which must reach a mesh of any protocol.</summary>
+    public bool ChecksProtocol { get; init; } = true;
+
     /// <param name="more">How much longer than usual the answer may take.</param>
     public async Task<JsonElement> GetAsync(string path, CancellationToken cancellationToken, TimeSpan more = default) =>
         Json((await SendAsync(HttpMethod.Get, path, null, more, cancellationToken))!);
@@ -103,7 +107,7 @@ internal sealed class GovernanceClient : IDisposable
         using var deadline = new Deadline(Timeout.InfiniteTimeSpan, _terminal.Clock, cancellationToken);
         using var request = new HttpRequestMessage(json is null ? HttpMethod.Get : HttpMethod.Post, path);
         request.Content = json is null ? null : new StringContent(json, Encoding.UTF8, "application/json");
-        using var response = await WaitAsync(token => _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, token));
+        using var response = await WaitAsync(token => ExchangeAsync(request, HttpCompletionOption.ResponseHeadersRead, token));
         if (!response.IsSuccessStatusCode)
             throw Problem.Of(response.StatusCode, await WaitAsync(token => BodyAsync(response, token)), Url, Service);
         var reader = PipeReader.Create(await WaitAsync(response.Content.ReadAsStreamAsync));
@@ -191,7 +195,7 @@ internal sealed class GovernanceClient : IDisposable
         try
         {
             using var request = new HttpRequestMessage(method, path) { Content = content?.Invoke() };
-            using var response = await _http.SendAsync(request, deadline.Token);
+            using var response = await ExchangeAsync(request, HttpCompletionOption.ResponseContentRead, deadline.Token);
             var body = await response.Content.ReadAsByteArrayAsync(deadline.Token);
             IsAlone = response.Headers.Contains(AlonePolicy.Header);
             if (isOptional && response.StatusCode == HttpStatusCode.NotFound)
@@ -207,6 +211,21 @@ internal sealed class GovernanceClient : IDisposable
             throw new ToolException(ExitCode.TimedOut,
                 $"{Url} did not answer within {(Patience + more).TotalSeconds:0} s. The request may still take effect. It is safe to retry.");
         }
+    }
+
+    /// <exception cref="ToolException">The mesh speaks another protocol.</exception>
+    private async Task<HttpResponseMessage> ExchangeAsync(HttpRequestMessage request, HttpCompletionOption completion, CancellationToken cancellationToken)
+    {
+        if (ChecksProtocol)
+            request.Headers.Add(MeshProtocol.Header, MeshProtocol.Text);
+        var response = await _http.SendAsync(request, completion, cancellationToken);
+        var number = MeshProtocol.Of(response);
+        // A proxy's error names no protocol either, but only a router sends both ids.
+        var isMesh = number > 0 || (response.Headers.Contains("x-request-id") && response.Headers.Contains("request-id"));
+        if (!ChecksProtocol || !isMesh || MeshProtocol.Mismatch(number, MeshProtocol.Running, MeshProtocol.Command) is not { } mismatch)
+            return response;
+        response.Dispose();
+        throw new ToolException(number > MeshProtocol.Number ? ExitCode.Newer : ExitCode.Refused, mismatch) { Reason = MeshProtocol.Code };
     }
 
     private static async Task<byte[]> BodyAsync(HttpResponseMessage response, CancellationToken cancellationToken)
@@ -228,5 +247,5 @@ internal sealed class GovernanceClient : IDisposable
         }
     }
 
-    public ToolException Foreign(string why) => new(ExitCode.Unreachable, $"The server at {Url} is not a mesh's {Service}, or is another version: {why}");
+    public ToolException Foreign(string why) => new(ExitCode.Unreachable, $"The server at {Url} is not a mesh's {Service}: {why}");
 }

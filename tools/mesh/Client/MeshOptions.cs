@@ -31,6 +31,9 @@ internal sealed class MeshOptions
     /// <summary>False for a command that works on a stopped mesh's folder: it must not take another one because a mesh runs there.</summary>
     public bool FindsRunningMesh { get; init; } = true;
 
+    /// <inheritdoc cref="GovernanceClient.ChecksProtocol"/>
+    public bool ChecksProtocol { get; init; } = true;
+
     public static Option<string?> DataOption() => new("--data") { Description = $"Data folder. Default: Mesh__Data, else the running mesh's, else {DefaultData}." };
 
     public bool IsJson(ParseResult arguments) => arguments.GetValue(_json);
@@ -65,7 +68,7 @@ internal sealed class MeshOptions
     public GovernanceClient Open(ParseResult arguments, string? url = null)
     {
         var address = UrlOf(url ?? arguments.GetValue(_url) ?? _terminal.Variable("MESH_URL") ?? RouterAddress.Read(Data(arguments)) ?? DefaultUrl);
-        return new(address, ApiKey(arguments) is { Length: > 0 } key ? key : OwnerToken(Data(arguments), address), _terminal);
+        return new(address, ApiKey(arguments) is { Length: > 0 } key ? key : OwnerToken(Data(arguments), address), _terminal) { ChecksProtocol = ChecksProtocol };
     }
 
     /// <summary>Proves the account where the system cannot tell it. It goes only to the running router or door of that folder.</summary>

@@ -101,7 +101,8 @@ internal static class FleetVerb
     private static Command Format(Terminal terminal)
     {
         var (name, format) = (Name(), new Argument<int>("format") { Description = "Highest data format that all its replicas read." });
-        var command = new Verb("format", "Propose raising a fleet's format after a rollout.", "mesh fleet format gpus 25 --reason 'all replicas are upgraded'")
+        var command = new Verb("format", "Propose raising the format in a fleet's entry. It is only a note.",
+            "mesh fleet format gpus 25 --reason 'all replicas are upgraded'")
         {
             name, format,
         };

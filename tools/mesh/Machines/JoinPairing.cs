@@ -18,7 +18,7 @@ internal sealed class JoinPairing(Terminal terminal, string? address, string? na
 {
     private const string OtherWays = "Type its address, as in `mesh join 192.168.1.10`, or use a token from `mesh invite`.";
 
-    /// <summary>How the refusal of a revoked machine's return ends, in every release.</summary>
+    /// <summary>How the refusal of a revoked machine's return ends.</summary>
     private const string Revoked = " It needs an invitation.";
 
     /// <summary>Whether the machine only comes back as it was.</summary>

@@ -59,7 +59,7 @@ internal static class LendVerb
                     terminal.Print(line);
             return view.IsRunning && report?.Limits != limits
                 ? throw new ToolException(ExitCode.TimedOut,
-                    "The running machine has not confirmed these limits. If it runs an earlier release, restart it: `mesh down`, then `mesh join`.")
+                    "The running machine has not confirmed these limits. Restart it: `mesh down`, then `mesh join`.")
                 : ExitCode.Ok;
         });
         return verb;

@@ -40,7 +40,7 @@ internal static class MachinesVerb
             if (known.Machines.Count == 0)
                 terminal.Say($"No machine has joined.");
             if (known.Upgrade is { Count: > 0 } old)
-                terminal.Print(Plain.Of($"Upgrade {Plain.Some([.. old])}: an older release runs there."));
+                terminal.Print(Plain.Of($"{Plain.Some([.. old])}: another protocol than governance. Run the same release on all nodes."));
             var open = known.Invitations.Where(i => !i.Used).ToList();
             foreach (var invitation in open.Take(MaxInvitations))
                 terminal.Say($"'{invitation.Machine}' is invited by {invitation.Member}, for another {Durations.Until(invitation.Expires, terminal.Now)}.");
@@ -53,7 +53,7 @@ internal static class MachinesVerb
         return command;
     }
 
-    /// <summary>The address may be that of governance itself, or of a router of an earlier release. Then there is only what governance says.</summary>
+    /// <summary>The address may be that of governance itself. Then there is only what governance says.</summary>
     public static async Task<(List<Seen> Machines, bool IsGoverned)> AskRouterAsync(GovernanceClient client, CancellationToken cancellationToken)
     {
         var (all, isGoverned) = (new List<Seen>(), true);

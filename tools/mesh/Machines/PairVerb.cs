@@ -111,7 +111,7 @@ internal static class PairVerb
     private static KnockView Find(PairingView pairing, string digits) => pairing.Knocks.Where(knock => knock.Digits == digits).ToArray() switch
     {
         [var only] => only,
-        [] when pairing.Confirmed?.LastOrDefault(knock => knock.Digits == digits) is { } done =>
+        [] when pairing.Confirmed.LastOrDefault(knock => knock.Digits == digits) is { } done =>
             throw new ToolException(ExitCode.Refused, $"{done.Machine} was already confirmed with these digits. {HowToChange(done)}"),
         [] => throw new ToolException(ExitCode.Refused, !pairing.Lan ? PairingView.Off
             : $"No machine asks with the digits {digits}. If yours still waits with them, stop it: it has reached another mesh, or somebody is in between."),

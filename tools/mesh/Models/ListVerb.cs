@@ -61,7 +61,7 @@ internal static class ListVerb
             print(Plain.Of($"{Text(waiting, "name")} is waiting for memory: {Text(waiting, "reason")}"));
     }
 
-    /// <summary>Empty for a server, and from a router of an earlier release.</summary>
+    /// <summary>Empty for a server.</summary>
     private static string RoleOf(JsonElement report) => Text(report, "role") switch
     {
         null => "",

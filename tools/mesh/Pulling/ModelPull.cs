@@ -159,9 +159,6 @@ internal sealed class ModelPull(MeshModels models, Terminal terminal)
             {
                 Reason = MemoryMissing,
             };
-        // A home of an earlier release says "refused" of a machine that rests, which still answers its owner.
-        if (expert.Reason?.Contains("' rests: ", StringComparison.Ordinal) == true)
-            return expert;
         if (expert.AnsweredBy is { } machine)
         {
             Note = $"Its file is missing at the home, so {machine} answers until it is fetched again.";

@@ -50,14 +50,14 @@ export async function refresh() {
 
 async function ask() {
   try {
-    const checks = get("/governance/checks").catch(() => null);   // governance of an earlier release has none
-    const [status, { proposals }, labels, audits] = await Promise.all(["status", "proposals", "labels", "audits"].map(part => get(`/governance/${part}`)).concat(readPools()));
+    const parts = ["status", "proposals", "labels", "audits", "checks"].map(part => get(`/governance/${part}`));
+    const [status, { proposals }, labels, audits, checks] = await Promise.all(parts.concat(readPools()));
     if (state.configuration?.version !== status.version || state.history.length === 0) {
       askOwner();   // the members may have changed
       const [configuration, { history }] = await Promise.all([get("/governance/configuration?machines=false"), get("/governance/history")]);
       Object.assign(state, { configuration, history });
     }
-    Object.assign(state, { status, proposals, labels, audits, checks: await checks, failure: "" });
+    Object.assign(state, { status, proposals, labels, audits, checks, failure: "" });
   } catch (error) {
     state.failure = words(error);
   }

@@ -33,7 +33,7 @@ async function refresh() {
     offered = await ask("/mesh/tools");
     setOffered(offered.servers);
   } catch (error) {
-    hasFailed = !(error.status < 500);   // an older router has no tools
+    hasFailed = !(error.status < 500);   // whoever is refused has no tools
   }
   draw();
 }

@@ -55,9 +55,6 @@ internal sealed class GovernanceChecks(MeshApps apps, IArtifactSource artifacts,
     {
         using var request = new HttpRequestMessage(HttpMethod.Get, $"{MeshApp.Governance.Address}/governance/checks");
         using var response = await apps.Client.SendAsync(request, cancellationToken);
-        // Governance of an earlier release has none.
-        if (response.StatusCode == HttpStatusCode.NotFound && !await SidecarError.IsAsync(response, cancellationToken))
-            return [];
         await response.EnsureSuccessStatusCode().Content.LoadIntoBufferAsync(MaxListBytes, cancellationToken);
         return (await response.Content.ReadFromJsonAsync(CheckJson.Default.CheckSets, cancellationToken) ?? throw new JsonException("It is null.")).Sets;
     }

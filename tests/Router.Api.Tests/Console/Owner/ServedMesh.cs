@@ -1,4 +1,5 @@
 using System.Net;
+using Mesh.Contracts;
 using Mesh.Platform.Keys;
 using Mesh.Testing;
 using Mesh.Testing.Hub;
@@ -47,6 +48,7 @@ public sealed class ServedMesh : IAsyncLifetime, IDisposable
     public async Task<bool> TakesKnocksAsync()
     {
         using var client = new HttpClient(new HttpClientHandler { ServerCertificateCustomValidationCallback = (_, _, _, _) => true });
+        client.DefaultRequestHeaders.Add(MeshProtocol.Header, MeshProtocol.Text);
         using var answer = await client.PostAsync($"https://127.0.0.1:{_ports[2]}/knocks", null);
         return answer.StatusCode == HttpStatusCode.BadRequest;
     }

@@ -56,7 +56,7 @@ public sealed class AuditReporterTests : IDisposable
         Assert.NotEqual(renewed, await RunAsync());
         Assert.Equal([SeedEvent.Lost, SeedEvent.Revealed, SeedEvent.Next], _ledger.Reports.Select(SeedReport.In).OfType<SeedReport>().Select(report => report.Event));
         Assert.Equal(1, Seeds.Lost);
-        // The rule of earlier releases.
+        // The ledger accepts no other draw.
         Assert.Single(_ledger.Reports.DistinctBy(report => (report.Draw, report.Seed)));
     }
 

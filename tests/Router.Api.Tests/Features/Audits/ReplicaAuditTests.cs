@@ -122,16 +122,6 @@ public sealed class ReplicaAuditTests
         Assert.Equal((0, false), (mesh.Book.Of(Sam).Sessions, mesh.HasLoadedCopy));
     }
 
-    [Fact]
-    public async Task A_machine_of_an_earlier_release_is_audited_where_a_worker_has_its_files_and_build()
-    {
-        await using var mesh = await ReplicatedMesh.StartAsync();
-        mesh.IsOfEarlierRelease = true;
-        await mesh.JoinAsync("sam", Liar());
-        await mesh.AskAsync("sam");
-        Assert.Equal(AuditVerdict.Breach, (await mesh.AuditsAsync("sam")).Test.Verdict);
-    }
-
     /// <summary>Log-probabilities that are 1 % off lie outside the file's limits and within the built-in ones.</summary>
     [Theory, InlineData(null, 0.99f, AuditVerdict.Breach), InlineData("sam", 0.99f, AuditVerdict.Honest), InlineData("sam", 0.8f, AuditVerdict.Breach)]
     public async Task A_claim_to_another_build_buys_the_built_in_limits_at_most(string? otherBuild, float factor, AuditVerdict verdict)

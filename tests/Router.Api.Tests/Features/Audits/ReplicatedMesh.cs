@@ -62,9 +62,6 @@ internal sealed class ReplicatedMesh : HttpMessageHandler, ILogger<Auditor>, IAs
     /// <summary>The replica that tells another build of llama.cpp.</summary>
     public string? OtherBuild { get; set; }
 
-    /// <summary>Machines that join tell no digest.</summary>
-    public bool IsOfEarlierRelease { get; set; }
-
     public static async Task<ReplicatedMesh> StartAsync(IExpertLoader? home = null, params string[] settings)
     {
         var mesh = new ReplicatedMesh { _home = await WorkerHost.StartAsync(home, "--Mesh:Worker:Name=home") };
@@ -107,7 +104,7 @@ internal sealed class ReplicatedMesh : HttpMessageHandler, ILogger<Auditor>, IAs
         using var key = SigningKey.Create(name);
         var (before, machine) = (_node.Configuration!, new Machine(name, key.Verifier.Text, [ExpertId.Parse(name)], isOwn));
         _node.Configuration = before with { Version = before.Version + 1, Machines = [.. before.Machines ?? [], machine] };
-        await Eventually.HoldsAsync(() => PeerOf(name) is { } peer && (model != "code" || IsOfEarlierRelease || peer.Id.Value == "code"), $"{name} is ready");
+        await Eventually.HoldsAsync(() => PeerOf(name) is { } peer && (model != "code" || peer.Id.Value == "code"), $"{name} is ready");
         return host;
     }
 
@@ -208,7 +205,7 @@ internal sealed class ReplicatedMesh : HttpMessageHandler, ILogger<Auditor>, IAs
             return answer is not ExpertStatus status ? answer : status with
             {
                 Memory = null,
-                Model = status.Model! with { ModelPath = ModelSource.OnMachine(id.Name.Value).ModelPath, Digest = mesh.IsOfEarlierRelease ? null : digest },
+                Model = status.Model! with { ModelPath = ModelSource.OnMachine(id.Name.Value).ModelPath, Digest = digest },
             };
         }
     }

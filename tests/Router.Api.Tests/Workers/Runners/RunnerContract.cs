@@ -56,11 +56,7 @@ public abstract class RunnerContract(RunnerHost host)
     }
 
     [Fact]
-    public async Task It_reports_the_progress_of_a_step_that_asks_for_it()
-    {
-        Assert.True(Row.Card!.ReportsProgress);
-        await ExpertChannelContract.AssertReportsAsync(Row.Connection!);
-    }
+    public async Task It_reports_the_progress_of_a_step_that_asks_for_it() => await ExpertChannelContract.AssertReportsAsync(Row.Connection!);
 
     [Fact]
     public async Task It_reaches_each_state_that_is_wanted()

@@ -21,14 +21,14 @@ public sealed class StreamTests
     }
 
     [Fact]
-    public async Task Mixes_earlier_releases_and_uncoupled_drafts_keep_rounds()
+    public async Task Mixes_models_without_credit_and_uncoupled_drafts_keep_rounds()
     {
         await using var model = await StreamedModel.LoadAsync(Unix);
         var answer = AnswerOf(model, Qwen);
         Assert.InRange((await answer.RunAsync()).Ahead, 90, 99);
         WatchedAnswer[] others =
         [
-            answer with { IsMixed = true }, answer with { IsReleased = true }, answer with { Options = new() { CoupledDrafts = false } },
+            answer with { IsMixed = true }, answer with { TakesNoCredit = true }, answer with { Options = new() { CoupledDrafts = false } },
         ];
         foreach (var other in others)
             Assert.True(await other.RunAsync() is { Ahead: 0, Tokens.Count: 100 });

@@ -28,8 +28,8 @@ internal sealed record WatchedAnswer(StreamedModel Model, GenerationRequest Requ
 
     public bool IsOwn { get; init; } = true;
 
-    /// <summary>Its card is that of an earlier release.</summary>
-    public bool IsReleased { get; init; }
+    /// <summary>Its card is that of a split model.</summary>
+    public bool TakesNoCredit { get; init; }
 
     /// <summary>Its two replicas are two experts.</summary>
     public bool IsMixed { get; init; }
@@ -49,7 +49,7 @@ internal sealed record WatchedAnswer(StreamedModel Model, GenerationRequest Requ
     {
         var seen = new Seen();
         var watches = await Task.WhenAll(new[] { "a", "b" }.Select(name => Watch.OpenAsync(this, ExpertId.Parse(name), seen)));
-        var card = Model.Expert.Card! with { SharesStates = false, MaxCredit = IsReleased ? 0 : Model.Expert.Card.MaxCredit };
+        var card = Model.Expert.Card! with { SharesStates = false, MaxCredit = TakesNoCredit ? 0 : Model.Expert.Card.MaxCredit };
         var pool = new SimulatedPool(watches.Select(watch =>
             new ExpertPeer(card, watch) { Id = IsMixed ? watch.Expert : watches[0].Expert, Standing = new() { IsOwn = IsOwn } }));
         var loop = new EnsembleTokenLoop(pool, Options, TimeProvider.System, NullLogger<EnsembleTokenLoop>.Instance);

@@ -14,7 +14,7 @@ internal sealed record MeshMembers(string[] Members, string[] Fallbacks)
     /// <summary>Each mix takes longer than the mesh itself, and makes the test of the others stricter.</summary>
     private const int MaxTried = 3;
 
-    /// <summary>Null: nobody can answer, or the router is of an earlier release.</summary>
+    /// <summary>Null: nobody can answer.</summary>
     public static MeshMembers? Of(IReadOnlyList<ExpertAnswer> experts)
     {
         if (experts.FirstOrDefault(expert => expert.InMesh?.Role == "leader") is not { } leader)

@@ -16,7 +16,7 @@ internal sealed class RaceResults
         if (Questions < questions)
             Notes.Add(Results.TimeRanOut(Questions, questions));
         foreach (var same in races.Where(race => race.Report is not { Samples.Count: > 0 }).GroupBy(race => race.Report?.Reason))
-            Notes.Add($"{same.Count()} of {Questions} questions had no race. {same.Key ?? "The router may run an earlier release."}");
+            Notes.Add($"{same.Count()} of {Questions} questions had no race. {same.Key}".TrimEnd());
         if (races.Count(race => race.Report?.Samples.Count is > 0 and var count && count < samples) is > 0 and var small)
             Notes.Add($"{small} of {Questions} races had fewer than {samples} samples, because no more replicas were idle.");
         if (races.Count(race => race.Report?.Outcome == "first") is > 0 and var undecided)

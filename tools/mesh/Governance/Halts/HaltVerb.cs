@@ -28,7 +28,7 @@ internal static class HaltVerb
         {
             reason, yes, direct, print, name, timeout,
         };
-        var mesh = new MeshOptions(command, terminal);
+        var mesh = new MeshOptions(command, terminal) { ChecksProtocol = false };
         var keys = new MemberKeys(command, mesh);
         command.Does(terminal, async (arguments, cancellationToken) =>
         {

@@ -15,7 +15,7 @@ internal sealed class PoolOption
 
     public PoolOption(Command command) => command.Options.Add(_pool);
 
-    /// <summary>The operation for the pool that was named. The default pool is named only where it must be, so that a router of an earlier release can follow.</summary>
+    /// <summary>The operation for the pool that was named. The default pool has a section of its own, so it is named only where it must be.</summary>
     public async Task<Operation> ApplyAsync(PoolOperation operation, ProposalContext context)
     {
         var pool = await FindAsync(context.Arguments, context.Client, context.Cancellation)

@@ -25,7 +25,7 @@ internal static class StatusView
             Tables.Row(grid, "read-only", $"{domain.Domain}, since {Plain.Short(domain.Proposal)} was rejected");
         foreach (var node in status.Nodes.Where(n => n.UnreadEntries > 0))
             Tables.Row(grid, "behind",
-                $"{node.Name} has not read {node.UnreadEntries} of the entries and may accept revoked machines. If this lasts, check its log or upgrade it.");
+                $"{node.Name} has not read {node.UnreadEntries} of the entries and may accept revoked machines. If this lasts, check its log.");
         var parts = new List<IRenderable> { grid, Nodes(status, now) };
         if (status.Fleets is [_, ..] fleets)
             parts.Add(Fleets(fleets));
@@ -57,9 +57,9 @@ internal static class StatusView
     /// <summary>One row for those that are alike, since a fleet may have hundreds.</summary>
     private static Table Replicas(IReadOnlyList<FleetReplicaAnswer> replicas)
     {
-        var table = Tables.Table("fleet", "replicas", "configuration", "reads format", "halted");
+        var table = Tables.Table("fleet", "replicas", "configuration", "halted");
         foreach (var (alike, count) in replicas.CountBy(replica => replica with { Name = "" }))
-            table.AddRow(Tables.Cells(alike.Fleet, $"{count}", $"{alike.Configuration}", $"{alike.Format}", alike.Halted ? "YES" : "no"));
+            table.AddRow(Tables.Cells(alike.Fleet, $"{count}", $"{alike.Configuration}", alike.Halted ? "YES" : "no"));
         return table;
     }
 

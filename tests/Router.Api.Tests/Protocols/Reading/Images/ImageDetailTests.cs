@@ -14,13 +14,13 @@ public sealed class ImageDetailTests
     [SkippableTheory]
     [InlineData(null, false, 256, 1024, 1296), InlineData(64, false, 64, 64, 64), InlineData(4096, false, 256, 1296, 1296)]
     [InlineData(null, true, 1296, 1296, 1296)]
-    public async Task The_detail_the_setting_and_the_workers_release_decide_the_tokens(int? setting, bool isOld, int low, int auto, int high)
+    public async Task The_detail_the_setting_and_the_projector_decide_the_tokens(int? setting, bool takesNoLimit, int low, int auto, int high)
     {
         await using var expert = await LlamaExpert.LoadAsync(
             new() { Id = ExpertId.Parse("qwen"), ModelPath = TodayModels.Path("qwen35"), ProjectorPath = TodayModels.Projector("qwen35") },
             new() { EncoderProgram = "Expert.Worker", Threads = 1 }, NullLogger.Instance);
         var experts = new ScriptedWorkers();
-        experts.Put(expert, isOld ? expert.Card with { Projector = expert.Card.Projector! with { ImageTokens = null } } : null);
+        experts.Put(expert, takesNoLimit ? expert.Card with { Projector = expert.Card.Projector! with { ImageTokens = null } } : null);
         await using var router = await RouterHost.StartToysAsync(experts, null, $"--Mesh:Router:MaxImageTokens={setting}");
 
         foreach (var count in new[] { ChatAsync, SecondResponseAsync })
