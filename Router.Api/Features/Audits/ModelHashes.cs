@@ -29,7 +29,7 @@ internal sealed class ModelHashes(IRunners runners, TimeProvider time)
     }
 
     /// <inheritdoc cref="IRunner.IdentifyAsync"/>
-    private Task<string> IdentityAsync(Hosted replica, CancellationToken cancellationToken) =>
+    public Task<string> IdentityAsync(Hosted replica, CancellationToken cancellationToken) =>
         AskAsync(replica, runners.Of(new ReplicaId(replica.Name)).IdentifyAsync, cancellationToken);
 
     private async Task<string?> DigestAsync(Hosted replica, CancellationToken cancellationToken) =>

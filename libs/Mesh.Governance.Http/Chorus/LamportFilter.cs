@@ -1,5 +1,5 @@
 using System.Globalization;
-using Mesh.Contracts;
+using Mesh.Governance.Acts;
 using Mesh.Governance.Http.Nodes;
 using Microsoft.AspNetCore.Http;
 
@@ -21,7 +21,7 @@ internal sealed class LamportFilter(GovernedNode node) : IEndpointFilter
             // Nodes keep in touch by these two. People and other programs may call the rest without a number.
             if ((ProtocolCheck.IsNamed(http) || http.Request.Path.Value!.Split('/')[^1] is "head" or "follow")
                 && ProtocolCheck.MismatchOf(http, $"the node that calls from {http.Connection.RemoteIpAddress}", $"the node '{node.Name}'") is { } mismatch)
-                throw new NodeRefusedException(StatusCodes.Status409Conflict, MeshProtocol.Code, mismatch);
+                throw new NodeRefusedException(StatusCodes.Status409Conflict, ActCode.UpgradeNeeded, mismatch);
             var result = await next(context);
             Stamp(http);
             return result;

@@ -1,3 +1,4 @@
+using Mesh.Contracts;
 using Mesh.Ledger.Entries;
 
 namespace Mesh.Governance.Acts;
@@ -38,4 +39,7 @@ public static class ActCode
     /// <summary>Another came first: a canary, a version, the same entry.</summary>
     public const string Conflict = "conflict";
     public const string NotFound = "not_found";
+
+    /// <summary>The caller speaks another protocol.</summary>
+    public const string UpgradeNeeded = MeshProtocol.Code;
 }

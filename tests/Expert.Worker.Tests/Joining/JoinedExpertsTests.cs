@@ -126,6 +126,7 @@ public sealed class JoinedExpertsTests : IAsyncLifetime
         builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0, listen => listen.Protocols = HttpProtocols.Http2));
         _endpoints = builder.Build();
         _endpoints.MapGet("/experts", () => experts.Describe().Select(_says));
+        _endpoints.MapGet("/news", () => "ask again");
         _endpoints.MapOrders();
         await _endpoints.StartAsync();
     }

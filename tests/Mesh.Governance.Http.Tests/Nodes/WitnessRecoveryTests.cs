@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
+using Mesh.Contracts;
 using Mesh.Governance.Http.Genesis;
 using Mesh.Governance.Http.Nodes;
 using Mesh.Ledger.Signing;
@@ -38,6 +39,7 @@ public sealed class WitnessRecoveryTests : IAsyncLifetime
         _names = builder.Build();
         _names.MapPost("/{name}/chorus/witnessed", async (string name, HttpRequest request) =>
         {
+            request.HttpContext.Response.Headers[MeshProtocol.Header] = MeshProtocol.Text;
             var nonce = await new StreamReader(request.Body).ReadToEndAsync();
             if (_nodes.TryGetValue(name, out var node))
                 return Results.Text(await node.Host.Client.WitnessedAsync(node.Host.Url, nonce, NodeHost.Soon));

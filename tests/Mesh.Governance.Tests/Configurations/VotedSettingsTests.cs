@@ -53,7 +53,7 @@ public sealed class VotedSettingsTests
     public void An_entry_cannot_change_the_form_without_changing_a_setting()
     {
         var ledger = new Chronicle();
-        var proposal = ledger.Approve(Dan, new QuarantineExpert(A));
+        var proposal = ledger.Approve(Dan, new SetReplicas(A, 2));
         var typed = ledger.State.Next(Stage.Promoted, proposal) with { Voted = new() };
         ledger.Refused(ActCode.Conflict, () => ledger.Configure(Stage.Promoted, proposal, typed));
     }

@@ -20,11 +20,10 @@ public sealed class FleetChangeTests
         Assert.DoesNotContain("fleet", JsonSerializer.Serialize(Configuration, GovernanceJson.Default.MeshConfiguration));
 
     [Fact]
-    public void The_first_fleet_raises_the_format_for_good()
+    public void A_fleet_is_admitted_and_revoked()
     {
         var change = Change.Of(new AdmitFleet(Routers), Configuration);
         Assert.Equal(["fleets.routers"], change.Diff.Select(field => field.Path));
-        Assert.Contains("format 24 for good", change.BlastRadius.Text);
         var revoked = Change.Of(new RevokeFleet("routers"), change.After).After;
         Assert.Null(revoked.FindFleet("routers"));
     }

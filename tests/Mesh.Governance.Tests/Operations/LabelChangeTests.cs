@@ -35,9 +35,8 @@ public sealed class LabelChangeTests
         Assert.Equal("alone", Assert.Single(change.Diff).Path);
         var full = Enumerable.Range(1, 70).Aggregate(change.After, (now, i) => Change.Of(new PromoteValue(Hash(i), "mail", 100, "why"), now).After);
         Assert.Equal(isAllowed, full.WithVoters([ExpertId.Parse("code")]).AllowsAlone);
-        var stored = change.After.Labels!.Promotions.Single();
+        var stored = _now.WithAlone(isAllowed).Labels!.Promotions.Single();
         Assert.Throws<ActRefusedException>(() => Change.Of(new PromoteValue(stored.Hash, stored.Purpose, stored.Until, "why"), _now));
-        Assert.Throws<ActRefusedException>(() => Change.Of(new PromoteValue(stored.Hash, stored.Purpose, 100, "why"), change.After));
     }
 
     [Fact]

@@ -17,14 +17,14 @@ public sealed class MemoryChangeTests
         Assert.Equal(Hashes(1, 3), _now.SharedMemories);
         Assert.All(Apply(new UnshareMemories(Hashes(1, 3))).Diff, field => Assert.Null(field.After));
         Assert.Null(_now.SharedMemories);
-        Assert.Equal(People.Configuration with { Version = _now.Version }, _now);
+        Assert.Equal(People.Configuration with { Version = _now.Version, Voted = new() }, _now);
     }
 
     [Fact]
     public void Sharing_promotes_nothing_and_promoting_neither_shares_nor_unshares()
     {
         Apply(new ShareMemories(Hashes(1, 1)));
-        Assert.False(_now.Labels!.IsPromoted($"{1:x64}", "memory", 50));
+        Assert.Empty(_now.Promotions);
         foreach (var hash in Hashes(1, LabelSettings.MostPromotions + 1))
             Apply(new PromoteValue(hash, "memory", 100, "It is ours."));
         Assert.Equal(Hashes(1, 1), _now.SharedMemories);

@@ -37,25 +37,17 @@ public sealed class TuningChangeTests
     }
 
     [Fact]
-    public void Thirty_models_fit_in_the_old_form_and_256_in_typed_fields()
+    public void Up_to_256_models_can_be_tuned()
     {
         var now = Change.Of(new SetVoters([A]) { Ensemble = "Pair:1=ü" }, People.Configuration.WithVoters([A]).WithAlone(true)).After;
-        List<MeshConfiguration> versions = [];
         var refused = Assert.Throws<ActRefusedException>(() =>
         {
             for (var i = 0; i < 300; i++)
-                versions.Add(now = Tune(now, Full with { Expert = ExpertId.Parse($"qwen3-coder-30b-instruct-q4_k_m-{i}") }).After);
+                now = Tune(now, Full with { Expert = ExpertId.Parse($"qwen3-coder-30b-instruct-q4_k_m-{i}") }).After;
         });
         Assert.Contains("At most 256 models", refused.Message);
-        var old = versions.Last(version => version.Voted is null);
-        Assert.InRange(old.Tunings.Count, 30, 40);
-        foreach (var form in new[] { old, now })
-        {
-            Assert.Equal((A, A, true), (form.Voters.Single(), form.EnsembleVoters["Pair:1=ü"].Single(), form.AllowsAlone));
-            Assert.Throws<ActRefusedException>(() => Change.Of(new SetVoters([A]), form));
-        }
-        var piece = old.Labels!.Promotions.First(p => p.Purpose == "models-0");
-        Assert.Throws<ActRefusedException>(() => Change.Of(new PromoteValue(piece.Hash, piece.Purpose, 99, "why"), old));
+        Assert.Equal((A, A, true), (now.Voters.Single(), now.EnsembleVoters["Pair:1=ü"].Single(), now.AllowsAlone));
+        Assert.Throws<ActRefusedException>(() => Change.Of(new SetVoters([A]), now));
     }
 
     private static Change Tune(MeshConfiguration before, ModelTuning tuning) => Change.Of(new TuneModels([tuning]), before);

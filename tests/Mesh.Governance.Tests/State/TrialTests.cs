@@ -24,7 +24,7 @@ public sealed class TrialTests
             var end = _ledger.Propose(Dan, new EndTrial(trial));
             _ledger.Refused(ActCode.Invalid, () => End(trial));
             _ledger.Configure(Stage.Promoted, end);
-            Assert.Equal(Configuration with { Version = Now.Version }, Now);
+            Assert.Equal(Configuration with { Version = Now.Version, Voted = new() }, Now);
             Assert.Equal(ProposalStatus.Undone, _ledger.State.Find(trial).Status);
             _ledger.Refused(ActCode.Invalid, () => End(trial));
         }

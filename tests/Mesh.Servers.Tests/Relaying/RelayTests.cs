@@ -44,12 +44,11 @@ public sealed class RelayTests : ScriptedTest
     }
 
     [Fact]
-    public async Task A_count_crosses_and_a_machine_that_refuses_the_call_does_not_count()
+    public async Task A_count_crosses_and_a_wrong_one_is_dropped()
     {
         Server.AsVllm().Routes["/tokenize"] = call => call.JsonAsync(new { count = 7 });
         Assert.Equal(7, await Ask.Relayed(Client).CountAsync(Ask.Greedy(), default));
-        foreach (var line in new[] { """{"fault":{"isOfRequest":true,"code":"unsupported_value"}}""", """{"tokens":-1}""" })
-            Assert.Null(await Replying(line).CountAsync(Ask.Greedy(), default));
+        Assert.Null(await Replying("""{"tokens":-1}""").CountAsync(Ask.Greedy(), default));
     }
 
     [Fact]

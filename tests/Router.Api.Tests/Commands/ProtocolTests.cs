@@ -1,7 +1,9 @@
 using System.Net;
 using Mesh.Contracts;
 using Mesh.Tool;
+using Mesh.Tool.Tests.Governance;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.Logging;
 using Router.Api.Tests.Doors;
 
 namespace Router.Api.Tests.Commands;
@@ -29,15 +31,20 @@ public sealed class ProtocolTests
     [Theory, InlineData(null, ExitCode.Refused, "Upgrade the running mesh:"), InlineData(Next, ExitCode.Newer, "Upgrade the `mesh` command:")]
     public async Task The_command_says_which_program_to_upgrade(int? number, int code, string sentence)
     {
-        await using var router = await RouterHost.StartAsync(null, null, app => app.Use((context, next) =>
+        var builder = WebApplication.CreateSlimBuilder(["--urls=http://127.0.0.1:0"]);
+        builder.Logging.ClearProviders();
+        await using var router = builder.Build();
+        router.Run(context =>
         {
-            context.Request.Headers.Remove(MeshProtocol.Header);
+            var headers = context.Response.Headers;
+            headers["x-request-id"] = headers["request-id"] = "req_1";
             if (number is not null)
-                context.Response.Headers[MeshProtocol.Header] = $"{number}";
-            return next(context);
-        }));
+                headers[MeshProtocol.Header] = $"{number}";
+            return Task.CompletedTask;
+        });
+        await router.StartAsync();
 
-        var ran = await new CommandLine(router.Address.ToString(), "").RunAsync("list");
+        var ran = await new CommandLine(router.Urls.Single(), "").RunAsync("list");
 
         Assert.Equal(code, ran.Code);
         Assert.Contains(sentence, ran.Error);

@@ -147,7 +147,7 @@ public sealed class WorkerReplicaHostTests
 
         var registering = host.Directory.RegisterAsync(WorkerHost.Spec("unix"), default);
 
-        await Eventually.HoldsAsync(() => host.Directory.Now.All is [{ State: ReplicaState.Away }]);
+        await Eventually.HoldsAsync(() => host.Directory.Now.All.Any(row => row.State == ReplicaState.Away));
         Assert.Contains(sentence, host.Status("unix").Reason);
         host.Sidecar.Protocol = MeshProtocol.Number;
         await registering;

@@ -39,7 +39,7 @@ internal sealed class FakeMachines(FakeGovernance governance)
     /// <summary>The answer to an act that was taken all the same.</summary>
     public (string Code, string Detail)? Late { get; set; }
 
-    public PairingView Pairing { get; set; } = new(false, PairingDigits.NewNonce(), []);
+    public PairingView Pairing { get; set; } = new(false, PairingDigits.NewNonce(), [], []);
 
     public void Map(WebApplication app)
     {
@@ -59,7 +59,7 @@ internal sealed class FakeMachines(FakeGovernance governance)
         app.MapPost("/governance/pairing/lan", (HttpRequest request) => TakeAsync<LanOrder>(request, order => order.Member, [Role.Admin], signed =>
         {
             Assert.Equal(Pairing.Revision, signed.Act.Revision);
-            Pairing = new(signed.Act.On, PairingDigits.NewNonce(), []);
+            Pairing = new(signed.Act.On, PairingDigits.NewNonce(), [], []);
         })).ExcludeFromDescription();
         app.MapPost("/governance/pairing/refusals", (HttpRequest request) => TakeAsync<KnockRefusal>(request, refusal => refusal.Member, [Role.Admin],
             signed => Pairing = Pairing with { Knocks = [.. Pairing.Knocks.Where(knock => knock.Id != signed.Act.Knock)] })).ExcludeFromDescription();
