@@ -191,7 +191,7 @@ internal sealed partial class AuditReporter(AuditBook book, IMeshNode node, Mesh
         using var request = new HttpRequestMessage(HttpMethod.Get, Address);
         using var response = await apps.Client.SendAsync(request, either.Token);
         await response.EnsureSuccessStatusCode().Content.LoadIntoBufferAsync(MaxRecordsBytes, either.Token);
-        return (await response.Content.ReadFromJsonAsync(SeedListJson.Default.SeedList, either.Token))?.Seeds.FirstOrDefault(seeds => seeds.Router == node.Name);
+        return (await response.Content.ReadFromJsonAsync(SeedListJson.Default.SeedList, either.Token))?.Seeds?.FirstOrDefault(seeds => seeds.Router == node.Name);
     }
 
     private async Task<bool> ReportAnswersAsync(string draw, string? seed, CancellationToken cancellationToken)
@@ -255,7 +255,7 @@ internal sealed partial class AuditReporter(AuditBook book, IMeshNode node, Mesh
     private partial void LogNotTold(string reason);
 }
 
-internal sealed record SeedList(IReadOnlyList<RouterSeeds> Seeds);
+internal sealed record SeedList(IReadOnlyList<RouterSeeds>? Seeds);
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower)]
 [JsonSerializable(typeof(SeedList))]

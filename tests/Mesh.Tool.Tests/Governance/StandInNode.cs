@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Mesh.Contracts;
 using Mesh.Governance;
 using Mesh.Governance.Http.Nodes;
 using Mesh.Governance.Members;
@@ -30,7 +31,11 @@ internal sealed class StandInNode : IAsyncDisposable
         builder.Logging.ClearProviders();
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         var app = builder.Build();
-        app.MapGet("/chorus/node", () => Results.Json(status(), Json));
+        app.MapGet("/chorus/node", (HttpResponse response) =>
+        {
+            response.Headers[MeshProtocol.Header] = MeshProtocol.Text;
+            return Results.Json(status(), Json);
+        });
         await app.StartAsync();
         return new(app);
     }

@@ -12,7 +12,7 @@ public sealed class SplitListTests : ServedTests
 
     private const string Experts = $$"""
         {"complete":true,"experts":[
-          {"id":"big","state":"ready","chain":{"stages":[{{Stage}}],"pause":"A stage is replaced."} },
+          {"id":"big","state":"ready","loaded":true,"chain":{"stages":[{{Stage}}],"pause":"A stage is replaced."} },
           {"id":"huge","name":"huge","state":"refused","reason":"4 GB are missing.","missing_bytes":4000000000}]}
         """;
 
