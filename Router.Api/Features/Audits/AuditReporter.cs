@@ -255,7 +255,6 @@ internal sealed partial class AuditReporter(AuditBook book, IMeshNode node, Mesh
     private partial void LogNotTold(string reason);
 }
 
-/// <param name="Seeds">Null from governance of an earlier release.</param>
 internal sealed record SeedList(IReadOnlyList<RouterSeeds>? Seeds);
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower)]

@@ -1,3 +1,4 @@
+using Mesh.Contracts;
 using Mesh.Ledger.Entries;
 
 namespace Mesh.Governance.Acts;
@@ -39,6 +40,6 @@ public static class ActCode
     public const string Conflict = "conflict";
     public const string NotFound = "not_found";
 
-    /// <summary>A node that must obey the change could not read it.</summary>
-    public const string UpgradeNeeded = "upgrade_needed";
+    /// <summary>The caller speaks another protocol.</summary>
+    public const string UpgradeNeeded = MeshProtocol.Code;
 }
