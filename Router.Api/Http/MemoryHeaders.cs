@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Mesh.Contracts.Requests;
-using Mesh.Swarm.Memories;
 
 namespace Router.Api.Http;
 

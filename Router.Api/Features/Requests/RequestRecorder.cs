@@ -7,7 +7,6 @@ using Mesh.Pools.Memory;
 using Mesh.Serving;
 using Mesh.Serving.Answers;
 using Mesh.Serving.Requests;
-using Mesh.Swarm.Growth;
 using Router.Api.Features.Requests.Measuring;
 using Router.Api.Features.Requests.Running;
 using Router.Api.Features.Requests.Storage;

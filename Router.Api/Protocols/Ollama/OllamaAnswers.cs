@@ -5,7 +5,6 @@ using Mesh.Pools.Experts;
 using Mesh.Pools.Metering;
 using Mesh.Pools.Queueing;
 using Mesh.Serving.Requests;
-using Mesh.Swarm.Growth;
 using Microsoft.Extensions.Options;
 using Router.Api.Features.Users;
 using Router.Api.Http;

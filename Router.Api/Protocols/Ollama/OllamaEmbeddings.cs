@@ -4,7 +4,6 @@ using Mesh.Contracts.Requests;
 using Mesh.Memory.Words;
 using Mesh.Pools;
 using Mesh.Serving.Requests;
-using Mesh.Swarm.Simulation;
 using Router.Api.Features.Users;
 using Router.Api.Http;
 using Router.Api.Http.Json;

@@ -1,7 +1,6 @@
 using System.Text.Json;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Requests;
-using Mesh.Swarm.Simulation;
 using Router.Api.Http.Json;
 using Router.Api.Http.Sending;
 

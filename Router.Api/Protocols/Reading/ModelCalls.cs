@@ -4,7 +4,6 @@ using Mesh.Pools;
 using Mesh.Pools.Experts;
 using Mesh.Pools.Metering;
 using Mesh.Serving.Requests;
-using Mesh.Swarm.Growth;
 using Router.Api.Features.Requests;
 using Router.Api.Features.Usage;
 using Router.Api.Http.Live;

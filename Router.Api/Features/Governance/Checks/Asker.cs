@@ -10,7 +10,6 @@ using Mesh.Serving;
 using Mesh.Serving.Answers;
 using Mesh.Serving.Grading;
 using Mesh.Serving.Requests;
-using Mesh.Swarm.Simulation;
 using Mesh.Templates.Syntax;
 
 namespace Router.Api.Features.Governance.Checks;

@@ -5,7 +5,6 @@ using Mesh.Pools.Queueing;
 using Mesh.Serving;
 using Mesh.Serving.Answers;
 using Mesh.Serving.Requests;
-using Mesh.Swarm.Growth;
 using Router.Api.Features.Memory.Search;
 using Router.Api.Features.Memory.Storage;
 using Router.Api.Http;

@@ -1,5 +1,4 @@
 using Mesh.Pools.Metering;
-using Mesh.Swarm.Simulation;
 using Mesh.Templates.Refusals;
 
 namespace Router.Api.Features.Requests.Measuring;

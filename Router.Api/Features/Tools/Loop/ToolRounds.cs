@@ -5,7 +5,6 @@ using Mesh.Ensemble.TokenLoop;
 using Mesh.Serving.Answers;
 using Mesh.Serving.Hosted;
 using Mesh.Serving.Requests;
-using Mesh.Swarm.Learning;
 using Mesh.Templates;
 using Mesh.Templates.Syntax;
 

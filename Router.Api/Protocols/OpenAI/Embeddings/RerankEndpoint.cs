@@ -5,7 +5,6 @@ using Mesh.Chat.Text;
 using Mesh.Contracts.Requests;
 using Mesh.Memory.Words;
 using Mesh.Pools;
-using Mesh.Swarm.Simulation;
 using Router.Api.Http;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;

@@ -5,7 +5,6 @@ using Mesh.Contracts.Images;
 using Mesh.Contracts.Requests;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Serving.Answers;
-using Mesh.Swarm.Simulation;
 using Router.Api.Detached;
 using Router.Api.Http;
 using Router.Api.Http.Errors;

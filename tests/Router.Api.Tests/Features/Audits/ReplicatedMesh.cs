@@ -13,7 +13,6 @@ using Mesh.Pools;
 using Mesh.Pools.Experts;
 using Mesh.Pools.Table;
 using Mesh.Runner.Experts;
-using Mesh.Swarm.Memories;
 using Mesh.Templates.Syntax;
 using Mesh.Testing;
 using Mesh.Testing.Governance;
