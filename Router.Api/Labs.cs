@@ -1,9 +1,9 @@
+using Mesh.Features.Learning.Settings;
 using Mesh.Learning;
 using Mesh.Learning.Swarms;
 using Mesh.Platform.Labs;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
-using Router.Api.Features.Learning.Settings;
 using Router.Api.Http.OpenApi;
 using ServiceDefaults;
 

@@ -1,12 +1,13 @@
 using System.Net;
+using Mesh.Accounts.Keys;
 using Mesh.Contracts.Settings;
 using Mesh.Platform.Network;
+using Mesh.Store.Settings;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Options;
 using Router.Api.Http;
 using Router.Api.Http.Security;
 using Router.Api.Protocols.Grpc;
-using Router.Api.Settings;
 using ServiceDefaults;
 
 namespace Router.Api;

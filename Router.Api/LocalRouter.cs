@@ -1,15 +1,15 @@
 using System.Net;
+using Mesh.Accounts.SignIn;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Settings;
 using Mesh.Governance.Http.Doors;
 using Mesh.Platform.Paths;
 using Mesh.Pools.Experts;
+using Mesh.Workers;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;
 using Router.Api.Features.Requests;
 using Router.Api.Local;
-using Router.Api.Settings;
-using Router.Api.Workers;
 using ServiceDefaults;
 
 namespace Router.Api;

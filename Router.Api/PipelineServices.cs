@@ -1,19 +1,19 @@
+using Mesh.Accounts.Usage;
+using Mesh.Accounts.Users;
 using Mesh.Contracts.Requests;
+using Mesh.Features.Audits;
+using Mesh.Features.Governance;
+using Mesh.Features.Labels;
+using Mesh.Features.Learning.Answers;
+using Mesh.Features.Memory.Recall;
+using Mesh.Features.Requests;
+using Mesh.Features.Tools.Loop;
 using Mesh.Pools;
 using Mesh.Serving;
 using Mesh.Serving.Planning;
 using Mesh.Serving.Strategies;
+using Mesh.Store.Settings;
 using Microsoft.Extensions.Options;
-using Router.Api.Features.Audits;
-using Router.Api.Features.Governance;
-using Router.Api.Features.Labels;
-using Router.Api.Features.Learning.Answers;
-using Router.Api.Features.Memory.Recall;
-using Router.Api.Features.Requests;
-using Router.Api.Features.Tools.Loop;
-using Router.Api.Features.Usage;
-using Router.Api.Features.Users;
-using Router.Api.Settings;
 
 namespace Router.Api;
 
@@ -24,29 +24,29 @@ internal static class PipelineServices
 
     private static InferencePipeline CreatePipeline(IServiceProvider services) => new(
         [
-            services.Get<AccessStage>(),
-            services.Get<RequestRecorder>(),
+            services.Make<AccessStage>(),
+            services.Make<RequestRecorder>(),
             // Each round of a request with tools passes the later stages again.
-            services.Get<ToolStage>(),
-            services.Get<AdmissionStage>(),
-            services.Get<MemoryStage>(),
-            services.Get<PlanningStage>(),
+            services.Make<ToolStage>(),
+            services.Make<AdmissionStage>(),
+            services.Make<MemoryStage>(),
+            services.Make<PlanningStage>(),
             // A machine's own router makes no audits.
             .. services.GetServices<BreachFiles>(),
-            services.Get<ReceiptStage>(),
-            services.Get<LabelStage>(),
-            services.Get<ObservationStage>(),
-            services.Get<LiveRequestStage>(),
+            services.Make<ReceiptStage>(),
+            services.Make<LabelStage>(),
+            services.Make<ObservationStage>(),
+            services.Make<LiveRequestStage>(),
         ],
-        services.Get<AnswerStrategies>().WriteAsync);
+        services.Make<AnswerStrategies>().WriteAsync);
 
     private static AnswerPlanner CreatePlanner(IServiceProvider services)
     {
         var options = services.GetRequiredService<IOptions<RouterOptions>>().Value;
         return new(
-            services.GetRequiredService<ModelDirectory>(), [services.Get<GovernanceFilter>(), new GateFilter(), services.Get<Guide>()],
+            services.GetRequiredService<ModelDirectory>(), [services.Make<GovernanceFilter>(), new GateFilter(), services.Make<Advisor>()],
             options.MaxTokens, services.GetRequiredService<TimeProvider>(), services.GetRequiredService<IImageLoader>(), options.MaxImageTokens);
     }
 
-    private static T Get<T>(this IServiceProvider services) => ActivatorUtilities.GetServiceOrCreateInstance<T>(services);
+    private static T Make<T>(this IServiceProvider services) => ActivatorUtilities.GetServiceOrCreateInstance<T>(services);
 }

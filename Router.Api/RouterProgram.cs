@@ -1,8 +1,8 @@
+using Mesh.Features.Audits;
+using Mesh.Features.Images;
 using Mesh.Inference.Images;
-using Router.Api.Features.Audits;
+using Mesh.Workers;
 using Router.Api.Http.Security;
-using Router.Api.Protocols.Reading.Images;
-using Router.Api.Workers;
 using ServiceDefaults;
 
 namespace Router.Api;

@@ -1,15 +1,17 @@
+using Mesh.Accounts.Keys;
+using Mesh.Accounts.Limits;
+using Mesh.Features;
+using Mesh.Features.Labels;
+using Mesh.Features.Learning.Storage;
+using Mesh.Features.Memory.Recall;
+using Mesh.Features.Requests.Observing;
+using Mesh.Features.Requests.Running;
+using Mesh.Features.Requests.Storage;
+using Mesh.Features.Tools;
 using Mesh.Governance.Http.Hosting;
+using Mesh.Store;
 using Microsoft.Extensions.DependencyInjection.Extensions;
-using Router.Api.Features;
-using Router.Api.Features.Labels;
-using Router.Api.Features.Learning.Storage;
-using Router.Api.Features.Memory.Recall;
-using Router.Api.Features.Requests.Observing;
-using Router.Api.Features.Requests.Running;
-using Router.Api.Features.Requests.Storage;
-using Router.Api.Features.Tools;
 using Router.Api.Http.Security;
-using Router.Api.State;
 
 namespace Router.Api;
 

@@ -1,6 +1,6 @@
+using Mesh.Accounts.Usage;
+using Mesh.Accounts.Users;
 using Mesh.Platform.Keys;
-using Router.Api.Features.Usage;
-using Router.Api.Features.Users;
 using Router.Api.Http.Errors;
 using Router.Api.Http.Security;
 

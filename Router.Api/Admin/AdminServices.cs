@@ -1,5 +1,6 @@
+using Mesh.Features.Requests.Running;
+using Mesh.Features.Status;
 using Microsoft.Extensions.DependencyInjection.Extensions;
-using Router.Api.Http.Live;
 
 namespace Router.Api.Admin;
 

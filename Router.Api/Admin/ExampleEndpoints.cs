@@ -1,6 +1,6 @@
-using System.ComponentModel;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Requests;
+using Mesh.Features.Status;
 using Mesh.Pools.Experts;
 using Microsoft.AspNetCore.Http.HttpResults;
 using Router.Api.Http;
@@ -55,5 +55,3 @@ internal static class ExampleEndpoints
 
     private static string Command(string expert) => $"mesh propose examples {expert} --examples <file>";
 }
-
-public sealed record ExamplesView(string Id, [property: Description("Questions of its field. Empty where it has none.")] IReadOnlyList<string> Examples);

@@ -1,11 +1,12 @@
+using Mesh.Accounts.Users;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Requests;
+using Mesh.Features.Status;
 using Mesh.Hub;
 using Mesh.Hub.Names;
 using Mesh.Platform.Catalog;
 using Mesh.Pools.Experts;
 using Microsoft.AspNetCore.Http.HttpResults;
-using Router.Api.Features.Users;
 using Router.Api.Http;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;

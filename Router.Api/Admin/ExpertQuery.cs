@@ -1,8 +1,9 @@
 using System.ComponentModel;
+using Mesh.Accounts.Users;
 using Mesh.Contracts.Experts;
+using Mesh.Features.Status;
 using Mesh.Pools.Experts;
 using Microsoft.AspNetCore.Mvc;
-using Router.Api.Features.Users;
 using Router.Api.Http;
 
 namespace Router.Api.Admin;
@@ -34,7 +35,7 @@ internal sealed class ExpertQuery
         var known = Only is null ? experts.ListWithServers().Where(views.IsShown)
             : Only.Split(',').Select(Find).OfType<ExpertStatus>().Where(status => !status.HostsOnlyStages).DistinctBy(status => status.Id);
         known = known.Where(status => access?.Allows(status.Id) != false);
-        var groups = known.Where(status => words.Length == 0 || ListQuery.Matches(words, TextsOf(status))).GroupBy(status => experts.ExpertOf(status.Id)).ToList();
+        var groups = known.Where(status => words.Length == 0 || WordSearch.Matches(words, TextsOf(status))).GroupBy(status => experts.ExpertOf(status.Id)).ToList();
         var page = groups.Skip(offset).Take(limit).SelectMany(group => group.Where(e => e.Id == group.Key).Concat(group.Where(e => e.Id != group.Key).Take(replicas)));
         return new(views.WithRoles(page)) { Total = groups.Count, Complete = isComplete };
 

@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using Mesh.Features.Status;
 using Mesh.Governance.Http;
 using Mesh.Governance.Http.Hosting;
 using Microsoft.AspNetCore.Http.HttpResults;
@@ -68,7 +69,7 @@ internal static class MachineEndpoint
         var totals = new MachineTotals(
             all.Count, all.Count(m => !m.IsJoined), all.Count(m => m.IsJoined), all.CountBy(m => m.State).OrderBy(count => MachineRow.States.IndexOf(count.Key)).ToDictionary(),
             all.Sum(m => m.Sessions), all.Sum(m => m.Tokens));
-        var found = all.FindAll(machine => (state is null || machine.State == state) && (words.Length == 0 || ListQuery.Matches(words, views.TextsOf(machine))));
+        var found = all.FindAll(machine => (state is null || machine.State == state) && (words.Length == 0 || WordSearch.Matches(words, views.TextsOf(machine))));
         var sorted = found.Index().OrderBy(each => sign * Sorts[sort](each.Item, each.Index)).Select(each => each.Item).ToList();
         if (limit > 0 && !string.IsNullOrEmpty(query.At) && sorted.FindIndex(machine => machine.Id == query.At) is >= 0 and var place)
             offset = place - place % limit;

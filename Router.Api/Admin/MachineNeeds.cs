@@ -4,8 +4,8 @@ using Mesh.Governance.Http;
 using Mesh.Governance.Members;
 using Mesh.Pools;
 using Mesh.Pools.Experts;
+using Mesh.Store.Settings;
 using Microsoft.Extensions.Options;
-using Router.Api.Settings;
 
 namespace Router.Api.Admin;
 

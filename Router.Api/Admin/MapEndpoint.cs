@@ -1,7 +1,8 @@
 using System.ComponentModel;
+using Mesh.Features.Requests.Running;
+using Mesh.Features.Status;
 using Microsoft.AspNetCore.Http.HttpResults;
 using Router.Api.Http;
-using Router.Api.Http.Live;
 using Router.Api.Http.OpenApi;
 
 namespace Router.Api.Admin;

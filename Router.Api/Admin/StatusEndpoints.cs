@@ -1,13 +1,14 @@
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Requests;
 using Mesh.Ensemble;
+using Mesh.Features.Governance.Routing;
+using Mesh.Features.Status;
 using Mesh.Governance.Http;
 using Mesh.Governance.Http.Hosting;
 using Mesh.Pools;
 using Mesh.Pools.Experts;
 using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.Extensions.Options;
-using Router.Api.Features.Governance.Routing;
 using Router.Api.Http;
 using Router.Api.Http.OpenApi;
 

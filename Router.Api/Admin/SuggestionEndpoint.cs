@@ -1,12 +1,10 @@
+using Mesh.Features.Status;
 using Mesh.Platform.Catalog;
 using Mesh.Pools.Experts;
 using Microsoft.AspNetCore.Http.HttpResults;
 using Router.Api.Http.OpenApi;
 
 namespace Router.Api.Admin;
-
-/// <param name="Models">The smallest first. Empty until a worker has reported its memory.</param>
-public sealed record SuggestionList(IReadOnlyList<Suggestion> Models);
 
 /// <summary><c>GET /mesh/suggestions</c>.</summary>
 internal static class SuggestionEndpoint

@@ -3,6 +3,8 @@ using System.Threading.RateLimiting;
 using Mesh.Contracts.Records;
 using Mesh.Contracts.Requests;
 using Mesh.Diagnosis;
+using Mesh.Features.Requests;
+using Mesh.Features.Status;
 using Mesh.Governance.Http.Doors;
 using Microsoft.AspNetCore.Mvc;
 using Router.Api.Features.Requests;

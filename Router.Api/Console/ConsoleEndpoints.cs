@@ -1,6 +1,9 @@
 using System.Collections.Frozen;
 using System.Security.Cryptography;
 using System.Text;
+using Mesh.Accounts.Keys;
+using Mesh.Contracts.Requests;
+using Mesh.Pages;
 using Microsoft.Net.Http.Headers;
 using Router.Api.Http;
 using Router.Api.Http.Security;
@@ -13,7 +16,7 @@ internal static class ConsoleEndpoints
 {
     private const string Prefix = "Console/", Page = "index.html";
 
-    private static readonly FrozenDictionary<string, ConsoleAsset> Assets = typeof(ConsoleEndpoints).Assembly.GetManifestResourceNames()
+    private static readonly FrozenDictionary<string, ConsoleAsset> Assets = typeof(ConsoleAsset).Assembly.GetManifestResourceNames()
         .Where(n => n.StartsWith(Prefix, StringComparison.Ordinal)).Select(n => KeyValuePair.Create(NameOf(n), ConsoleAsset.Embedded(n)))
         .Append(new(SettingsModule.Name, ConsoleAsset.Of(SettingsModule.Name, SettingsModule.Write())))
         .Append(new(ShortNamesModule.Name, ConsoleAsset.Of(ShortNamesModule.Name, ShortNamesModule.Write()))).ToFrozenDictionary();

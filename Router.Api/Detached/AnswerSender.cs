@@ -2,11 +2,12 @@ using System.Buffers;
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using Mesh.Contracts.Requests;
+using Mesh.Features.Detached;
 using Mesh.Platform.Keys;
+using Mesh.Store;
 using Mesh.Templates.Syntax;
 using Router.Api.Http.Security;
 using Router.Api.Http.Sending;
-using Router.Api.State;
 
 namespace Router.Api.Detached;
 

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Mesh.Contracts.Requests;
+using Mesh.Features.Detached;
 using Mesh.Governance.Http;
 using Mesh.Governance.Http.Doors;
 using Mesh.Serving.Requests;

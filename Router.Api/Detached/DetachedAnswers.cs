@@ -1,8 +1,9 @@
 using Mesh.Contracts.Requests;
+using Mesh.Features.Detached;
 using Mesh.Governance.Http.Doors;
 using Mesh.Platform.Keys;
+using Mesh.Store;
 using Router.Api.Http.Security;
-using Router.Api.State;
 
 namespace Router.Api.Detached;
 

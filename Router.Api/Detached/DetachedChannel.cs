@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using Mesh.Contracts.Requests;
+using Mesh.Features.Detached;
 using Mesh.Governance.State;
 using Microsoft.Extensions.Primitives;
 using Router.Api.Http.Sending;

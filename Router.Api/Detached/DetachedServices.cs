@@ -1,7 +1,8 @@
+using Mesh.Features.Detached;
+using Mesh.Store;
+using Mesh.Store.Settings;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
-using Router.Api.Settings;
-using Router.Api.State;
 
 namespace Router.Api.Detached;
 

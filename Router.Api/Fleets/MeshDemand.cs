@@ -7,8 +7,8 @@ using Mesh.Governance.Members;
 using Mesh.Pools;
 using Mesh.Pools.Experts;
 using Mesh.Pools.Queueing;
+using Mesh.Store;
 using Router.Api.Http.OpenApi;
-using Router.Api.State;
 
 namespace Router.Api.Fleets;
 

@@ -2,8 +2,8 @@ using System.Runtime.InteropServices;
 using Mesh.Contracts.Timing;
 using Mesh.Pools;
 using Mesh.Pools.Experts;
+using Mesh.Store;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
-using Router.Api.State;
 
 namespace Router.Api.Fleets;
 

@@ -21,10 +21,6 @@ internal static class ListQuery
         ? throw Invalid("search", search, $"at most {MaxSearch} characters")
         : search?.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries) ?? [];
 
-    /// <summary>Whether each word is part of one of the texts, in any case.</summary>
-    public static bool Matches(string[] words, IEnumerable<string?> texts) =>
-        Array.TrueForAll(words, word => texts.Any(text => text?.Contains(word, StringComparison.OrdinalIgnoreCase) == true));
-
     /// <summary>Tells OpenAPI which parameters are numbers.</summary>
     public static RouteHandlerBuilder WithNumbers(this RouteHandlerBuilder endpoint, params string[] names) => endpoint.AddOpenApiOperationTransformer((operation, _, _) =>
     {

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Mesh.Contracts.Requests;
+using Mesh.Features;
 
 namespace Router.Api.Http;
 
@@ -11,12 +12,6 @@ internal static class MemoryHeaders
     /// <summary>In the response to a first correction, the embedding model to pull if the mesh has none.</summary>
     public const string SuggestedEmbedder = "x-mesh-suggested-embedder";
 
-    /// <summary>The field of a response's <c>mesh</c> that lists the memories it used.</summary>
-    public const string Note = "memories";
-
-    /// <summary>The field of a response's <c>mesh</c> that is true if the model did not get a matching memory.</summary>
-    public const string LeftOutNote = "memories_left_out";
-
     /// <exception cref="ApiException">The header is neither on nor off.</exception>
     public static bool TurnOff(HttpRequest request) => request.Headers.GetCommaSeparatedValues(Memory).Aggregate(false, (isOff, value) => value.ToLowerInvariant() switch
     {
@@ -25,7 +20,7 @@ internal static class MemoryHeaders
         _ => throw ApiErrors.Invalid(Memory, $"Invalid '{Memory}': expected 'on' or 'off'."),
     });
 
-    /// <param name="note">The JSON of <see cref="Note"/>.</param>
+    /// <param name="note">The JSON of <see cref="MemoryNotes.Used"/>.</param>
     public static void NameUsed(IHeaderDictionary headers, byte[] note) =>
         headers["x-mesh-memories"] = string.Join(',', JsonElement.Parse(note).EnumerateArray().Select(memory => memory.GetProperty("id").GetString()));
 }

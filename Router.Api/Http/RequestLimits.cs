@@ -1,9 +1,9 @@
 using Mesh.Contracts.Images;
 using Mesh.Contracts.Requests;
+using Mesh.Store.Settings;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Options;
-using Router.Api.Settings;
 
 namespace Router.Api.Http;
 

@@ -4,7 +4,6 @@ using Mesh.Contracts.Requests;
 using Mesh.Governance.Http.Doors;
 using Mesh.Platform.Keys;
 using Mesh.Pools;
-using Router.Api.Http;
 using Router.Api.Http.Security;
 
 namespace Router.Api.Local;
@@ -27,7 +26,7 @@ internal sealed class LocalRequests(RequestDelegate next, IOwnMachine machine, M
             && context.RouteIs(RouteTraits.MachineCommand))
             context.User = new(MeshIdentity.Owner());
         else
-            throw HttpErrors.Unauthorized("This port is not for programs. Use the address that `mesh join` has printed.", Authentication.WrongKey);
+            throw HttpErrors.Unauthorized("This port is not for programs. Use the address that `mesh join` has printed.", HttpErrors.WrongKey);
         // The page has the user's stored chats.
         var isPage = context.AccessOf() == Access.Anybody && context.GetEndpoint()?.Metadata.GetMetadata<HttpMethodMetadata>() is not null;
         if (isAlone && !machine.MayAnswerAlone && !isPage)

@@ -1,10 +1,10 @@
 using Mesh.Contracts.Experts;
+using Mesh.Features.Responses;
 using Mesh.Governance.Http.Doors;
 using Mesh.Pools.Experts;
 using Mesh.Pools.Memory;
-using Router.Api.Protocols.OpenAI.Responses;
-using Router.Api.State;
-using Router.Api.Workers.Actors;
+using Mesh.Store;
+using Mesh.Workers.Actors;
 
 namespace Router.Api.Local;
 

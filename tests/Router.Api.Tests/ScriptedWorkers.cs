@@ -7,8 +7,8 @@ using Mesh.Pools.Experts;
 using Mesh.Pools.Replicas;
 using Mesh.Simulation.Experts;
 using Mesh.Testing;
+using Mesh.Workers;
 using Microsoft.Extensions.DependencyInjection;
-using Router.Api.Workers;
 
 namespace Router.Api.Tests;
 

@@ -1,7 +1,7 @@
+using Mesh.Store;
 using Mesh.Testing;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
-using Router.Api.State;
 using Router.Api.Tests.Features.Learning;
 using Router.Api.Tests.State;
 

@@ -1,17 +1,17 @@
 using Mesh.Governance.Http;
 using Mesh.Platform.Network;
 using Mesh.Pools.Experts;
+using Mesh.Store;
 using Mesh.Testing.Governance;
 using Mesh.Testing.Sidecars;
+using Mesh.Workers;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
-using Router.Api.State;
 using Router.Api.Tests.Features.Learning;
 using Router.Api.Tests.Features.Memory;
 using Router.Api.Tests.Workers;
-using Router.Api.Workers;
 using ServiceDefaults;
 
 namespace Router.Api.Tests;

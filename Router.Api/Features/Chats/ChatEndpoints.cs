@@ -1,14 +1,16 @@
 using System.Runtime.InteropServices;
+using Mesh.Accounts.Limits;
 using Mesh.Contracts.Images;
 using Mesh.Contracts.Requests;
+using Mesh.Features.Chats;
+using Mesh.Features.Chats.Storage;
 using Mesh.Platform.Keys;
+using Mesh.Store;
 using Microsoft.AspNetCore.Mvc;
-using Router.Api.Features.Chats.Storage;
 using Router.Api.Http;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
 using Router.Api.Http.Security;
-using Router.Api.State;
 
 namespace Router.Api.Features.Chats;
 

@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
 using Mesh.Contracts.Requests;
-using Router.Api.Features.Chats.Storage;
+using Mesh.Features.Chats.Storage;
 using Router.Api.Http.Json;
 
 namespace Router.Api.Features.Chats;

@@ -1,3 +1,9 @@
+using Mesh.Features;
+using Mesh.Features.Apps;
+using Mesh.Features.Governance;
+using Mesh.Features.Governance.Checks;
+using Mesh.Features.Governance.Forwarding;
+using Mesh.Features.Governance.Routing;
 using Mesh.Governance.Http;
 using Mesh.Governance.Http.Certificates;
 using Mesh.Governance.Http.Hosting;
@@ -5,10 +11,6 @@ using Mesh.Governance.Members;
 using Mesh.Pools;
 using Mesh.Pools.Experts;
 using Microsoft.Extensions.DependencyInjection.Extensions;
-using Router.Api.Features.Governance.Checks;
-using Router.Api.Features.Governance.Forwarding;
-using Router.Api.Features.Governance.Routing;
-using Router.Api.Http.Apps;
 
 namespace Router.Api.Features.Governance;
 

@@ -1,5 +1,7 @@
 using Mesh.Contracts.Labels;
 using Mesh.Contracts.Requests;
+using Mesh.Features;
+using Mesh.Features.Labels;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
 
@@ -8,10 +10,10 @@ namespace Router.Api.Features.Labels;
 /// <summary><c>POST /mesh/labels</c>: what is known of answers by now. One that was fine when it was given may be quarantined since.</summary>
 internal static class LabelEndpoint
 {
-    private const int MostCompletions = 512, MostId = 128;
+    private const int MaxCompletions = 512, MaxId = 128;
 
     public static void AddLabels(this IServiceCollection services) =>
-        services.AddSingleton<LabelJournal>().AddSingleton<AnswerLabels>().AddSingleton<OverrideDesk>()
+        services.AddSingleton<LabelJournal>().AddSingleton<AnswerLabels>().AddSingleton<OverrideService>()
             .AddSingleton<IKnownLabels>(provider => provider.GetRequiredService<AnswerLabels>())
             .AddSingleton<IValueQuarantine>(provider => provider.GetRequiredService<AnswerLabels>());
 
@@ -23,8 +25,8 @@ internal static class LabelEndpoint
         string[] ids;
         using (var document = await RequestBody.ReadAsync(context.Request, context.RequestAborted))
         {
-            var list = new JsonFields(document.RootElement).Array("completions", MostCompletions) ?? throw ApiErrors.Missing("completions");
-            ids = [.. list.EnumerateArray().Select((id, i) => JsonFields.TextOf(id, $"completions[{i}]")).Where(id => id.Length <= MostId).Distinct()];
+            var list = new JsonFields(document.RootElement).Array("completions", MaxCompletions) ?? throw ApiErrors.Missing("completions");
+            ids = [.. list.EnumerateArray().Select((id, i) => JsonFields.TextOf(id, $"completions[{i}]")).Where(id => id.Length <= MaxId).Distinct()];
         }
         await answers.CatchUpAsync(context.RequestAborted);
         await context.SendJsonAsync(json =>

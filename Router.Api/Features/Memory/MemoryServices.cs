@@ -1,9 +1,9 @@
+using Mesh.Features.Memory;
+using Mesh.Features.Memory.Recall;
+using Mesh.Features.Memory.Search;
+using Mesh.Features.Memory.Storage;
+using Mesh.Store;
 using Microsoft.Extensions.DependencyInjection.Extensions;
-using Router.Api.Features.Memory.Recall;
-using Router.Api.Features.Memory.Routes;
-using Router.Api.Features.Memory.Search;
-using Router.Api.Features.Memory.Storage;
-using Router.Api.State;
 
 namespace Router.Api.Features.Memory;
 

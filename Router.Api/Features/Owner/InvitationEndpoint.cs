@@ -1,7 +1,6 @@
 using Mesh.Contracts.Requests;
 using Mesh.Governance.Http;
 using Mesh.Platform.Keys;
-using Router.Api.Http;
 using Router.Api.Http.OpenApi;
 using Router.Api.Http.Security;
 

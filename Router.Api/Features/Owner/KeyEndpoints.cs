@@ -1,3 +1,5 @@
+using Mesh.Accounts.Keys;
+using Mesh.Accounts.Users;
 using Mesh.Contracts.Requests;
 using Mesh.Governance.Http;
 using Mesh.Platform.Keys;

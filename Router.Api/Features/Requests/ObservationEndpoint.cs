@@ -1,10 +1,12 @@
 using Mesh.Contracts.Observations;
+using Mesh.Features;
+using Mesh.Features.Requests;
+using Mesh.Features.Requests.Observing;
+using Mesh.Store;
 using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.AspNetCore.Mvc;
-using Router.Api.Features.Requests.Observing;
 using Router.Api.Http.OpenApi;
 using Router.Api.Http.Security;
-using Router.Api.State;
 
 namespace Router.Api.Features.Requests;
 

@@ -1,16 +1,18 @@
 using Mesh.Contracts.Records;
+using Mesh.Features;
+using Mesh.Features.Requests;
+using Mesh.Features.Requests.Running;
+using Mesh.Features.Requests.Storage;
 using Mesh.Governance.Http;
 using Mesh.Governance.Http.Doors;
 using Mesh.Governance.Http.Hosting;
 using Mesh.Platform.Keys;
+using Mesh.Store;
 using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.Extensions.DependencyInjection.Extensions;
-using Router.Api.Features.Requests.Running;
-using Router.Api.Features.Requests.Storage;
 using Router.Api.Http;
 using Router.Api.Http.OpenApi;
 using Router.Api.Http.Security;
-using Router.Api.State;
 
 namespace Router.Api.Features.Requests;
 

@@ -1,12 +1,11 @@
 using System.Security.Claims;
+using Mesh.Accounts.SignIn;
+using Mesh.Contracts.Requests;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Authentication.JwtBearer;
 using Microsoft.IdentityModel.JsonWebTokens;
 using Microsoft.IdentityModel.Protocols.OpenIdConnect;
 using Microsoft.IdentityModel.Tokens;
-using Router.Api.Http;
-using Router.Api.Http.Security;
-using Router.Api.Settings;
 
 namespace Router.Api.Features.SignIn;
 
@@ -25,7 +24,7 @@ internal sealed class AccessTokens(OidcOptions options, OidcProvider provider, T
         var result = await AuthenticateAsync(context, token, metadata);
         if (!result.Succeeded && MayHaveNewKey(token, metadata))
             result = await AuthenticateAsync(context, token, await provider.RefreshAsync(cancellationToken));
-        return result.Principal ?? throw HttpErrors.Unauthorized(ReasonOf(result.Failure), Authentication.WrongKey);
+        return result.Principal ?? throw HttpErrors.Unauthorized(ReasonOf(result.Failure), HttpErrors.WrongKey);
     }
 
     private async Task<AuthenticateResult> AuthenticateAsync(HttpContext context, string token, OpenIdConnectConfiguration metadata)

@@ -1,13 +1,12 @@
 using System.Security.Claims;
+using Mesh.Accounts.SignIn;
 using Mesh.Contracts.Requests;
+using Mesh.Store;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Authentication.OpenIdConnect;
 using Microsoft.AspNetCore.DataProtection;
 using Microsoft.IdentityModel.Protocols;
 using Microsoft.IdentityModel.Protocols.OpenIdConnect;
-using Router.Api.Http;
-using Router.Api.Settings;
-using Router.Api.State;
 
 namespace Router.Api.Features.SignIn;
 

@@ -1,6 +1,6 @@
+using Mesh.Accounts.SignIn;
 using Mesh.Platform.Keys;
 using Router.Api.Http.Security;
-using Router.Api.Settings;
 
 namespace Router.Api.Features.SignIn;
 

@@ -1,8 +1,8 @@
+using Mesh.Accounts.SignIn;
 using Mesh.Contracts.Requests;
+using Mesh.Store;
 using Router.Api.Http.Json;
 using Router.Api.Http.Security;
-using Router.Api.Settings;
-using Router.Api.State;
 using ServiceDefaults;
 
 namespace Router.Api.Features.SignIn;

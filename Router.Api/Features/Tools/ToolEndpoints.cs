@@ -1,13 +1,14 @@
 using Mesh.Contracts.Requests;
+using Mesh.Features.Tools;
+using Mesh.Features.Tools.Calls;
+using Mesh.Features.Tools.Grants;
+using Mesh.Features.Tools.Servers;
 using Mesh.Mcp;
 using Mesh.Mcp.Connections;
+using Mesh.Store;
 using Mesh.Templates.Syntax;
-using Router.Api.Features.Tools.Calls;
-using Router.Api.Features.Tools.Grants;
-using Router.Api.Features.Tools.Servers;
 using Router.Api.Http;
 using Router.Api.Http.OpenApi;
-using Router.Api.State;
 
 namespace Router.Api.Features.Tools;
 

@@ -1,13 +1,14 @@
 using System.ComponentModel;
 using System.Globalization;
+using Mesh.Accounts.Usage;
+using Mesh.Accounts.Usage.Storage;
 using Mesh.Platform.Keys;
+using Mesh.Store;
 using Mesh.Templates.Syntax;
 using Microsoft.AspNetCore.Mvc;
-using Router.Api.Features.Usage.Storage;
 using Router.Api.Http;
 using Router.Api.Http.OpenApi;
 using Router.Api.Http.Security;
-using Router.Api.State;
 
 namespace Router.Api.Features.Usage;
 

@@ -1,16 +1,17 @@
 using System.ComponentModel;
 using System.Text.Json;
+using Mesh.Accounts.Users;
 using Mesh.Contracts.Requests;
+using Mesh.Features;
 using Mesh.Governance.Members;
 using Mesh.Platform.Keys;
+using Mesh.Store;
 using Mesh.Templates.Syntax;
 using Microsoft.AspNetCore.Http.Json;
 using Microsoft.Extensions.Options;
-using Router.Api.Http;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
 using Router.Api.Http.Security;
-using Router.Api.State;
 
 namespace Router.Api.Features.Users;
 

@@ -1,7 +1,7 @@
 using Mesh.Contracts.Requests;
 using Mesh.Governance.Http;
+using Mesh.Store;
 using Mesh.Templates.Syntax;
-using Router.Api.State;
 using ServiceDefaults;
 
 namespace Router.Api.Http.Errors;

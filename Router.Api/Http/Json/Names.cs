@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Mesh.Contracts.Requests;
 
 namespace Router.Api.Http.Json;
 

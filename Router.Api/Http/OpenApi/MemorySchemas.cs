@@ -33,5 +33,3 @@ public sealed record MemoryView(string Id, string Question, string Correction, l
 public sealed record MemoryList(IReadOnlyList<MemoryView> Data, bool HasMore, int Total);
 
 public sealed record DeletedMemories(int Deleted);
-
-public sealed record UsedMemory(string Id, string Question, string Correction, bool Shared);

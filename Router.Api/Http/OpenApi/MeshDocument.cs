@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Mesh.Contracts.Requests;
 using Microsoft.AspNetCore.OpenApi;
 using Microsoft.OpenApi;
 

@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Requests;
+using Mesh.Features.Memory.Recall;
 
 namespace Router.Api.Http.OpenApi;
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Mesh.Contracts.Requests;
 using Mesh.Ensemble;
 using Microsoft.AspNetCore.OpenApi;
 using Microsoft.OpenApi;

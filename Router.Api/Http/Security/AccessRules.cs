@@ -1,3 +1,4 @@
+using Mesh.Accounts.Keys;
 using Mesh.Contracts.Requests;
 using Mesh.Platform.Keys;
 using Microsoft.AspNetCore.Authorization;
@@ -47,9 +48,9 @@ internal sealed class AccessRules(ApiKeys keys, IConfiguration configuration)
         Access.Anybody or Access.Nodes => null,
         Access.Gateways when keys.Required && !_sidecar.IsSet => HttpErrors.Unauthorized(
             "This router requires API keys, so it answers gateways only with APP_API_TOKEN. Set it for the router and its Dapr sidecar.",
-            Authentication.WrongKey),
+            HttpErrors.WrongKey),
         Access.Sidecar or Access.Gateways => _sidecar.IsShownBy(context.Request) ? null
-            : HttpErrors.Unauthorized("Only the router's Dapr sidecar may call this endpoint, with APP_API_TOKEN.", Authentication.WrongKey),
+            : HttpErrors.Unauthorized("Only the router's Dapr sidecar may call this endpoint, with APP_API_TOKEN.", HttpErrors.WrongKey),
         Access.SignIn when LocalPage.Sent(context) => null,
         _ when MeshIdentity.Of(context) is null => HttpErrors.Unauthorized(
             $"You didn't provide an API key{(IsProxied(context) ? ", which a request through a proxy needs" : "")}. "

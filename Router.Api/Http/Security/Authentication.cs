@@ -11,7 +11,7 @@ internal static class Authentication
 {
     public const string Scheme = MeshIdentity.Scheme;
 
-    public const string ForeignHost = PageRules.ForeignHost, ForeignOrigin = PageRules.ForeignOrigin, WrongKey = "invalid_api_key";
+    public const string ForeignHost = PageRules.ForeignHost, ForeignOrigin = PageRules.ForeignOrigin;
 
     extension(MeshIdentity)
     {

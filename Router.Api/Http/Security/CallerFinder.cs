@@ -1,3 +1,4 @@
+using Mesh.Accounts.Keys;
 using Mesh.Contracts.Requests;
 using Mesh.Governance.Http.Doors;
 using Mesh.Platform.Keys;

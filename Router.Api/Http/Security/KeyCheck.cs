@@ -1,11 +1,12 @@
+using Mesh.Accounts.Keys;
 using Mesh.Contracts.Requests;
 using Mesh.Contracts.Timing;
 using Mesh.Governance.Http;
 using Mesh.Governance.Http.Hosting;
 using Mesh.Platform.Keys;
+using Mesh.Store;
+using Mesh.Store.Settings;
 using Microsoft.Extensions.Options;
-using Router.Api.Settings;
-using Router.Api.State;
 
 namespace Router.Api.Http.Security;
 
@@ -40,7 +41,7 @@ internal sealed class KeyCheck(
             return mustBeKey ? throw Wrong(context) : null;
         if (key.Limits.Expires is { } expiry && expiry <= time.GetUtcNow())
             throw HttpErrors.Unauthorized(
-                $"The API key '{key.Name}' expired at {KeyLimits.TextOf(expiry)}. Ask the mesh's operator to extend it.", Authentication.WrongKey);
+                $"The API key '{key.Name}' expired at {KeyLimits.TextOf(expiry)}. Ask the mesh's operator to extend it.", HttpErrors.WrongKey);
         return new(CredentialKind.Key, key.Role == ApiKeyRole.Invitation ? Caller.OfInvited(key) : keys.CallerOf(key), key);
     }
 
@@ -49,13 +50,13 @@ internal sealed class KeyCheck(
         null => null,
         LocalTokens.Owner => keys.Required ? null : MeshIdentity.Owner(),
         var service when node.Configuration?.Security?.IsRevoked(service) == true =>
-            throw HttpErrors.Unauthorized($"A vote has revoked the access of '{service}'.", Authentication.WrongKey),
+            throw HttpErrors.Unauthorized($"A vote has revoked the access of '{service}'.", HttpErrors.WrongKey),
         var service => MeshIdentity.OfService(service),
     };
 
     /// <summary>Keys are 256 random bits, which nobody guesses: the right one never waits for others who share its address.</summary>
     private ApiException Wrong(HttpContext context) => wrong.TryCount(context.Connection.RemoteIpAddress) is not { } wait
-        ? HttpErrors.Unauthorized("Incorrect API key provided.", Authentication.WrongKey)
+        ? HttpErrors.Unauthorized("Incorrect API key provided.", HttpErrors.WrongKey)
         : ApiErrors.Busy(
             $"Too many wrong API keys came from this address. The limit is {options.Value.WrongKeysPerMinute} a minute (Mesh__Router__WrongKeysPerMinute). "
             + "Please try again later.", wait);

@@ -1,3 +1,4 @@
+using Mesh.Accounts.Keys;
 using Mesh.Platform.Keys;
 using Mesh.Platform.Paths;
 

@@ -1,3 +1,4 @@
+using Mesh.Accounts.Limits;
 using Mesh.Platform.Keys;
 
 namespace Router.Api.Http.Security;
@@ -12,19 +13,11 @@ internal static class LimitHeaders
         var (headers, left) = (context.Response.Headers, $"{Math.Max(0, remaining)}");
         headers[$"x-ratelimit-limit-{unit}"] = $"{limit}";
         headers[$"x-ratelimit-remaining-{unit}"] = left;
-        headers[$"x-ratelimit-reset-{unit}"] = Duration(reset);
+        headers[$"x-ratelimit-reset-{unit}"] = GoDuration.Of(reset);
         if (!context.Request.Path.StartsWithSegments("/v1/messages"))
             return;
         headers[$"anthropic-ratelimit-{unit}-limit"] = $"{limit}";
         headers[$"anthropic-ratelimit-{unit}-remaining"] = left;
         headers[$"anthropic-ratelimit-{unit}-reset"] = KeyLimits.TextOf(now + reset);
     }
-
-    /// <summary>As Go writes it, which OpenAI's headers follow: <c>1s</c>, <c>6m0s</c>, <c>2h0m5s</c>. It is rounded up.</summary>
-    public static string Duration(TimeSpan time) => (long)Math.Ceiling(time.TotalSeconds) switch
-    {
-        >= 3600 and var all => $"{all / 3600}h{all / 60 % 60}m{all % 60}s",
-        >= 60 and var all => $"{all / 60}m{all % 60}s",
-        var all => $"{all}s",
-    };
 }

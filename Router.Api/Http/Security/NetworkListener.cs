@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Security;
+using Mesh.Contracts.Requests;
 using Mesh.Contracts.Settings;
 using Mesh.Platform.Network;
 using Microsoft.AspNetCore.Connections;

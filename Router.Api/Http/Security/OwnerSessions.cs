@@ -1,9 +1,10 @@
+using Mesh.Contracts.Requests;
 using Mesh.Governance.Http;
 using Mesh.Governance.Http.Hosting;
 using Mesh.Ledger.Signing;
 using Mesh.Platform.Keys;
 using Mesh.Platform.Network;
-using Router.Api.State;
+using Mesh.Store;
 using ServiceDefaults;
 
 namespace Router.Api.Http.Security;

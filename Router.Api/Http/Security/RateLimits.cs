@@ -1,8 +1,9 @@
+using Mesh.Accounts.Limits;
 using Mesh.Contracts.Requests;
 using Mesh.Governance.Http;
 using Mesh.Platform.Keys;
+using Mesh.Store.Settings;
 using Microsoft.Extensions.Options;
-using Router.Api.Settings;
 
 namespace Router.Api.Http.Security;
 
@@ -21,7 +22,7 @@ internal sealed class RateLimits(IOptions<RouterOptions> options, IMeshNode node
         LimitHeaders.Set(context, "requests", limit, left, reset, time.GetUtcNow());
         return refusal is not { } wait ? null : ApiErrors.Busy(
             $"Rate limit reached: {limit} requests per minute ({(Voted(context) is null ? "Mesh__Router__RequestsPerMinute" : "set by a vote")}). "
-            + $"Please try again in {LimitHeaders.Duration(wait)}.", wait);
+            + $"Please try again in {GoDuration.Of(wait)}.", wait);
     }
 
     /// <summary>What people decided, else the router's own; 0: no limit.</summary>

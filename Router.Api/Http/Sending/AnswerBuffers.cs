@@ -1,10 +1,10 @@
 using System.Diagnostics.Metrics;
 using System.Text.Json;
+using Mesh.Accounts.Usage.Storage;
 using Mesh.Contracts.Requests;
+using Mesh.Store.Settings;
 using Microsoft.Extensions.Options;
-using Router.Api.Features.Usage.Storage;
 using Router.Api.Http.Json;
-using Router.Api.Settings;
 
 namespace Router.Api.Http.Sending;
 

@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using System.Text.Json;
-using Router.Api.Http.Json;
+using Mesh.Contracts.Requests;
 
 namespace Router.Api.Http.Sending;
 

@@ -1,8 +1,8 @@
+using Mesh.Accounts.Users;
 using Mesh.Pools;
 using Mesh.Pools.Queueing;
 using Mesh.Serving.Answers;
 using Mesh.Serving.Planning;
-using Router.Api.Features.Users;
 using Router.Api.Http;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;

@@ -1,7 +1,6 @@
 using System.Text.Json;
 using Mesh.Contracts.Records;
 using Mesh.Contracts.Requests;
-using Router.Api.Http;
 using Router.Api.Http.Errors;
 using Router.Api.Http.Json;
 

@@ -2,8 +2,6 @@ using System.Text.Json.Nodes;
 using Mesh.Chat;
 using Mesh.Chat.Thoughts;
 using Mesh.Contracts.Requests;
-using Mesh.Grammar.Machine;
-using Mesh.Grammar.Schemas;
 using Mesh.Serving.Requests;
 using Mesh.Templates;
 using Router.Api.Protocols.Reading;

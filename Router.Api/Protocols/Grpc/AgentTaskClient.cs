@@ -1,15 +1,15 @@
 using System.Text.Json;
 using Mesh.Contracts.Records;
-using Router.Api.Http.Apps;
+using Mesh.Features.Apps;
 
 namespace Router.Api.Protocols.Grpc;
 
 /// <summary>Gives work of the mesh on itself to its agent.</summary>
 internal sealed class AgentTaskClient(MeshApps apps, TimeProvider time)
 {
-    public const int MostKindCharacters = 64;
-    private const int MostPreview = 200;
-    private const int MostAnswerBytes = 1 << 20;
+    public const int MaxKindCharacters = 64;
+    private const int MaxPreview = 200;
+    private const int MaxAnswerBytes = 1 << 20;
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(15);
 
     /// <summary>What the agent says of it: the beginning of its prompt, or why it does not take it.</summary>
@@ -60,7 +60,7 @@ internal sealed class AgentTaskClient(MeshApps apps, TimeProvider time)
         {
             using var request = new HttpRequestMessage(method, $"{MeshApp.SelfPrompt.Address}/selfprompt/{path}") { Content = content };
             using var response = await apps.Client.SendAsync(request, either.Token);
-            await response.Content.LoadIntoBufferAsync(MostAnswerBytes, either.Token);
+            await response.Content.LoadIntoBufferAsync(MaxAnswerBytes, either.Token);
             if (await SidecarError.IsAsync(response, either.Token))
                 return (null, MeshApp.SelfPrompt.AwayMessage);
             var json = JsonElement.Parse(await response.Content.ReadAsByteArrayAsync(either.Token));
@@ -83,5 +83,5 @@ internal sealed class AgentTaskClient(MeshApps apps, TimeProvider time)
             ? value.GetString()! : "";
 
     private static string Cut(string text) =>
-        text.Length <= MostPreview ? text : text[..(char.IsHighSurrogate(text[MostPreview - 1]) ? MostPreview - 1 : MostPreview)];
+        text.Length <= MaxPreview ? text : text[..(char.IsHighSurrogate(text[MaxPreview - 1]) ? MaxPreview - 1 : MaxPreview)];
 }

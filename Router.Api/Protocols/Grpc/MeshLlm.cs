@@ -1,16 +1,16 @@
 using System.Globalization;
 using System.Text;
 using Grpc.Core;
+using Mesh.Accounts.Users;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Records;
 using Mesh.Contracts.Requests;
+using Mesh.Features.Apps;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Http;
 using Mesh.Platform.Catalog;
 using Mesh.Pools.Experts;
-using Router.Api.Features.Users;
 using Router.Api.Http;
-using Router.Api.Http.Apps;
 using Router.Api.Http.Security;
 using Router.Api.Protocols.Reading;
 
@@ -27,8 +27,8 @@ internal sealed class MeshLlm(ExpertDirectory experts, IMeshNode node, MeshHalt 
     {
         if (!ExpertId.TryParse(request.ExpertId, out var id))
             throw Invalid("expert_id: use 1 to 64 characters from a-z, 0-9, '.', '_', '-', with a letter or digit at both ends.");
-        if (request.ModelName.Length is 0 or > ModelNames.MostCharacters)
-            throw Invalid($"model_name: expected 1 to {ModelNames.MostCharacters} characters.");
+        if (request.ModelName.Length is 0 or > ModelNames.MaxCharacters)
+            throw Invalid($"model_name: expected 1 to {ModelNames.MaxCharacters} characters.");
         if (!double.IsFinite(request.CapacityTokensPerSec) || request.CapacityTokensPerSec < 0)
             throw Invalid("capacity_tokens_per_sec: expected 0 or more.");
         try
@@ -61,8 +61,8 @@ internal sealed class MeshLlm(ExpertDirectory experts, IMeshNode node, MeshHalt 
     public override async Task<SubmitSelfTaskResponse> SubmitSelfTask(SubmitSelfTaskRequest request, ServerCallContext context)
     {
         var question = request.Question.Length > 0 ? QuestionOf(request) : null;
-        if (question is null && request.TaskType.Length is 0 or > AgentTaskClient.MostKindCharacters)
-            throw Invalid($"task_type: expected 1 to {AgentTaskClient.MostKindCharacters} characters.");
+        if (question is null && request.TaskType.Length is 0 or > AgentTaskClient.MaxKindCharacters)
+            throw Invalid($"task_type: expected 1 to {AgentTaskClient.MaxKindCharacters} characters.");
         try
         {
             await ChangeGuard.CheckAsync(node, context.CancellationToken);

@@ -1,14 +1,14 @@
 using Mesh.Platform.Catalog;
 using Mesh.Pools.Experts;
+using Mesh.Store.Settings;
 using Microsoft.Extensions.Options;
-using Router.Api.Settings;
 
 namespace Router.Api.Protocols.Grpc;
 
 /// <summary>Files by the name a caller gives: one in a folder of <c>Mesh:Models</c>, else as it stands. Whether a worker may load it is the worker's say.</summary>
 internal sealed class ModelNames(IOptions<RegistryOptions> options, IHostEnvironment environment, ExpertDirectory experts)
 {
-    public const int MostCharacters = 4096;
+    public const int MaxCharacters = 4096;
 
     /// <exception cref="CatalogException">It is an address, but of neither a model of the hub nor a server.</exception>
     public string PathOf(string name)

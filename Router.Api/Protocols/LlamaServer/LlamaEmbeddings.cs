@@ -1,3 +1,4 @@
+using Mesh.Features.Embeddings;
 using Mesh.Pools;
 using Router.Api.Http;
 using Router.Api.Http.Json;

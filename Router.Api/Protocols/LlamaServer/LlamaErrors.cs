@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Mesh.Contracts.Requests;
-using Router.Api.Http;
 using Router.Api.Http.Errors;
 using Router.Api.Http.Json;
 using Router.Api.Protocols.Reading;

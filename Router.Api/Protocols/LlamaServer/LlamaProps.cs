@@ -1,3 +1,4 @@
+using Mesh.Accounts.Users;
 using Mesh.Chat;
 using Mesh.Chat.Thoughts;
 using Mesh.Chat.Tools;
@@ -5,12 +6,11 @@ using Mesh.Contracts.Experts;
 using Mesh.Pools;
 using Mesh.Sampling;
 using Mesh.Serving.Requests;
+using Mesh.Store.Settings;
 using Mesh.Templates;
 using Microsoft.Extensions.Options;
-using Router.Api.Features.Users;
 using Router.Api.Http.Json;
 using Router.Api.Protocols.Reading;
-using Router.Api.Settings;
 
 namespace Router.Api.Protocols.LlamaServer;
 

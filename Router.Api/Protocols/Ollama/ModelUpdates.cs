@@ -1,4 +1,5 @@
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Requests;
 using Mesh.Hub;
 using Mesh.Hub.Names;
 using Mesh.Pools.Experts;

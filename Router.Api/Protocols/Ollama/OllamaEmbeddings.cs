@@ -1,10 +1,11 @@
 using System.Numerics.Tensors;
 using System.Text.Json;
+using Mesh.Accounts.Users;
 using Mesh.Contracts.Requests;
+using Mesh.Features.Embeddings;
 using Mesh.Memory.Words;
 using Mesh.Pools;
 using Mesh.Serving.Requests;
-using Router.Api.Features.Users;
 using Router.Api.Http;
 using Router.Api.Http.Json;
 using Router.Api.Http.Security;

@@ -16,7 +16,7 @@ namespace Router.Api.Protocols.Ollama;
 /// <summary>Reads the fields that several of Ollama's requests have.</summary>
 internal static class OllamaFields
 {
-    private const int MaxName = 256, MostTopLogProbabilities = 20;
+    private const int MaxName = 256, MaxTopLogProbabilities = 20;
 
     /// <summary><c>model</c>, or <c>name</c> as it was called earlier.</summary>
     public static string ReadName(in JsonFields body) =>
@@ -64,5 +64,5 @@ internal static class OllamaFields
 
     /// <summary>How many alternatives to list with each token; null lists no log-probabilities.</summary>
     public static int? ReadLogProbabilities(in JsonFields body) =>
-        (int)(body.Integer("top_logprobs", 0, MostTopLogProbabilities) ?? 0) is var top && body.Flag("logprobs") ? top : null;
+        (int)(body.Integer("top_logprobs", 0, MaxTopLogProbabilities) ?? 0) is var top && body.Flag("logprobs") ? top : null;
 }

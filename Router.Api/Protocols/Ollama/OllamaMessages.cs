@@ -5,7 +5,6 @@ using Mesh.Chat.Tools;
 using Mesh.Chat.Turns;
 using Mesh.Contracts.Requests;
 using Mesh.Templates;
-using Router.Api.Http.Json;
 
 namespace Router.Api.Protocols.Ollama;
 

@@ -2,8 +2,8 @@ using System.Text.Json;
 using Mesh.Contracts.Requests;
 using Mesh.Sampling;
 using Mesh.Serving.Requests;
+using Mesh.Store.Settings;
 using Router.Api.Protocols.Reading;
-using Router.Api.Settings;
 
 namespace Router.Api.Protocols.Ollama;
 

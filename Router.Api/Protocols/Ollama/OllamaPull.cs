@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Mesh.Accounts.Users;
 using Mesh.Chat.Text;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Requests;
@@ -7,14 +8,13 @@ using Mesh.Hub.Names;
 using Mesh.Platform.Catalog;
 using Mesh.Pools;
 using Mesh.Pools.Experts;
+using Mesh.Store.Settings;
 using Microsoft.Extensions.Options;
-using Router.Api.Features.Users;
 using Router.Api.Http;
 using Router.Api.Http.Json;
 using Router.Api.Http.Security;
 using Router.Api.Http.Sending;
 using Router.Api.Protocols.Reading;
-using Router.Api.Settings;
 
 namespace Router.Api.Protocols.Ollama;
 

@@ -1,8 +1,8 @@
 using System.Text.Json;
+using Mesh.Accounts.Users;
 using Mesh.Contracts.Requests;
 using Mesh.Pools;
 using Mesh.Pools.Experts;
-using Router.Api.Features.Users;
 using Router.Api.Http;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;

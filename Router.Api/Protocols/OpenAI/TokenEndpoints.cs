@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Mesh.Accounts.Users;
 using Mesh.Chat;
 using Mesh.Chat.Text;
 using Mesh.Chat.Thoughts;
@@ -10,7 +11,6 @@ using Mesh.Pools.Experts;
 using Mesh.Serving.Planning;
 using Mesh.Serving.Requests;
 using Mesh.Templates;
-using Router.Api.Features.Users;
 using Router.Api.Http;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;

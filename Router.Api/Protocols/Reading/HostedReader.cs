@@ -1,10 +1,10 @@
 using System.Text.Json;
 using Mesh.Chat.Tools;
 using Mesh.Contracts.Requests;
+using Mesh.Features.Tools.Grants;
 using Mesh.Serving.Hosted;
 using Mesh.Templates.Syntax;
 using Mesh.Templates.Values;
-using Router.Api.Features.Tools.Grants;
 using Router.Api.Http;
 
 namespace Router.Api.Protocols.Reading;

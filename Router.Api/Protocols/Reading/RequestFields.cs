@@ -15,7 +15,7 @@ namespace Router.Api.Protocols.Reading;
 internal static class RequestFields
 {
     /// <summary>Unknown names that are compared with known ones. No client sends as many.</summary>
-    private const int MostCompared = 32;
+    private const int MaxCompared = 32;
 
     /// <summary>Shorter names resemble too many others.</summary>
     private const int ShortestTypo = 5, LongestTypo = 40;
@@ -87,7 +87,7 @@ internal static class RequestFields
                 if (!IsOff(value, off) && !IsIdle(body, name, value) && !also.Contains(name))
                     throw Refusal(name, off);
             }
-            else if (value.ValueKind != JsonValueKind.Null && !Known.Contains(name) && compared++ < MostCompared && Meant(name) is { } meant)
+            else if (value.ValueKind != JsonValueKind.Null && !Known.Contains(name) && compared++ < MaxCompared && Meant(name) is { } meant)
                 throw ApiErrors.Invalid(name, $"Unknown parameter: '{name}'. Did you mean '{meant}'?", "unknown_parameter");
     }
 

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using Mesh.Accounts.Users;
 using Mesh.Chat.Text;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Labels;
@@ -14,13 +15,12 @@ using Mesh.Pools.Queueing;
 using Mesh.Sampling;
 using Mesh.Serving.Racing;
 using Mesh.Serving.Requests;
+using Mesh.Store.Settings;
 using Mesh.Templates.Syntax;
 using Microsoft.Extensions.Options;
-using Router.Api.Features.Users;
 using Router.Api.Http;
 using Router.Api.Http.Security;
 using Router.Api.Http.Sending;
-using Router.Api.Settings;
 
 namespace Router.Api.Protocols.Reading;
 
@@ -28,7 +28,7 @@ namespace Router.Api.Protocols.Reading;
 internal sealed class SettingsReader(ModelDirectory models, IOptions<RouterOptions> limits, ModelAccess? access)
 {
     private const int MaxStops = 1024, MaxStopLength = 1024, MaxStopTokens = 256, MaxListed = 20, MaxUser = 4096;
-    private const int MostHold = 256;   // for so many tokens the answers of the experts are kept
+    private const int MaxHold = 256;   // for so many tokens the answers of the experts are kept
 
     public static SettingsReader For(HttpContext context) => new(
         context.RequestServices.GetRequiredService<ModelDirectory>(), context.RequestServices.GetRequiredService<IOptions<RouterOptions>>(),
@@ -138,7 +138,7 @@ internal sealed class SettingsReader(ModelDirectory models, IOptions<RouterOptio
             Escalate = mesh?.Text("escalate", 256),
             Receipt = mesh?.Flag("receipt") ?? false,
             Labels = mesh is { } labels ? LabelFields.Read(labels) : new(),
-            Hold = (int)(mesh?.Integer("hold", 0, MostHold) ?? 0),
+            Hold = (int)(mesh?.Integer("hold", 0, MaxHold) ?? 0),
             Ensemble = mesh is { } overrides ? ReadEnsemble(overrides) : null,
             User = body.Text("user", MaxUser),
         };

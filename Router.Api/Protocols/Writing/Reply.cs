@@ -1,4 +1,5 @@
 using Mesh.Contracts.Labels;
+using Mesh.Features;
 using Mesh.Serving.Answers;
 using Router.Api.Http;
 using Router.Api.Http.Sending;
@@ -44,10 +45,10 @@ internal class Reply(IReplyChannel channel, AnswerFormat format, AnswerBuffers b
                 break;
             case AnswerEvent.Noted(var name, var note):
                 format.OnNote(name, note);
-                if (name == MemoryHeaders.Note && !HasSent)
+                if (name == MemoryNotes.Used && !HasSent)
                     MemoryHeaders.NameUsed(channel.Headers, note);
-                if (name == MemoryHeaders.LeftOutNote && !HasSent)
-                    WarningHeader.Add(channel.Headers, [MemoryHeaders.Note]);
+                if (name == MemoryNotes.LeftOut && !HasSent)
+                    WarningHeader.Add(channel.Headers, [MemoryNotes.Used]);
                 break;
             case AnswerEvent.Shortened(var loss):
                 NameLoss(loss);

@@ -1,3 +1,4 @@
+using Mesh.Accounts.Limits;
 using Mesh.Contracts.Labels;
 using Mesh.Contracts.Requests;
 using Mesh.Contracts.Texts;

@@ -3,7 +3,6 @@ using Mesh.Contracts.Requests;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Governance.Http.Doors;
 using Mesh.Serving.Answers;
-using Router.Api.Http;
 using Router.Api.Http.Sending;
 
 namespace Router.Api.Protocols.Writing;

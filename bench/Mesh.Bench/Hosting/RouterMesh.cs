@@ -4,10 +4,9 @@ using Mesh.Ensemble;
 using Mesh.Ensemble.Experts;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Runner.Experts;
-using Mesh.Sampling;
+using Mesh.Workers;
 using Microsoft.Extensions.Logging.Abstractions;
 using Router.Api.Tests.Workers;
-using Router.Api.Workers;
 
 namespace Mesh.Bench.Hosting;
 

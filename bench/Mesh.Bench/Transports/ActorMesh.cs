@@ -5,13 +5,13 @@ using Mesh.Contracts.Experts;
 using Mesh.Ensemble;
 using Mesh.Ensemble.Experts;
 using Mesh.Ensemble.TokenLoop;
+using Mesh.Store.Settings;
+using Mesh.Workers;
+using Mesh.Workers.Actors;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
-using Router.Api.Settings;
 using Router.Api.Tests.Workers;
-using Router.Api.Workers;
-using Router.Api.Workers.Actors;
 
 namespace Mesh.Bench.Transports;
 

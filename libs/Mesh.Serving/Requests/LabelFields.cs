@@ -11,12 +11,12 @@ namespace Mesh.Serving.Requests;
 /// <param name="IsShown">Whether the answer's body says its label.</param>
 public sealed record LabelFields(Label Named = Label.Trusted, string? Purpose = null, string? Override = null, bool IsShown = false)
 {
-    private const int MostPurpose = 64, MostOverride = 128;
+    private const int MaxPurpose = 64, MaxOverride = 128;
 
     public static LabelFields Read(in JsonFields mesh) => new(
         // One that is quarantined has a hash, so it is a message that says so.
         mesh.OneOf("label", ("trusted", Label.Trusted), ("derived", Label.Derived), ("external", Label.External)) ?? Label.Trusted,
-        mesh.Text("purpose", MostPurpose), mesh.Text("override", MostOverride), mesh.Flag("labels"));
+        mesh.Text("purpose", MaxPurpose), mesh.Text("override", MaxOverride), mesh.Flag("labels"));
 
     /// <summary>What a message or an item says of itself in a <c>mesh</c> of its own; at least external if it contains a document or its role is unknown.</summary>
     public static Label ReadOf(in JsonFields message)

@@ -12,16 +12,16 @@ internal static class SettingsPage
 
     public static IReadOnlyList<(string Title, string Prefix, string File)> Classes { get; } =
     [
-        ("General", "Mesh__", "Router.Api/Settings/RegistryOptions.cs"),
-        ("Router", "Mesh__Router__", "Router.Api/Settings/RouterOptions.cs"),
-        ("A company's sign-in", "Mesh__Oidc__", "Router.Api/Settings/OidcOptions.cs"),
+        ("General", "Mesh__", "libs/Mesh.Store/Settings/RegistryOptions.cs"),
+        ("Router", "Mesh__Router__", "libs/Mesh.Store/Settings/RouterOptions.cs"),
+        ("A company's sign-in", "Mesh__Oidc__", "libs/Mesh.Accounts/SignIn/OidcOptions.cs"),
         ("Inference", "Mesh__Inference__", "libs/Mesh.Inference/InferenceOptions.cs"),
         ("Workers", "Mesh__Worker__", "libs/Mesh.Runner/Experts/WorkerOptions.cs"),
         ("Gateway", "Mesh__Gateway__", "libs/Mesh.Gateway/GatewayOptions.cs"),
         ("Fleets", "Mesh__Fleet__", "libs/Mesh.Governance.Http/Hosting/FleetOptions.cs"),
-        ("Audits of untrusted machines", "Mesh__Fieldprint__", "Router.Api/Features/Audits/FieldprintOptions.cs"),
-        ("Feedback", "Mesh__Learning__", "Router.Api/Features/Learning/Settings/LearningOptions.cs"),
-        ("Shared model", "Mesh__Learning__Sharing__", "Router.Api/Features/Learning/Sharing/SharingOptions.cs"),
+        ("Audits of untrusted machines", "Mesh__Fieldprint__", "libs/Mesh.Features/Audits/FieldprintOptions.cs"),
+        ("Feedback", "Mesh__Learning__", "libs/Mesh.Features/Learning/Settings/LearningOptions.cs"),
+        ("Shared model", "Mesh__Learning__Sharing__", "libs/Mesh.Features/Learning/Sharing/SharingOptions.cs"),
         ("Governance", "Mesh__Governance__", "libs/Mesh.Governance.Http/Hosting/GovernanceOptions.cs"),
         ("Governance service", "Mesh__Governance__Service__", "Governance.Workflows/Settings/ServiceOptions.cs"),
         ("Notifications", "Mesh__Notify__", "Governance.Workflows/Settings/NotifyOptions.cs"),

@@ -13,7 +13,7 @@ using Mesh.Tool.Joined;
 using Mesh.Tool.Tests.Governance;
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.Configuration;
-using CallSchema = global::Router.Api.State.CallSchema;
+using CallSchema = global::Mesh.Store.CallSchema;
 
 namespace Mesh.Tool.Tests.Backups;
 

@@ -1,7 +1,6 @@
 using System.Net.Http.Json;
 using System.Text.Json;
 using Mesh.Contracts.Experts;
-using Mesh.Testing;
 using Router.Api.Tests.Workers;
 
 namespace Router.Api.Tests.Admin;

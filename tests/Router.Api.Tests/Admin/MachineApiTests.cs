@@ -1,9 +1,9 @@
 using System.Net.Http.Json;
 using System.Text.Json;
 using Mesh.Contracts.Experts;
+using Mesh.Features.Status;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Time.Testing;
-using Router.Api.Admin;
 using Router.Api.Tests.Features.Governance;
 
 namespace Router.Api.Tests.Admin;

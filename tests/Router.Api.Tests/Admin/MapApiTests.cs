@@ -1,8 +1,8 @@
 using System.Net.Http.Json;
 using System.Text.Json;
+using Mesh.Features.Status;
 using Mesh.Testing;
 using Mesh.Testing.Servers;
-using Router.Api.Admin;
 using Router.Api.Tests.Doors;
 
 namespace Router.Api.Tests.Admin;

@@ -1,4 +1,4 @@
-using Router.Api.Admin;
+using Mesh.Features.Status;
 
 namespace Router.Api.Tests.Admin;
 

@@ -1,10 +1,10 @@
 using System.Net.Http.Json;
 using System.Text.Json;
 using Mesh.Contracts.Experts;
+using Mesh.Features.Audits;
 using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Router.Api.Admin;
-using Router.Api.Features.Audits;
 
 namespace Router.Api.Tests.Admin;
 

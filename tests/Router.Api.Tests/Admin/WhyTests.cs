@@ -1,9 +1,9 @@
 using System.Net.Http.Json;
 using Mesh.Contracts.Records;
+using Mesh.Features.Requests;
 using Mesh.Platform.Keys;
 using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
-using Router.Api.Features.Requests;
 
 namespace Router.Api.Tests.Admin;
 

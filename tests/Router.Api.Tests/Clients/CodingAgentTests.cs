@@ -6,8 +6,8 @@ using Mesh.Platform.Processes;
 using Mesh.Testing.Models;
 using Mesh.Testing.Npm;
 using Mesh.Testing.Tools;
+using Mesh.Workers;
 using Microsoft.Extensions.DependencyInjection;
-using Router.Api.Workers;
 
 namespace Router.Api.Tests.Clients;
 

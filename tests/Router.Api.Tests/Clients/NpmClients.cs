@@ -1,6 +1,6 @@
+using Mesh.Accounts.Keys;
 using Mesh.Testing;
 using Mesh.Testing.Npm;
-using Router.Api.Http.Security;
 
 namespace Router.Api.Tests.Clients;
 

@@ -2,7 +2,6 @@ using System.Text;
 using Mesh.Contracts.Experts;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Testing;
-using Mesh.Tool;
 using Mesh.Tool.Conversations;
 using Mesh.Tool.Tests.Governance;
 using Microsoft.AspNetCore.Builder;

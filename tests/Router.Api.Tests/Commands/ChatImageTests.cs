@@ -1,6 +1,5 @@
 using Mesh.Contracts.Images;
 using Mesh.Testing;
-using Mesh.Tool;
 using Mesh.Tool.Tests.Governance;
 using Router.Api.Tests.Console;
 using static Router.Api.Tests.Console.RecordedChats;

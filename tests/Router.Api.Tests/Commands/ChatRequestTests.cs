@@ -1,5 +1,4 @@
 using System.Text;
-using Mesh.Tool;
 using Mesh.Tool.Tests.Governance;
 using Router.Api.Tests.Console;
 using static Router.Api.Tests.Console.RecordedChats;

@@ -2,7 +2,6 @@ using Mesh.Platform.Catalog;
 using Mesh.Platform.Files;
 using Mesh.Platform.Paths;
 using Mesh.Testing;
-using Mesh.Tool;
 using Mesh.Tool.Tests.Governance;
 using Router.Api.Tests.Features.Governance;
 using Router.Api.Tests.Protocols.Ollama;

@@ -1,10 +1,10 @@
 using System.Net.Http.Json;
 using System.Text.Json;
 using Mesh.Contracts.Experts;
+using Mesh.Tool.Tests.Governance;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Router.Api.Tests.Features.Governance;
-using Mesh.Tool.Tests.Governance;
 
 namespace Router.Api.Tests.Commands;
 

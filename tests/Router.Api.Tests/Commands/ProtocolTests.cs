@@ -1,6 +1,5 @@
 using System.Net;
 using Mesh.Contracts;
-using Mesh.Tool;
 using Mesh.Tool.Tests.Governance;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.Logging;

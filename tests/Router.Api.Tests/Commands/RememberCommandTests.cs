@@ -1,9 +1,8 @@
 using System.Text;
 using System.Text.Json;
-using Mesh.Tool;
+using Mesh.Features.Memory.Storage;
 using Mesh.Tool.Memories;
 using Mesh.Tool.Tests.Governance;
-using Router.Api.Features.Memory.Storage;
 
 namespace Router.Api.Tests.Commands;
 

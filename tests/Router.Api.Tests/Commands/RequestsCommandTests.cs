@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using Mesh.Tool;
 using Mesh.Tool.Tests.Governance;
 using Router.Api.Tests.Admin;
 using Router.Api.Tests.Features.Requests;

@@ -1,7 +1,7 @@
 using Mesh.Contracts.Labels;
+using Mesh.Features;
+using Mesh.Features.Requests;
 using Microsoft.Extensions.DependencyInjection;
-using Router.Api.Features;
-using Router.Api.Features.Requests;
 using Router.Api.Tests.Features.Memory;
 
 namespace Router.Api.Tests.Consensus;

@@ -1,9 +1,9 @@
 using System.Net.Http.Json;
 using System.Text.RegularExpressions;
+using Mesh.Features.Detached;
 using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Playwright;
-using Router.Api.Detached;
 using Router.Api.Tests.Detached;
 using static Microsoft.Playwright.Assertions;
 

@@ -1,10 +1,11 @@
 using System.Collections.Concurrent;
 using System.Net.Http.Json;
+using Mesh.Accounts.SignIn;
+using Mesh.Store;
 using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Playwright;
 using Router.Api.Features.SignIn;
-using Router.Api.State;
 using Router.Api.Tests.Features.Learning;
 using Router.Api.Tests.Features.SignIn;
 using static Microsoft.Playwright.Assertions;

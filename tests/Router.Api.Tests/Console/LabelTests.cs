@@ -1,6 +1,6 @@
+using Mesh.Features.Labels;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Playwright;
-using Router.Api.Features.Labels;
 using static Microsoft.Playwright.Assertions;
 
 namespace Router.Api.Tests.Console;

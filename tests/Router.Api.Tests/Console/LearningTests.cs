@@ -1,5 +1,5 @@
+using Mesh.Store;
 using Microsoft.Playwright;
-using Router.Api.State;
 using Router.Api.Tests.Features.Learning;
 using static Microsoft.Playwright.Assertions;
 

@@ -1,7 +1,7 @@
 using Mesh.Contracts.Labels;
+using Mesh.Features.Labels;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Playwright;
-using Router.Api.Features.Labels;
 using static Microsoft.Playwright.Assertions;
 
 namespace Router.Api.Tests.Console;

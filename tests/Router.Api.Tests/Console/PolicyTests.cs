@@ -1,3 +1,4 @@
+using Mesh.Pages;
 using Mesh.Testing;
 using Router.Api.Console;
 
@@ -58,7 +59,7 @@ public sealed class PolicyTests
 
     [Fact]
     public void The_package_lock_names_no_registry() =>
-        Assert.DoesNotContain("\"resolved\"", File.ReadAllText(Path.Combine(Checkout.Root, "Router.Api/Console/Markdown/package-lock.json")));
+        Assert.DoesNotContain("\"resolved\"", File.ReadAllText(Path.Combine(Checkout.Root, "libs/Mesh.Console/Markdown/package-lock.json")));
 
     [Fact]
     public void What_was_built_on_Windows_has_the_same_addresses() => Assert.Equal("governance/card.js", ConsoleEndpoints.NameOf(@"Console/governance\card.js"));

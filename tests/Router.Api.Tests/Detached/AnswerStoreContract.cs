@@ -1,9 +1,9 @@
 using System.Text;
+using Mesh.Features.Detached;
+using Mesh.Store;
 using Mesh.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
-using Router.Api.Detached;
-using Router.Api.State;
 using Router.Api.Tests.State;
 
 namespace Router.Api.Tests.Detached;

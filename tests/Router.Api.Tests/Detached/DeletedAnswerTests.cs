@@ -1,8 +1,8 @@
 using System.Net.Http.Json;
+using Mesh.Features.Detached;
+using Mesh.Features.Requests.Observing;
 using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
-using Router.Api.Detached;
-using Router.Api.Features.Requests.Observing;
 using Router.Api.Tests.Features.Memory;
 using static Router.Api.Tests.Detached.AnswerCalls;
 

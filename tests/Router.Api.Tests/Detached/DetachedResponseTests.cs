@@ -1,13 +1,13 @@
 using System.Net.Http.Json;
 using System.Text.Json.Nodes;
+using Mesh.Accounts.Keys;
 using Mesh.Contracts.Experts;
+using Mesh.Features.Detached;
 using Mesh.Platform.Keys;
+using Mesh.Store;
 using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using Router.Api.Detached;
-using Router.Api.Http.Security;
-using Router.Api.State;
 using Router.Api.Tests.Doors;
 using Router.Api.Tests.Features.Memory;
 using Router.Api.Tests.Features.Requests;

@@ -1,7 +1,7 @@
 using System.Net;
+using Mesh.Features.Detached;
 using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
-using Router.Api.Detached;
 using Router.Api.Tests.Features.Memory;
 using Router.Api.Tests.State;
 using static Router.Api.Tests.Detached.AnswerCalls;

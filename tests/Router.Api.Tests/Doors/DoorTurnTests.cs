@@ -1,4 +1,3 @@
-using Mesh.Testing;
 using Router.Api.Tests.Features.Requests;
 
 namespace Router.Api.Tests.Doors;

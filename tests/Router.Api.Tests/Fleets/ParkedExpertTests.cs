@@ -1,11 +1,11 @@
 using System.Net.Http.Json;
 using System.Text.Json.Nodes;
 using Mesh.Contracts.Experts;
+using Mesh.Features.Audits;
+using Mesh.Features.Memory.Search;
 using Mesh.Pools;
 using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
-using Router.Api.Features.Audits;
-using Router.Api.Features.Memory.Search;
 using Router.Api.Tests.Features.Governance;
 using Router.Api.Tests.Features.Memory;
 using static Router.Api.Tests.Fleets.ScriptedFleet;

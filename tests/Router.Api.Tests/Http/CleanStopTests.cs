@@ -1,6 +1,6 @@
+using Mesh.Features.Apps;
+using Mesh.Features.Audits;
 using Microsoft.Extensions.DependencyInjection;
-using Router.Api.Features.Audits;
-using Router.Api.Http.Apps;
 using Router.Api.Tests.Features.Governance;
 
 namespace Router.Api.Tests.Http;

@@ -1,10 +1,10 @@
 using Mesh.Contracts.Settings;
 using Mesh.Ensemble;
+using Mesh.Features.Audits;
+using Mesh.Store.Settings;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
-using Router.Api.Features.Audits;
-using Router.Api.Settings;
 using ServiceDefaults;
 
 namespace Router.Api.Tests.Http;

@@ -5,10 +5,10 @@ using System.Net;
 using System.Net.Http.Json;
 using Mesh.Ensemble;
 using Mesh.Inference;
+using Mesh.Workers;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.Metrics.Testing;
 using Router.Api.Http.Security;
-using Router.Api.Workers;
 
 namespace Router.Api.Tests.Http;
 

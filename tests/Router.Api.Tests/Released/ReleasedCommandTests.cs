@@ -3,7 +3,6 @@ using System.Text.RegularExpressions;
 using Mesh.Contracts.Settings;
 using Mesh.Testing;
 using Mesh.Testing.Released;
-using Mesh.Tool;
 using Mesh.Tool.Tests.Governance;
 using Router.Api.Http.Security;
 

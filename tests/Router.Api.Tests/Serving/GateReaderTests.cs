@@ -4,6 +4,7 @@ using System.Text.Json;
 using Mesh.Contracts.Experts;
 using Mesh.Ensemble.Gating;
 using Mesh.Ensemble.Routing;
+using Mesh.Features.Learning.Storage;
 using Mesh.Pools;
 using Mesh.Pools.Questions;
 using Mesh.Templates;
@@ -11,7 +12,6 @@ using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
-using Router.Api.Features.Learning.Storage;
 
 namespace Router.Api.Tests.Serving;
 

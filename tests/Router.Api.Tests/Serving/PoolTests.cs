@@ -3,13 +3,13 @@ using System.Text.Json;
 using Mesh.Contracts.Experts;
 using Mesh.Ensemble.Experts;
 using Mesh.Ensemble.TokenLoop;
+using Mesh.Features.Governance.Routing;
 using Mesh.Pools;
 using Mesh.Pools.Experts;
 using Mesh.Pools.Queueing;
 using Mesh.Pools.Replicas;
+using Mesh.Workers;
 using Microsoft.Extensions.DependencyInjection;
-using Router.Api.Features.Governance.Routing;
-using Router.Api.Workers;
 
 namespace Router.Api.Tests.Serving;
 

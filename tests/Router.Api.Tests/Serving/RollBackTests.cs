@@ -4,9 +4,9 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Mesh.Contracts.Experts;
 using Mesh.Ensemble.TokenLoop;
+using Mesh.Workers;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
-using Router.Api.Workers;
 
 namespace Router.Api.Tests.Serving;
 

@@ -1,8 +1,8 @@
 using Mesh.Contracts.Settings;
+using Mesh.Store;
 using Mesh.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Logging.Testing;
-using Router.Api.State;
 
 namespace Router.Api.Tests.State;
 

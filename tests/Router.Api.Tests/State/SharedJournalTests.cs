@@ -1,5 +1,5 @@
+using Mesh.Store;
 using Microsoft.Extensions.Logging.Abstractions;
-using Router.Api.State;
 
 namespace Router.Api.Tests.State;
 

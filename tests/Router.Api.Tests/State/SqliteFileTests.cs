@@ -1,6 +1,6 @@
+using Mesh.Store;
 using Mesh.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
-using Router.Api.State;
 
 namespace Router.Api.Tests.State;
 

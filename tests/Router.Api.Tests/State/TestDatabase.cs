@@ -1,9 +1,9 @@
+using Mesh.Store;
 using Mesh.Testing;
 using Mesh.Testing.Sidecars;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Npgsql;
-using Router.Api.State;
 
 namespace Router.Api.Tests.State;
 

@@ -1,4 +1,5 @@
 using Mesh.Contracts.Settings;
+using Mesh.Features.Tools.Servers;
 using Mesh.Mcp;
 using Mesh.Mcp.Connections;
 using Mesh.Mcp.Setup;
@@ -7,7 +8,6 @@ using Mesh.Testing.Tools;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
-using Router.Api.Features.Tools.Servers;
 
 namespace Router.Api.Tests.Tools;
 

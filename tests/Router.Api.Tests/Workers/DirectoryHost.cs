@@ -6,14 +6,14 @@ using Mesh.Pools.Experts;
 using Mesh.Pools.Memory;
 using Mesh.Pools.Replicas;
 using Mesh.Pools.Table;
+using Mesh.Store.Settings;
 using Mesh.Testing;
 using Mesh.Testing.Governance;
+using Mesh.Workers;
+using Mesh.Workers.Actors;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
-using Router.Api.Settings;
-using Router.Api.Workers;
-using Router.Api.Workers.Actors;
 
 namespace Router.Api.Tests.Workers;
 

@@ -1,7 +1,7 @@
 using Mesh.Contracts.Experts;
 using Mesh.Inference.Experts;
+using Mesh.Workers;
 using Microsoft.Extensions.Logging.Abstractions;
-using Router.Api.Workers;
 
 namespace Router.Api.Tests.Workers;
 

@@ -1,8 +1,8 @@
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
 using Mesh.Pools.Experts;
+using Mesh.Store.Settings;
 using Mesh.Testing;
-using Router.Api.Settings;
 
 namespace Router.Api.Tests.Workers;
 

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using Mesh.Contracts.Experts;
 using Mesh.Ensemble.Experts;
-using Router.Api.Workers;
+using Mesh.Workers;
 
 namespace Router.Api.Tests.Workers;
 

@@ -3,9 +3,9 @@ using Mesh.Ledger.Leases;
 using Mesh.Platform.Catalog;
 using Mesh.Testing;
 using Mesh.Testing.Governance;
+using Mesh.Workers;
 using Microsoft.Extensions.Logging.Testing;
 using Router.Api.Tests.Features.Governance;
-using Router.Api.Workers;
 
 namespace Router.Api.Tests.Workers;
 

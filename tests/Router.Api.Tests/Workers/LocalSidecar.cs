@@ -1,10 +1,10 @@
 using Mesh.Contracts;
 using Mesh.Contracts.Experts;
+using Mesh.Store.Settings;
+using Mesh.Workers;
+using Mesh.Workers.Actors;
+using Mesh.Workers.Gateways;
 using Microsoft.Extensions.Options;
-using Router.Api.Settings;
-using Router.Api.Workers;
-using Router.Api.Workers.Actors;
-using Router.Api.Workers.Gateways;
 
 namespace Router.Api.Tests.Workers;
 

@@ -1,5 +1,5 @@
 using Mesh.Contracts.Experts;
-using Router.Api.Workers;
+using Mesh.Workers;
 
 namespace Router.Api.Tests.Workers;
 

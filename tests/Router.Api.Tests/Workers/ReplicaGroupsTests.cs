@@ -1,11 +1,11 @@
 using System.Net;
 using System.Net.Http.Json;
 using Mesh.Contracts.Experts;
+using Mesh.Store.Settings;
 using Mesh.Testing;
 using Mesh.Testing.Governance;
 using Microsoft.Extensions.Options;
 using Router.Api.Admin;
-using Router.Api.Settings;
 
 namespace Router.Api.Tests.Workers;
 

@@ -3,10 +3,9 @@ using Mesh.Contracts.Requests;
 using Mesh.Ensemble;
 using Mesh.Ensemble.Experts;
 using Mesh.Inference.Experts;
+using Mesh.Workers;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
-using Router.Api.Http;
-using Router.Api.Workers;
 
 namespace Router.Api.Tests.Workers;
 

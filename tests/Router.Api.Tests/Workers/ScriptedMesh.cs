@@ -2,6 +2,7 @@ using System.Net.Http.Json;
 using System.Text.Json;
 using Mesh.Contracts.Experts;
 using Mesh.Ensemble.Gating;
+using Mesh.Features;
 using Mesh.Governance.Http;
 using Mesh.Governance.Members;
 using Mesh.Inference.Tokenizer;
@@ -13,7 +14,6 @@ using Mesh.Testing.Governance;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
-using Router.Api.Features;
 using Router.Api.Tests.Features.Governance;
 using SelfPrompt.Agent.Runs.Children;
 

@@ -2,9 +2,9 @@ using System.Net.Http.Json;
 using System.Text.Json;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Experiments.Priors;
+using Mesh.Workers;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
-using Router.Api.Workers;
 
 namespace Router.Api.Tests.Workers;
 

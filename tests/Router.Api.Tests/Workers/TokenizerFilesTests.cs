@@ -1,9 +1,9 @@
 using Mesh.Contracts.Experts;
 using Mesh.Inference.Tokenizer;
 using Mesh.Testing;
+using Mesh.Workers;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging.Testing;
-using Router.Api.Workers;
 
 namespace Router.Api.Tests.Workers;
 

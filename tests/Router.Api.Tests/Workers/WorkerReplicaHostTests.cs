@@ -3,10 +3,10 @@ using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Simulation.Experts;
+using Mesh.Store.Settings;
 using Mesh.Testing;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
-using Router.Api.Settings;
 
 namespace Router.Api.Tests.Workers;
 

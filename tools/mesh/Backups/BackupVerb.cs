@@ -1,8 +1,8 @@
 using System.CommandLine;
 using Mesh.Hosting.Backups;
 using Mesh.Hub.Progress;
+using Mesh.Store;
 using Mesh.Tool.Client;
-using Router.Api.State;
 
 namespace Mesh.Tool.Backups;
 

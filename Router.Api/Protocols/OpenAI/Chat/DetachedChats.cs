@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Mesh.Contracts.Requests;
+using Mesh.Features.Detached;
 using Microsoft.AspNetCore.Connections.Features;
 using Router.Api.Detached;
 using Router.Api.Http.OpenApi;

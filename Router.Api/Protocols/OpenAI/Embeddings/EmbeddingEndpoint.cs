@@ -2,6 +2,8 @@ using System.IO.Pipelines;
 using System.Numerics.Tensors;
 using System.Runtime.InteropServices;
 using System.Text.Json;
+using Mesh.Contracts.Requests;
+using Mesh.Features.Embeddings;
 using Mesh.Pools;
 using Router.Api.Http;
 using Router.Api.Http.Json;

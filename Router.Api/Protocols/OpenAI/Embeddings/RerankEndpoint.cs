@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using System.Text.Json;
 using Mesh.Chat.Text;
 using Mesh.Contracts.Requests;
+using Mesh.Features.Embeddings;
 using Mesh.Memory.Words;
 using Mesh.Pools;
 using Router.Api.Http;

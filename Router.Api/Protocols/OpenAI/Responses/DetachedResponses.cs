@@ -1,10 +1,12 @@
 using System.Text.Json.Nodes;
 using Mesh.Contracts.Requests;
+using Mesh.Features.Detached;
+using Mesh.Features.Responses;
 using Mesh.Serving.Requests;
+using Mesh.Store;
 using Router.Api.Detached;
 using Router.Api.Http.Json;
 using Router.Api.Http.Security;
-using Router.Api.State;
 
 namespace Router.Api.Protocols.OpenAI.Responses;
 

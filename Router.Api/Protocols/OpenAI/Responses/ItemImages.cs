@@ -3,7 +3,8 @@ using System.Runtime.InteropServices;
 using System.Text.Json;
 using Mesh.Chat.Turns;
 using Mesh.Contracts.Requests;
-using Router.Api.Protocols.Reading.Images;
+using Mesh.Features.Images;
+using Mesh.Features.Responses;
 
 namespace Router.Api.Protocols.OpenAI.Responses;
 

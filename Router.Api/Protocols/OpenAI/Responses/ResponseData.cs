@@ -1,8 +1,9 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json;
+using Mesh.Accounts.Keys;
+using Mesh.Features.Responses;
+using Mesh.Store;
 using Microsoft.Extensions.DependencyInjection.Extensions;
-using Router.Api.Http.Security;
-using Router.Api.State;
 
 namespace Router.Api.Protocols.OpenAI.Responses;
 

@@ -1,14 +1,15 @@
 using System.Text.Json;
 using Mesh.Contracts.Requests;
-using Router.Api.State;
+using Mesh.Features.Responses;
+using Mesh.Store;
 
 namespace Router.Api.Protocols.OpenAI.Responses;
 
 /// <summary>What a request goes on from: the responses before it, and the single items it names.</summary>
 internal sealed class ResponseHistory(IResponseStore store)
 {
-    private const int MostBefore = 128, MostReferences = 128, AtOnce = 8;
-    private const long MostCharacters = 4 << 20;
+    private const int MaxBefore = 128, MaxReferences = 128, AtOnce = 8;
+    private const long MaxCharacters = 4 << 20;
 
     /// <summary>The owner's response, or null. Notes stand in place of images that were evicted.</summary>
     /// <exception cref="ApiException">503: the store does not answer.</exception>
@@ -37,16 +38,16 @@ internal sealed class ResponseHistory(IResponseStore store)
         if (previous is null)
             return new([], []);
         var last = await FindAsync(previous, owner, cancellationToken) ?? throw Gone(previous);
-        if (last.Before.Count >= MostBefore)
+        if (last.Before.Count >= MaxBefore)
             throw ApiErrors.Invalid("previous_response_id",
-                $"Invalid 'previous_response_id': a conversation can have at most {MostBefore} responses. Send its items as 'input' instead.", "conversation_too_long");
+                $"Invalid 'previous_response_id': a conversation can have at most {MaxBefore} responses. Send its items as 'input' instead.", "conversation_too_long");
         var before = new StoredResponse[last.Before.Count];
         var characters = 0L;
         await Parallel.ForEachAsync(Enumerable.Range(0, before.Length), new ParallelOptions { MaxDegreeOfParallelism = AtOnce, CancellationToken = cancellationToken }, async (i, token) =>
         {
             before[i] = await FindAsync(last.Before[i], owner, token) ?? throw Gone(last.Before[i]);
-            if (Interlocked.Add(ref characters, Size(before[i])) > MostCharacters)
-                throw ApiErrors.Invalid("previous_response_id", $"Invalid 'previous_response_id': the conversation has more than {MostCharacters} characters. Send its items as 'input' instead.", "conversation_too_long");
+            if (Interlocked.Add(ref characters, Size(before[i])) > MaxCharacters)
+                throw ApiErrors.Invalid("previous_response_id", $"Invalid 'previous_response_id': the conversation has more than {MaxCharacters} characters. Send its items as 'input' instead.", "conversation_too_long");
         });
         string[] ids = [.. last.Before, previous];
         return new(ids, [.. before.Append(last).SelectMany((response, r) => response.Input.Concat(response.Output)
@@ -71,8 +72,8 @@ internal sealed class ResponseHistory(IResponseStore store)
             StoredResponse? holder = null;
             if (ItemIds.TryResponseOf(item.Id!, out var response) && !known.TryGetValue(response, out holder))
             {
-                if (known.Count == MostReferences)
-                    throw ApiErrors.Invalid($"input[{index}]", $"Invalid 'input': it refers to items of more than {MostReferences} responses.", "array_above_max_length");
+                if (known.Count == MaxReferences)
+                    throw ApiErrors.Invalid($"input[{index}]", $"Invalid 'input': it refers to items of more than {MaxReferences} responses.", "array_above_max_length");
                 known[response] = holder = await FindAsync(response, owner, cancellationToken);
             }
             var (place, found) = holder?.Input.Concat(holder.Output).Index().FirstOrDefault(i => i.Item.GetProperty("id").ValueEquals(item.Id)) ?? default;

@@ -2,9 +2,10 @@ using System.Text.Json;
 using Mesh.Chat.Turns;
 using Mesh.Contracts.Images;
 using Mesh.Contracts.Requests;
+using Mesh.Features.Images;
+using Mesh.Features.Responses;
+using Mesh.Store;
 using Router.Api.Http;
-using Router.Api.Protocols.Reading.Images;
-using Router.Api.State;
 
 namespace Router.Api.Protocols.OpenAI.Responses;
 

@@ -1,7 +1,6 @@
 using System.Text.Json;
 using Mesh.Contracts.Requests;
 using Mesh.Serving.Answers;
-using Router.Api.Http;
 using Router.Api.Http.Json;
 using Router.Api.Protocols.Writing;
 

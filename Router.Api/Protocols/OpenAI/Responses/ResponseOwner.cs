@@ -1,3 +1,4 @@
+using Mesh.Features.Responses;
 using Mesh.Platform.Keys;
 using Router.Api.Http.Security;
 

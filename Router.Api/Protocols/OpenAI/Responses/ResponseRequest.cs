@@ -3,8 +3,6 @@ using Mesh.Chat;
 using Mesh.Chat.Thoughts;
 using Mesh.Chat.Turns;
 using Mesh.Contracts.Requests;
-using Mesh.Grammar.Machine;
-using Mesh.Grammar.Rules;
 using Mesh.Serving.Hosted;
 using Mesh.Serving.Requests;
 using Router.Api.Protocols.Reading;

@@ -4,15 +4,17 @@ using System.Text.Json;
 using Mesh.Contracts.Images;
 using Mesh.Contracts.Requests;
 using Mesh.Ensemble.TokenLoop;
+using Mesh.Features;
+using Mesh.Features.Detached;
+using Mesh.Features.Images;
+using Mesh.Features.Responses;
 using Mesh.Serving.Answers;
+using Mesh.Store;
 using Router.Api.Detached;
-using Router.Api.Http;
 using Router.Api.Http.Errors;
 using Router.Api.Http.Json;
 using Router.Api.Http.Sending;
-using Router.Api.Protocols.Reading.Images;
 using Router.Api.Protocols.Writing;
-using Router.Api.State;
 
 namespace Router.Api.Protocols.OpenAI.Responses;
 
@@ -112,7 +114,7 @@ internal sealed partial class ResponsesFormat(
         {
             var images = await ResponseImages.CollectAsync(input, allowance, cancellationToken);
             // A stored copy of a memory would outlive its deletion.
-            var response = new StoredResponse(owner.Name, before, _input, WithoutNote(MemoryHeaders.Note, () => ToElement(json => Write(json, completion, isOver: true))))
+            var response = new StoredResponse(owner.Name, before, _input, WithoutNote(MemoryNotes.Used, () => ToElement(json => Write(json, completion, isOver: true))))
             {
                 KeyFingerprint = owner.Caller.Fingerprint,
                 Images = images.Count > 0 ? images.ConvertAll(image => image.Place) : null,

@@ -1,18 +1,19 @@
 using System.Globalization;
 using System.Text.Json;
 using Mesh.Contracts.Requests;
+using Mesh.Features.Images;
+using Mesh.Features.Responses;
+using Mesh.Store;
 using Router.Api.Http;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
-using Router.Api.Protocols.Reading.Images;
-using Router.Api.State;
 
 namespace Router.Api.Protocols.OpenAI.Responses;
 
 /// <summary>What was kept: <c>GET</c> and <c>DELETE /v1/responses/{id}</c>, its <c>input_items</c>, and <c>cancel</c>.</summary>
 internal static class StoredResponseEndpoints
 {
-    private const int DefaultLimit = 20, MostItems = 100;   // OpenAI's
+    private const int DefaultLimit = 20, MaxItems = 100;   // OpenAI's
 
     public static void MapStoredResponses(this IEndpointRouteBuilder app)
     {
@@ -68,8 +69,8 @@ internal static class StoredResponseEndpoints
     {
         var query = context.Request.Query;
         var limit = DefaultLimit;
-        if (query["limit"] is { Count: > 0 } asked && (!int.TryParse(asked, NumberStyles.None, CultureInfo.InvariantCulture, out limit) || limit is < 1 or > MostItems))
-            throw ApiErrors.Invalid("limit", $"Invalid 'limit': expected 1 to {MostItems}.");
+        if (query["limit"] is { Count: > 0 } asked && (!int.TryParse(asked, NumberStyles.None, CultureInfo.InvariantCulture, out limit) || limit is < 1 or > MaxItems))
+            throw ApiErrors.Invalid("limit", $"Invalid 'limit': expected 1 to {MaxItems}.");
         if (query["order"] is { Count: > 0 } order && order != "asc" && order != "desc")
             throw ApiErrors.Invalid("order", "Invalid value for 'order'. Supported values are: 'asc' and 'desc'.");
         var stored = await FindAsync(context, id, history);

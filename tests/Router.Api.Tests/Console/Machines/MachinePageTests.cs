@@ -1,10 +1,10 @@
 using Mesh.Contracts.Experts;
+using Mesh.Features.Audits;
 using Mesh.Governance.Http.Joining;
 using Mesh.Governance.Members;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Playwright;
-using Router.Api.Features.Audits;
 using Router.Api.Tests.Admin;
 using Router.Api.Tests.Console.Governance;
 using static Microsoft.Playwright.Assertions;
@@ -43,7 +43,7 @@ public sealed class MachinePageTests : GovernanceTest
         await Router.JoinAsync(
             new("sam.small", "alpha"), new("sam.large") { State = ExpertState.Unreachable, Reason = "It does not answer." }, new("attic", IsOwn: true) { IsAway = true });
         Router.Experts["sam.small"].Load.AddTokens(7);
-        Router.Services.GetRequiredService<AuditBook>().Add(ExpertId.Parse("sam.small"), [new(0)], new(1, 1, 1, 1));
+        Router.Services.GetRequiredService<AuditStore>().Add(ExpertId.Parse("sam.small"), [new(0)], new(1, 1, 1, 1));
         _machines.Joined = [new("sam", false, ["sam.small", "sam.large"], "worker-1", "worker-2"), new("attic", true, ["attic"])];
         var page = await ShowAsync(await OpenAsync());
         await Expect(Row(page, "sam").Locator("th, td")).ToHaveTextAsync(

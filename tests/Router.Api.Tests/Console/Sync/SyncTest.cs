@@ -1,10 +1,10 @@
 using System.Text.Json;
+using Mesh.Features.Chats.Storage;
 using Mesh.Platform.Keys;
+using Mesh.Store;
 using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Playwright;
-using Router.Api.Features.Chats.Storage;
-using Router.Api.State;
 using static Microsoft.Playwright.Assertions;
 
 namespace Router.Api.Tests.Console.Sync;

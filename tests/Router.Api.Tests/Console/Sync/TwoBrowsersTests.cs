@@ -1,7 +1,7 @@
+using Mesh.Store;
 using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Playwright;
-using Router.Api.State;
 using Router.Api.Tests.Detached;
 using static Microsoft.Playwright.Assertions;
 

@@ -78,7 +78,7 @@ public sealed class DocumentTests(Browser browser, NetworkRouter network) : Text
         var page = await OpenAsync();
         foreach (var file in new[] { "blocks.js", "pdf.js" })
         {
-            var plain = PathOf($"../../../../Router.Api/Console/Plain/{file}");
+            var plain = PathOf($"../../../../libs/Mesh.Console/Plain/{file}");
             await page.RouteAsync($"**/console/*/{file}", route => route.FulfillAsync(new() { Path = plain }));
         }
         await page.ReloadAsync();

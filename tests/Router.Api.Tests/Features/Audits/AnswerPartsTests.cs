@@ -1,11 +1,11 @@
 using Mesh.Contracts.Experts;
 using Mesh.Ensemble.Experts;
+using Mesh.Features.Audits;
 using Mesh.Testing;
+using Mesh.Workers;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
-using Router.Api.Features.Audits;
 using Router.Api.Tests.Workers;
-using Router.Api.Workers;
 
 namespace Router.Api.Tests.Features.Audits;
 

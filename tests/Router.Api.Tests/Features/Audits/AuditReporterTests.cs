@@ -1,20 +1,20 @@
 using System.Net;
 using System.Net.Http.Json;
+using Mesh.Features.Apps;
+using Mesh.Features.Audits;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Configurations;
 using Mesh.Governance.Members;
 using Mesh.Governance.State;
 using Mesh.Ledger.Entries;
 using Mesh.Ledger.Signing;
+using Mesh.Store.Settings;
 using Mesh.Testing;
 using Mesh.Testing.Governance;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 using Microsoft.Extensions.Time.Testing;
-using Router.Api.Features.Audits;
-using Router.Api.Http.Apps;
-using Router.Api.Settings;
 
 namespace Router.Api.Tests.Features.Audits;
 
@@ -92,7 +92,7 @@ public sealed class AuditReporterTests : IDisposable
         _time.Advance(TimeSpan.FromSeconds(1));
         var (node, options) = (new FakeNode { Key = _key, Configuration = _ledger.State.Configuration }, Options.Create(new FieldprintOptions()));
         var settings = new ConfigurationBuilder().AddInMemoryCollection([new("Mesh:Data", _data.Path)]).Build();
-        using var book = new AuditBook(settings, node, options, _time, NullLogger<AuditBook>.Instance);
+        using var book = new AuditStore(settings, node, options, _time, NullLogger<AuditStore>.Instance);
         using var apps = new MeshApps(new(_ledger, disposeHandler: false));
         using var reporter = new AuditReporter(book, node, apps, options, Options.Create(new RegistryOptions()), _time, NullLogger<AuditReporter>.Instance);
         var told = reporter.ReportAsync("a receipt");

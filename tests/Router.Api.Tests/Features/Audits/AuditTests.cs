@@ -2,15 +2,15 @@ using System.Net.Http.Json;
 using System.Text.Json;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
+using Mesh.Features.Audits;
 using Mesh.Fieldprint.Audits;
 using Mesh.Platform.Keys;
+using Mesh.Store;
 using Mesh.Testing;
 using Mesh.Testing.Models;
 using Mesh.Testing.Tools;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using Router.Api.Features.Audits;
-using Router.Api.State;
 
 namespace Router.Api.Tests.Features.Audits;
 

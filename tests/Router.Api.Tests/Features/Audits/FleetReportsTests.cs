@@ -2,20 +2,20 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Http.Json;
 using Mesh.Contracts.Experts;
+using Mesh.Features.Apps;
+using Mesh.Features.Audits;
 using Mesh.Fieldprint.Records;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Configurations;
 using Mesh.Governance.Members;
 using Mesh.Ledger.Signing;
+using Mesh.Store.Settings;
 using Mesh.Testing;
 using Mesh.Testing.Governance;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 using Microsoft.Extensions.Time.Testing;
-using Router.Api.Features.Audits;
-using Router.Api.Http.Apps;
-using Router.Api.Settings;
 
 namespace Router.Api.Tests.Features.Audits;
 
@@ -26,7 +26,7 @@ public sealed class FleetReportsTests : IDisposable
     private readonly TemporaryFolder _data = new();
     private readonly FakeTimeProvider _time = new();
     private readonly StandIn _governance = new();
-    private readonly AuditBook _book;
+    private readonly AuditStore _book;
     private readonly MeshApps _apps;
     private readonly AuditReporter _reporter;
 
@@ -36,7 +36,7 @@ public sealed class FleetReportsTests : IDisposable
         var node = new FakeNode { Key = Key, Fleet = fleet, Configuration = new() { Mesh = "lab", Version = 1, Fleets = [fleet] } };
         var settings = new ConfigurationBuilder().AddInMemoryCollection([new("Mesh:Data", _data.Path), new("Mesh:Fleet:KeyFile", "routers.key")]).Build();
         var options = Options.Create(new FieldprintOptions());
-        _book = new(settings, node, options, _time, NullLogger<AuditBook>.Instance);
+        _book = new(settings, node, options, _time, NullLogger<AuditStore>.Instance);
         _apps = new(new(_governance, disposeHandler: false));
         _reporter = new(_book, node, _apps, options, Options.Create(new RegistryOptions { OwnWorkers = false }), _time, NullLogger<AuditReporter>.Instance);
     }

@@ -1,8 +1,8 @@
 using Mesh.Contracts.Experts;
+using Mesh.Features.Audits;
 using Mesh.Pools.Memory;
 using Mesh.Testing;
 using Microsoft.Extensions.Options;
-using Router.Api.Features.Audits;
 using Router.Api.Tests.Workers;
 
 namespace Router.Api.Tests.Features.Audits;

@@ -5,6 +5,8 @@ using System.Text.Json;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Labels;
 using Mesh.Ensemble.Experts;
+using Mesh.Features.Apps;
+using Mesh.Features.Audits;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Http;
 using Mesh.Governance.Members;
@@ -17,15 +19,13 @@ using Mesh.Templates.Syntax;
 using Mesh.Testing;
 using Mesh.Testing.Governance;
 using Mesh.Tunnels;
+using Mesh.Workers.Actors;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
-using Router.Api.Features.Audits;
-using Router.Api.Http.Apps;
 using Router.Api.Tests.Features.Governance;
 using Router.Api.Tests.Features.Memory;
 using Router.Api.Tests.Workers;
-using Router.Api.Workers.Actors;
 
 namespace Router.Api.Tests.Features.Audits;
 
@@ -45,7 +45,7 @@ internal sealed class ReplicatedMesh : HttpMessageHandler, ILogger<Auditor>, IAs
     public HttpClient Client { get; private set; } = null!;
 
     public IServiceProvider Services => _router.Services;
-    public AuditBook Book => _router.Services.GetRequiredService<AuditBook>();
+    public AuditStore Book => _router.Services.GetRequiredService<AuditStore>();
 
     public ExpertDirectory Directory => _router.Services.GetRequiredService<ExpertDirectory>();
 

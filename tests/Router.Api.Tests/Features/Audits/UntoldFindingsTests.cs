@@ -1,6 +1,6 @@
 using Mesh.Contracts.Experts;
+using Mesh.Features.Audits;
 using Mesh.Governance.Acts;
-using Router.Api.Features.Audits;
 
 namespace Router.Api.Tests.Features.Audits;
 

@@ -1,8 +1,8 @@
 using System.Text;
+using Mesh.Features.Chats;
 using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using Router.Api.Features.Chats;
 using Router.Api.Tests.Features.Usage;
 
 namespace Router.Api.Tests.Features.Chats;

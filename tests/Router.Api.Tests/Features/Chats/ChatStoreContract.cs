@@ -1,10 +1,10 @@
 using System.Net.Http.Json;
 using System.Text.Json;
+using Mesh.Features.Chats;
+using Mesh.Features.Chats.Storage;
+using Mesh.Store;
 using Mesh.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
-using Router.Api.Features.Chats;
-using Router.Api.Features.Chats.Storage;
-using Router.Api.State;
 using Router.Api.Tests.State;
 
 namespace Router.Api.Tests.Features.Chats;

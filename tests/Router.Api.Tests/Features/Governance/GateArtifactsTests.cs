@@ -1,10 +1,10 @@
 using System.Text;
 using Mesh.Ensemble.Routing;
+using Mesh.Features;
+using Mesh.Features.Governance.Routing;
 using Mesh.Testing;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
-using Router.Api.Features;
-using Router.Api.Features.Governance.Routing;
 
 namespace Router.Api.Tests.Features.Governance;
 

@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using Mesh.Ensemble.Gating;
+using Mesh.Features;
 using Mesh.Testing;
-using Router.Api.Features;
 
 namespace Router.Api.Tests.Features.Governance;
 

@@ -1,7 +1,7 @@
 using System.Net;
 using Mesh.Platform.Keys;
 using Microsoft.AspNetCore.Http;
-using Router.Api.Features.Governance.Forwarding;
+using Router.Api.Features.Governance;
 using Router.Api.Http;
 using Router.Api.Http.Security;
 

@@ -1,12 +1,12 @@
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Labels;
+using Mesh.Features.Governance.Canary;
 using Mesh.Governance.Canaries;
 using Mesh.Governance.Configurations;
 using Mesh.Governance.Http;
 using Mesh.Learning;
 using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
-using Router.Api.Features.Governance.Canary;
 using Router.Api.Tests.Features.Labels;
 using Router.Api.Tests.Features.Memory;
 

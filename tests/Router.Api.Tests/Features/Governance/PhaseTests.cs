@@ -2,11 +2,11 @@ using Mesh.Contracts.Experts;
 using Mesh.Ensemble;
 using Mesh.Ensemble.Experts;
 using Mesh.Ensemble.Routing;
+using Mesh.Features;
+using Mesh.Features.Governance.Routing;
 using Mesh.Simulation.Experts;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging.Abstractions;
-using Router.Api.Features;
-using Router.Api.Features.Governance.Routing;
 
 namespace Router.Api.Tests.Features.Governance;
 

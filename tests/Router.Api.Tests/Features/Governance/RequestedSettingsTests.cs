@@ -1,10 +1,10 @@
 using System.Net.Http.Json;
 using Mesh.Ensemble;
+using Mesh.Features;
+using Mesh.Features.Governance.Routing;
 using Mesh.Sampling;
 using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
-using Router.Api.Features;
-using Router.Api.Features.Governance.Routing;
 
 namespace Router.Api.Tests.Features.Governance;
 

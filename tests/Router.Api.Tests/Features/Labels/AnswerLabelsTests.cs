@@ -1,8 +1,8 @@
 using Mesh.Contracts.Labels;
+using Mesh.Features.Labels;
 using Mesh.Testing;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging.Abstractions;
-using Router.Api.Features.Labels;
 
 namespace Router.Api.Tests.Features.Labels;
 
@@ -17,7 +17,7 @@ public sealed class AnswerLabelsTests : IDisposable
     {
         var labels = Open(null);
         Assert.True(labels.Quarantine(Key(-1), "It is a trap."));
-        for (var i = 0; i <= AnswerLabels.MostAnswers; i++)
+        for (var i = 0; i <= AnswerLabels.MaxAnswers; i++)
             labels.Remember($"chatcmpl-{i}", [Key(i)], new(Label.External));
         Assert.Null(labels.Find(Key(0)));
         Assert.Null(labels.Of("chatcmpl-0"));
@@ -32,7 +32,7 @@ public sealed class AnswerLabelsTests : IDisposable
         Open(_data.Path).Quarantine(Key(-1), "It is a trap.");
         for (var round = 0; round < 3; round++)
         {
-            const int Full = AnswerLabels.MostAnswers + AnswerLabels.MostQuarantined;
+            const int Full = AnswerLabels.MaxAnswers + AnswerLabels.MaxQuarantined;
             var lines = Enumerable.Range(0, Full).Select(i => $$"""{"completion":"chatcmpl-{{round}}-{{i}}","keys":["{{Key(i)}}"],"label":"external"}""");
             System.IO.File.AppendAllLines(File, lines.Append("{\"comple"));
             Open(_data.Path).Remember($"chatcmpl-{round}", [Key(-2)], new(Label.External));

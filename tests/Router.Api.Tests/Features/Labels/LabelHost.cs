@@ -1,10 +1,10 @@
 using System.Net;
 using System.Net.Http.Json;
 using System.Text.Json;
+using Mesh.Features.Apps;
+using Mesh.Features.Labels;
 using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
-using Router.Api.Features.Labels;
-using Router.Api.Http.Apps;
 
 namespace Router.Api.Tests.Features.Labels;
 

@@ -1,11 +1,10 @@
 using System.Text.Json;
 using Mesh.Learning.Evaluation;
 using Mesh.Platform.Keys;
+using Mesh.Store;
 using Mesh.Testing;
-using Mesh.Tool;
 using Mesh.Tool.Learning;
 using Mesh.Tool.Tests.Governance;
-using Router.Api.State;
 
 namespace Router.Api.Tests.Features.Learning;
 

@@ -2,10 +2,10 @@ using System.Net.Http.Json;
 using System.Text.Json;
 using Mesh.Learning.Evaluation;
 using Mesh.Learning.Lessons;
+using Mesh.Store;
 using Mesh.Testing;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
-using Router.Api.State;
 
 namespace Router.Api.Tests.Features.Learning;
 

@@ -1,8 +1,8 @@
+using Mesh.Features.Learning.Storage;
 using Mesh.Learning.Choices;
+using Mesh.Store;
 using Mesh.Testing;
 using Mesh.Testing.Sidecars;
-using Router.Api.Features.Learning.Storage;
-using Router.Api.State;
 using Router.Api.Tests.Workers.Sidecars;
 
 namespace Router.Api.Tests.Features.Learning;
@@ -19,10 +19,10 @@ public abstract class LearningStoreContract : StateStoreTest
     {
         Skip.If(Missing is not null, Missing);
         var store = Store("one");
-        Assert.True(await store.TryWriteAsync("key", LessonIndex.Empty, (await store.ReadAsync<LessonIndex>("key", default)).Tag, default));
-        Assert.False(await store.TryWriteAsync("key", LessonIndex.Empty, "", default));
+        Assert.True(await store.TryWriteAsync("key", TrainingIndex.Empty, (await store.ReadAsync<TrainingIndex>("key", default)).Tag, default));
+        Assert.False(await store.TryWriteAsync("key", TrainingIndex.Empty, "", default));
 
-        var decision = LessonBookTests.LessonOf("a").Decision;
+        var decision = TrainingSetTests.LessonOf("a").Decision;
         await store.PutAsync([KeyValuePair.Create("d1", decision), KeyValuePair.Create("d2", decision)], TimeSpan.FromHours(1), default);
         Assert.Equal(decision.Parts, (await Store("one").ReadAsync<Decision>("d2", default)).Value!.Parts);
 
@@ -30,10 +30,10 @@ public abstract class LearningStoreContract : StateStoreTest
         await Eventually.HoldsAsync(async () => this is LearningStoreInMemoryTests || (await store.ReadAsync<Decision>("d3", default)).Value is null);
 
         var time = TimeProvider.System;
-        using LessonBook first = new(Store("one"), time), second = new(Store("one"), time), stranger = new(Store("other"), time);
+        using TrainingSet first = new(Store("one"), time), second = new(Store("one"), time), stranger = new(Store("other"), time);
         // The same answers, so the same pages.
         await Task.WhenAll(new[] { first, second }.SelectMany(
-            (book, i) => Enumerable.Range(0, 8).Select(n => book.AddAsync(LessonBookTests.LessonOf($"a{n % 4}", $"p{i}-{n}"), false, default))));
+            (book, i) => Enumerable.Range(0, 8).Select(n => book.AddAsync(TrainingSetTests.LessonOf($"a{n % 4}", $"p{i}-{n}"), false, default))));
         foreach (var book in new[] { first, second, stranger })
             await book.RefreshAsync(whole: false, default);
         Assert.Equal((16, 0), (first.Lessons.Count, stranger.Lessons.Count));

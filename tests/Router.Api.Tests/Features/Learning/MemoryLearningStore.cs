@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Router.Api.State;
+using Mesh.Store;
 
 namespace Router.Api.Tests.Features.Learning;
 

@@ -2,11 +2,11 @@ using System.Runtime.InteropServices;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Mesh.Ensemble.Gating;
+using Mesh.Features.Learning.Storage;
 using Mesh.Learning.Evaluation;
 using Mesh.Learning.Questions;
 using Mesh.Learning.Regression;
 using Mesh.Testing;
-using Router.Api.Features.Learning.Storage;
 
 namespace Router.Api.Tests.Features.Learning;
 
@@ -18,7 +18,7 @@ public sealed class SixthFormatTests
     [Fact]
     public async Task Ratings_of_format_3_give_the_bonuses_that_their_release_gave_also_where_the_question_has_a_state()
     {
-        using var book = new LessonBook(await ReleasedAsync(), TimeProvider.System);
+        using var book = new TrainingSet(await ReleasedAsync(), TimeProvider.System);
         await book.RefreshAsync(whole: true, default);
         Assert.Equal(9, book.Lessons.Count);
         var model = RegressionModel.Of(book.Lessons);
@@ -35,10 +35,10 @@ public sealed class SixthFormatTests
     public async Task An_old_page_is_of_format_6_while_it_holds_a_state()
     {
         var store = await ReleasedAsync();
-        using var book = new LessonBook(store, TimeProvider.System);
+        using var book = new TrainingSet(store, TimeProvider.System);
         await book.RefreshAsync(whole: true, default);
         var old = book.Lessons[0];
-        var key = $"lessons-{LessonPage.NumberOf(old.Answer)}";
+        var key = $"lessons-{TrainingPage.NumberOf(old.Answer)}";
         var added = old with { Person = "ann", Decision = old.Decision with { Question = old.Decision.Question with { State = State } } };
         var before = JsonNode.Parse(store.Values[key]);
 

@@ -1,4 +1,4 @@
-using Router.Api.State;
+using Mesh.Store;
 using Router.Api.Tests.Features.Learning;
 
 namespace Router.Api.Tests.Features.Memory;

@@ -1,8 +1,8 @@
 using System.Net.Http.Json;
 using System.Text.Json.Nodes;
+using Mesh.Features.Memory.Storage;
+using Mesh.Store;
 using Microsoft.Extensions.DependencyInjection;
-using Router.Api.Features.Memory.Storage;
-using Router.Api.State;
 
 namespace Router.Api.Tests.Features.Memory;
 

@@ -1,14 +1,14 @@
 using System.Net.Http.Json;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Labels;
+using Mesh.Features;
+using Mesh.Features.Memory.Recall;
 using Mesh.Platform.Keys;
 using Mesh.Testing;
 using Mesh.Testing.Tools;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
-using Router.Api.Features;
-using Router.Api.Features.Memory.Recall;
 using Router.Api.Tests.Doors;
 using Router.Api.Tests.Features.Audits;
 using Router.Api.Tests.Features.Governance;

@@ -1,6 +1,6 @@
 using System.Net.Http.Json;
+using Mesh.Store;
 using Mesh.Testing;
-using Router.Api.State;
 using static Router.Api.Tests.Features.Memory.MemoryCalls;
 
 namespace Router.Api.Tests.Features.Memory;
@@ -32,7 +32,7 @@ public sealed class MemoryStorageTests
         await using var router = await StartAsync(_store);
         await router.Client.RememberAsync();
         Assert.True(await router.Client.ChatAsync() is { Used: not null, Warning: null });
-        _store.State.Before = (_, _) => throw new Router.Api.State.StateStoreException("It is down.");
+        _store.State.Before = (_, _) => throw new Mesh.Store.StateStoreException("It is down.");
         Assert.True(await router.Client.ChatAsync() is { Used: null, Warning: "ignored: memories" });
         Assert.Null((await router.Client.ChatAsync("Why is the sky blue?")).Warning);
     }

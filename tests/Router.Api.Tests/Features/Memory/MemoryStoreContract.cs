@@ -1,6 +1,6 @@
+using Mesh.Features.Memory.Storage;
+using Mesh.Store;
 using Mesh.Testing.Sidecars;
-using Router.Api.Features.Memory.Storage;
-using Router.Api.State;
 using Router.Api.Tests.Workers.Sidecars;
 using static Router.Api.Tests.Features.Memory.MemoryCalls;
 

@@ -1,7 +1,7 @@
+using Mesh.Features.Requests;
 using Mesh.Testing;
 using Mesh.Testing.Servers;
 using Microsoft.Extensions.DependencyInjection;
-using Router.Api.Features.Requests;
 using Router.Api.Tests.Servers;
 
 namespace Router.Api.Tests.Features.Memory;

@@ -1,7 +1,7 @@
 using Mesh.Contracts.Labels;
+using Mesh.Features;
 using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
-using Router.Api.Features;
 using static Router.Api.Tests.Features.Memory.MemoryCalls;
 
 namespace Router.Api.Tests.Features.Memory;

@@ -6,12 +6,12 @@ using Mesh.Governance.Http.Hosting;
 using Mesh.Governance.Members;
 using Mesh.Ledger.Signing;
 using Mesh.Platform.Keys;
+using Mesh.Store;
 using Mesh.Testing;
 using Mesh.Testing.Governance;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Router.Api.Http.Security;
-using Router.Api.State;
 
 namespace Router.Api.Tests.Features.Owner;
 

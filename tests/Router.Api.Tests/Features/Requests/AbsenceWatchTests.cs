@@ -1,8 +1,8 @@
 using Mesh.Contracts.Experts;
 using Mesh.Ensemble.Experts;
+using Mesh.Features.Requests.Measuring;
 using Mesh.Simulation.Experts;
 using Microsoft.Extensions.Time.Testing;
-using Router.Api.Features.Requests.Measuring;
 
 namespace Router.Api.Tests.Features.Requests;
 

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Mesh.Contracts.Observations;
+using Mesh.Features.Requests.Observing;
 using Mesh.Testing;
-using Router.Api.Features.Requests.Observing;
 
 namespace Router.Api.Tests.Features.Requests;
 

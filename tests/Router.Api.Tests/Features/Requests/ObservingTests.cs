@@ -1,16 +1,17 @@
+using Mesh.Accounts.Keys;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Observations;
+using Mesh.Features.Requests.Measuring;
+using Mesh.Features.Requests.Observing;
+using Mesh.Features.Requests.Storage;
 using Mesh.Serving.Answers;
+using Mesh.Store.Settings;
 using Mesh.Testing.Governance;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 using Microsoft.Extensions.Time.Testing;
-using Router.Api.Features.Requests.Measuring;
-using Router.Api.Features.Requests.Observing;
-using Router.Api.Features.Requests.Storage;
 using Router.Api.Http.Security;
-using Router.Api.Settings;
 
 namespace Router.Api.Tests.Features.Requests;
 

@@ -1,6 +1,6 @@
+using Mesh.Features.Requests.Measuring;
 using Mesh.Pools.Metering;
 using Microsoft.Extensions.Time.Testing;
-using Router.Api.Features.Requests.Measuring;
 
 namespace Router.Api.Tests.Features.Requests;
 

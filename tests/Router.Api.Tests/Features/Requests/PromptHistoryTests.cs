@@ -1,9 +1,9 @@
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Records;
+using Mesh.Features.Requests.Measuring;
 using Mesh.Serving.Requests;
 using Mesh.Templates;
 using Microsoft.Extensions.Time.Testing;
-using Router.Api.Features.Requests.Measuring;
 
 namespace Router.Api.Tests.Features.Requests;
 

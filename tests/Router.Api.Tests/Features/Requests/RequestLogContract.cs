@@ -1,9 +1,9 @@
 using System.Text.Json;
 using Mesh.Contracts.Records;
+using Mesh.Features.Requests;
+using Mesh.Features.Requests.Storage;
 using Mesh.Testing;
 using Microsoft.Extensions.Time.Testing;
-using Router.Api.Features.Requests;
-using Router.Api.Features.Requests.Storage;
 
 namespace Router.Api.Tests.Features.Requests;
 

@@ -1,10 +1,10 @@
 using System.Text.Json;
 using Mesh.Contracts.Records;
+using Mesh.Features.Requests;
+using Mesh.Features.Requests.Storage;
+using Mesh.Store;
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.Logging.Testing;
-using Router.Api.Features.Requests;
-using Router.Api.Features.Requests.Storage;
-using Router.Api.State;
 
 namespace Router.Api.Tests.Features.Requests;
 

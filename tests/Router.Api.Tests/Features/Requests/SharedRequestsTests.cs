@@ -1,8 +1,8 @@
 using Mesh.Contracts.Requests;
+using Mesh.Features.Requests.Storage;
+using Mesh.Store;
 using Mesh.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
-using Router.Api.Features.Requests.Storage;
-using Router.Api.State;
 using Router.Api.Tests.State;
 
 namespace Router.Api.Tests.Features.Requests;

@@ -1,9 +1,9 @@
+using Mesh.Accounts.SignIn;
 using Mesh.Contracts.Settings;
 using Microsoft.AspNetCore.DataProtection;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Router.Api.Http.Security;
-using Router.Api.Settings;
 
 namespace Router.Api.Tests.Features.SignIn;
 

@@ -1,11 +1,11 @@
 using System.Net.Http.Json;
+using Mesh.Store;
 using Mesh.Testing;
 using Mesh.Testing.Npm;
 using Mesh.Testing.Sidecars;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Playwright;
-using Router.Api.State;
 using Router.Api.Tests.Features.Learning;
 
 namespace Router.Api.Tests.Features.SignIn;

@@ -1,13 +1,13 @@
 using Mesh.Contracts.Labels;
 using Mesh.Contracts.Requests;
+using Mesh.Features.Tools.Calls;
 using Mesh.Platform.Keys;
 using Mesh.Serving.Hosted;
+using Mesh.Store;
 using Mesh.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
-using Router.Api.Features.Tools.Calls;
 using Router.Api.Http.Security;
-using Router.Api.State;
 using Router.Api.Tests.State;
 
 namespace Router.Api.Tests.Features.Tools;

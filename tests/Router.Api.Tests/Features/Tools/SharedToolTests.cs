@@ -1,10 +1,10 @@
+using Mesh.Features.Tools;
+using Mesh.Features.Tools.Servers;
 using Mesh.Mcp;
 using Mesh.Mcp.Connections;
 using Mesh.Testing;
 using Mesh.Testing.Tools;
 using Microsoft.Extensions.DependencyInjection;
-using Router.Api.Features.Tools;
-using Router.Api.Features.Tools.Servers;
 using Router.Api.Tests.State;
 
 namespace Router.Api.Tests.Features.Tools;

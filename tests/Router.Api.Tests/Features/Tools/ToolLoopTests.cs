@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
 using Mesh.Contracts.Requests;
+using Mesh.Features.Tools.Loop;
 using Mesh.Testing;
-using Router.Api.Features.Tools.Loop;
 using static Router.Api.Tests.Features.Tools.ToolMesh;
 
 namespace Router.Api.Tests.Features.Tools;

@@ -8,9 +8,9 @@ using Mesh.Ensemble.TokenLoop;
 using Mesh.Platform.Keys;
 using Mesh.Testing;
 using Mesh.Testing.Tools;
+using Mesh.Workers;
 using Microsoft.Extensions.DependencyInjection;
 using Router.Api.Tests.Servers;
-using Router.Api.Workers;
 
 namespace Router.Api.Tests.Features.Tools;
 

@@ -1,10 +1,10 @@
+using Mesh.Features.Tools.Loop;
+using Mesh.Features.Tools.Servers;
 using Mesh.Governance.Configurations;
 using Mesh.Governance.Operations;
 using Mesh.Mcp;
 using Mesh.Mcp.Setup;
 using Microsoft.Extensions.DependencyInjection;
-using Router.Api.Features.Tools.Loop;
-using Router.Api.Features.Tools.Servers;
 using Router.Api.Tests.Commands;
 using static Router.Api.Tests.Features.Tools.ToolMesh;
 

@@ -1,10 +1,11 @@
 using System.ClientModel;
+using Mesh.Accounts.Limits;
+using Mesh.Accounts.Usage;
 using Mesh.Contracts.Requests;
 using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using OpenAI;
 using OpenAI.Chat;
-using Router.Api.Features.Usage;
 using Router.Api.Http.Security;
 using static Router.Api.Tests.Features.Usage.KeyCalls;
 
@@ -202,5 +203,5 @@ public sealed class BudgetTests(LimitedRouter router) : IClassFixture<LimitedRou
     }
 
     [Theory, InlineData(0.2, "1s"), InlineData(360, "6m0s"), InlineData(7205, "2h0m5s")]
-    public void Durations_are_written_as_OpenAI_does(double seconds, string text) => Assert.Equal(text, LimitHeaders.Duration(TimeSpan.FromSeconds(seconds)));
+    public void Durations_are_written_as_OpenAI_does(double seconds, string text) => Assert.Equal(text, GoDuration.Of(TimeSpan.FromSeconds(seconds)));
 }

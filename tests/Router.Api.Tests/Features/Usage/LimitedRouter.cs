@@ -1,10 +1,11 @@
 using System.Text;
 using System.Text.Json;
+using Mesh.Accounts.Keys;
+using Mesh.Accounts.Usage.Storage;
 using Mesh.Platform.Keys;
 using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Router.Api.Http.OpenApi;
-using Router.Api.Http.Security;
 
 namespace Router.Api.Tests.Features.Usage;
 

@@ -1,8 +1,8 @@
+using Mesh.Accounts.Usage;
 using Mesh.Platform.Keys;
+using Mesh.Store;
 using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
-using Router.Api.Features.Usage;
-using Router.Api.State;
 using Router.Api.Tests.State;
 using static Router.Api.Tests.Features.Usage.KeyCalls;
 

@@ -1,6 +1,5 @@
-using Mesh.Tool;
+using Mesh.Accounts.Usage;
 using Mesh.Tool.Tests.Governance;
-using Router.Api.Features.Usage;
 using static Router.Api.Tests.Features.Usage.KeyCalls;
 
 namespace Router.Api.Tests.Features.Usage;

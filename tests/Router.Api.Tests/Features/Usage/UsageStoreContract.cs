@@ -1,9 +1,9 @@
+using Mesh.Accounts.Usage;
+using Mesh.Accounts.Usage.Storage;
+using Mesh.Store;
 using Mesh.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
-using Router.Api.Features.Usage;
-using Router.Api.Features.Usage.Storage;
-using Router.Api.State;
 using Router.Api.Tests.State;
 
 namespace Router.Api.Tests.Features.Usage;
@@ -49,7 +49,7 @@ public abstract class UsageStoreContract
     {
         const int Limit = 2000, Answer = 50;
         var (time, random) = (new FakeTimeProvider(Now), new Random(1));
-        UsageBook[] books = [new(time), new(time), new(time)];
+        UsageTracker[] books = [new(time), new(time), new(time)];
         for (var step = 0; step < 60; step++)
         {
             var at = step < books.Length ? step : random.Next(books.Length);
@@ -65,7 +65,7 @@ public abstract class UsageStoreContract
         time.Advance(TimeSpan.FromHours(12));
         Assert.Equal(0, books[0].SpentBy("ann:1"));
 
-        static void Flood(UsageBook book)
+        static void Flood(UsageTracker book)
         {
             while (new Charge("ann:1", "ann", Limit, () => ("mesh", new(1, 0, Answer))) is var charge && book.TryAdmit(charge, Answer, Admission.Any, needsGrant: true))
                 book.End(charge);

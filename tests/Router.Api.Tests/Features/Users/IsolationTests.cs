@@ -1,16 +1,16 @@
 using System.Net.Http.Json;
 using System.Text;
 using System.Text.Json.Nodes;
+using Mesh.Features.Tools.Calls;
 using Mesh.Platform.Keys;
 using Mesh.Serving.Hosted;
+using Mesh.Store;
 using Mesh.Testing;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.Routing.Patterns;
 using Microsoft.Extensions.DependencyInjection;
-using Router.Api.Features.Tools.Calls;
 using Router.Api.Http.Security;
-using Router.Api.State;
 using Router.Api.Tests.Features.Memory;
 
 namespace Router.Api.Tests.Features.Users;

@@ -1,5 +1,7 @@
 using System.Net;
 using System.Net.Http.Json;
+using Mesh.Accounts.Keys;
+using Mesh.Features.Responses;
 using Mesh.Platform.Keys;
 using Mesh.Testing;
 using Mesh.Testing.Governance;
@@ -7,8 +9,6 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
-using Router.Api.Http.Security;
-using Router.Api.Protocols.OpenAI.Responses;
 using Router.Api.Tests.Features.Learning;
 using Router.Api.Tests.Features.Memory;
 

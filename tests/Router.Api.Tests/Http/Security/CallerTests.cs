@@ -1,13 +1,13 @@
 using System.Net;
 using System.Net.Http.Json;
 using System.Text.Json.Nodes;
+using Mesh.Features.Requests.Observing;
 using Mesh.Governance.Http.Doors;
 using Mesh.Governance.Http.Hosting;
 using Mesh.Platform.Keys;
 using Mesh.Platform.Network;
 using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
-using Router.Api.Features.Requests.Observing;
 using Router.Api.Tests.Doors;
 using Router.Api.Tests.Features.Owner;
 

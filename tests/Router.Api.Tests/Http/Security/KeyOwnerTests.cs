@@ -1,5 +1,5 @@
+using Mesh.Accounts.Keys;
 using Mesh.Platform.Keys;
-using Router.Api.Http.Security;
 
 namespace Router.Api.Tests.Http.Security;
 

@@ -1,5 +1,5 @@
+using Mesh.Accounts.Limits;
 using Microsoft.Extensions.Time.Testing;
-using Router.Api.Http.Security;
 
 namespace Router.Api.Tests.Http.Security;
 

@@ -1,8 +1,8 @@
 using System.Net;
 using System.Text.RegularExpressions;
+using Mesh.Features.Requests.Observing;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
-using Router.Api.Features.Requests.Observing;
 
 namespace Router.Api.Tests.Http.Security;
 

@@ -1,9 +1,9 @@
 using System.Net;
 using System.Net.Http.Headers;
+using Mesh.Accounts.Keys;
+using Mesh.Store.Settings;
 using Microsoft.Extensions.Options;
 using Microsoft.Extensions.Time.Testing;
-using Router.Api.Http.Security;
-using Router.Api.Settings;
 
 namespace Router.Api.Tests.Http.Security;
 

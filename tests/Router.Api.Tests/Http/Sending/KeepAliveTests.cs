@@ -62,7 +62,7 @@ public sealed class KeepAliveTests
             var (time, experts) = (new FakeTimeProvider(), new ScriptedWorkers("code"));
             experts.Put("unix", ExpertState.Loading);
             await using var router = await RouterHost.StartToysAsync(experts, builder =>
-                builder.Services.AddSingleton<TimeProvider>(time).AddSingleton<Router.Api.Workers.TokenLoopFactory>((_, _) => new ScriptedLoop()),
+                builder.Services.AddSingleton<TimeProvider>(time).AddSingleton<Mesh.Workers.TokenLoopFactory>((_, _) => new ScriptedLoop()),
                 "--Mesh:Router:LoadTimeout=01:00:00");
             var turns = new[] { new { role = "user", content = "Hi" } };
             object body = path == "/v1/responses" ? new { model = "unix", stream = true, input = "Hi" } : new { model = "unix", stream = true, max_tokens = 99, messages = turns };

@@ -1,14 +1,15 @@
 using Grpc.Core;
 using Grpc.Net.Client;
+using Mesh.Accounts.Keys;
 using Mesh.Contracts.Experts;
 using Mesh.Governance.Acts;
 using Mesh.Ledger.Leases;
 using Mesh.Ledger.Signing;
+using Mesh.Store.Settings;
 using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Router.Api.Http.Security;
 using Router.Api.Protocols.Grpc;
-using Router.Api.Settings;
 using Router.Api.Tests.Features.Governance;
 
 namespace Router.Api.Tests.Protocols.Grpc;

@@ -4,11 +4,11 @@ using System.Text.Json;
 using Grpc.Core;
 using Grpc.Net.Client;
 using Mesh.Contracts.Records;
+using Mesh.Features.Apps;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
-using Router.Api.Http.Apps;
 using Router.Api.Protocols.Grpc;
 using Router.Api.Tests.Features.Governance;
 

@@ -1,3 +1,4 @@
+using Mesh.Accounts.Keys;
 using Mesh.Platform.Keys;
 using Router.Api.Http.Security;
 using Router.Api.Tests.Features.Governance;

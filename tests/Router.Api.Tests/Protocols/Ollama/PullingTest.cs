@@ -5,11 +5,11 @@ using Mesh.Runner;
 using Mesh.Testing;
 using Mesh.Testing.Governance;
 using Mesh.Testing.Hub;
+using Mesh.Workers.Actors;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Router.Api.Tests.Workers;
-using Router.Api.Workers.Actors;
 
 namespace Router.Api.Tests.Protocols.Ollama;
 

@@ -1,11 +1,11 @@
 using System.Collections.Concurrent;
 using Mesh.Contracts.Experts;
+using Mesh.Store.Settings;
 using Mesh.Testing;
 using Mesh.Tunnels;
+using Mesh.Workers.Actors;
+using Mesh.Workers.Gateways;
 using Microsoft.Extensions.Options;
-using Router.Api.Settings;
-using Router.Api.Workers.Actors;
-using Router.Api.Workers.Gateways;
 
 namespace Router.Api.Tests.Workers.Gateways;
 

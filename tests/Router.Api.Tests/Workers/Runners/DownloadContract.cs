@@ -1,7 +1,7 @@
 using Mesh.Contracts.Experts;
 using Mesh.Testing;
+using Mesh.Workers;
 using Microsoft.Extensions.Time.Testing;
-using Router.Api.Workers;
 
 namespace Router.Api.Tests.Workers.Runners;
 

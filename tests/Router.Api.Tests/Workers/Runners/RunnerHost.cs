@@ -5,7 +5,6 @@ using Expert.Worker.Child;
 using Mesh.Contracts.Experts;
 using Mesh.Governance.Http;
 using Mesh.Joining;
-using Mesh.Joining.Dialling;
 using Mesh.Joining.Replicas;
 using Mesh.Platform.Processes;
 using Mesh.Runner;
@@ -14,10 +13,10 @@ using Mesh.Testing;
 using Mesh.Testing.Governance;
 using Mesh.Testing.Hub;
 using Mesh.Tunnels;
+using Mesh.Workers;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using Router.Api.Workers;
 
 namespace Router.Api.Tests.Workers.Runners;
 

@@ -1,10 +1,10 @@
 using System.Text.Json;
+using Mesh.Features.Responses;
+using Mesh.Store;
+using Mesh.Store.Settings;
 using Mesh.Testing;
 using Mesh.Testing.Sidecars;
 using Microsoft.Extensions.Options;
-using Router.Api.Protocols.OpenAI.Responses;
-using Router.Api.Settings;
-using Router.Api.State;
 
 namespace Router.Api.Tests.Workers.Sidecars;
 

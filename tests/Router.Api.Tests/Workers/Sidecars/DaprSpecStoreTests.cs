@@ -1,10 +1,10 @@
 using Dapr.Client;
 using Mesh.Contracts.Experts;
 using Mesh.Pools.Experts;
+using Mesh.Store.Settings;
 using Mesh.Testing.Sidecars;
+using Mesh.Workers;
 using Microsoft.Extensions.Options;
-using Router.Api.Settings;
-using Router.Api.Workers;
 
 namespace Router.Api.Tests.Workers.Sidecars;
 

@@ -1,5 +1,5 @@
+using Mesh.Store.Settings;
 using Mesh.Testing.Sidecars;
-using Router.Api.Settings;
 
 namespace Router.Api.Tests.Workers.Sidecars;
 

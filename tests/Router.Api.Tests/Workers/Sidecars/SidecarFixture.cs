@@ -1,13 +1,13 @@
 using Mesh.Contracts.Experts;
 using Mesh.Pools.Replicas;
+using Mesh.Store.Settings;
 using Mesh.Testing;
 using Mesh.Testing.Sidecars;
+using Mesh.Workers;
+using Mesh.Workers.Actors;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
-using Router.Api.Settings;
-using Router.Api.Workers;
-using Router.Api.Workers.Actors;
 
 namespace Router.Api.Tests.Workers.Sidecars;
 

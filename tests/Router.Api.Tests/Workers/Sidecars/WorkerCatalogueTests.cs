@@ -1,12 +1,12 @@
 using System.Threading.Channels;
 using Mesh.Contracts.Experts;
+using Mesh.Store.Settings;
 using Mesh.Testing;
 using Mesh.Testing.Sidecars;
+using Mesh.Workers;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging.Testing;
 using Microsoft.Extensions.Options;
-using Router.Api.Settings;
-using Router.Api.Workers;
 
 namespace Router.Api.Tests.Workers.Sidecars;
 

@@ -2,7 +2,7 @@ using System.Buffers;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
 using Mesh.Contracts.Streams;
-using Router.Api.Workers;
+using Mesh.Workers;
 
 namespace Router.Api.Tests.Workers.Streaming;
 

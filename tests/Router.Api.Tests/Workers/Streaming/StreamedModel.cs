@@ -7,9 +7,9 @@ using Mesh.Runner.Experts;
 using Mesh.Runner.Http;
 using Mesh.Runner.Steps;
 using Mesh.Testing.Governance;
+using Mesh.Workers;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging.Abstractions;
-using Router.Api.Workers;
 
 namespace Router.Api.Tests.Workers.Streaming;
 

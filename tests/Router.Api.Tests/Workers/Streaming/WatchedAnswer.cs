@@ -5,14 +5,14 @@ using Mesh.Contracts.Streams;
 using Mesh.Ensemble;
 using Mesh.Ensemble.Experts;
 using Mesh.Ensemble.TokenLoop;
+using Mesh.Features.Audits;
 using Mesh.Fieldprint.Audits;
 using Mesh.Fieldprint.Records;
 using Mesh.Pools.Experts;
 using Mesh.Simulation.Experts;
 using Mesh.Testing;
+using Mesh.Workers;
 using Microsoft.Extensions.Logging.Abstractions;
-using Router.Api.Features.Audits;
-using Router.Api.Workers;
 
 namespace Router.Api.Tests.Workers.Streaming;
 

@@ -3,6 +3,8 @@ using System.Net.Http.Json;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Requests;
 using Mesh.Ensemble.Gating;
+using Mesh.Features;
+using Mesh.Features.Governance.Checks;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Checks;
 using Mesh.Governance.Configurations;
@@ -10,10 +12,7 @@ using Mesh.Governance.Members;
 using Mesh.Governance.Operations;
 using Mesh.Ledger.Signing;
 using Mesh.Pools;
-using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
-using Router.Api.Features;
-using Router.Api.Features.Governance.Checks;
 
 namespace Router.Api.Tests.Features.Governance.Checks;
 

@@ -1,14 +1,14 @@
+using Mesh.Features;
 using Mesh.Governance.Configurations;
 using Mesh.Governance.Http;
 using Mesh.Governance.Http.Pooling;
 using Mesh.Learning;
 using Mesh.Learning.Pooling;
 using Mesh.Learning.Regression;
+using Mesh.Store;
 using Mesh.Testing;
 using Mesh.Testing.Learning;
 using Microsoft.Extensions.DependencyInjection;
-using Router.Api.Features;
-using Router.Api.State;
 using Router.Api.Tests.Features.Governance;
 
 namespace Router.Api.Tests.Features.Learning.Sharing;

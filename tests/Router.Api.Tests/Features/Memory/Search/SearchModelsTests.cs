@@ -1,9 +1,9 @@
 using Mesh.Contracts.Experts;
+using Mesh.Features.Memory.Search;
 using Mesh.Inference.Experts;
 using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
-using Router.Api.Features.Memory.Search;
 using Router.Api.Tests.Features.Audits;
 
 namespace Router.Api.Tests.Features.Memory.Search;

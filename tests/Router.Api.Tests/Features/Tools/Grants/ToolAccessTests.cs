@@ -1,4 +1,5 @@
 using Governance.Workflows.Notifications.Messages;
+using Mesh.Features.Tools.Grants;
 using Mesh.Governance.Configurations;
 using Mesh.Governance.Http;
 using Mesh.Governance.Members;
@@ -7,7 +8,6 @@ using Mesh.Ledger.Tree;
 using Mesh.Platform.Keys;
 using Mesh.Testing.Governance;
 using Microsoft.AspNetCore.Http;
-using Router.Api.Features.Tools.Grants;
 using Router.Api.Http;
 using Router.Api.Http.Security;
 using Router.Api.Tests.Features.Owner;

@@ -242,7 +242,7 @@ public sealed class ChatTests
         await using var router = await RouterHost.SharedAsync();
         await router.AskAsync(Path, new { model = "mesh", messages = new[] { new { role = "user", content = "Hi" } }, max_tokens = -1, top_k = -1 });
         await router.AskAsync("/v1/completions", new { model = "mesh", prompt = "Hi", max_tokens = -1 });
-        Assert.All(router.Loop.Requests, request => Assert.Equal((0, new Router.Api.Settings.RouterOptions().MaxTokens), (request.Sampling.TopK, request.MaxTokens)));
+        Assert.All(router.Loop.Requests, request => Assert.Equal((0, new Mesh.Store.Settings.RouterOptions().MaxTokens), (request.Sampling.TopK, request.MaxTokens)));
     }
 
     [Fact]

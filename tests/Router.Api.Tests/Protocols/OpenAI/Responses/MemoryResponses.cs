@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
-using Router.Api.Protocols.OpenAI.Responses;
-using Router.Api.State;
+using Mesh.Features.Responses;
+using Mesh.Store;
 
 namespace Router.Api.Tests.Protocols.OpenAI.Responses;
 

@@ -4,6 +4,8 @@ using System.Text.Json;
 using Mesh.Chat.Turns;
 using Mesh.Contracts.Images;
 using Mesh.Contracts.Requests;
+using Mesh.Features.Images;
+using Mesh.Store.Settings;
 using Mesh.Testing;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -11,8 +13,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using Microsoft.Extensions.Time.Testing;
 using Router.Api.Http.Json;
-using Router.Api.Protocols.Reading.Images;
-using Router.Api.Settings;
 
 namespace Router.Api.Tests.Protocols.Reading.Images;
 

@@ -1,6 +1,6 @@
 using System.Net.Http.Json;
+using Mesh.Features.Requests.Observing;
 using Microsoft.Extensions.DependencyInjection;
-using Router.Api.Features.Requests.Observing;
 
 namespace Router.Api.Tests.Protocols.Reading.Images;
 

@@ -1,0 +1,58 @@
+using System.Runtime.CompilerServices;
+using System.Text.Json;
+using Mesh.Contracts.Labels;
+using Mesh.Features.Memory.Search;
+using Mesh.Store;
+
+namespace Mesh.Features.Memory.Storage;
+
+public sealed class MemoryData(MemoryPages pages, MemoryTable table, MemoryWriter writer, MemorySearch search) : IUserData
+{
+    public string Name => "memories";
+
+    public async Task<IReadOnlyCollection<string>> ListOwnersAsync(CancellationToken cancellationToken)
+    {
+        await pages.RefreshAsync(cancellationToken);
+        return table.Usage().Keys;
+    }
+
+    /// <summary>With the fields that <c>mesh remember import</c> takes.</summary>
+    public async IAsyncEnumerable<JsonElement> ExportAsync(IReadOnlyList<string> ids, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        await pages.RefreshAsync(cancellationToken);
+        foreach (var memory in ids.SelectMany(table.OwnedBy))
+            yield return JsonSerializer.SerializeToElement(new
+            {
+                id = memory.Id,
+                question = memory.Question,
+                correction = memory.Correction,
+                created = memory.Created,
+                label = memory.Label.Name(),
+                untrusted_machines = memory.UntrustedMachines,
+            });
+    }
+
+    public Task<int> DeleteAsync(IReadOnlyList<string> ids, CancellationToken cancellationToken) => writer.ClearAsync(ids.Contains, cancellationToken);
+
+    public async Task MoveAsync(string from, string to, CancellationToken cancellationToken)
+    {
+        await pages.RefreshAsync(cancellationToken);
+        while (table.Usage().ContainsKey(from))
+            await pages.ChangeAsync(_ => PlanMove(from, to), cancellationToken);
+    }
+
+    /// <summary>Of two corrections of one question, the newer stays, as for one user. One that was offered for sharing always stays.</summary>
+    private MemoryChange? PlanMove(string from, string to)
+    {
+        var (moved, removed, bytes) = (new List<StoredMemory>(), new HashSet<string>(), 0);
+        foreach (var memory in table.OwnedBy(from).TakeWhile(memory => (bytes += memory.StoredBytes) <= MemoryPages.MaxChangeBytes))
+        {
+            var same = search.Replaces(to, memory.Question, memory.Correction).Select(table.Find).OfType<StoredMemory>()
+                .ToLookup(other => string.CompareOrdinal(other.Id, memory.Id) > 0);
+            removed.UnionWith([memory.Id, .. same[false].Where(older => !older.IsOffered).Select(older => older.Id)]);
+            if (memory.IsOffered || !same[true].Any())
+                moved.Add(memory with { Owner = to });
+        }
+        return removed.Count == 0 ? null : new([.. moved], removed, []);
+    }
+}

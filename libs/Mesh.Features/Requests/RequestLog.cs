@@ -1,0 +1,71 @@
+using Mesh.Contracts.Records;
+using Mesh.Features.Requests.Storage;
+
+namespace Mesh.Features.Requests;
+
+/// <summary>The records of this router, or of all that share its database. Safe for concurrent use.</summary>
+public sealed class RequestLog(IRequestStore store)
+{
+    private const int MaxTakenOver = 1024;
+
+    /// <summary>The newest requests that machines have taken over. A home that was cut off may take minutes to notice that one has ended.</summary>
+    private readonly Queue<(string Owner, string DoorId)> _takenOver = [];
+    private readonly Lock _gate = new();
+
+    public void Add(StoredRequest request)
+    {
+        lock (_gate)
+            if (request.Record is not { Alone: false, DoorId: { } id } || !_takenOver.Contains((request.Owner, id)))
+                store.Add(request);
+    }
+
+    /// <summary>Adds a machine's records, each in place of this mesh's own record of that request. Those that it has already are left out.</summary>
+    public async Task TakeOverAsync(string owner, IReadOnlyList<RequestRecord> records, CancellationToken cancellationToken)
+    {
+        lock (_gate)
+            foreach (var id in records.Select(record => record.DoorId).OfType<string>())
+            {
+                _takenOver.Enqueue((owner, id));
+                if (_takenOver.Count > MaxTakenOver)
+                    _takenOver.Dequeue();
+            }
+        var added = await store.UseAsync(table =>
+        {
+            var unknown = records.Where(record => !table.Read(new(Owner: owner, Id: record.Id), RequestOrder.Newest, 100, 0, cancellationToken)
+                .Exists(known => known.Alone && known.Seconds == record.Seconds)).ToList();
+            foreach (var record in unknown.Where(record => record.DoorId is not null))
+                table.DeleteTakenOver(owner, record.DoorId!);
+            return unknown;
+        }, cancellationToken);
+        foreach (var record in added)
+            store.Add(new(owner, record));
+        // The machine sends them no more, so they are written first.
+        await store.UseAsync(table => true, cancellationToken);
+    }
+
+    /// <summary>Everybody's that arrived in this time, both ends included, with background work. The oldest first.</summary>
+    public Task<List<RequestRecord>> ReadAsync(DateTimeOffset since, DateTimeOffset until, CancellationToken cancellationToken) =>
+        store.UseAsync(table => table.Read(new(since, until), RequestOrder.Oldest, int.MaxValue, 0, cancellationToken), cancellationToken);
+
+    /// <summary>The newest with this <see cref="RequestFilter.Id"/>.</summary>
+    public Task<RequestRecord?> FindAsync(string id, CancellationToken cancellationToken) => store.UseAsync(
+        table => id is "" ? null : table.Read(new(Id: id), RequestOrder.Newest, 1, 0, cancellationToken).FirstOrDefault(), cancellationToken);
+
+    /// <summary>One page, and the days of the filter's owner and key.</summary>
+    public Task<RequestList> ListAsync(RequestFilter filter, RequestOrder order, long limit, int offset, CancellationToken cancellationToken) =>
+        store.UseAsync(table => new RequestList(
+            table.Read(filter, order, limit, offset, cancellationToken), table.Count(filter), table.ReadDays(filter.Owner, filter.Key)),
+            cancellationToken);
+
+    /// <summary>Of users' answers that ended at <paramref name="since"/> or later. A lone router has none from before its start.</summary>
+    /// <returns>With a later time where the older ones have had to make room.</returns>
+    public Task<(DateTimeOffset From, List<TokenCounts> Counts)> ReadCountsAsync(
+        DateTimeOffset since, CancellationToken cancellationToken) =>
+        store.UseAsync(table =>
+        {
+            var (own, added) = store.Observed;
+            var from = table.Count(own) < added && table.Read(own, RequestOrder.Oldest, 1, 0, cancellationToken) is [var oldest]
+                && oldest.At > since ? oldest.At : since;
+            return (from, table.ReadCounts(own, from, cancellationToken));
+        }, cancellationToken);
+}

@@ -1,0 +1,155 @@
+using System.Collections.Concurrent;
+using Mesh.Features.Learning.Storage;
+using Mesh.Learning;
+using Mesh.Learning.Choices;
+using Mesh.Learning.Lessons;
+using Mesh.Learning.Questions;
+using Mesh.Store;
+using Mesh.Testing;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Router.Api.Tests.Features.Learning;
+
+/// <summary>Feedback becomes a lesson once, for all routers and for good, until it is taken back.</summary>
+public sealed class TrainerTests
+{
+    [Fact]
+    public async Task What_one_router_learned_another_has_and_so_has_one_that_starts_later()
+    {
+        var store = new MemoryLearningStore();
+        await using var second = await LearningRouter.StartAsync(store);
+        (string, double)[] learned;
+        string unrated;
+        await using (var first = await LearningRouter.StartAsync(store))
+        {
+            await first.PreferAsync("delta");
+            learned = await first.SelectAsync();
+            unrated = (await first.AskAsync()).Id;
+        }
+        await using var third = await LearningRouter.StartAsync(store);
+        foreach (var router in new[] { second, third })
+        {
+            await Eventually.HoldsAsync(async () => (await router.ExportAsync()).Count == 12);
+            Assert.Equal(learned, await router.SelectAsync());
+        }
+        Assert.Equal("yes", await third.RateAsync(unrated, "up"));
+        await Eventually.HoldsAsync(async () => (await second.StatusAsync()).Lessons == 13);
+    }
+
+    [Fact]
+    public async Task A_decision_that_the_store_did_not_take_is_written_when_it_is_back()
+    {
+        var (store, refused) = (new MemoryLearningStore(), 0);
+        store.Before = (key, _) => _ = key.StartsWith("decision", StringComparison.Ordinal) && refused++ == 0 ? throw new StateStoreException("It is away.") : false;
+        await using var router = await LearningRouter.StartAsync(store);
+        var id = (await router.AskAsync()).Id;
+        await Eventually.HoldsAsync(() => Task.FromResult(store.Values.ContainsKey("decision-" + id)));
+        Assert.Equal(2, refused);
+    }
+
+    [Fact]
+    public async Task Decisions_beyond_the_bound_stay_out_of_the_store_and_can_be_rated_at_their_router()
+    {
+        var store = new MemoryLearningStore();
+        await using (var router = await LearningRouter.StartAsync(store, settings: "--Mesh:Learning:DecisionsPerHour=0"))
+            Assert.Equal("yes", await router.RateAsync((await router.AskAsync()).Id, "up"));
+        Assert.DoesNotContain(store.Values.Keys, key => key.StartsWith("decision", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_second_vote_replaces_the_first_and_what_people_did_counts_half()
+    {
+        await using var router = await LearningRouter.StartAsync();
+        var id = (await router.AskAsync()).Id;
+        (string?, string?, float, float)[] votes = [("up", null, 1, 1), ("down", "check", -1, 1), (null, "accepted", 1, 0.5f), (null, "edited", -1, 0.5f)];
+        foreach (var (vote, kind, reward, weight) in votes)
+        {
+            await router.RateAsync(id, vote, kind);
+            var lesson = Assert.Single(await router.ExportAsync());
+            Assert.Equal((reward, weight), (lesson.Reward, lesson.Weight));
+        }
+    }
+
+    [Fact]
+    public async Task Feedback_that_teaches_nothing_is_kept_in_the_file_and_the_header_says_why()
+    {
+        var store = new MemoryLearningStore();
+        await using var router = await LearningRouter.StartAsync(store);
+        var id = (await router.AskAsync()).Id;
+        Assert.Equal("unknown_answer", await router.RateAsync("a||b", "up"));
+        store.Before = (_, _) => throw new StateStoreException("It is away.");
+        Assert.Equal("unavailable", await router.RateAsync(id, "up"));
+        Assert.NotEmpty((await router.AskAsync()).Weights);
+        await RouterHost.ErrorAsync(await router.Client.DeleteAsync("/mesh/learning/feedback"), 503);
+        store.Before = null;
+        await router.Host.Node.HaltAsync("halt", default);
+        Assert.Equal("halted", await router.RateAsync(id, "up"));
+        Assert.Empty(await router.ExportAsync());
+        Assert.Equal(3, File.ReadAllLines(router.FeedbackFile).Length);
+    }
+
+    [Fact]
+    public async Task A_learner_that_is_away_holds_up_no_answer_and_gets_its_lessons_from_the_next_router()
+    {
+        var (store, learner) = (new MemoryLearningStore(), new Remote { IsAway = true });
+        string id;
+        await using (var first = await StartAsync())
+        {
+            id = (await first.AskAsync()).Id;
+            Assert.Equal("yes", await first.RateAsync(id, "up"));
+            Assert.Equal(1, (await first.StatusAsync()).Waiting);
+        }
+        learner.IsAway = false;
+        await using var next = await StartAsync();
+        await Eventually.HoldsAsync(async () => await next.StatusAsync() is { Lessons: 1, Waiting: 0 });
+        Assert.Equal([id], learner.Answers.Keys);
+
+        var (advised, weights) = await next.AskAsync();
+        Assert.Equal("beta", weights[0].Expert);
+        await next.RateAsync(advised, "up");
+        await Eventually.HoldsAsync(async () => await next.StatusAsync() is { Lessons: 2, Waiting: 0 });
+        Assert.Equal("who took part", learner.Answers[advised].Decision.Note);
+        await next.ForgetAsync();
+        Assert.Empty(learner.Answers);
+
+        Task<LearningRouter> StartAsync() => LearningRouter.StartAsync(
+            store, builder => builder.Services.AddKeyedSingleton<ILearner>(LearningMethod.Swarm, learner),
+            "--Mesh:Learning:Method=Swarm", "--Mesh:Learning:AdviceTimeout=00:01:00");
+    }
+
+    [Fact]
+    public async Task A_learner_gets_the_lessons_of_a_flood_with_little_weight()
+    {
+        var (store, learner) = (new MemoryLearningStore(), new Remote());
+        using var book = new TrainingSet(store, TimeProvider.System);
+        foreach (var (person, i) in Enumerable.Repeat("flood", 39).Concat(["ann", "bob"]).Select((person, i) => (person, i)))
+            await book.AddAsync(TrainingSetTests.LessonOf($"a{i}", person), isDue: false, default);
+        var last = TrainingSetTests.LessonOf("last", "flood");
+        await book.AddAsync(last with { Decision = last.Decision with { Method = LearningMethod.Swarm } }, isDue: true, default);
+        await using var router = await LearningRouter.StartAsync(store, builder => builder.Services.AddKeyedSingleton<ILearner>(LearningMethod.Swarm, learner));
+        await Eventually.HoldsAsync(async () => await router.StatusAsync() is { Lessons: 42, Waiting: 0 });
+        Assert.Equal(LessonWeights.LeastCap / 40, learner.Answers["last"].Weight);
+    }
+
+    private sealed class Remote : ILearner
+    {
+        public bool IsAway { get; set; }
+        public ConcurrentDictionary<string, Lesson> Answers { get; } = [];
+
+        public ValueTask<Advice> AdviseAsync(Question question, IReadOnlyList<Candidate> experts, CancellationToken cancellationToken) =>
+            IsAway ? throw new IOException("It is away.") : new(new Advice([.. experts.Select(e => new Belief(e.Expert == "beta" ? 2 : 0, 0))], "who took part"));
+
+        public ValueTask LearnAsync(Lesson lesson, CancellationToken cancellationToken)
+        {
+            Answers[lesson.Answer] = IsAway ? throw new IOException("It is away.") : lesson;
+            return default;
+        }
+
+        public ValueTask ForgetAsync(IReadOnlyList<Lesson> lessons, CancellationToken cancellationToken)
+        {
+            foreach (var lesson in lessons)
+                Answers.TryRemove(lesson.Answer, out _);
+            return default;
+        }
+    }
+}
