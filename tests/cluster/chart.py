@@ -39,7 +39,7 @@ def prepare() -> None:
     (plugin / "plugin.yaml").write_text(json.dumps({
         "apiVersion": "v1", "type": "postrenderer/v1", "name": "node", "version": "1.0.0", "runtime": "subprocess",
         "runtimeConfig": {"platformCommand": [command]}}))
-    deployment.empty("today", deployment.SAME_TOKENS)
+    deployment.empty(deployment.SAME_TOKENS)
     mesh(*deployment.init_words(deployment.MEMBERS), "--for", "helm")
     shutil.copy(GENESIS.parent / "api-key", HOME / "api" / "me")
 
@@ -133,7 +133,7 @@ def no_secrets() -> None:
 
 def start_outside_store() -> None:
     """The chart's PostgreSQL under another name, which Helm does not know."""
-    objects = [item for item in manifests.load("today", "helm") if item["metadata"]["name"].startswith("postgres")
+    objects = [item for item in manifests.load("helm") if item["metadata"]["name"].startswith("postgres")
                and item["kind"] != "NetworkPolicy"]
     for item in objects:
         item["metadata"]["name"] = item["metadata"]["name"].replace("postgres-data", "db-data") if item["kind"] != "Service" else "db"

@@ -72,18 +72,18 @@ def metric(name: str, url: str = "") -> float:
     return max(map(float, values))
 
 
-def mesh(*words: str | Path, url: str = "", version: str = "today") -> str:
+def mesh(*words: str | Path, url: str = "") -> str:
     """Runs the command line. Before there is a router, it gets no address."""
     environment = {"PATH": os.environ["PATH"], "HOME": str(HOME), "MESH_KEYS": str(HOME), "Mesh__Data": str(HOME / "data")}
     if GENESIS.exists():
         environment |= {"MESH_URL": url or service_url(), "MESH_API_KEY": api_key()}
-    return run("dotnet", STAGE / version / "mesh-tool" / "mesh.dll", *words, environment=environment).strip()
+    return run("dotnet", manifests.BUILD / "mesh-tool" / "mesh.dll", *words, environment=environment).strip()
 
 
 @contextmanager
 def joined(token: str, name: str, port: int) -> Iterator[None]:
     """Runs a machine on the node, with the model of sums and its door on this port."""
-    command = ["dotnet", str(STAGE / "today" / "mesh-tool" / "mesh.dll"), "join", token, "--models",
+    command = ["dotnet", str(manifests.BUILD / "mesh-tool" / "mesh.dll"), "join", token, "--models",
                str(STAGE / "models" / "arithmetic.gguf")]
     environment = {"PATH": os.environ["PATH"], "HOME": str(HOME), "Mesh__Data": str(HOME / name), "Mesh__Port": str(port)}
     with (KEPT_LOGS / f"{name}.log").open("w") as log, subprocess.Popen(command, env=environment, stdout=log, stderr=log) as machine:
@@ -114,9 +114,9 @@ def refresh_volumes(app: str) -> None:
     kubectl("annotate", "pods", f"--selector=app={app}", "--overwrite", f"refreshed={secrets.token_hex(4)}")
 
 
-def add_api_key(name: str, role: str, version: str = "today") -> None:
+def add_api_key(name: str, role: str) -> None:
     folder = HOME / "api"
-    (folder / name).write_text(mesh("api-keys", "add", name, "--role", role, "--file", folder / "api-keys", version=version))
+    (folder / name).write_text(mesh("api-keys", "add", name, "--role", role, "--file", folder / "api-keys"))
 
 
 def publish_api_keys() -> None:
@@ -142,22 +142,22 @@ def publish_for_fleets() -> None:
     apply([named("ConfigMap", "genesis", data={"genesis.json": GENESIS.read_text()})])
 
 
-def empty(version: str, settings: dict[str, str]) -> None:
+def empty(settings: dict[str, str]) -> None:
     """A cluster that has only the images."""
     clear()
     service_url.cache_clear()
     shutil.rmtree(HOME, ignore_errors=True)
     (HOME / "api").mkdir(parents=True)
     manifests.import_image()
-    apply(manifests.image_settings(version, settings))
+    apply(manifests.image_settings(settings))
 
 
-def prepare(version: str, settings: dict[str, str]) -> None:
+def prepare(settings: dict[str, str]) -> None:
     """An empty cluster with Dapr's control plane and the secrets."""
-    empty(version, settings)
+    empty(settings)
     apply(manifests.control_plane())
     for name, role in (("me", "admin"), ("governance", "user"), ("selfprompt", "admin")):
-        add_api_key(name, role, version)
+        add_api_key(name, role)
     publish_api_keys()
     for name in ("dapr-api-token", "app-api-token"):
         set_secret(name, token=secrets.token_hex(32))
@@ -165,9 +165,9 @@ def prepare(version: str, settings: dict[str, str]) -> None:
     set_secret("postgres", password=secrets.token_hex(32))
 
 
-def install(version: str, folder: str) -> None:
+def install(folder: str) -> None:
     """Applies a folder of deploy/. The stores come first: a sidecar that misses them crashes, and the kubelet then waits ever longer."""
-    objects = manifests.load(version, folder)
+    objects = manifests.load(folder)
     manifests.provide_volumes(objects)
     apps = [item for item in objects if item["kind"] in ("Deployment", "StatefulSet")
             and item["metadata"]["name"] not in ("redis", "postgres")]
@@ -183,22 +183,22 @@ def put(target: str, file: Path, folder: str = "/data/governance") -> None:
     kubectl("exec", "-i", target, "--", "sh", "-c", script, folder, file.name, given=file.read_text())
 
 
-def init_words(members: dict[str, str], version: str = "today") -> list[str]:
+def init_words(members: dict[str, str]) -> list[str]:
     """Makes the members' keys, and returns the `mesh init` that names them."""
     (HOME / "policy.json").write_text(json.dumps({"major_review_seconds": 1, "canary_share": 0.5, "canary_sessions": 5}))
     words = ["init", "--mesh", "lab", "--out", str(GENESIS.parent), "--policy", str(HOME / "policy.json")]
     for name, roles in members.items():
-        words += ["--member", f"{name}={mesh('keys', 'new', name, '--out', HOME / f'{name}.key', version=version)}:{roles}"]
+        words += ["--member", f"{name}={mesh('keys', 'new', name, '--out', HOME / f'{name}.key')}:{roles}"]
     return words
 
 
-def found(nodes: dict[str, str], more: list[str], version: str = "today") -> None:
+def found(nodes: dict[str, str], more: list[str]) -> None:
     """Makes a genesis of the keys that the nodes log, and gives it to them."""
-    words = init_words(MEMBERS | {"agent": "deployer"}, version) + more
+    words = init_words(MEMBERS | {"agent": "deployer"}) + more
     for name, target in nodes.items():
         said = until(f"{name} logs its key", lambda: re.search(r"with the key (\S+) is not governed", kubectl("logs", target)))
         words += ["--node", f"{name}={said[1]}:{name.split('-')[0]}"]
-    mesh(*words, version=version)
+    mesh(*words)
     settle("deployment/selfprompt")
     put("deployment/selfprompt", HOME / "agent.key", "/data/governance/members")
     put(nodes["governance"], GENESIS.parent / "log.key")
@@ -231,19 +231,19 @@ def settle_all() -> None:
         settle(workload)
 
 
-def deploy_fixed(version: str = "today") -> None:
+def deploy_fixed() -> None:
     nodes = WITNESSES | {"router": "deployment/router"}
-    prepare(version, SAME_TOKENS)
-    install(version, "kubernetes")
-    found(nodes, [], version)
+    prepare(SAME_TOKENS)
+    install("kubernetes")
+    found(nodes, [])
     settle_all()
     await_leases(list(nodes))
     await_models()
 
 
 def deploy_fleets(settings: dict[str, str]) -> None:
-    prepare("today", settings)
-    install("today", "helm")
+    prepare(settings)
+    install("helm")
     found(WITNESSES, [word for fleet, (role, _) in FLEETS.items() for word in ("--fleet", f"{role}={new_fleet_key(fleet)}")])
     publish_for_fleets()
     settle_all()
@@ -267,22 +267,22 @@ def resize(routers: int | None = None, workers: int | None = None) -> list[Pod]:
     return found_routers
 
 
-def approved(*proposal: str, version: str = "today") -> str:
+def approved(*proposal: str) -> str:
     """Ann proposes, and the other approvers agree. Returns the proposal's hash."""
-    proposed = re.findall("[0-9a-f]{64}", mesh(*proposal, "--reason", "a test", "--as", "ann", version=version))[0]
+    proposed = re.findall("[0-9a-f]{64}", mesh(*proposal, "--reason", "a test", "--as", "ann"))[0]
     for member in ("bob", "eve"):
-        mesh("approve", proposed, "--yes", "--as", member, version=version)
+        mesh("approve", proposed, "--yes", "--as", member)
     return proposed
 
 
-def await_promotion(proposal: str, version: str = "today") -> None:
-    mesh("show", proposal, "--wait", "--timeout", f"{DEADLINE}s", version=version)
+def await_promotion(proposal: str) -> None:
+    mesh("show", proposal, "--wait", "--timeout", f"{DEADLINE}s")
     expect_promoted(proposal)
 
 
-def vote(*proposal: str, version: str = "today") -> str:
+def vote(*proposal: str) -> str:
     """Returns the proposal's hash when the change has taken effect."""
-    await_promotion(proposed := approved(*proposal, version=version), version)
+    await_promotion(proposed := approved(*proposal))
     return proposed
 
 

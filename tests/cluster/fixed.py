@@ -1,4 +1,4 @@
-"""deploy/kubernetes, with one router and two workers, and its way from the last release to fleets."""
+"""deploy/kubernetes, with one router and two workers, and its move to fleets."""
 import json
 import secrets
 
@@ -56,29 +56,19 @@ def halt() -> None:
     receipt()
 
 
-def deploy_release() -> None:
-    """the last release gets a genesis, passes a vote and signs a receipt"""
-    deployment.deploy_fixed("released")
-    (HOME / "released-vote").write_text(deployment.vote("propose", "rate-limit", "60000", version="released"))
-    receipt().rename(HOME / "released-answer.json")
-    (HOME / "released-size").write_text(str(ledger_size()))
+def deploy_and_use() -> None:
+    """the pods get a genesis, pass a vote and sign a receipt"""
+    deployment.deploy_fixed()
+    (HOME / "first-vote").write_text(deployment.vote("propose", "rate-limit", "60000"))
+    receipt().rename(HOME / "first-answer.json")
+    (HOME / "first-size").write_text(str(ledger_size()))
 
 
 def expect_old_ledger() -> None:
-    expect(ledger_size() >= int((HOME / "released-size").read_text()), "The ledger has become shorter.")
-    expect_promoted((HOME / "released-vote").read_text())
-    expect("60000" in str(read("/governance/configuration")["security"]), "The configuration lacks the release's vote.")
-    verify(HOME / "released-answer.json")
-
-
-def programs() -> None:
-    """today's programs take over its volumes"""
-    deployment.install("today", "kubernetes")
-    settle_all()
-    await_leases([*WITNESSES, "router"])
-    await_models()
-    expect_old_ledger()
-    receipt().rename(HOME / "recorded-answer.json")
+    expect(ledger_size() >= int((HOME / "first-size").read_text()), "The ledger has become shorter.")
+    expect_promoted((HOME / "first-vote").read_text())
+    expect("60000" in str(read("/governance/configuration")["security"]), "The configuration lacks the first vote.")
+    verify(HOME / "first-answer.json")
 
 
 def admit() -> None:
@@ -89,12 +79,12 @@ def admit() -> None:
 
 
 def expect_old_record() -> None:
-    deployment.record_of(json.loads((HOME / "recorded-answer.json").read_text())["id"])
+    deployment.record_of(json.loads((HOME / "first-answer.json").read_text())["id"])
 
 
 def database() -> None:
     """the old router moves its records to PostgreSQL"""
-    objects = [item for item in manifests.load("today", "helm")
+    objects = [item for item in manifests.load("helm")
                if item["metadata"]["name"] in ("postgres", "postgres-data") and item["kind"] != "NetworkPolicy"]
     manifests.provide_volumes(objects)
     apply(objects)
@@ -111,7 +101,7 @@ def database() -> None:
 
 def switch() -> None:
     """the fleets take over, and a vote removes the old router"""
-    deployment.install("today", "helm")
+    deployment.install("helm")
     settle_all()
     await_leases(list(WITNESSES))
     deployment.vote("propose", "node", "remove", "router")
@@ -127,4 +117,4 @@ def switch() -> None:
 
 
 FIXED = [deploy, vote, governance, halt]
-UPGRADE = {"deploy": deploy_release, "programs": programs, "admit": admit, "database": database, "switch": switch}
+MOVE = {"deploy": deploy_and_use, "admit": admit, "database": database, "switch": switch}

@@ -280,7 +280,7 @@ def new_keys() -> None:
 
 def start_worker_of(fleet: str) -> Pod:
     """A copy of the Deployment `gpu` with one worker and the key of this fleet."""
-    workload = next(item for item in manifests.load("today", "helm") if (item["kind"], item["metadata"]["name"]) == ("Deployment", "gpu"))
+    workload = next(item for item in manifests.load("helm") if (item["kind"], item["metadata"]["name"]) == ("Deployment", "gpu"))
     workload["metadata"]["name"], workload["spec"]["replicas"] = fleet, 1
     workload["spec"]["selector"]["matchLabels"] = workload["spec"]["template"]["metadata"]["labels"] = {"app": fleet}
     volume = next(volume for volume in workload["spec"]["template"]["spec"]["volumes"] if volume["name"] == "fleet")

@@ -17,7 +17,8 @@ PROGRAMS = {
     "mesh-selfprompt": ("SelfPrompt.Agent", "SelfPrompt.Agent.dll"),
     "mesh-tool": ("tools/mesh", "mesh.dll"),
 }
-CHART = STAGE / "today" / "deploy" / "helm"
+BUILD = STAGE / "build"
+CHART = BUILD / "deploy" / "helm"
 # It is empty. Each container mounts this machine's /usr and its own program, so no pod waits for layers.
 IMAGE = "localhost/empty:1"
 # The flag of daprd for each annotation, where the names differ.
@@ -53,10 +54,10 @@ def parse(*source: str | Path, given: str = "") -> list[Json]:
     return json.loads("[" + re.sub(r"^}\n{", "},{", text, flags=re.MULTILINE) + "]")
 
 
-def read(version: str, folder: str) -> list[Json]:
+def read(folder: str) -> list[Json]:
     """The chart is rendered for an installed Dapr, and for Secrets that were made by hand."""
     if folder != "helm":
-        return parse("--kustomize", STAGE / version / "deploy" / folder)
+        return parse("--kustomize", BUILD / "deploy" / folder)
     values = {"existingSecrets": True, "dapr": {"installed": True}, "sharedModels": {"enabled": True},
               "routers": {"replicas": 1}, "fleets": {"gpu": {"replicas": 0}}}
     text = run("helm", "template", "mesh", CHART, "--skip-tests", "--values=-", given=json.dumps(values))
@@ -64,9 +65,9 @@ def read(version: str, folder: str) -> list[Json]:
     return parse("--filename=-", given="\n---\n".join(part for part in text.split("\n---\n") if "kind: Component" not in part))
 
 
-def image_settings(version: str, settings: dict[str, str]) -> list[Json]:
+def image_settings(settings: dict[str, str]) -> list[Json]:
     """The variables that Images.targets gives the images, and the walk's own. The manifests override them, as they do an image's."""
-    groups = (STAGE / version / "deploy" / "Images.targets").read_text().split("</ItemGroup>")
+    groups = (BUILD / "deploy" / "Images.targets").read_text().split("</ItemGroup>")
     common, worker = (dict(re.findall('<ContainerEnvironmentVariable Include="([^"]+)" Value="([^"]*)"', group)) for group in groups[:2])
     return [named("ConfigMap", f"image-{image}", data=common | (worker if image == "mesh-worker" else {}) | settings) for image in PROGRAMS]
 
@@ -85,7 +86,7 @@ def dapr_container(pod: Json, name: str, arguments: list[str]) -> Json:
     return container
 
 
-def inject(pod: Json, annotations: dict[str, str], version: str) -> None:
+def inject(pod: Json, annotations: dict[str, str]) -> None:
     """Adds the sidecar as Dapr's injector would. An annotation that daprd does not know stops the sidecar."""
     asked = {name.removeprefix("dapr.io/"): value for name, value in annotations.items() if re.match("dapr.io/(?!enabled)", name)}
     variable, secret, key = re.split("[=:]", asked.pop("env-from-secret"))
@@ -100,10 +101,10 @@ def inject(pod: Json, annotations: dict[str, str], version: str) -> None:
     sidecar["env"].append({"name": "DAPR_HOST_IP", "valueFrom": {"fieldRef": {"fieldPath": "status.podIP"}}})
     # It opens that port once its components work.
     sidecar["readinessProbe"] = {"tcpSocket": {"port": 50002}, "periodSeconds": 2}
-    mount(pod, sidecar, STAGE / version / "components" / "containers", "/components")
+    mount(pod, sidecar, BUILD / "components" / "containers", "/components")
 
 
-def adapt(pod: Json, container: Json, version: str) -> None:
+def adapt(pod: Json, container: Json) -> None:
     image, container["image"] = container["image"], IMAGE
     # All pods share one small node, which would otherwise refuse some.
     container.pop("resources", None)
@@ -116,7 +117,7 @@ def adapt(pod: Json, container: Json, version: str) -> None:
     mount(pod, container, Path("/usr"), "/usr")
     path = "/usr/bin"
     if image in PROGRAMS:
-        mount(pod, container, STAGE / version / image, "/app")
+        mount(pod, container, BUILD / image, "/app")
         container.setdefault("command", ["dotnet", f"/app/{PROGRAMS[image][1]}"])
         container["workingDir"] = "/app"
         container.setdefault("envFrom", []).insert(0, {"configMapRef": {"name": f"image-{image}"}})
@@ -128,14 +129,14 @@ def adapt(pod: Json, container: Json, version: str) -> None:
     container.setdefault("env", []).append({"name": "PATH", "value": path})
 
 
-def adapt_all(objects: list[Json], version: str) -> list[Json]:
+def adapt_all(objects: list[Json]) -> list[Json]:
     for item in (item for item in objects if item["kind"] in ("Deployment", "StatefulSet", "Pod")):
         template = item["spec"].get("template", item)
         pod, annotations = template["spec"], template["metadata"].get("annotations", {})
         for container in pod["containers"] + pod.get("initContainers", []):
-            adapt(pod, container, version)
+            adapt(pod, container)
         if "dapr.io/enabled" in annotations:
-            inject(pod, annotations, version)
+            inject(pod, annotations)
     return objects
 
 
@@ -151,8 +152,8 @@ def control_plane() -> list[Json]:
                   spec={"selector": {"matchLabels": labels}, "template": {"metadata": {"labels": labels}, "spec": pod}})]
 
 
-def load(version: str, folder: str) -> list[Json]:
-    return adapt_all(read(version, folder), version)
+def load(folder: str) -> list[Json]:
+    return adapt_all(read(folder))
 
 
 def provide_volumes(objects: list[Json]) -> None:
@@ -179,7 +180,7 @@ def provide_volumes(objects: list[Json]) -> None:
 
 def post_render() -> None:
     """Helm's post-renderer: it gets the chart's objects, and gives back those that run here."""
-    objects = adapt_all(parse("--filename=-", given=sys.stdin.read()), "today")
+    objects = adapt_all(parse("--filename=-", given=sys.stdin.read()))
     provide_volumes(objects)
     print("\n---\n".join(map(json.dumps, objects)))
 

@@ -10,7 +10,8 @@ import chart
 import fixed
 import fleets
 import service
-from node import STAGE, WORK, Failure, Logs
+from manifests import BUILD
+from node import WORK, Failure, Logs
 
 import bench
 
@@ -22,7 +23,7 @@ def by_name(steps: list[Step]) -> dict[str, Step]:
 
 
 SCENARIOS = {"helm": by_name(chart.STEPS), "fleets": by_name(fleets.STEPS), "service": by_name(service.STEPS),
-             "upgrade": fixed.UPGRADE, "fixed": by_name(fixed.FIXED), "bench": by_name(bench.STEPS)}
+             "move": fixed.MOVE, "fixed": by_name(fixed.FIXED), "bench": by_name(bench.STEPS)}
 
 
 def offer_shell() -> None:
@@ -32,7 +33,7 @@ def offer_shell() -> None:
     (WORK / "bin").mkdir(exist_ok=True)
     (WORK / "bin" / "mesh").write_text(f"""#!/bin/sh
 export MESH_URL="${{MESH_URL:-http://$(kubectl get service mesh --output 'jsonpath={{.spec.clusterIP}}')}}"
-MESH_API_KEY=$(cat {WORK}/home/api/me) MESH_KEYS={WORK}/home exec dotnet {STAGE}/today/mesh-tool/mesh.dll "$@"
+MESH_API_KEY=$(cat {WORK}/home/api/me) MESH_KEYS={WORK}/home exec dotnet {BUILD}/mesh-tool/mesh.dll "$@"
 """)
     (WORK / "bin" / "mesh").chmod(0o755)
     variables = {name: os.environ[name] for name in ("CLUSTER", "HOME", "KUBECONFIG", "CONTAINERD_NAMESPACE")}

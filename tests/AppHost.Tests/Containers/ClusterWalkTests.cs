@@ -24,7 +24,7 @@ public sealed class ClusterWalkTests(ITestOutputHelper output)
     public Task Any_router_of_a_fleet_gives_the_same_service() => WalkAsync("service");
 
     [SkippableFact]
-    public Task A_released_deployment_upgrades_to_fleets_with_its_ledger() => WalkAsync("upgrade");
+    public Task A_deployment_with_fixed_workers_moves_to_fleets_with_its_ledger() => WalkAsync("move");
 
     private async Task WalkAsync(string scenario)
     {
