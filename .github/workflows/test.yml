@@ -56,7 +56,7 @@ jobs:
           bzip2 ca-certificates curl git libicu72 procps python3 python3-jinja2 python3-numpy xz-utils
       - uses: actions/checkout@v5
         with:
-          # The releases are built from the history.
+          # The check of formatting reads the history.
           fetch-depth: 0
           persist-credentials: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"

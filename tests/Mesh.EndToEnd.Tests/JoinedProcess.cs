@@ -10,8 +10,7 @@ namespace Mesh.EndToEnd.Tests;
 /// <param name="token">Null: it has joined before.</param>
 /// <param name="models">Null: the one that adds. Empty: none are named.</param>
 /// <param name="launcher">What starts it, as on another host.</param>
-/// <param name="program">Null: the command of this build.</param>
-internal sealed class JoinedProcess(string folder, string? token, string[]? launcher = null, string? models = null, string? program = null) : IAsyncDisposable
+internal sealed class JoinedProcess(string folder, string? token, string[]? launcher = null, string? models = null) : IAsyncDisposable
 {
     private const int CtrlC = 2, Stop = 19;
     public static readonly string Model = Path.Combine(Checkout.Root, "models", "arithmetic.gguf");
@@ -19,7 +18,7 @@ internal sealed class JoinedProcess(string folder, string? token, string[]? laun
     private static readonly string[] Terminal = OperatingSystem.IsLinux() ? ["env", "--default-signal"] : [];
     private readonly long _started = Stopwatch.GetTimestamp();
     private readonly ChildProcess _process = Start(
-        [.. launcher ?? Terminal, "dotnet", program ?? MeshTool.Program, "join", .. models is "" ? [] : new[] { "--models", models ?? Model }, "--data", folder],
+        [.. launcher ?? Terminal, "dotnet", MeshTool.Program, "join", .. models is "" ? [] : new[] { "--models", models ?? Model }, "--data", folder],
         token, folder);
 
     public TimeSpan Age => Stopwatch.GetElapsedTime(_started);

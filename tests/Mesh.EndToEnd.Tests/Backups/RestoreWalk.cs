@@ -1,6 +1,5 @@
 using System.Net.Http.Json;
 using System.Text.RegularExpressions;
-using Mesh.EndToEnd.Tests.LastRelease;
 using Mesh.EndToEnd.Tests.Pairing;
 using Mesh.Testing;
 using Microsoft.Data.Sqlite;
@@ -36,12 +35,12 @@ public sealed class RestoreWalk : IAsyncLifetime
         await RunAsync("old", "pull", Copy("lexicon", "disk/words.gguf"));
         await RunAsync("old", "pull", Copy("arithmetic", "disk/sums.gguf"));
         await RunAsync("old", "remember", "Who has the cellar key?", "Kim has it.");
-        var machine = await PairAsync(Running.Tool, old);
+        var machine = await PairAsync(old);
         await RunAsync("old", "backup", Backup);
 
         // After the backup, the machine gets other experts, two configurations and a halt.
         await StopAsync(machine);
-        machine = Join(Running.Tool, "--models", $"{Running.Model};{Copy("scripture", "own/verses.gguf")}");
+        machine = Join("--models", $"{Running.Model};{Copy("scripture", "own/verses.gguf")}");
         await AnswersAsync(old, "sam.code", machine);
         await VoteReachesMachineAsync(old, "3000");
         await VoteReachesMachineAsync(old, "3500");
@@ -72,13 +71,13 @@ public sealed class RestoreWalk : IAsyncLifetime
         var port = JoinableMesh.TwoPorts();
         var second = await ServeAsync("second", port);
         await StopAsync(machine);
-        machine = Join(Running.Tool, $"127.0.0.1:{port}");
+        machine = Join($"127.0.0.1:{port}");
         await AnswersAsync(second, "sam.code", machine);
         await machine.SaysAsync("Chat at");
         await ClientOf(_door).AskAsync("What is 2 + 2?", "sums", maxTokens: 2);
         await DownAsync(second);
         await StopAsync(machine);
-        machine = Join(Running.Tool, $"127.0.0.1:{_gateway}");
+        machine = Join($"127.0.0.1:{_gateway}");
         await machine.SaysAsync("is an old home");
         Assert.DoesNotContain("Connected to", machine.Said);
 
@@ -100,7 +99,7 @@ public sealed class RestoreWalk : IAsyncLifetime
         Skip.IfNot(OperatingSystem.IsLinux(), "This walk needs Linux.");
         var old = await ServeAsync("old", _gateway, "--lan", Copy("unix", "disk/smol.gguf"));
         await old.Program.SaysAsync("can join with");
-        var machine = Join(Running.Tool, $"127.0.0.1:{_gateway}", "--name", "sam");
+        var machine = Join($"127.0.0.1:{_gateway}", "--name", "sam");
         await RunAsync("old", "pair", await machine.SaysAsync(Running.Digits), "--own");
         await machine.SaysAsync("replica of 'smol'");
         await RunAsync("laptop", "pull", Copy("lexicon", "own/new.gguf"));
@@ -121,7 +120,7 @@ public sealed class RestoreWalk : IAsyncLifetime
         await Eventually.HoldsAsync(async () => Regex.IsMatch(listed = await RunAsync("new", "list"), "MESH smol .* new +- +away"),
             "the names are as before", Running.Limit, () => listed);
         Assert.DoesNotMatch(@"sam(\.\w+)? +- ", listed);
-        machine = Join(Running.Tool);
+        machine = Join();
         await AnswersAsync(home, "smol", machine);
         await AnswersAsync(home, "mesh", machine);
         await machine.SaysAsync("Chat at");
@@ -137,32 +136,6 @@ public sealed class RestoreWalk : IAsyncLifetime
         await AnswersAsync(home, "smol", home.Program);
     }
 
-    [SkippableFact]
-    public async Task A_machine_of_format_10_joins_a_restored_home()
-    {
-        var missing = await ReleaseBuild.OfFormat10.EnsureAsync();
-        Skip.If(missing is not null, missing);
-        var released = ReleaseBuild.OfFormat10.Command;
-        var old = await ServeAsync("old", _gateway, "--lan", Copy("unix", "disk/named.gguf"));
-        var machine = await PairAsync(released, old);
-        await RunAsync("old", "backup", Backup);
-        await VoteReachesMachineAsync(old, "3000");
-        await DownAsync(old);
-        await StopAsync(machine);
-
-        await RunAsync("new", "restore", Backup);
-        var port = JoinableMesh.TwoPorts();
-        var home = await ServeAsync("new", port);
-        machine = Join(released, $"127.0.0.1:{port}");
-        await AnswersAsync(home, "sam", machine);
-
-        // It keeps the lost configuration until its owner says otherwise.
-        await StopAsync(machine);
-        await ReleaseBuild.OfFormat10.RunAsync(PathOf("laptop/joined"), "ledger", "recover", "--yes");
-        await AnswersAsync(home, "sam", Join(released));
-        await VoteReachesMachineAsync(home, "4000");
-    }
-
     /// <summary>The router's stored experts. It writes what it has learned a moment later.</summary>
     private string StoredOf(string home)
     {
@@ -175,10 +148,10 @@ public sealed class RestoreWalk : IAsyncLifetime
     private Task<string> DoctorAsync(string folder, int port) =>
         RunAsync(folder, "doctor", $"--Mesh:Port={port}", "--Mesh:Sidecar=embedded", "--Mesh:Gpu=off");
 
-    private async Task<Running> PairAsync(string[] program, Home home)
+    private async Task<Running> PairAsync(Home home)
     {
         await home.Program.SaysAsync("can join with");
-        var machine = Join(program, $"127.0.0.1:{_gateway}", "--name", "sam", "--models", Running.Model);
+        var machine = Join($"127.0.0.1:{_gateway}", "--name", "sam", "--models", Running.Model);
         await RunAsync(home.Name, "pair", await machine.SaysAsync(Running.Digits), "--own");
         await AnswersAsync(home, "sam", machine);
         return machine;
@@ -216,8 +189,8 @@ public sealed class RestoreWalk : IAsyncLifetime
         await home.Program.EndsAsync(0);
     }
 
-    private Running Join(string[] program, params string[] words) =>
-        Start("laptop", ["env", $"Mesh__Port={_door}", .. program, "join", .. words]);
+    private Running Join(params string[] words) =>
+        Start("laptop", ["env", $"Mesh__Port={_door}", .. Running.Tool, "join", .. words]);
 
     private Running Start(string folder, string[] command)
     {

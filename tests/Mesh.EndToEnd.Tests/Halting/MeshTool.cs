@@ -12,13 +12,10 @@ internal static class MeshTool
     public static string Program { get; } = ProgramOf(new(AppContext.BaseDirectory.TrimEnd(Path.DirectorySeparatorChar)));
 
     /// <returns>Its exit code, and all that it said.</returns>
-    public static Task<(int Code, string Said)> RunAsync(string data, params string[] arguments) => RunProgramAsync(Program, data, arguments);
-
-    /// <param name="program">The <c>mesh.dll</c> of any build.</param>
-    public static async Task<(int Code, string Said)> RunProgramAsync(string program, string data, string[] arguments)
+    public static async Task<(int Code, string Said)> RunAsync(string data, params string[] arguments)
     {
         using var limit = new CancellationTokenSource(Limit);
-        using var tool = Process.Start(new ProcessStartInfo("dotnet", [program, .. arguments])
+        using var tool = Process.Start(new ProcessStartInfo("dotnet", [Program, .. arguments])
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,

@@ -34,8 +34,8 @@ internal sealed partial class HomeComputer : IAsyncDisposable
 
     public string Data => _folder.Path;
 
-    /// <summary>The <c>mesh</c> that starts from now on.</summary>
-    public string[] Program { get; set; } = Running.Tool;
+    /// <summary>What starts <c>mesh</c>.</summary>
+    public string[] Program { get; init; } = Running.Tool;
 
     /// <param name="variables">As NAME=VALUE, for the programs that start from now on.</param>
     public void Set(params string[] variables) => _launcher.AddRange(variables);

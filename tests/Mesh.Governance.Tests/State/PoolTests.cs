@@ -73,7 +73,7 @@ public sealed class PoolTests
     public async Task A_ledger_of_format_3_verifies_and_takes_a_proposal_for_a_pool()
     {
         using var folder = new TemporaryFolder();
-        await using (var file = File.OpenRead(Path.Combine(Checkout.Root, "tests", "Mesh.EndToEnd.Tests", "ThirdFormat", "embedded.tar.gz")))
+        await using (var file = File.OpenRead(Path.Combine(Checkout.Root, "tests", "released", "data", "format-3.tar.gz")))
         await using (var tar = new GZipStream(file, CompressionMode.Decompress))
             await TarFile.ExtractToDirectoryAsync(tar, folder.Path, overwriteFiles: false);
         var lines = await File.ReadAllLinesAsync(Path.Combine(folder.Path, "answers", "ledger-entries"));

@@ -76,7 +76,7 @@ public sealed class SixthFormatTests
         Assert.Equal(before, await router.SelectAsync(OfGamma));
     }
 
-    /// <summary><c>format-3.json</c> holds the pages and their index from the state store in Mesh.EndToEnd.Tests/ThirdFormat, which commit 9830ebfe wrote.</summary>
+    /// <summary><c>format-3.json</c> holds the pages and their index from the state store in tests/released/data/format-3.tar.gz, which commit 9830ebfe wrote.</summary>
     private static async Task<MemoryLearningStore> ReleasedAsync()
     {
         var store = new MemoryLearningStore();

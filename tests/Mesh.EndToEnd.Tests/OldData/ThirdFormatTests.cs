@@ -1,16 +1,14 @@
-using System.Formats.Tar;
-using System.IO.Compression;
 using System.Net.Http.Json;
 using System.Text.Json.Nodes;
 using Mesh.Governance.Operations;
 using Mesh.Testing;
-using static Mesh.EndToEnd.Tests.ReleasedAnswers;
+using static Mesh.EndToEnd.Tests.OldData.ReleasedAnswers;
 
-namespace Mesh.EndToEnd.Tests;
+namespace Mesh.EndToEnd.Tests.OldData;
 
 /// <summary>
 /// A whole data folder that a mesh of format 3 (commit 9830ebfe) left on the embedded sidecar: a gate from questions was voted in, nine answers were rated, and the machine
-/// sam joined and passed three audits. <c>ThirdFormat/write.sh</c> made the archive, which also holds sam's own folder and what that release answered.
+/// sam joined and passed three audits. The archive also holds sam's own folder and what that release answered.
 /// </summary>
 /// <remarks>
 /// It was written with a clock 60 days behind. So the invitation, the certificates of nodes and machine, the seed of the audits and the decisions of unrated answers have
@@ -121,9 +119,7 @@ public sealed class ThirdFormatMesh : MeshFixture
 
     public override async Task InitializeAsync()
     {
-        await using (var file = File.OpenRead(Path.Combine(AppContext.BaseDirectory, "ThirdFormat", "embedded.tar.gz")))
-        await using (var tar = new GZipStream(file, CompressionMode.Decompress))
-            await TarFile.ExtractToDirectoryAsync(tar, _unpacked.Path, overwriteFiles: false);
+        await OldArchive.UnpackAsync("format-3", _unpacked.Path);
         Directory.Delete(Data);
         Directory.Move(Path.Combine(_unpacked.Path, "mesh"), Data);
 

@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
 
-namespace Mesh.EndToEnd.Tests;
+namespace Mesh.EndToEnd.Tests.OldData;
 
 /// <summary>Compares what an earlier release answered with today's answers.</summary>
 internal static class ReleasedAnswers

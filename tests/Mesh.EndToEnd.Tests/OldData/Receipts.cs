@@ -1,7 +1,7 @@
 using System.Net.Http.Json;
 using System.Text.Json;
 
-namespace Mesh.EndToEnd.Tests.LastRelease;
+namespace Mesh.EndToEnd.Tests.OldData;
 
 internal static class Receipts
 {

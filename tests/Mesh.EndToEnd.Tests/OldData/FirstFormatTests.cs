@@ -1,11 +1,9 @@
-using System.Formats.Tar;
-using System.IO.Compression;
 using Mesh.Contracts.Experts;
 using Mesh.Governance.Operations;
 using Mesh.Testing;
 using Mesh.Testing.Sidecars;
 
-namespace Mesh.EndToEnd.Tests;
+namespace Mesh.EndToEnd.Tests.OldData;
 
 /// <summary>
 /// Whole data folders that a mesh of format 1 (commit 18e98d4) left on either sidecar, opened on the other one: unix was taken offline, lexicon is in quarantine, and callers may ask
@@ -23,9 +21,7 @@ public sealed class FirstFormatTests
     {
         Skip.If(openedOn == "daprd" && DaprPrograms.Missing is not null, DaprPrograms.Missing);
         using var data = new TemporaryFolder();
-        await using (var file = File.OpenRead(Path.Combine(AppContext.BaseDirectory, "FirstFormat", $"{writtenOn}.tar.gz")))
-        await using (var tar = new GZipStream(file, CompressionMode.Decompress))
-            await TarFile.ExtractToDirectoryAsync(tar, data.Path, overwriteFiles: false);
+        await OldArchive.UnpackAsync($"format-1-{writtenOn}", data.Path);
         await MeshRun.RunAsync(data.Path, openedOn, async (router, people) =>
         {
             Assert.Equal("offline", (await router.ExpertsAsync()).Single(e => e.Id == "unix").State);
