@@ -1,5 +1,4 @@
 using Architecture.Tests.Settings;
-using Mesh.Contracts.Settings;
 using Mesh.Ensemble;
 using Mesh.Testing.Released;
 
@@ -10,16 +9,14 @@ public sealed class ReleasedSettingsTests
     [Fact]
     public void Released_settings_keep_their_names() => Baseline.AssertKept("settings.txt",
     [
-        .. SettingsPage.Classes.SelectMany(options => OptionClass.Read(options.File, options.Prefix)).Select(setting => setting.Name),
-        .. RenamedSettings.All.Select(renamed => $"{renamed.Section}:{renamed.Old}".Replace(":", "__")),
-        .. OfTokenLoop(), .. ProductSource.Names, .. ProductSource.ComposeVariables.Select(name => $"in Compose: {name}"),
+        .. SettingsPage.All.Select(row => row.Setting.Name), .. OfTokenLoop(), .. ProductSource.Names.Where(ManualSurface.Shows),
+        .. ProductSource.ComposeVariables.Where(ManualSurface.Shows).Select(name => $"in Compose: {name}"),
     ]);
 
     private static IEnumerable<string> OfTokenLoop()
     {
         foreach (var setting in EnsembleSetting.All)
         {
-            yield return SettingsPage.Ensemble + setting.Key;
             if (setting.Scope != SettingScope.Router)
                 yield return $"in a request: {setting.Name}";
             if (setting.Scope == SettingScope.Governed)

@@ -30,6 +30,6 @@ public sealed class ReleasedGovernanceTests
     {
         using var services = new ServiceCollection().AddMetrics().BuildServiceProvider();
         new GovernanceMeter().OnOpened(() => GovernanceState.Empty);
-        Baseline.AssertKept("metrics-governance.txt", MetricSurface.Read(services, "Governance.Workflows", "Mesh.Workflows"));
+        Baseline.AssertShownKept("metrics-governance.txt", MetricSurface.Read(services, "Governance.Workflows", "Mesh.Workflows"));
     }
 }

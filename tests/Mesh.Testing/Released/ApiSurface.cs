@@ -9,7 +9,8 @@ public static class ApiSurface
 {
     private static readonly JsonSerializerOptions Readable = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
-    public static void AssertKept(string file, string document) => Baseline.AssertKept(file, Write(WithoutWording(JsonNode.Parse(document)), "") + "\n", Breaks);
+    public static void AssertKept(string file, string document) =>
+        Baseline.AssertKept(file, document, Breaks, () => Write(Shown(WithoutWording(JsonNode.Parse(document))!), "") + "\n");
 
     public static IEnumerable<string> Breaks(string released, string today)
     {
@@ -55,6 +56,41 @@ public static class ApiSurface
             now?["content"]?[media.Name] is { } current ? schemas.Breaks(media.Value["schema"], current["schema"]) : [$" {media.Name}: removed"]);
 
     private static bool IsRequired(JsonNode? node) => (bool?)node?["required"] == true;
+
+    /// <summary>The manual promises OpenAI's, Anthropic's and Ollama's fields as a whole, and the mesh's own by name.</summary>
+    private static JsonNode Shown(JsonNode document)
+    {
+        var (paths, schemas) = (document["paths"]!.AsObject(), document["components"]!["schemas"]!.AsObject());
+        foreach (var (path, methods) in Members(paths))
+            RemoveWhere(methods, (method, _) => !ManualSurface.ShowsRoute(method, path));
+        RemoveWhere(paths, (_, methods) => methods.AsObject().Count == 0);
+        var (used, whole) = (SchemasOf(Members(paths)), SchemasOf(Members(paths).Where(path => path.Name.Split('/')[1] is "v1" or "api")));
+        RemoveWhere(schemas, (name, _) => !used.Contains(name));
+        // A field that holds others stays for their sake, and so does one that tells the alternatives of a union apart.
+        foreach (var (_, schema) in Members(schemas).Where(schema => !whole.Contains(schema.Name)))
+            RemoveWhere(schema["properties"], (name, field) =>
+                !ManualSurface.Shows(name) && !References(field).Any() && (field as JsonObject)?["enum"] is not JsonArray { Count: 1 });
+        return document;
+
+        HashSet<string> SchemasOf(IEnumerable<(string Name, JsonNode Value)> routes)
+        {
+            var (found, open) = (new HashSet<string>(), new Stack<string>(routes.SelectMany(route => References(route.Value))));
+            while (open.TryPop(out var name))
+                foreach (var next in found.Add(name) ? References(schemas[name]) : [])
+                    open.Push(next);
+            return found;
+        }
+    }
+
+    /// <summary>The names of the schemas that it refers to.</summary>
+    private static IEnumerable<string> References(JsonNode? node) => node is JsonArray items ? items.SelectMany(References)
+        : Members(node).SelectMany(member => member.Name == "$ref" ? [$"{member.Value}".Split('/')[3]] : References(member.Value));
+
+    private static void RemoveWhere(JsonNode? node, Func<string, JsonNode, bool> goes)
+    {
+        foreach (var (name, _) in Members(node).Where(member => goes(member.Name, member.Value)).ToList())
+            node!.AsObject().Remove(name);
+    }
 
     /// <param name="isFields">The keys are names of fields, and a field may be called "description".</param>
     private static JsonNode? WithoutWording(JsonNode? node, bool isFields = false) => node switch

@@ -22,8 +22,9 @@ public sealed class ReleasedRouterTests : IAsyncLifetime
     public void Released_routes_are_still_mapped() => Baseline.AssertKept("routes-router.txt",
         from endpoint in _router.Services.GetRequiredService<EndpointDataSource>().Endpoints.OfType<RouteEndpoint>()
         let path = $"/{endpoint.RoutePattern.RawText?.Trim('/')}"
-        where !path.Contains("unimplemented", StringComparison.Ordinal) && path.Split('/')[1] is not ("chorus" or "dapr")
+        where !path.Contains("unimplemented", StringComparison.Ordinal)
         from method in endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()?.HttpMethods ?? ["ANY"]
+        where ManualSurface.ShowsRoute(method, path)
         select $"{path} {method}");
 
     [Fact]
@@ -42,6 +43,6 @@ public sealed class ReleasedRouterTests : IAsyncLifetime
     }
 
     [Fact]
-    public void Released_metrics_keep_their_name_kind_and_unit() => Baseline.AssertKept("metrics-router-worker.txt",
+    public void Released_metrics_keep_their_name_kind_and_unit() => Baseline.AssertShownKept("metrics-router-worker.txt",
         MetricSurface.Read(_router.Services, "Router.Api", "Expert.Worker", "Mesh.Ensemble", "Mesh.Inference", "Mesh.Governance.Http"));
 }

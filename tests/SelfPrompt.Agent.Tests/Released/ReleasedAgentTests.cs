@@ -24,11 +24,4 @@ public sealed class ReleasedAgentTests
         app.MapOpenApi();
         ApiSurface.AssertKept("openapi-agent.json", await DocumentHost.GetAsync(app, "/openapi/v1.json"));
     }
-
-    [Fact]
-    public void Released_metrics_keep_their_name_kind_and_unit()
-    {
-        using var services = new ServiceCollection().AddMetrics().BuildServiceProvider();
-        Baseline.AssertKept("metrics-agent.txt", MetricSurface.Read(services, "SelfPrompt.Agent"));
-    }
 }
