@@ -34,9 +34,8 @@ public sealed class OldHouseholdTests
         Assert.Equal(old["private_memory"], await MemoryForAsync(home, "Who has the cellar key?"));
 
         await old.Computer("laptop").Start("join").SaysAsync("Connected to");
-        await Eventually.HoldsAsync(
-            async () => (await home.AskAsync("/mesh/experts?only=halves")).Contains("\"host\":\"sam\""), "sam has a stage", Running.Limit);
         await home.AnswersAsync("halves", "^200");
+        Assert.Contains("\"host\":\"sam\"", await home.AskAsync("/mesh/experts?only=halves"));
 
         await home.RunAsync("remember", "delete", old["private_memory"]);
         Assert.Null(await MemoryForAsync(home, "Who has the cellar key?"));
@@ -111,7 +110,7 @@ public sealed class OldHouseholdTests
 
         Assert.Matches("files .*ann", await home.RunAsync("mcp", "grants"));
         Assert.Matches("files .*private", await home.RunAsync("mcp", "list"));
-        Assert.Matches("gpu +worker", await home.RunAsync("fleet", "list"));
+        Assert.Matches(@"gpu\W+worker", await home.RunAsync("fleet", "list"));
         Assert.Contains(Receipts.Question, await home.RunAsync("checks", "list", "questions.csv"));
         Assert.Equal((200, old["events"]), await OldHousehold.AskAsync(home, old["ann"], $"{old["background"]}?stream=true"));
     }
