@@ -111,7 +111,7 @@ public sealed class OldHouseholdTests
         Assert.Matches("files .*ann", await home.RunAsync("mcp", "grants"));
         Assert.Matches("files .*private", await home.RunAsync("mcp", "list"));
         Assert.Matches(@"gpu\W+worker", await home.RunAsync("fleet", "list"));
-        Assert.Contains(Receipts.Question, await home.RunAsync("checks", "list", "questions.csv"));
+        Assert.Contains("\"42\"", await home.RunAsync("checks", "list", "questions.csv"));
         Assert.Equal((200, old["events"]), await OldHousehold.AskAsync(home, old["ann"], $"{old["background"]}?stream=true"));
     }
 
