@@ -31,11 +31,6 @@ public static class RouterProgram
     /// <returns>The exit code.</returns>
     public static int ConvertImage(string maxPixels) => int.TryParse(maxPixels, out var pixels) ? ConverterProgram.Run(pixels) : 1;
 
-    /// <param name="words">Those after <c>keys</c>.</param>
-    /// <returns>The exit code.</returns>
-    public static int ManageKeys(IEnumerable<string> words, TextWriter output, TextWriter error, TimeProvider? time = null) =>
-        KeyCommand.Run(["keys", .. words], output, error, time);
-
     private static void Add(WebApplicationBuilder builder)
     {
         builder.AddExperts();

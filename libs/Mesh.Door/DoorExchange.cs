@@ -51,7 +51,6 @@ internal sealed class DoorExchange(HttpContext context, DoorForwarder gateways, 
     {
         await using var timeout = cancellationToken.Register(_leave.Cancel);
         message.Headers.Add(MeshProtocol.Header, MeshProtocol.Text);
-        message.Headers.Add(DoorErrors.StreamHeader, "1");
         if (kept is { Body.IsWhole: true })
             message.Headers.Add(DoorJournal.Header, DoorJournal.Version);
         var attempt = new HomeAttempt(home.Time);

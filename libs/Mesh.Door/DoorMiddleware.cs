@@ -40,7 +40,6 @@ internal sealed class DoorMiddleware(DoorForwarder gateways, DoorCallers callers
         if (!await DoorForwarder.AdmitAsync(context))
             return;
         context.Request.Headers.Remove(DoorJournal.Header);
-        context.Request.Headers.Remove(DoorErrors.StreamHeader);
         context.Request.Headers.Remove(HomeAttempt.Header);
         await (_courier?.BeforeAsync(context.Request) ?? Task.CompletedTask);
         try

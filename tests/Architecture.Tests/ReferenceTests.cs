@@ -18,6 +18,9 @@ public sealed class ReferenceTests
     /// <summary>The libraries that a worker's or a machine's web host is made of. Actors stay in the worker.</summary>
     private static readonly string[] NodeParts = ["Mesh.Tunnels", "Mesh.Gateway", "Mesh.Splitting", "Mesh.Door", "Mesh.Joining"];
 
+    /// <summary>The libraries that the router is made of. They use its sidecar and ASP.NET's services, but no request.</summary>
+    private static readonly string[] RouterParts = ["Mesh.Store", "Mesh.Accounts", "Mesh.Features", "Mesh.Workers", "Mesh.Console"];
+
     public static TheoryData<string> Paths => [.. Repository.Projects.Select(p => p.Path)];
 
     [Theory, MemberData(nameof(Paths))]
@@ -27,7 +30,7 @@ public sealed class ReferenceTests
         foreach (var reference in project.References)
         {
             var layer = Project.LayerOf(reference);
-            var shared = (project.Layer is "services" or "labs" || NodeParts.Contains(project.Name))
+            var shared = (project.Layer is "services" or "labs" || NodeParts.Contains(project.Name) || RouterParts.Contains(project.Name))
                 && reference.StartsWith("ServiceDefaults/", StringComparison.Ordinal);
             Assert.True(shared || Allowed[project.Layer].Contains(layer), $"{path} ({project.Layer}) references {reference} ({layer}).");
         }
@@ -52,6 +55,8 @@ public sealed class ReferenceTests
     {
         var project = Repository.Projects.Single(p => p.Path == path);
         if (project.Layer is not ("libs" or "labs") || project.Name.Contains("Dapr") || project.Name.Contains("Workflows") || project.Name.Contains("Http"))
+            return;
+        if (RouterParts.Contains(project.Name))
             return;
         if (NodeParts.Contains(project.Name))
         {

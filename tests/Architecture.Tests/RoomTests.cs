@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Architecture.Tests.Folders;
 
 namespace Architecture.Tests;
@@ -33,28 +34,28 @@ public sealed class RoomTests
         ["Mesh.Gateway"] = ["Mesh.Tunnels", "ServiceDefaults"],
         ["Mesh.Door"] = ["Mesh.Governance.Http", "ServiceDefaults"],
         ["Mesh.Joining"] = ["Mesh.Door", "Mesh.Splitting"],
+        ["Mesh.Store"] = ["ServiceDefaults"],
+        ["Mesh.Workers"] = ["Mesh.Store", "Mesh.Pools", "Mesh.Inference", "Mesh.Servers", "Mesh.Governance.Http"],
+        ["Mesh.Accounts"] = ["Mesh.Store", "Mesh.Serving", "Mesh.Governance.Http"],
+        ["Mesh.Features"] = ["Mesh.Accounts", "Mesh.Diagnosis", "Mesh.Fieldprint", "Mesh.Hub", "Mesh.Mcp", "Mesh.Memory"],
+        ["Mesh.Console"] = ["Mesh.Ensemble", "Mesh.Platform"],
     };
 
-    /// <summary>Of each room of the router, the other rooms that it may use and the libraries that it may reach. The project's own files put them together.</summary>
-    private static readonly Dictionary<string, (string[] Rooms, string[] Libraries)> Rooms = new()
+    /// <summary>Of each folder of the router's host, the others that it may use. The project's own files put them together.</summary>
+    private static readonly Dictionary<string, string[]> Rooms = new()
     {
-        ["Settings"] = ([], ["Mesh.Platform"]),
-        ["State"] = (["Settings"], ["Mesh.Platform"]),
-        // Keys, limits and errors follow what people decided. Routers share limits and sessions.
-        ["Http"] = (["Settings", "State"], ["Mesh.Governance.Http"]),
-        ["Workers"] = (["Settings", "State"], ["Mesh.Pools", "Mesh.Inference", "Mesh.Servers", "Mesh.Governance.Http"]),
-        ["Detached"] = (["Settings", "State", "Http"], ["Mesh.Governance.Http"]),
-        // A name of the hub is checked before it is stored.
-        ["Protocols"] = (["Settings", "State", "Http", "Detached"], ["Mesh.Serving", "Mesh.Platform", "Mesh.Hub"]),
-        ["Protocols/Grpc"] = (["Settings", "Http"], ["Mesh.Pools", "Mesh.Governance.Http"]),
-        ["Features"] = (["Settings", "State", "Http"], ["Mesh.Serving", "Mesh.Governance.Http", "Mesh.Fieldprint", "Mesh.Memory", "Mesh.Mcp"]),
-        ["Admin"] = (["Settings", "Http", "Protocols", "Features"], ["Mesh.Serving", "Mesh.Governance.Http", "Mesh.Hub", "Mesh.Diagnosis"]),
-        ["Fleets"] = (["State", "Http"], ["Mesh.Pools", "Mesh.Governance.Http"]),
-        // A machine's router has other stores than the home's.
-        ["Local"] = (["Settings", "State", "Http", "Workers", "Protocols", "Features"], ["Mesh.Pools", "Mesh.Governance.Http"]),
-        // The page gets the ensemble's settings and the models' short names as modules.
-        ["Console"] = (["Http"], ["Mesh.Ensemble", "Mesh.Platform"]),
+        ["Http"] = [],
+        ["Detached"] = ["Http"],
+        ["Protocols"] = ["Http", "Detached"],
+        ["Features"] = ["Http"],
+        ["Admin"] = ["Http", "Protocols", "Features"],
+        ["Fleets"] = ["Http"],
+        ["Local"] = ["Http"],
+        ["Console"] = ["Http"],
     };
+
+    /// <summary>The features that others are built on, and those that are built on others.</summary>
+    private static readonly string[] LowerFeatures = ["Apps"], UpperFeatures = ["Status", "Embeddings"];
 
     public static TheoryData<string> LibraryNames => [.. Libraries.Keys];
 
@@ -65,20 +66,7 @@ public sealed class RoomTests
 
     [Fact]
     public void A_room_of_the_router_uses_only_the_rooms_that_the_table_allows() =>
-        Assert.DoesNotContain(RouterUses, use => Top(use.To) != Top(use.From) && !RoomOf(use.From).Rooms.Contains(Top(use.To)));
-
-    [Fact]
-    public void A_room_of_the_router_uses_only_the_libraries_that_the_table_allows()
-    {
-        var libraries = Repository.Projects.Where(p => p.Layer is "libs" or "labs").Select(p => p.Name).OrderByDescending(name => name.Length).ToArray();
-        Assert.Empty(
-            from file in RouterFiles()
-            let allowed = Reach(RoomOf(file.Path).Libraries)
-            from line in file.Lines
-            let library = libraries.FirstOrDefault(name => line.StartsWith($"using {name}.", StringComparison.Ordinal) || line == $"using {name};")
-            where library is not null && !allowed.Contains(library)
-            select $"{file.Path} uses {library}");
-    }
+        Assert.DoesNotContain(RouterUses, use => Top(use.To) != Top(use.From) && !Rooms[Top(use.From)].Contains(Top(use.To)));
 
     /// <summary>What they share lies above them: the files of <c>Features</c>, and <c>Reading</c> and <c>Writing</c> of the protocols.</summary>
     [Theory, InlineData("Features"), InlineData("Protocols")]
@@ -87,9 +75,18 @@ public sealed class RoomTests
         && top == room && other == room && from != to);
 
     [Fact]
-    public void Filters_and_workers_know_no_HTTP_request() => Assert.Empty(RouterFiles()
-        .Where(file => Top(file.Path) == "Workers" || file.Lines.Any(line => line.Contains(": IAnswerFilter") || line.Contains(": IRoutingFilter")))
-        .Where(file => file.Lines.Any(line => line.Contains("HttpContext", StringComparison.Ordinal))).Select(file => file.Path));
+    public void In_the_library_no_feature_uses_another() => Assert.DoesNotContain(ProjectSource.Of("Mesh.Features").Uses, use =>
+        Top(use.From) is { Length: > 0 } from && Top(use.To) is { Length: > 0 } to && from != to
+        && !LowerFeatures.Contains(to) && !UpperFeatures.Contains(from));
+
+    [Theory, InlineData("Mesh.Serving"), InlineData("Mesh.Store"), InlineData("Mesh.Accounts"), InlineData("Mesh.Features")]
+    [InlineData("Mesh.Workers"), InlineData("Mesh.Console")]
+    public void Nothing_below_the_protocols_knows_an_HTTP_request(string library) =>
+        Assert.Empty(FilesWith($"libs/{library}", @"HttpContext|\bHttp(Request|Response)\b|\bRequestDelegate\b"));
+
+    [Fact]
+    public void The_host_forges_no_request_and_hides_none_in_the_flow_of_execution() =>
+        Assert.Empty(FilesWith("Router.Api", "DefaultHttpContext|HttpContextAccessor|AsyncLocal"));
 
     [Theory, InlineData("Expert.Worker", "Mesh.Joining"), InlineData("Expert.Worker", "Mesh.Door")]
     [InlineData("Mesh.Joining", "Mesh.Gateway"), InlineData("Router.Api", "Mesh.Runner")]
@@ -106,13 +103,13 @@ public sealed class RoomTests
 
     [Fact]
     public void Only_the_Dapr_adapter_calls_the_actor_of_a_replica() => Assert.Equal(
-        ["Workers/ActorExpertChannel.cs", "Workers/ActorRunner.cs", "Workers/ActorWorkers.cs", "Workers/Gateways/MachineRoutes.cs"],
-        RouterFiles().Where(file => file.Lines.Any(line => line.Contains("ExpertActorContract.") && !line.Contains(".AppId")))
-            .Select(file => file.Path).Order(StringComparer.Ordinal));
+        ["ActorExpertChannel.cs", "ActorRunner.cs", "ActorWorkers.cs", "Gateways/MachineRoutes.cs"],
+        FilesWith("libs/Mesh.Workers", @"ExpertActorContract\.(?!AppId)"));
 
     [Fact]
-    public void One_wrapper_calls_the_state_of_Dapr() => Assert.Equal(["State/DaprState.cs"], RouterFiles()
-        .Where(file => file.Lines.Any(line => line.Contains(".GetStateA") || line.Contains("SaveStateAsync("))).Select(file => file.Path));
+    public void One_wrapper_calls_the_state_of_Dapr() => Assert.Equal(["DaprState.cs"],
+        new[] { "Router.Api", "libs/Mesh.Store", "libs/Mesh.Accounts", "libs/Mesh.Features", "libs/Mesh.Workers" }
+            .SelectMany(folder => FilesWith(folder, @"\.GetStateA|SaveStateAsync\(")));
 
     [Fact]
     public void The_diagram_of_the_layers_has_every_library_and_only_references_that_exist()
@@ -126,25 +123,23 @@ public sealed class RoomTests
             from used in ends[1].Split(" & ")
             select (From: $"Mesh.{user}", To: $"Mesh.{used}")).ToList();
         Assert.All(arrows, arrow => Assert.Contains(arrow.To, ReferencesOf(arrow.From)));
-        Assert.Empty(Repository.Projects.Where(p => p is { Layer: "libs", References.Count: > 0 }).Select(p => p.Name)
+        Assert.Empty(Repository.Projects.Where(p => p.Layer == "libs" && p.References.Any(path => path.StartsWith("libs/", StringComparison.Ordinal)))
+            .Select(p => p.Name)
             .Except(arrows.Select(arrow => arrow.From)));
     }
 
     private static string Top(string path) => path.Split('/')[0];
-
-    private static (string[] Rooms, string[] Libraries) RoomOf(string path) =>
-        Rooms.Where(room => $"{path}/".StartsWith($"{room.Key}/", StringComparison.Ordinal)).MaxBy(room => room.Key.Length).Value;
 
     private static IEnumerable<string> ReferencesOf(string project) =>
         Repository.Projects.Single(p => p.Name == project).References.Select(path => Path.GetFileNameWithoutExtension(path));
 
     private static HashSet<string> Reach(IEnumerable<string> libraries) => [.. libraries.SelectMany(library => Reach(ReferencesOf(library)).Append(library))];
 
-    /// <summary>Those in its rooms.</summary>
-    private static IEnumerable<(string Path, string[] Lines)> RouterFiles()
+    private static IEnumerable<string> FilesWith(string folder, string pattern)
     {
-        var root = Path.Combine(Repository.Root, "Router.Api");
+        var root = Path.Combine(Repository.Root, folder);
         return Directory.GetFiles(root, "*.cs", SearchOption.AllDirectories).Select(file => Path.GetRelativePath(root, file).Replace('\\', '/'))
-            .Where(path => path.Contains('/') && Top(path) is not ("bin" or "obj")).Select(path => (path, File.ReadAllLines(Path.Combine(root, path))));
+            .Where(path => Top(path) is not ("bin" or "obj") && Regex.IsMatch(File.ReadAllText(Path.Combine(root, path)), pattern))
+            .Order(StringComparer.Ordinal);
     }
 }

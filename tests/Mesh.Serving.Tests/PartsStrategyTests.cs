@@ -9,6 +9,7 @@ using Mesh.Serving.Planning;
 using Mesh.Serving.Requests;
 using Mesh.Serving.Running;
 using Mesh.Testing;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Mesh.Serving.Tests;
 

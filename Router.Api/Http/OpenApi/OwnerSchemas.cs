@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.ComponentModel.DataAnnotations;
+using Mesh.Accounts.Keys;
 
 namespace Router.Api.Http.OpenApi;
 

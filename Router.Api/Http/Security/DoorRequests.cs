@@ -56,9 +56,6 @@ internal sealed class DoorRequests(RequestDelegate next, IMeshNode node, TimePro
     /// <summary>The door then gets no marks, so its machine cannot go on with this stream.</summary>
     public static void ForbidTakeover(HttpContext context) => context.Request.Headers.Remove(DoorJournal.Header);
 
-    /// <summary>Whether a door has asked for the code of a stream's error.</summary>
-    public static bool WantsErrorCode(HttpContext context) => MachineOf(context) is not null && context.Request.Headers.ContainsKey(DoorErrors.StreamHeader);
-
     private static void CheckRoute(HttpContext context)
     {
         if (context.GetEndpoint() is RouteEndpoint && !context.RouteIs(RouteTraits.Doors))

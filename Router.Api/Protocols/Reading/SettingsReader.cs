@@ -153,7 +153,7 @@ internal sealed class SettingsReader(ModelDirectory models, IOptions<RouterOptio
         return model;
     }
 
-    /// <summary>Earlier releases took any value in this field, so none is refused.</summary>
+    /// <summary>No value in this field is refused.</summary>
     public static bool ReadProgress(in JsonFields body) => Switches.Read(body, "return_progress") ?? false;
 
     /// <summary>Of a request that embeds or ranks.</summary>

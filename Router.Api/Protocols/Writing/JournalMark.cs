@@ -5,7 +5,7 @@ using Mesh.Serving.Requests;
 
 namespace Router.Api.Protocols.Writing;
 
-/// <summary>How the events since the last mark came about. A change that an earlier release would misread needs a new journal version.</summary>
+/// <summary>How the events since the last mark came about. A change of it needs a new protocol number.</summary>
 internal sealed record JournalMark
 {
     /// <summary>In the mark of the answer's first events.</summary>

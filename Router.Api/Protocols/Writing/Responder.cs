@@ -42,11 +42,11 @@ internal sealed class Responder(InferencePipeline pipeline, AnswerBuffers buffer
         var journal = request.Settings.Stream ? JournalReplay.For(context) ?? (IStreamJournal?)JournalRecorder.For(context) : null;
         if (journal is JournalReplay replay)
             request = request with { Begun = replay.Begun };
-        var (least, tellsCode) = (runsTools ? Label.External : Label.Trusted, DoorRequests.WantsErrorCode(context));
+        var least = runsTools ? Label.External : Label.Trusted;
         return (origin, format, channel) =>
         {
             var reply = request.Settings.Stream
-                ? new StreamedReply(channel, format, buffers, log, journal) { LeastLabel = least, TellsErrorCode = tellsCode }
+                ? new StreamedReply(channel, format, buffers, log, journal) { LeastLabel = least, TellsErrorCode = origin.Machine is not null }
                 : new Reply(channel, format, buffers);
             return SendAsync(reply, channel, new(origin, request, reply, channel.Aborted) { Precondition = precondition });
         };

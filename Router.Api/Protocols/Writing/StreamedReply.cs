@@ -16,7 +16,7 @@ internal sealed partial class StreamedReply(
     private bool[]? _isOpen;   // for each choice, whether its stream has begun; null until there is a completion
     private bool _hasBegun;
 
-    /// <summary>A door has asked for the code of an error before its event.</summary>
+    /// <summary>A door gets the code of an error before its event.</summary>
     public bool TellsErrorCode { get; init; }
 
     protected override bool HasSent => _wire?.Events.IsEmpty == false;

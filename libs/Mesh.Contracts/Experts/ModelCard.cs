@@ -141,9 +141,6 @@ public sealed record ModelCard
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool KeepsContinuation { get; init; }
 
-    [JsonIgnore]
-    public bool TakesScopes => true;
-
     /// <summary>
     /// The most <see cref="Steps.StepRequest.Credit"/> that it takes. Above 0, its steps may also have a <see cref="Steps.StepSampling"/>.
     /// It is 0 if it is split.

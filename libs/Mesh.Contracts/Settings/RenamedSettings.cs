@@ -1,5 +1,3 @@
-using System.Text.RegularExpressions;
-
 namespace Mesh.Contracts.Settings;
 
 /// <summary>Settings that have had another name. An old name stops the start, since its value would be ignored in silence.</summary>
@@ -36,8 +34,4 @@ public static class RenamedSettings
         if (lines.Length > 0)
             throw new SettingException(string.Join('\n', lines));
     }
-
-    /// <summary>Adds the old name to each renamed setting in a message, since the user may have typed that one.</summary>
-    public static string WithOldNames(string message) => All.Aggregate(message, (text, setting) =>
-        Regex.Replace(text, $@"(?<![\w:'])(?:{setting.Section.Replace(":", "(?::|__)")}(?::|__))?{setting.New}\b", $"$0 (formerly {setting.Old})"));
 }

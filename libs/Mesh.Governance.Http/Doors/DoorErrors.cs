@@ -8,9 +8,6 @@ public static class DoorErrors
     /// <summary>Has the code of an error response, since the bodies of most APIs have no place for it.</summary>
     public const string Header = "x-mesh-error";
 
-    /// <summary>By this a door asks for a <see cref="CodePrefix"/> line.</summary>
-    public const string StreamHeader = "x-mesh-stream-errors";
-
     public const string Unreachable = "mesh_unreachable", CertificateRequired = "certificate_required";
 
     public const string NoRouter = "The mesh's gateway cannot reach its router. Please try again later.",

@@ -18,8 +18,6 @@ public interface ITokenizerSource
     /// <summary>For texts that this expert alone reads: <see cref="Current"/>, unless it has a markup of its own or only embeds.</summary>
     ITokenizer Of(ExpertId expert, ModelCard card);
 
-    IReadOnlyList<int> SuppressedBy(ModelCard card) => [];
-
     /// <summary>Whether <see cref="PrepareAsync"/> has nothing to do.</summary>
     bool IsPrepared(ModelCard? card) => true;
 

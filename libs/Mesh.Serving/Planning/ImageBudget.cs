@@ -10,8 +10,6 @@ internal static class ImageBudget
     /// <param name="replicas">The <see cref="ProjectorCard.ImageTokens"/> of each one that may answer.</param>
     public static int Of(ImageDetail detail, int? setting, int?[] replicas) => detail switch
     {
-        // An earlier release reads every image in full.
-        _ when Array.Exists(replicas, tokens => tokens is null) => ImageTokenLimits.Max,
         ImageDetail.Low => Math.Min(setting ?? ImageTokenLimits.Low, ImageTokenLimits.Low),
         ImageDetail.High => setting ?? ImageTokenLimits.Max,
         _ => setting ?? replicas.Min() ?? ImageTokenLimits.Cpu,

@@ -69,8 +69,7 @@ public static class SamplingDefaults
     private static IReadOnlyDictionary<int, float>? WithSuppressed(IReadOnlyDictionary<int, float>? biases, ModelLease model)
     {
         Dictionary<int, float>? all = null;
-        foreach (var token in CardsOf(model)
-            .SelectMany(card => card.Sampling?.Suppressed ?? model.Pool.Tokenizers?.SuppressedBy(card) ?? []))
+        foreach (var token in CardsOf(model).SelectMany(card => card.Sampling?.Suppressed ?? []))
             if (token < model.RequireTokenizer().VocabularySize)
                 (all ??= biases?.ToDictionary() ?? [])[token] = float.NegativeInfinity;
         return all ?? biases;

@@ -64,7 +64,7 @@ internal sealed class PromptScorer(TimeProvider time, Action<ExpertPeer>? onAske
         request.Reset(session, turn: 1, position: 0);
         request.Append(prompt.AsSpan(0, length));
         request.Scores = length - 1;
-        request.Scope = peer.Card.TakesScopes ? scope : default;
+        request.Scope = scope;
         try
         {
             using (peer.Load.Begin(time))

@@ -70,5 +70,5 @@ public sealed class SignInLinkTests : IDisposable
 
     private SignInLink Publish(params string[] settings) => SignInLink.Publish(
         new([IPAddress.IPv6Any], 8080, Keys.FilePath), ["2001:db8::1"], _data.Path, new ConfigurationBuilder().AddCommandLine(settings).Build(),
-        global::Router.Api.Http.QrCode.Draw);
+        Mesh.Accounts.Keys.QrCode.Draw);
 }

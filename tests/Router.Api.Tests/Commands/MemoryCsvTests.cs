@@ -12,7 +12,7 @@ public sealed class MemoryCsvTests
     [Theory]
     [InlineData($"\ufeffquestion,correction\r\nWho?,{Cell}\r\n", 65001)]
     [InlineData($"\ufeffId\tQuestion\tAnswer\r\n\tWho?\t{Cell}\r\n", 1200)]
-    [InlineData($"sep=;\r\nCORRECTION; Question ;\r\n;;\r\n\r\n{Cell};Who?;\r\n", 65001)]
+    [InlineData($"sep=;\r\nCORRECTION; Question ;\r\n;;\r\n\r\n{Cell};Who?;\r\n", 1252)]
     [InlineData($"Our list, May;;\r\r#;question;answer\r1;Who?; {Cell}", 65001)]
     public void A_table_is_read_as_a_spreadsheet_saves_it(string text, int codePage) =>
         Assert.Equal([new("Who?", "Zoë; \"5 €\",\n\nat most")], Read(text, codePage));
@@ -26,7 +26,7 @@ public sealed class MemoryCsvTests
     [InlineData("question,answer\na,\"b\nc,\"d\"", "line 2 is not a valid correction: a closing quote is missing")]
     [InlineData("question,answer,label\na,b,Quarantined", "quarantined text")]
     [InlineData("question,answer\nКогда?,Завтра", "not in UTF-8: line 2", 1251)]
-    [InlineData("question,answer\nWofür?,Dafür", "not in UTF-8: line 2", 1252)]
+    [InlineData("question,answer\nWofür?,Dafür", "not in UTF-8: line 2", 10000)]
     [InlineData("PK\u0003\u0004", "Save the sheet as CSV")]
     public void A_table_that_could_be_misread_is_refused_with_the_cause(string text, string words, int codePage = 65001) =>
         Assert.Contains(words, Assert.Throws<ToolException>(() => Read(text, codePage)).Message);

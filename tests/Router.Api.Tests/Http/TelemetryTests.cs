@@ -3,12 +3,12 @@ using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using System.Net;
 using System.Net.Http.Json;
+using Mesh.Accounts.Keys;
 using Mesh.Ensemble;
 using Mesh.Inference;
 using Mesh.Workers;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.Metrics.Testing;
-using Router.Api.Http.Security;
 
 namespace Router.Api.Tests.Http;
 

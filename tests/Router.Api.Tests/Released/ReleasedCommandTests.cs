@@ -1,10 +1,10 @@
 using System.Reflection;
 using System.Text.RegularExpressions;
+using Mesh.Accounts.Keys;
 using Mesh.Contracts.Settings;
 using Mesh.Testing;
 using Mesh.Testing.Released;
 using Mesh.Tool.Tests.Governance;
-using Router.Api.Http.Security;
 
 namespace Router.Api.Tests.Released;
 
@@ -19,19 +19,15 @@ public sealed partial class ReleasedCommandTests : IDisposable
     [Fact]
     public void The_router_keeps_its_released_key_commands()
     {
-        using var help = new StringWriter();
-        KeyCommand.Run(["keys", "--help"], help, help);
-        var lines = new List<string>();
-        foreach (Match usage in KeyUsage().Matches(help.ToString()))
-        {
-            var command = $"Router.Api {usage.Groups["command"]}";
-            lines.Add(command);
-            lines.AddRange(usage.Groups["argument"].Captures.Select((argument, i) => $"{command} ${i + 1} = <value>{Required(argument)}"));
-            lines.AddRange(usage.Groups["option"].Captures.Select(option => $"{command} {option.Value.TrimStart('[')} = <value>{Required(option)}"));
-        }
-        Baseline.AssertKept("help-router.txt", lines, CommandSurface.Breaks);
+        var lines = CommandSurface.Commands(HelpOf()).SelectMany(name => CommandSurface.Read($"Router.Api keys {name}", HelpOf(name)));
+        Baseline.AssertKept("help-router.txt", lines.Where(line => !HelpOption().IsMatch(line)), CommandSurface.Breaks);
 
-        static string Required(Capture word) => word.Value.StartsWith('[') ? "" : " required";
+        static string HelpOf(params string[] command)
+        {
+            using var help = new StringWriter();
+            KeyCommand.Run(["keys", .. command, "--help"], help, help);
+            return help.ToString();
+        }
     }
 
     [Fact]
@@ -46,7 +42,7 @@ public sealed partial class ReleasedCommandTests : IDisposable
     [Fact]
     public async Task Released_exit_codes_keep_their_numbers()
     {
-        var source = await File.ReadAllTextAsync(Path.Combine(Checkout.Root, "tools", "mesh", "ExitCode.cs"));
+        var source = await File.ReadAllTextAsync(Path.Combine(Checkout.Root, "libs", "Mesh.Hosting", "ExitCode.cs"));
         Baseline.AssertKept("exit-codes.txt",
         [
             .. typeof(ExitCode).GetFields(BindingFlags.Public | BindingFlags.Static).Select(code => $"mesh {code.Name} = {code.GetValue(null)} # {Meaning(code.Name)}"),
@@ -73,9 +69,6 @@ public sealed partial class ReleasedCommandTests : IDisposable
             lines.AddRange(await ReadMeshAsync([.. command, name]));
         return lines;
     }
-
-    [GeneratedRegex(@"^(?<command>keys [a-z-]+)(?: (?<option>\[?--[a-z-]+) [A-Z]+\]?| (?<argument>\[?[A-Z]+)\]?)*", RegexOptions.Multiline)]
-    private static partial Regex KeyUsage();
 
     [GeneratedRegex(@"^ +(?:Dapr\.Sidecar (?<word>[a-z]+)|(?<flag>(?<word>--[a-z-]+))(?<required>.*  required)?)", RegexOptions.Multiline)]
     private static partial Regex SidecarWord();

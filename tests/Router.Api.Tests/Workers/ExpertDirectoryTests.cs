@@ -32,7 +32,7 @@ public sealed class ExpertDirectoryTests
         Assert.Equal((200f, 900f), (host.Family.Peers[0].Card.TokensPerSecond, host.Family.Peers[0].Card.PromptTokensPerSecond));
         var status = await host.ReachesAsync("unix", ExpertState.Ready);
         Assert.Equal((1f, loader.Speed), (status.Model!.TokensPerSecond, status.Speed));
-        var view = global::Router.Api.Admin.ModelView.Of(status.Model, status.Speed);
+        var view = global::Mesh.Features.Status.ModelView.Of(status.Model, status.Speed);
         Assert.Equal((200f, 900f, 2), (view.TokensPerSecond, view.PromptTokensPerSecond, view.Threads));
     }
 

@@ -1,40 +1,34 @@
 using System.CommandLine;
+using Mesh.Accounts.Keys;
 using Mesh.Hosting.Serve.Phones;
 using Mesh.Hosting.Starting;
 using Mesh.Platform.Keys;
 using Mesh.Platform.Paths;
 using Mesh.Tool.Client;
-using QrCode = global::Router.Api.Http.QrCode;
-using RouterProgram = global::Router.Api.RouterProgram;
 
 namespace Mesh.Tool.Keys;
 
 /// <summary><c>mesh api-keys</c>: the router's own <c>keys</c> command, for people who have only <c>mesh</c>.</summary>
 internal static class ApiKeysVerb
 {
-    private const string Roles = "user or admin. An admin can also change the mesh's models.";
-
     public static Command Create(Terminal terminal)
     {
-        var role = new Option<string?>("--role") { Description = Roles, DefaultValueFactory = _ => "user" };
-        var user = new Option<string?>("--user")
-        {
-            Description = "Who gets it as a further key: the name of one of their keys, their id, or local. Default: a new user.",
-        };
-        return new("api-keys", "Create, list, limit, replace and revoke API keys.")
-        {
-            Of(terminal, new("add", "Create a key and print it once, with its sign-in link.",
-                "mesh api-keys add ann --models mesh --tokens-per-day 100000 --expires 30d\nmesh api-keys add anns-phone --user ann") { Name() },
-                [role, .. Limits(), user]),
-            Of(terminal, new("list", "List the names, roles and limits of all keys.", "mesh api-keys list")),
-            Of(terminal, new("limit", "Change a key's limits. Its secret and its other limits stay.", "mesh api-keys limit ann --tokens-per-day 500000") { Name() },
-                Limits()),
-            Of(terminal, new("role", "Change a key's role.", "mesh api-keys role ann user") { Name(), new Argument<string>("role") { Description = Roles } }),
-            Of(terminal, new("replace", "Give a lost key a new secret. Its memories, chats and limits stay.", "mesh api-keys replace anns-phone") { Name() }),
-            Of(terminal, new("revoke", "Revoke a key. A running router sees that within a second.", "mesh api-keys revoke ann") { Name() }),
-            Unlock(terminal),
-        };
+        var keys = new Command("api-keys", "Create, list, limit, replace and revoke API keys.");
+        foreach (var verb in KeyCommand.Define((name, description) => new Verb(name, description, ExampleOf(name))))
+            keys.Add(Of(terminal, verb));
+        keys.Add(Unlock(terminal));
+        return keys;
     }
+
+    private static string ExampleOf(string name) => name switch
+    {
+        "add" => "mesh api-keys add ann --models mesh --tokens-per-day 100000 --expires 30d\nmesh api-keys add anns-phone --user ann",
+        "list" => "mesh api-keys list",
+        "limit" => "mesh api-keys limit ann --tokens-per-day 500000",
+        "role" => "mesh api-keys role ann user",
+        "replace" => "mesh api-keys replace anns-phone",
+        _ => $"mesh api-keys {name} ann",
+    };
 
     private static Verb Unlock(Terminal terminal)
     {
@@ -53,18 +47,8 @@ internal static class ApiKeysVerb
         return verb;
     }
 
-    private static Argument<string> Name() => new("name") { Description = "Key name." };
-
-    private static Option<string?>[] Limits() =>
-    [
-        new("--models") { Description = "The only models that the key may use, separated by commas, or all.", HelpName = "names" },
-        new("--tokens-per-day") { Description = "The user's prompt and answer tokens for each day in UTC, or unlimited.", HelpName = "tokens" },
-        new("--expires") { Description = "A duration such as 12h or 30d, the last day such as 2030-12-31, or never.", HelpName = "when" },
-    ];
-
-    private static Verb Of(Terminal terminal, Verb verb, params Option<string?>[] options)
+    private static Verb Of(Terminal terminal, Verb verb)
     {
-        Array.ForEach(options, verb.Options.Add);
         var link = verb.Name is "add" or "replace" ? new KeyLink(verb, terminal) : null;
         var file = new Option<string?>("--file")
         {
@@ -77,13 +61,10 @@ internal static class ApiKeysVerb
             var data = MeshOptions.DataOf(terminal, null);
             var path = (arguments.GetValue(file) ?? terminal.Variable("Mesh__ApiKeysFile")) is { Length: > 0 } named ? named
                 : MeshLock.Read(data) ?? Path.Combine(data, "api-keys");
-            var given = options.SelectMany(IEnumerable<string> (option) => arguments.GetValue(option) is { } value ? [option.Name, value] : []);
-            string[] names = [.. verb.Arguments.Select(word => arguments.GetValue((Argument<string>)word)!)];
-            var isOfStart = verb.Name == "replace" && IsOfStart(names[0], path, data);
+            var isOfStart = verb.Name == "replace" && IsOfStart(arguments.GetValue<string>("name")!, path, data);
             using var output = new StringWriter();
             using var remarks = new StringWriter();
-            string[] words = [verb.Name, .. names, .. given, .. link?.Words(arguments, data) ?? [], file.Name, path];
-            var code = RouterProgram.ManageKeys(words, output, remarks, terminal.Clock);
+            var code = KeyChanges.Run(arguments, path, link?.ShownAddress(arguments, data), output, remarks, terminal.Clock.GetUtcNow());
             terminal.Out.Profile.Out.Writer.Write(output);
             terminal.Error.Profile.Out.Writer.Write(remarks);
             if (code == ExitCode.Ok && isOfStart)

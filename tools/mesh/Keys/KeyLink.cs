@@ -23,8 +23,8 @@ internal sealed class KeyLink
         command.Options.Add(_url);
     }
 
-    /// <summary>For the router's <c>keys</c> command.</summary>
-    public string[] Words(ParseResult arguments, string data) => IsShown(arguments) ? ["--link", AddressOf(arguments, data)] : [];
+    /// <summary>Null: the link is not shown.</summary>
+    public string? ShownAddress(ParseResult arguments, string data) => IsShown(arguments) ? AddressOf(arguments, data) : null;
 
     public void Explain(ParseResult arguments, string data)
     {

@@ -1,11 +1,13 @@
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
 using CsvHelper;
 
 namespace Mesh.Tool.Texts;
 
 /// <summary>Questions in a table, as spreadsheets save it. A row becomes the entry that JSON Lines would have, so both are checked alike.</summary>
-internal static class CsvEntries
+internal static partial class CsvEntries
 {
     /// <summary>A title, notes or Excel's "sep=" line may stand above the header.</summary>
     private const int MaxRowsAbove = 20;
@@ -18,6 +20,11 @@ internal static class CsvEntries
                 return first[0] is not ('[' or '{');
         return false;
     }
+
+    /// <summary>Excel's plain "CSV" is in the system's code page. Null if the bytes are no table, or do not look like Windows-1252.</summary>
+    public static string? FromWindows1252(byte[] bytes) =>
+        CodePagesEncodingProvider.Instance.GetEncoding(1252)!.GetString(bytes).Replace("\r\n", "\n").Replace('\r', '\n') is var text
+        && IsTable(text) && !OtherEncoding().IsMatch(text) ? text : null;
 
     /// <exception cref="InvalidDataException">The message names the file, the line and what is wrong.</exception>
     public static IEnumerable<JsonLine> Read(string text, string name, EntryForm form)
@@ -87,4 +94,8 @@ internal static class CsvEntries
             }
         }
     }
+
+    /// <summary>Control characters, whole words of accents (another script), pieces of UTF-8, and signs or capitals in a word (DOS, Mac, Central Europe).</summary>
+    [GeneratedRegex(@"[\0\x80-\x9f]|[\xa1-\xff-[«»¿¡]]{4}|^ï»¿|[ÂÃ][\x80-\xbf]|â€|[a-z][ŠŽŸŒƒˆ˜]|[a-z][‚„†‡‰¢£¤¥³¹¿][a-z]")]
+    private static partial Regex OtherEncoding();
 }

@@ -33,7 +33,17 @@ internal static class EntryFile
             : throw ToolException.Usage($"'{name}' has no {form.Kind}s. Write {(isTable ? "them below the header" : $"lines such as {form.Example}")}.");
     });
 
-    private static string Decode(string name, byte[] bytes) => bytes is [(byte)'P', (byte)'K', 3, 4, ..] or [0xD0, 0xCF, 0x11, 0xE0, ..]
-        ? throw ToolException.Usage($"'{name}' is a workbook or an archive. Save the sheet as CSV UTF-8.")
-        : TextFile.Decode(bytes, name);
+    private static string Decode(string name, byte[] bytes)
+    {
+        if (bytes is [(byte)'P', (byte)'K', 3, 4, ..] or [0xD0, 0xCF, 0x11, 0xE0, ..])
+            throw ToolException.Usage($"'{name}' is a workbook or an archive. Save the sheet as CSV.");
+        try
+        {
+            return TextFile.Decode(bytes, name);
+        }
+        catch (InvalidDataException) when (CsvEntries.FromWindows1252(bytes) is { } table)
+        {
+            return table;
+        }
+    }
 }

@@ -213,7 +213,7 @@ public sealed class Recording(
     {
         null when hasLeft && (_completion is not { IsFinished: true } || _ending != Ending.Finished) => RequestOutcome.Abandoned,
         null => _completion?.Best.Any(one => one.Finish == FinishReason.Length) == true ? RequestOutcome.Length : RequestOutcome.Finished,
-        // Released commands cannot read a new outcome, and this one does not count against the mesh.
+        // This outcome does not count against the mesh.
         { Code: RunningRequest.CancelledCode } => RequestOutcome.Abandoned,
         { Kind: ErrorKind.Unavailable } when !_clock!.HasRead && (_replicas.AreSound || error.Code == ApiErrors.MeshHalted) =>
             RequestOutcome.Refused,

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Security.Cryptography;
 using System.Text;
+using Mesh.Accounts.Keys;
 using Mesh.Contracts.Settings;
 using Mesh.Platform.Keys;
 using Router.Api.Http.Security;
@@ -136,7 +137,7 @@ public sealed class SecurityTests : IDisposable
     {
         using var output = new StringWriter();
         Assert.Equal(0, KeyCommand.Run(["keys", "--help"], output, TextWriter.Null));
-        Assert.Contains("keys add NAME", output.ToString());
+        Assert.Contains("add <name>", output.ToString());
     }
 
     [Theory, InlineData(), InlineData("--Mesh:GrpcPort=0")]

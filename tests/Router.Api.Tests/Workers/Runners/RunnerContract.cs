@@ -84,7 +84,7 @@ public abstract class RunnerContract(RunnerHost host)
     public async Task It_sends_the_tokenizer_that_its_card_names_and_the_hash_of_its_files()
     {
         var file = await FilePiece.ReceiveAsync((offset, token) => Runner.TokenizerAsync(Row.Id, offset, token), default);
-        Assert.Equal(Row.Card!.TokenizerFile, Api.Workers.TokenizerFolder.HashOf(file));
+        Assert.Equal(Row.Card!.TokenizerFile, Mesh.Workers.TokenizerFolder.HashOf(file));
         Assert.Equal(64, (await Runner.DigestAsync(Row.Id, default).WaitAsync(RunnerHost.Limit)).Length);
         Assert.Equal(64, (await Runner.IdentifyAsync(Row.Id, default).WaitAsync(RunnerHost.Limit)).Length);
     }
@@ -121,7 +121,7 @@ public abstract class RunnerContract(RunnerHost host)
         [Fact]
         public async Task A_replica_stays_when_it_leaves_its_runner_under_another_name()
         {
-            var workers = (Api.Workers.IWorkers)Router.Runners;
+            var workers = (Mesh.Workers.IWorkers)Router.Runners;
             await workers.GiveUpAsync(Row with { Hosts = [Assert.Single(await workers.ListAsync(default)).Key] }, Wanted.Elsewhere, default);
             Assert.Equal(ExpertState.Ready, (await Runner.WantAsync(Row.Id, Wanted.Unchanged, null, default)).State);
         }

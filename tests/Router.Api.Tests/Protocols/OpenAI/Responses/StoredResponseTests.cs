@@ -1,7 +1,7 @@
 using System.Net.Http.Headers;
 using System.Net.Http.Json;
 using System.Text.Json;
-using Router.Api.Http.Security;
+using Mesh.Accounts.Keys;
 
 namespace Router.Api.Tests.Protocols.OpenAI.Responses;
 

@@ -3,7 +3,7 @@ using ZXing;
 using ZXing.Common;
 using ZXing.QrCode;
 
-namespace Router.Api.Http;
+namespace Mesh.Accounts.Keys;
 
 /// <summary>The QR code of a sign-in link, with its margin.</summary>
 public static class QrCode

@@ -1,51 +1,23 @@
-using Mesh.Accounts.Keys;
+using System.CommandLine;
 using Mesh.Platform.Keys;
 using Mesh.Platform.Paths;
 
-namespace Router.Api.Http.Security;
+namespace Mesh.Accounts.Keys;
 
-/// <summary>
-/// <c>keys add | list | role | limit | replace | revoke</c>: makes API keys, says what they open, and takes them back.
-/// A new key is all that goes to standard output.
-/// </summary>
-internal static class KeyCommand
+/// <summary>Carries out a <see cref="KeyCommand"/>. A new key is all that goes to standard output.</summary>
+public static class KeyChanges
 {
-    private const string Usage = """
-        keys add NAME [--role ROLE] [--models NAMES] [--tokens-per-day TOKENS] [--expires WHEN] [--user USER] [--link URL] [--file FILE]
-                                                    Create a key and print it once
-        keys list [--file FILE]                     List the names, roles and limits of all keys
-        keys role NAME ROLE [--file FILE]           Change a key's role
-        keys limit NAME [--models NAMES] [--tokens-per-day TOKENS] [--expires WHEN] [--file FILE]
-                                                    Change a key's limits, and keep its secret
-        keys replace NAME [--link URL] [--file FILE]
-                                                    Give a key a new secret, and keep its user
-        keys revoke NAME [--file FILE]              Revoke a key
-
-        NAMES is a list such as A,B, or 'all'. TOKENS is a number, or 'unlimited'. WHEN is 12h, 30d, 2030-12-31, or 'never'.
-        ROLE is 'user' (the default) or 'admin'. A user can request answers and view the mesh. An admin can also change
-        experts, read the router's observations of its callers, and start runs of the self-improvement agent.
-        USER gets the key as a further one: the name of one of their keys, their id, or 'local'. URL is where devices reach the mesh.
-        FILE defaults to Mesh__ApiKeysFile, or else .mesh/api-keys. A running router picks up changes within a second.
-        """;
-
+    /// <param name="link">Where devices reach the mesh. Null: no sign-in link is shown.</param>
     /// <returns>The exit code: 0, 1 when it could not be done, 2 when it was not understood.</returns>
-    public static int Run(string[] args, TextWriter output, TextWriter error, TimeProvider? time = null)
+    public static int Run(ParseResult words, string file, string? link, TextWriter output, TextWriter error, DateTimeOffset now)
     {
-        var rest = args[1..].ToList();
-        string? models = null, tokens = null, expires = null, user = null, link = null;
-        var file = Environment.GetEnvironmentVariable("Mesh__ApiKeysFile") ?? Path.Combine(".mesh", "api-keys");
-        var role = ApiKeyFile.NameOf(ApiKeyRole.User);
-        if (!Take("--file", ref file) || rest is ["add", ..] && !Take("--role", ref role))
-            return Misunderstood(error);
-        if (rest is ["add" or "limit", ..] && !(Take("--models", ref models) && Take("--tokens-per-day", ref tokens) && Take("--expires", ref expires)))
-            return Misunderstood(error);
-        if ((rest is ["add", ..] && !Take("--user", ref user)) || (rest is ["add" or "replace", ..] && !Take("--link", ref link)))
-            return Misunderstood(error);
+        var command = words.CommandResult.Command;
+        var (name, models, tokens, expires) = (ValueOf("name")!, ValueOf("--models"), ValueOf("--tokens-per-day"), ValueOf("--expires"));
         if (link is not null && !SignInLinks.IsAddress(link))
             return Misunderstood(error, "The address of a sign-in link must be like https://mesh.example.org.");
-        var (keys, now) = (new ApiKeyFile(GivenPath.Here.Resolve(file!)), (time ?? TimeProvider.System).GetUtcNow());
-        if (rest is ["limit", _] && (models ?? tokens ?? expires) is null)
+        if (command.Name == "limit" && (models ?? tokens ?? expires) is null)
             return Misunderstood(error, "Name a limit to change: --models, --tokens-per-day or --expires.");
+        var keys = new ApiKeyFile(GivenPath.Here.Resolve(file));
         try
         {
             Limit(KeyLimits.None);
@@ -56,36 +28,34 @@ internal static class KeyCommand
         }
         try
         {
-            switch (rest)
+            switch (command.Name)
             {
-                case ["add", var name]:
-                    var owner = user is null ? null : KeyOwner.Find(keys.List(), user);
-                    var key = keys.Add(name, RoleOf(role!), Limit(owner?.LimitsFor(RoleOf(role!)) ?? KeyLimits.None), owner?.Id);
+                case "add":
+                    var role = RoleOf(ValueOf("--role")!);
+                    var owner = ValueOf("--user") is { } user ? KeyOwner.Find(keys.List(), user) : null;
+                    var key = keys.Add(name, role, Limit(owner?.LimitsFor(role) ?? KeyLimits.None), owner?.Id);
                     error.WriteLine($"Created the key '{name}'. It is shown only once; its hash is in {keys.FilePath}. "
                         + $"To require a key from everybody, start the router with Mesh__ApiKeysFile={keys.FilePath}");
                     return Show(key);
-                case ["replace", var name]:
+                case "replace":
                     if (keys.Replace(name) is not { } secret)
-                        return Missing(name);
+                        return Missing();
                     error.WriteLine($"The key '{name}' has a new secret, and the old one opens nothing. Its memories, chats and limits stay.");
                     return Show(secret);
-                case ["--help" or "-h"]:
-                    output.WriteLine(Usage);
-                    return 0;
-                case ["list"]:
+                case "list":
                     var all = keys.List();
                     var budgets = all.ToLookup(one => one.UserId, one => one.Limits.TokensPerDay);
                     foreach (var known in all.Select(one => one.WithBudget(budgets[one.UserId].Min())))
                         output.WriteLine($"{known.Name}  {known.Hash[..12]}  {Describe(known)}{Describe(known.Limits, now)}{UserOf(known)}");
                     return 0;
-                case ["role", var name, var next]:
-                    return keys.SetRole(name, RoleOf(next)) ? 0 : Missing(name);
-                case ["limit", var name]:
-                    return keys.SetLimits(name, Limit) ? 0 : Missing(name);
-                case ["revoke", var name]:
+                case "role":
+                    return keys.SetRole(name, RoleOf(ValueOf("role")!)) ? 0 : Missing();
+                case "limit":
+                    return keys.SetLimits(name, Limit) ? 0 : Missing();
+                case "revoke":
                     var before = keys.List();
                     if (!keys.Revoke(name))
-                        return Missing(name);
+                        return Missing();
                     error.WriteLine($"Revoked the key '{name}'.");
                     if (before.Any(one => one.Name == name && one.Role == ApiKeyRole.Invitation))
                         error.WriteLine($"Those who have accepted this invitation keep their own keys, whose names start with '{name}-'.");
@@ -95,7 +65,7 @@ internal static class KeyCommand
                             + $"To give them to one: mesh api-keys add NAME --user \"{id}\"{Environment.NewLine}To delete them: mesh users delete \"{id}\"");
                     return 0;
                 default:
-                    return Misunderstood(error);
+                    throw new InvalidOperationException($"There is no command '{command.Name}'.");
             }
         }
         catch (Exception fault) when (fault is ArgumentException or IOException or InvalidDataException or UnauthorizedAccessException)
@@ -112,7 +82,7 @@ internal static class KeyCommand
             return 0;
         }
 
-        int Missing(string name)
+        int Missing()
         {
             error.WriteLine($"There is no key named '{name}' in {keys.FilePath}.");
             return 1;
@@ -124,17 +94,7 @@ internal static class KeyCommand
             tokens switch { null => old.TokensPerDay, "unlimited" => null, _ => KeyLimits.ParseTokens(tokens) },
             expires switch { null => old.Expires, "never" => null, _ => KeyLimits.ParseExpiry(expires, now) });
 
-        // False: the option has no value.
-        bool Take(string option, ref string? value)
-        {
-            if (rest.IndexOf(option) is not (>= 0 and var at))
-                return true;
-            if (at + 1 == rest.Count)
-                return false;
-            value = rest[at + 1];
-            rest.RemoveRange(at, 2);
-            return true;
-        }
+        string? ValueOf(string word) => command.Children.Any(child => child.Name == word) ? words.GetValue<string?>(word) : null;
     }
 
     private static string UserOf(ApiKey key) => key.User is not { } id || (id != UserIds.Local && Caller.NameOf(id) == key.Name) ? ""
@@ -150,7 +110,7 @@ internal static class KeyCommand
     private static ApiKeyRole RoleOf(string name) =>
         ApiKeyFile.RoleOf(name) ?? throw new ArgumentException($"'{(Secrets.AreIn(name) ? "A key" : name)}' is not a valid role. Use 'user' or 'admin'.");
 
-    private static int Misunderstood(TextWriter error, string message = Usage)
+    private static int Misunderstood(TextWriter error, string message)
     {
         error.WriteLine(message);
         return 2;
