@@ -7,6 +7,7 @@ using Mesh.Serving.Requests;
 using Router.Api.Http;
 using Router.Api.Http.Errors;
 using Router.Api.Http.Json;
+using Router.Api.Http.Origin;
 using Router.Api.Http.Security;
 
 namespace Router.Api.Detached;

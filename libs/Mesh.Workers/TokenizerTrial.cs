@@ -1,6 +1,7 @@
 using Mesh.Inference;
 using Mesh.Inference.Tokenizer;
 using Mesh.Platform.Processes;
+using Mesh.Store;
 
 namespace Mesh.Workers;
 
@@ -44,7 +45,7 @@ public static class TokenizerTrial
     /// <exception cref="IOException">The child did not start.</exception>
     public static async Task<string?> FindFaultAsync(string path, TimeProvider time, CancellationToken cancellationToken)
     {
-        var child = await ChildRun.RunAsync(ChildRun.Own(typeof(TokenizerTrial).Assembly.GetName().Name!, Command, path), Deadline, time, cancellationToken);
+        var child = await ChildRun.RunAsync(ChildRun.Own(RouterFiles.Program, Command, path), Deadline, time, cancellationToken);
         var said = $"exit code {child.ExitCode}: {child.Error[..Math.Min(child.Error.Length, MaxShown)]}";
         if (child.Output is not Started)
             throw new IOException($"The process that checks tokenizers did not start; {said}");

@@ -9,6 +9,7 @@ using Mesh.Store;
 using Mesh.Templates.Syntax;
 using Router.Api.Http;
 using Router.Api.Http.OpenApi;
+using Router.Api.Http.Origin;
 
 namespace Router.Api.Features.Tools;
 

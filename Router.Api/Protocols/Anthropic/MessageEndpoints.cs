@@ -6,6 +6,7 @@ using Mesh.Serving.Planning;
 using Router.Api.Http;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
+using Router.Api.Http.Origin;
 using Router.Api.Protocols.Reading;
 using Router.Api.Protocols.Writing;
 

@@ -11,6 +11,7 @@ using Mesh.Store.Settings;
 using Microsoft.Extensions.Options;
 using Router.Api.Http;
 using Router.Api.Http.Json;
+using Router.Api.Http.Origin;
 using Router.Api.Http.Sending;
 using Router.Api.Protocols.Reading;
 using Router.Api.Protocols.Writing;

@@ -8,6 +8,7 @@ using Mesh.Pools;
 using Mesh.Serving.Requests;
 using Router.Api.Http;
 using Router.Api.Http.Json;
+using Router.Api.Http.Origin;
 using Router.Api.Http.Security;
 using Router.Api.Http.Sending;
 using Router.Api.Protocols.Reading;

@@ -6,6 +6,7 @@ using Mesh.Serving.Hosted;
 using Mesh.Templates.Syntax;
 using Mesh.Templates.Values;
 using Router.Api.Http;
+using Router.Api.Http.Origin;
 
 namespace Router.Api.Protocols.Reading;
 

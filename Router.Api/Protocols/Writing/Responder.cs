@@ -6,6 +6,7 @@ using Mesh.Serving;
 using Mesh.Serving.Answers;
 using Mesh.Serving.Requests;
 using Router.Api.Http;
+using Router.Api.Http.Origin;
 using Router.Api.Http.Security;
 using Router.Api.Http.Sending;
 

@@ -4,6 +4,7 @@ using System.Text;
 using Mesh.Contracts.Images;
 using Mesh.Contracts.Requests;
 using Mesh.Platform.Processes;
+using Mesh.Store;
 using Microsoft.Extensions.Caching.Memory;
 
 namespace Mesh.Features.Images;
@@ -52,7 +53,7 @@ public sealed partial class ImageConverter(TimeProvider time, ILogger<ImageConve
 
     private async Task<(bool IsBroken, byte[] Output)> RunAsync(ImageFile file, int maxPixels, CancellationToken cancellationToken)
     {
-        var start = ChildRun.Own(typeof(ImageConverter).Assembly.GetName().Name!, Command, $"{maxPixels}");
+        var start = ChildRun.Own(RouterFiles.Program, Command, $"{maxPixels}");
         (start.RedirectStandardInput, start.RedirectStandardOutput, start.RedirectStandardError, start.CreateNoWindow) = (true, true, true, true);
         // A process that is killed leaves its diagnostic sockets behind.
         start.Environment["DOTNET_EnableDiagnostics"] = "0";

@@ -44,5 +44,6 @@ public sealed class ReleasedRouterTests : IAsyncLifetime
 
     [Fact]
     public void Released_metrics_keep_their_name_kind_and_unit() => Baseline.AssertShownKept("metrics-router-worker.txt",
-        MetricSurface.Read(_router.Services, "Router.Api", "Expert.Worker", "Mesh.Ensemble", "Mesh.Inference", "Mesh.Governance.Http"));
+        MetricSurface.Read(
+            _router.Services, "Router.Api", "Mesh.Features", "Mesh.Workers", "Expert.Worker", "Mesh.Ensemble", "Mesh.Inference", "Mesh.Governance.Http"));
 }

@@ -10,6 +10,7 @@ using Mesh.Serving.Requests;
 using Mesh.Templates;
 using Router.Api.Http;
 using Router.Api.Http.OpenApi;
+using Router.Api.Http.Origin;
 using Router.Api.Http.Sending;
 using Router.Api.Protocols.Reading;
 using Router.Api.Protocols.Writing;

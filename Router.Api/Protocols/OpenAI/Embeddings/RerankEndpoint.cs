@@ -9,6 +9,7 @@ using Mesh.Pools;
 using Router.Api.Http;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
+using Router.Api.Http.Origin;
 using Router.Api.Http.Security;
 using Router.Api.Http.Sending;
 using Router.Api.Protocols.Reading;

@@ -6,6 +6,7 @@ using Mesh.Serving.Requests;
 using Router.Api.Detached;
 using Router.Api.Http;
 using Router.Api.Http.OpenApi;
+using Router.Api.Http.Origin;
 using Router.Api.Http.Security;
 using Router.Api.Http.Sending;
 using Router.Api.Protocols.Reading;

@@ -7,6 +7,7 @@ using Mesh.Store;
 using Router.Api.Http;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
+using Router.Api.Http.Origin;
 
 namespace Router.Api.Protocols.OpenAI.Responses;
 

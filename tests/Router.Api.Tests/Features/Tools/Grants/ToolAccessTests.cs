@@ -9,6 +9,7 @@ using Mesh.Platform.Keys;
 using Mesh.Testing.Governance;
 using Microsoft.AspNetCore.Http;
 using Router.Api.Http;
+using Router.Api.Http.Origin;
 using Router.Api.Http.Security;
 using Router.Api.Tests.Features.Owner;
 

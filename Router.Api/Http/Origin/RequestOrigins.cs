@@ -6,7 +6,7 @@ using Mesh.Serving.Requests;
 using Router.Api.Http.Json;
 using Router.Api.Http.Security;
 
-namespace Router.Api.Http;
+namespace Router.Api.Http.Origin;
 
 /// <summary>Where HTTP ends: copies what the pipeline must know of a request.</summary>
 internal static class RequestOrigins
