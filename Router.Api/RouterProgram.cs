@@ -2,7 +2,6 @@ using Mesh.Features.Audits;
 using Mesh.Features.Images;
 using Mesh.Inference.Images;
 using Mesh.Workers;
-using Router.Api.Http.Security;
 using ServiceDefaults;
 
 namespace Router.Api;

@@ -11,7 +11,6 @@ using Mesh.Features.Tools;
 using Mesh.Governance.Http.Hosting;
 using Mesh.Store;
 using Microsoft.Extensions.DependencyInjection.Extensions;
-using Router.Api.Http.Security;
 
 namespace Router.Api;
 

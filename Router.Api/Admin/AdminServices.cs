@@ -1,6 +1,5 @@
 using Mesh.Features.Requests.Running;
 using Mesh.Features.Status;
-using Microsoft.Extensions.DependencyInjection.Extensions;
 
 namespace Router.Api.Admin;
 

@@ -2,7 +2,6 @@ using System.Collections.Frozen;
 using System.Security.Cryptography;
 using System.Text;
 using Mesh.Accounts.Keys;
-using Mesh.Contracts.Requests;
 using Mesh.Pages;
 using Microsoft.Net.Http.Headers;
 using Router.Api.Http;

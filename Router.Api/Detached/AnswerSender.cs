@@ -5,7 +5,6 @@ using Mesh.Contracts.Requests;
 using Mesh.Features.Detached;
 using Mesh.Platform.Keys;
 using Mesh.Store;
-using Mesh.Templates.Syntax;
 using Router.Api.Http.Security;
 using Router.Api.Http.Sending;
 

@@ -2,7 +2,6 @@ using System.Buffers;
 using System.IO.Pipelines;
 using Mesh.Contracts.Requests;
 using Mesh.Features.Detached;
-using Mesh.Governance.State;
 using Microsoft.Extensions.Primitives;
 using Router.Api.Http.Sending;
 

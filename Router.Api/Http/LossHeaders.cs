@@ -1,5 +1,4 @@
 using System.Globalization;
-using Mesh.Templates.Syntax;
 
 namespace Router.Api.Http;
 

@@ -1,5 +1,3 @@
-using Mesh.Templates.Syntax;
-
 namespace Router.Api.Http;
 
 /// <summary>Names what a request has set in vain, on every API: <c>x-mesh-warning: ignored: n_keep, options.num_gpu</c>.</summary>

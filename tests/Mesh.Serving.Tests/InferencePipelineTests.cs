@@ -6,7 +6,6 @@ using Mesh.Pools.Tests;
 using Mesh.Serving.Answers;
 using Mesh.Serving.Planning;
 using Mesh.Serving.Requests;
-using Mesh.Templates.Syntax;
 using Mesh.Testing;
 
 namespace Mesh.Serving.Tests;

@@ -3,12 +3,10 @@ using Mesh.Chat;
 using Mesh.Chat.Tools;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Grammar.Rules;
-using Mesh.Learning.Pooling;
 using Mesh.Pools.Tests;
 using Mesh.Serving.Answers;
 using Mesh.Serving.Planning;
 using Mesh.Serving.Requests;
-using Mesh.Templates.Syntax;
 using Mesh.Testing;
 
 namespace Mesh.Serving.Tests;

@@ -1,8 +1,6 @@
-using System.Net.Http.Json;
 using System.Text.Json.Nodes;
 using Mesh.Accounts.Keys;
 using Mesh.Accounts.Limits;
-using Mesh.Accounts.Usage;
 using Mesh.Contracts.Observations;
 using Mesh.Features;
 using Mesh.Features.Memory.Recall;

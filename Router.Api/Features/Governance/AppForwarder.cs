@@ -3,7 +3,6 @@ using Mesh.Contracts.Requests;
 using Mesh.Features.Apps;
 using Mesh.Governance.Http;
 using Microsoft.AspNetCore.Http.Features;
-using Router.Api.Http;
 using Router.Api.Http.Security;
 using Yarp.ReverseProxy.Forwarder;
 

@@ -6,8 +6,6 @@ using Mesh.Features.Tools.Servers;
 using Mesh.Mcp;
 using Mesh.Mcp.Connections;
 using Mesh.Store;
-using Mesh.Templates.Syntax;
-using Router.Api.Http;
 using Router.Api.Http.OpenApi;
 using Router.Api.Http.Origin;
 

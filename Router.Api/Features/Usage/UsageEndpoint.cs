@@ -4,7 +4,6 @@ using Mesh.Accounts.Usage;
 using Mesh.Accounts.Usage.Storage;
 using Mesh.Platform.Keys;
 using Mesh.Store;
-using Mesh.Templates.Syntax;
 using Microsoft.AspNetCore.Mvc;
 using Router.Api.Http;
 using Router.Api.Http.OpenApi;

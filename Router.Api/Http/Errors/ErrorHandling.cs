@@ -1,7 +1,6 @@
 using Mesh.Contracts.Requests;
 using Mesh.Governance.Http;
 using Mesh.Store;
-using Mesh.Templates.Syntax;
 using ServiceDefaults;
 
 namespace Router.Api.Http.Errors;

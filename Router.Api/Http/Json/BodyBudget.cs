@@ -1,5 +1,4 @@
 using Mesh.Contracts.Requests;
-using Mesh.Kernels.Work;
 
 namespace Router.Api.Http.Json;
 

@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Mesh.Contracts.Requests;
 
 namespace Router.Api.Http.Json;
 

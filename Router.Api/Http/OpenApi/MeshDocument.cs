@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Mesh.Contracts.Requests;
 using Microsoft.AspNetCore.OpenApi;
 using Microsoft.OpenApi;
 

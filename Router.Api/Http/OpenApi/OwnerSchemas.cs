@@ -1,6 +1,5 @@
 using System.ComponentModel;
 using System.ComponentModel.DataAnnotations;
-using Mesh.Accounts.Keys;
 
 namespace Router.Api.Http.OpenApi;
 

@@ -1,5 +1,4 @@
 using System.Globalization;
-using Mesh.Contracts.Requests;
 using Mesh.Ensemble;
 using Microsoft.AspNetCore.OpenApi;
 using Microsoft.OpenApi;

@@ -1,6 +1,5 @@
 using Mesh.Contracts.Records;
 using Mesh.Governance.Http.Doors;
-using Mesh.Governance.Members;
 using Mesh.Platform.Keys;
 using Mesh.Serving.Requests;
 using Router.Api.Http.Json;

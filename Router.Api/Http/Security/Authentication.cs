@@ -1,7 +1,5 @@
 using Mesh.Contracts.Requests;
-using Mesh.Governance.Members;
 using Mesh.Platform.Keys;
-using Mesh.Templates.Syntax;
 using ServiceDefaults;
 
 namespace Router.Api.Http.Security;

@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using Mesh.Contracts.Requests;
-using Mesh.Ensemble.Gating;
 
 namespace Router.Api.Http.Sending;
 

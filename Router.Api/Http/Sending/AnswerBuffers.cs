@@ -1,6 +1,5 @@
 using System.Diagnostics.Metrics;
 using System.Text.Json;
-using Mesh.Accounts.Usage.Storage;
 using Mesh.Contracts.Requests;
 using Mesh.Store.Settings;
 using Microsoft.Extensions.Options;

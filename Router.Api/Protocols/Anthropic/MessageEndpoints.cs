@@ -1,6 +1,5 @@
 using Mesh.Accounts.Users;
 using Mesh.Pools;
-using Mesh.Pools.Queueing;
 using Mesh.Serving.Answers;
 using Mesh.Serving.Planning;
 using Router.Api.Http;

@@ -1,6 +1,5 @@
 using Mesh.Features.Embeddings;
 using Mesh.Pools;
-using Router.Api.Http;
 using Router.Api.Http.Json;
 using Router.Api.Http.Origin;
 using Router.Api.Http.Sending;

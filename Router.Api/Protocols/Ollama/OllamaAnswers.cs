@@ -5,14 +5,12 @@ using Mesh.Features.Embeddings;
 using Mesh.Pools;
 using Mesh.Pools.Experts;
 using Mesh.Pools.Metering;
-using Mesh.Pools.Queueing;
 using Mesh.Serving.Requests;
 using Mesh.Store.Settings;
 using Microsoft.Extensions.Options;
 using Router.Api.Http;
 using Router.Api.Http.Json;
 using Router.Api.Http.Origin;
-using Router.Api.Http.Sending;
 using Router.Api.Protocols.Reading;
 using Router.Api.Protocols.Writing;
 

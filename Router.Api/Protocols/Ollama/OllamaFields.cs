@@ -5,9 +5,6 @@ using Mesh.Chat.Text;
 using Mesh.Chat.Thoughts;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Requests;
-using Mesh.Grammar.Machine;
-using Mesh.Grammar.Rules;
-using Mesh.Grammar.Schemas;
 using Mesh.Pools;
 using Mesh.Pools.Experts;
 

@@ -1,14 +1,7 @@
-using Mesh.Contracts.Experts;
 using Mesh.Contracts.Requests;
 using Mesh.Contracts.Servers;
-using Mesh.Ensemble.Gating;
-using Mesh.Governance.Checks;
-using Mesh.Learning.Choices;
-using Mesh.Memory.Words;
 using Mesh.Pools;
 using Mesh.Serving.Requests;
-using Mesh.Templates.Syntax;
-using Mesh.Templates.Values;
 using Router.Api.Http;
 
 namespace Router.Api.Protocols.Reading;

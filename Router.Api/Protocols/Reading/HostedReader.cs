@@ -3,9 +3,6 @@ using Mesh.Chat.Tools;
 using Mesh.Contracts.Requests;
 using Mesh.Features.Tools.Grants;
 using Mesh.Serving.Hosted;
-using Mesh.Templates.Syntax;
-using Mesh.Templates.Values;
-using Router.Api.Http;
 using Router.Api.Http.Origin;
 
 namespace Router.Api.Protocols.Reading;

@@ -1,7 +1,6 @@
 using System.Collections.Frozen;
 using System.Text.Json;
 using Mesh.Contracts.Requests;
-using Mesh.Templates.Syntax;
 using Router.Api.Http;
 using Router.Api.Http.Json;
 

@@ -1,7 +1,6 @@
 using Mesh.Accounts.Users;
 using Mesh.Pools;
 using Mesh.Pools.Experts;
-using Mesh.Templates.Syntax;
 using Router.Api.Http.Security;
 
 namespace Router.Api.Protocols.Reading;

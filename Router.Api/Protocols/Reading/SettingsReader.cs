@@ -7,20 +7,15 @@ using Mesh.Contracts.Labels;
 using Mesh.Contracts.Requests;
 using Mesh.Contracts.Steps;
 using Mesh.Ensemble;
-using Mesh.Governance.Tiers;
 using Mesh.Platform.Keys;
 using Mesh.Pools;
-using Mesh.Pools.Memory;
 using Mesh.Pools.Queueing;
 using Mesh.Sampling;
-using Mesh.Serving.Racing;
 using Mesh.Serving.Requests;
 using Mesh.Store.Settings;
-using Mesh.Templates.Syntax;
 using Microsoft.Extensions.Options;
 using Router.Api.Http;
 using Router.Api.Http.Security;
-using Router.Api.Http.Sending;
 
 namespace Router.Api.Protocols.Reading;
 

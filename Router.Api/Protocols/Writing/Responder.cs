@@ -1,7 +1,6 @@
 using Mesh.Accounts.Limits;
 using Mesh.Contracts.Labels;
 using Mesh.Contracts.Requests;
-using Mesh.Contracts.Texts;
 using Mesh.Serving;
 using Mesh.Serving.Answers;
 using Mesh.Serving.Requests;

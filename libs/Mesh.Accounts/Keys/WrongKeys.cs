@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
 using Mesh.Accounts.Limits;
-using Mesh.Platform.Keys;
 using Mesh.Store.Settings;
 using Microsoft.Extensions.Options;
 

@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Mesh.Accounts.Keys;
 using Mesh.Store;
 
 namespace Mesh.Accounts.Limits;

@@ -1,7 +1,6 @@
 using Mesh.Accounts.Limits;
 using Mesh.Accounts.Usage.Storage;
 using Mesh.Contracts.Requests;
-using Mesh.Contracts.Streams;
 using Mesh.Contracts.Timing;
 using Mesh.Platform.Keys;
 using Mesh.Pools.Metering;

@@ -1,7 +1,5 @@
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Requests;
-using Mesh.Governance.Checks;
-using Mesh.Governance.State;
 using Mesh.Platform.Keys;
 using Mesh.Pools;
 using Mesh.Pools.Experts;

@@ -4,8 +4,6 @@ using Mesh.Contracts.Requests;
 using Mesh.Governance.Http;
 using Mesh.Platform.Keys;
 using Mesh.Store;
-using Mesh.Templates.Syntax;
-using ServiceDefaults;
 
 namespace Mesh.Accounts.Users;
 

@@ -1,5 +1,4 @@
 using Mesh.Accounts.Keys;
-using Mesh.Accounts.Usage;
 using Mesh.Platform.Keys;
 
 namespace Mesh.Accounts.Users;

@@ -6,11 +6,9 @@ using Mesh.Fieldprint.Records;
 using Mesh.Governance.Http;
 using Mesh.Governance.Http.Hosting;
 using Mesh.Platform.Files;
-using Mesh.Pools.Table;
 using Mesh.Serving;
 using Mesh.Serving.Answers;
 using Mesh.Store;
-using Mesh.Templates.Syntax;
 
 namespace Mesh.Features.Audits;
 

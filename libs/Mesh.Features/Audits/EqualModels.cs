@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using Mesh.Contracts.Experts;
 using Mesh.Ensemble.Experts;
 using Mesh.Pools;

@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using Mesh.Contracts.Labels;
 using Mesh.Ensemble.Experts;
 using Mesh.Governance.Acts;
-using Mesh.Pools.Replicas;
 using Mesh.Serving;
 using Mesh.Serving.Answers;
 

@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
-using Mesh.Serving.Answers;
 
 namespace Mesh.Features.Detached;
 

@@ -1,7 +1,4 @@
 using Mesh.Contracts.Requests;
-using Mesh.Memory;
-using Mesh.Serving.Answers;
-using Mesh.Statistics;
 using Mesh.Store;
 using Mesh.Store.Settings;
 using Microsoft.Extensions.Options;

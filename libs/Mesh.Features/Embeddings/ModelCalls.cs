@@ -3,7 +3,6 @@ using Mesh.Accounts.Usage;
 using Mesh.Contracts.Requests;
 using Mesh.Features.Requests;
 using Mesh.Features.Requests.Running;
-using Mesh.Memory.Words;
 using Mesh.Pools;
 using Mesh.Pools.Experts;
 using Mesh.Pools.Metering;

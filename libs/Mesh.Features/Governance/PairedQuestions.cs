@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.Threading.Channels;
-using Mesh.Accounts.Usage.Storage;
 using Mesh.Contracts.Requests;
 using Mesh.Features.Governance.Canary;
 using Mesh.Features.Governance.Routing;

@@ -1,6 +1,5 @@
 using Mesh.Contracts.Images;
 using Mesh.Contracts.Requests;
-using Mesh.Governance.Checks;
 using Mesh.Serving.Requests;
 
 namespace Mesh.Features.Images;

@@ -1,7 +1,6 @@
 using Mesh.Chat.Turns;
 using Mesh.Contracts.Images;
 using Mesh.Contracts.Requests;
-using Mesh.Governance.State;
 
 namespace Mesh.Features.Images;
 

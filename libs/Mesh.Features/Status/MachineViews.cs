@@ -1,6 +1,5 @@
 using Mesh.Accounts.Limits;
 using Mesh.Contracts.Experts;
-using Mesh.Contracts.Requests;
 using Mesh.Ensemble.Experts;
 using Mesh.Governance.Http;
 using Mesh.Pools;

@@ -1,4 +1,3 @@
-using Mesh.Governance.State;
 using Microsoft.AspNetCore.Http;
 
 namespace Mesh.Governance.Http.Doors;

@@ -3,7 +3,6 @@ using Mesh.Contracts.Requests;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Serving.Hosted;
 using Mesh.Serving.Requests;
-using Mesh.Templates.Syntax;
 
 namespace Mesh.Serving.Answers;
 

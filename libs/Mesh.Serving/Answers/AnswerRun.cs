@@ -5,7 +5,6 @@ using Mesh.Ensemble.Routing;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Pools;
 using Mesh.Pools.Questions;
-using Mesh.Serving.Requests;
 
 namespace Mesh.Serving.Answers;
 

@@ -1,11 +1,9 @@
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Images;
 using Mesh.Contracts.Requests;
-using Mesh.Contracts.Texts;
 using Mesh.Ensemble;
 using Mesh.Ensemble.Experts;
 using Mesh.Pools;
-using Mesh.Pools.Queueing;
 using Mesh.Serving.Answers;
 using Mesh.Serving.Requests;
 using Mesh.Serving.Running;

@@ -2,7 +2,6 @@ using Mesh.Contracts.Images;
 using Mesh.Contracts.Requests;
 using Mesh.Contracts.Steps;
 using Mesh.Contracts.Tokens;
-using Mesh.Platform.Keys;
 using Mesh.Pools.Queueing;
 using Mesh.Serving.Hosted;
 using Mesh.Templates;

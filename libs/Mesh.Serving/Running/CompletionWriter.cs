@@ -1,6 +1,5 @@
 using Mesh.Pools.Queueing;
 using Mesh.Serving.Answers;
-using Mesh.Templates.Syntax;
 
 namespace Mesh.Serving.Running;
 

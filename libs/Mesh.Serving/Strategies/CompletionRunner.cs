@@ -7,7 +7,6 @@ using Mesh.Serving.Answers;
 using Mesh.Serving.Planning;
 using Mesh.Serving.Requests;
 using Mesh.Serving.Running;
-using Microsoft.Extensions.Logging;
 
 namespace Mesh.Serving.Strategies;
 

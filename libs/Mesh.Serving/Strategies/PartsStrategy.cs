@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Requests;
 using Mesh.Ensemble.TokenLoop;

@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using Mesh.Contracts.Records;
 using Mesh.Features.Requests;
 using Mesh.Platform.Keys;

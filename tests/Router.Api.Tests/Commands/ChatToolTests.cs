@@ -6,10 +6,7 @@ using Mesh.Mcp;
 using Mesh.Platform.Keys;
 using Mesh.Testing;
 using Mesh.Testing.Tools;
-using Mesh.Tool;
 using Mesh.Tool.Tests.Governance;
-using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Router.Api.Tests.Commands;

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Net.Http.Json;
 using Mesh.Accounts.SignIn;
 using Mesh.Store;
 using Mesh.Testing;

@@ -1,7 +1,5 @@
-using System.Net.Http.Json;
 using System.Text.Json;
 using Mesh.Contracts.Experts;
-using Mesh.Testing;
 using Mesh.Testing.Servers;
 using static Microsoft.Playwright.Assertions;
 

@@ -1,7 +1,6 @@
 using Mesh.Contracts.Labels;
 using Mesh.Features.Labels;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Playwright;
 using static Microsoft.Playwright.Assertions;
 
 namespace Router.Api.Tests.Console;

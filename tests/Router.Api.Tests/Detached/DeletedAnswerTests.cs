@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using Mesh.Features.Detached;
 using Mesh.Features.Requests.Observing;
 using Mesh.Testing;

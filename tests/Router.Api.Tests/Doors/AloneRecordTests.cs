@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Http.Json;
 using Mesh.Contracts.Records;
 using Mesh.Testing;
 using Router.Api.Features.Requests;

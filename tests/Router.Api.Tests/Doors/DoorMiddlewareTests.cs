@@ -1,8 +1,6 @@
 using System.IO.Compression;
 using System.Text;
-using System.Text.Json;
 using Mesh.Contracts.Requests;
-using Mesh.Governance.Http.Doors;
 
 namespace Router.Api.Tests.Doors;
 

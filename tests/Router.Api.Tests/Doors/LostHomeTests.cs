@@ -1,5 +1,4 @@
 using System.IO.Compression;
-using System.Net.Http.Json;
 using System.Text;
 using Mesh.Contracts.Requests;
 using Mesh.Door;

@@ -1,5 +1,4 @@
 using Mesh.Contracts.Experts;
-using Mesh.Testing;
 
 namespace Router.Api.Tests.Fleets;
 

@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using System.Net;
-using System.Net.Http.Json;
 using Mesh.Accounts.Keys;
 using Mesh.Ensemble;
 using Mesh.Inference;

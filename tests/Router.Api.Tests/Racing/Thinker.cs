@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
-using Mesh.Ensemble.Experts;
 using Mesh.Testing;
 
 namespace Router.Api.Tests.Racing;

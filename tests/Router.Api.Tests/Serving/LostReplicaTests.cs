@@ -1,7 +1,5 @@
-using System.Net.Http.Json;
 using System.Text.Json;
 using Mesh.Contracts.Experts;
-using Mesh.Contracts.Steps;
 using Mesh.Pools.Memory;
 using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;

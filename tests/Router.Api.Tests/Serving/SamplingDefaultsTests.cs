@@ -1,7 +1,5 @@
-using System.Net.Http.Json;
 using System.Text.Json;
 using Mesh.Contracts.Experts;
-using Mesh.Inference.Tokenizer;
 using Mesh.Sampling;
 using Mesh.Testing.Models;
 

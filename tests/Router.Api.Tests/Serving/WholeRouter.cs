@@ -1,14 +1,11 @@
-using System.Net.Http.Json;
 using System.Text.Json;
 using Mesh.Features.Responses;
 using Mesh.Governance.Http;
-using Mesh.Runner;
 using Mesh.Testing;
 using Mesh.Testing.Governance;
 using Mesh.Workers.Actors;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
 using Router.Api.Tests.Protocols.OpenAI.Responses;
 using Router.Api.Tests.Workers;
 

@@ -1,8 +1,5 @@
-using System.Net.Http.Json;
 using Mesh.Contracts.Experts;
 using Mesh.Inference.Experts;
-using Mesh.Inference.Images;
-using Mesh.Templates.Syntax;
 using Mesh.Testing.Models;
 using Mesh.Testing.Servers;
 using Microsoft.Extensions.Logging.Abstractions;

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Http.Json;
 using Mesh.Contracts.Experts;
 using Mesh.Store.Settings;
 using Mesh.Testing;

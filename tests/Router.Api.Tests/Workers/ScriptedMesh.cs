@@ -1,21 +1,15 @@
-using System.Net.Http.Json;
 using System.Text.Json;
 using Mesh.Contracts.Experts;
-using Mesh.Ensemble.Gating;
 using Mesh.Features;
 using Mesh.Governance.Http;
 using Mesh.Governance.Members;
-using Mesh.Inference.Tokenizer;
 using Mesh.Pools.Experts;
-using Mesh.Pools.Questions;
 using Mesh.Simulation.Experts;
 using Mesh.Testing;
 using Mesh.Testing.Governance;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
 using Router.Api.Tests.Features.Governance;
-using SelfPrompt.Agent.Runs.Children;
 
 namespace Router.Api.Tests.Workers;
 

@@ -5,7 +5,6 @@ using Mesh.Ensemble.TokenLoop;
 using Mesh.Simulation.Experts;
 using Mesh.Store.Settings;
 using Mesh.Testing;
-using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Router.Api.Tests.Workers;

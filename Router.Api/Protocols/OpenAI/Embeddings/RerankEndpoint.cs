@@ -4,13 +4,10 @@ using System.Text.Json;
 using Mesh.Chat.Text;
 using Mesh.Contracts.Requests;
 using Mesh.Features.Embeddings;
-using Mesh.Memory.Words;
 using Mesh.Pools;
-using Router.Api.Http;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
 using Router.Api.Http.Origin;
-using Router.Api.Http.Security;
 using Router.Api.Http.Sending;
 using Router.Api.Protocols.Reading;
 

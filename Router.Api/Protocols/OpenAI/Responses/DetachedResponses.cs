@@ -6,7 +6,6 @@ using Mesh.Serving.Requests;
 using Mesh.Store;
 using Router.Api.Detached;
 using Router.Api.Http.Json;
-using Router.Api.Http.Security;
 
 namespace Router.Api.Protocols.OpenAI.Responses;
 

@@ -1,10 +1,7 @@
 using Mesh.Contracts.Requests;
-using Mesh.Features.Audits;
 using Mesh.Features.Responses;
-using Mesh.Governance.Tiers;
 using Mesh.Serving.Requests;
 using Router.Api.Detached;
-using Router.Api.Http;
 using Router.Api.Http.OpenApi;
 using Router.Api.Http.Origin;
 using Router.Api.Http.Security;

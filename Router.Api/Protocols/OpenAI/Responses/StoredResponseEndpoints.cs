@@ -4,7 +4,6 @@ using Mesh.Contracts.Requests;
 using Mesh.Features.Images;
 using Mesh.Features.Responses;
 using Mesh.Store;
-using Router.Api.Http;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
 using Router.Api.Http.Origin;

@@ -9,7 +9,6 @@ using Mesh.Serving;
 using Mesh.Serving.Answers;
 using Mesh.Serving.Grading;
 using Mesh.Serving.Requests;
-using Mesh.Templates.Syntax;
 
 namespace Mesh.Features.Governance.Checks;
 

@@ -1,9 +1,7 @@
 using System.Text.Json;
-using Mesh.Ensemble.TokenLoop;
 using Mesh.Features.Memory.Search;
 using Mesh.Features.Memory.Storage;
 using Mesh.Pools;
-using Mesh.Pools.Queueing;
 using Mesh.Serving;
 using Mesh.Serving.Answers;
 using Mesh.Serving.Requests;

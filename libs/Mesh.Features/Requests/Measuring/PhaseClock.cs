@@ -1,5 +1,4 @@
 using Mesh.Pools.Metering;
-using Mesh.Templates.Refusals;
 
 namespace Mesh.Features.Requests.Measuring;
 

@@ -5,7 +5,6 @@ using Mesh.Contracts.Steps;
 using Mesh.Ensemble.Experts;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Features.Requests.Storage;
-using Mesh.Learning.Pooling.Poisoning;
 using Mesh.Pools;
 using Mesh.Pools.Experts;
 using Mesh.Pools.Memory;

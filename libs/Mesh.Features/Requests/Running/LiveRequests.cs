@@ -1,6 +1,4 @@
 using Mesh.Contracts.Experts;
-using Mesh.Memory;
-using Mesh.Templates.Syntax;
 
 namespace Mesh.Features.Requests.Running;
 

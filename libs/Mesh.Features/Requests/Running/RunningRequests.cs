@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using Mesh.Contracts.Records;
 using Mesh.Features.Requests.Measuring;
-using Mesh.Memory;
 
 namespace Mesh.Features.Requests.Running;
 

@@ -11,7 +11,6 @@ using Mesh.Serving.Answers;
 using Mesh.Serving.Hosted;
 using Mesh.Serving.Requests;
 using Mesh.Templates;
-using Mesh.Templates.Syntax;
 
 namespace Mesh.Features.Tools.Loop;
 

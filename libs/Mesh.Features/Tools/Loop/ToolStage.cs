@@ -4,7 +4,6 @@ using Mesh.Contracts.Requests;
 using Mesh.Contracts.Steps;
 using Mesh.Features.Tools.Calls;
 using Mesh.Features.Tools.Grants;
-using Mesh.Governance.Checks;
 using Mesh.Governance.Http;
 using Mesh.Mcp;
 using Mesh.Pools;

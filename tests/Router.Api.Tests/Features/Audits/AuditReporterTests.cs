@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Http.Json;
 using Mesh.Features.Apps;
 using Mesh.Features.Audits;
 using Mesh.Governance.Acts;

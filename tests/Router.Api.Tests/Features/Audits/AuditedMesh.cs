@@ -1,17 +1,13 @@
-using System.Net.Http.Json;
 using System.Text.Json;
 using Mesh.Contracts.Experts;
 using Mesh.Features.Audits;
 using Mesh.Fieldprint.Records;
 using Mesh.Pools.Experts;
 using Mesh.Runner.Experts;
-using Mesh.Templates.Syntax;
 using Mesh.Testing;
 using Mesh.Workers.Actors;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
-using Router.Api.Tests.Features.Memory;
 using Router.Api.Tests.Workers;
 
 namespace Router.Api.Tests.Features.Audits;

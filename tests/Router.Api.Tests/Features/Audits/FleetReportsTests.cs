@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Net;
-using System.Net.Http.Json;
 using Mesh.Contracts.Experts;
 using Mesh.Features.Apps;
 using Mesh.Features.Audits;

@@ -1,6 +1,5 @@
 using Mesh.Contracts.Experts;
 using Mesh.Features.Audits;
-using Mesh.Pools.Memory;
 using Mesh.Testing;
 using Microsoft.Extensions.Options;
 using Router.Api.Tests.Workers;

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Net;
-using System.Net.Http.Json;
 using System.Text.Json;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Labels;
@@ -15,7 +14,6 @@ using Mesh.Pools;
 using Mesh.Pools.Experts;
 using Mesh.Pools.Table;
 using Mesh.Runner.Experts;
-using Mesh.Templates.Syntax;
 using Mesh.Testing;
 using Mesh.Testing.Governance;
 using Mesh.Tunnels;
@@ -24,7 +22,6 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Router.Api.Tests.Features.Governance;
-using Router.Api.Tests.Features.Memory;
 using Router.Api.Tests.Workers;
 
 namespace Router.Api.Tests.Features.Audits;

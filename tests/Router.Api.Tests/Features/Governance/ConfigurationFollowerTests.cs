@@ -1,6 +1,5 @@
 using Mesh.Contracts.Experts;
 using Mesh.Ledger.Leases;
-using Mesh.Testing;
 
 namespace Router.Api.Tests.Features.Governance;
 

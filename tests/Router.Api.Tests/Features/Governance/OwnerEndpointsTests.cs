@@ -2,7 +2,6 @@ using System.Net;
 using Mesh.Platform.Keys;
 using Microsoft.AspNetCore.Http;
 using Router.Api.Features.Governance;
-using Router.Api.Http;
 using Router.Api.Http.Security;
 
 namespace Router.Api.Tests.Features.Governance;

@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using Mesh.Ensemble;
 using Mesh.Features;
 using Mesh.Features.Governance.Routing;

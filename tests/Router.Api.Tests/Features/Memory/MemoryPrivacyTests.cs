@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Labels;
 using Mesh.Features;

@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Records;
 using Mesh.Platform.Keys;

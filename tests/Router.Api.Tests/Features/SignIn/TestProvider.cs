@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using Mesh.Store;
 using Mesh.Testing;
 using Mesh.Testing.Npm;

@@ -7,7 +7,6 @@ using Mesh.Store;
 using Mesh.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
-using Router.Api.Http.Security;
 using Router.Api.Tests.State;
 
 namespace Router.Api.Tests.Features.Tools;

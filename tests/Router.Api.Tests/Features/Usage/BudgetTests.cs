@@ -6,7 +6,6 @@ using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using OpenAI;
 using OpenAI.Chat;
-using Router.Api.Http.Security;
 using static Router.Api.Tests.Features.Usage.KeyCalls;
 
 namespace Router.Api.Tests.Features.Usage;

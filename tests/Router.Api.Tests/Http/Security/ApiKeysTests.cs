@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Http.Json;
 using Mesh.Accounts.Keys;
 using Mesh.Features.Responses;
 using Mesh.Platform.Keys;

@@ -5,7 +5,6 @@ using System.Text;
 using Mesh.Accounts.Keys;
 using Mesh.Contracts.Settings;
 using Mesh.Platform.Keys;
-using Router.Api.Http.Security;
 
 namespace Router.Api.Tests.Http.Security;
 

@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using Mesh.Contracts.Experts;
 using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;

@@ -8,7 +8,6 @@ using Mesh.Ledger.Signing;
 using Mesh.Store.Settings;
 using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
-using Router.Api.Http.Security;
 using Router.Api.Protocols.Grpc;
 using Router.Api.Tests.Features.Governance;
 

@@ -1,6 +1,5 @@
 using Mesh.Accounts.Keys;
 using Mesh.Platform.Keys;
-using Router.Api.Http.Security;
 using Router.Api.Tests.Features.Governance;
 
 namespace Router.Api.Tests.Protocols.Ollama;

@@ -1,14 +1,11 @@
 using Mesh.Governance.Http;
-using Mesh.Kernels.Products.Formats;
 using Mesh.Pools.Experts;
-using Mesh.Runner;
 using Mesh.Testing;
 using Mesh.Testing.Governance;
 using Mesh.Testing.Hub;
 using Mesh.Workers.Actors;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
 using Router.Api.Tests.Workers;
 
 namespace Router.Api.Tests.Protocols.Ollama;

@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
 using Expert.Worker.Fleets;
-using Expert.Worker.Hosting;
 using Mesh.Contracts.Experts;
 using Mesh.Tunnels;
 using Microsoft.AspNetCore.Builder;

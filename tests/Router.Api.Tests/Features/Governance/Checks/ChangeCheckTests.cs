@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Http.Json;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Requests;
 using Mesh.Ensemble.Gating;

@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using Mesh.Learning.Swarms;
 using Mesh.Swarm;
 using Mesh.Swarm.Remote;

@@ -1,16 +1,11 @@
-using Governance.Workflows.Notifications.Messages;
 using Mesh.Features.Tools.Grants;
 using Mesh.Governance.Configurations;
 using Mesh.Governance.Http;
-using Mesh.Governance.Members;
 using Mesh.Governance.Operations;
-using Mesh.Ledger.Tree;
 using Mesh.Platform.Keys;
 using Mesh.Testing.Governance;
 using Microsoft.AspNetCore.Http;
-using Router.Api.Http;
 using Router.Api.Http.Origin;
-using Router.Api.Http.Security;
 using Router.Api.Tests.Features.Owner;
 
 namespace Router.Api.Tests.Features.Tools.Grants;

@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using Mesh.Features.Requests.Observing;
 using Microsoft.Extensions.DependencyInjection;
 
