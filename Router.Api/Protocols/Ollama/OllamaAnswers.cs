@@ -61,7 +61,8 @@ internal sealed class OllamaAnswers(
         }
     }
 
-    private (CompletionSettings Settings, AnswerRequest? Request, ModelTarget Model, bool Thinks) Read(in JsonFields body, SettingsReader reader, bool isChat)
+    private (CompletionSettings Settings, AnswerRequest? Request, ModelTarget Model, bool Thinks) Read(
+        in JsonFields body, SettingsReader reader, bool isChat)
     {
         var (name, model) = OllamaFields.ReadModel(body, models);
         var options = new OllamaOptions(body.Object("options"), limits.Value);

@@ -68,8 +68,8 @@ internal sealed class OllamaEmbeddings(ModelDirectory models, ModelCalls calls, 
     private async Task<Result> EmbedAsync(Request request, bool mayBeRaw, HttpContext context)
     {
         ModelAccess.Of(context)?.Check(request.Model);
-        var (inputs, loadedAt) = (request.Inputs, 0L);
-        var (vectors, tokens, halted) = await calls.ReadAsync<IReadOnlyList<float[]>>(context.Origin, request.Model, request.Needs, async (model, token) =>
+        var (origin, inputs, loadedAt) = (context.Origin, request.Inputs, 0L);
+        var (vectors, tokens, halted) = await calls.ReadAsync<IReadOnlyList<float[]>>(origin, request.Model, request.Needs, async (model, token) =>
         {
             EmbeddingInputs.Warn(context, model, inputs.Cut);
             loadedAt = time.GetTimestamp();

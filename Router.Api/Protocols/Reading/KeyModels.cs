@@ -12,7 +12,8 @@ internal static class KeyModels
     {
         /// <returns>Null: the caller may use every model.</returns>
         public static ModelAccess? Of(HttpContext context) => Authentication.KeyOf(context) is not { Limits.Models: not null } key ? null
-            : ModelAccess.Of(key, context.RequestServices.GetRequiredService<ExpertDirectory>(), context.RequestServices.GetRequiredService<ModelDirectory>());
+            : ModelAccess.Of(
+                key, context.RequestServices.GetRequiredService<ExpertDirectory>(), context.RequestServices.GetRequiredService<ModelDirectory>());
 
         /// <summary>Those of the list that the caller may use.</summary>
         public static IEnumerable<ServedModel> Filter(HttpContext context, IEnumerable<ServedModel> models) =>

@@ -10,7 +10,9 @@ using Microsoft.Extensions.Logging;
 
 namespace Mesh.Serving.Strategies;
 
-/// <summary>The members of one consensus. Each has its own lease, routing and place in a queue, and writes once all stages have let the request pass.</summary>
+/// <summary>
+/// The members of one consensus. Each has its own lease, routing and place in a queue, and writes once all stages have let the request pass.
+/// </summary>
 internal sealed class ConsensusVote(InferenceContext context, ConsensusPlan plan, AnswerPlanner planner, ILogger log) : IAsyncDisposable
 {
     private readonly ModelDirectory _models = planner.ModelsOf(context);

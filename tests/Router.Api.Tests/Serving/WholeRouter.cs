@@ -29,7 +29,8 @@ internal sealed class WholeRouter(WorkerHost worker, WebApplication router, Temp
         settings = [$"--Mesh:Models={models}", $"--Mesh:Data={data.Path}", "--Mesh:Worker:Standby=false", .. settings];
         var worker = await WorkerHost.StartAsync(null, settings);
         var router = await TestRouter.StartAsync(
-            settings, builder => builder.Services.AddSingleton<IActorCalls>(new LocalSidecar(worker)).AddSingleton<IResponseStore, MemoryResponses>(), configure);
+            settings,
+            builder => builder.Services.AddSingleton<IActorCalls>(new LocalSidecar(worker)).AddSingleton<IResponseStore, MemoryResponses>(), configure);
         return new(worker, router, data);
     }
 

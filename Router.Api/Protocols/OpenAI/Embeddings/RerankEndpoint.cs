@@ -53,12 +53,14 @@ internal static class RerankEndpoint
         {
             EmbeddingInputs.Warn(context, model, cut);
             return model.Tokenizer is null
-                ? EmbeddingInputs.AtServerAsync(ScoreAtServerAsync(model, query, documents, raw, cut is not null, context.Response, token), documents, field)
+                ? EmbeddingInputs.AtServerAsync(
+                    ScoreAtServerAsync(model, query, documents, raw, cut is not null, context.Response, token), documents, field)
                 : ScoreAsync(model, query, documents, field, raw, cut, context.Response, token);
         }, context.RequestAborted);
         var ranked = scores.Select((score, i) => (Index: i, Score: score)).OrderByDescending(r => r.Score).ThenBy(r => r.Index).Take(most);
         var shown = repeat ? documents : null;
-        await buffers.SendWholeAsync(new HttpChannel(context), isTei ? json => WriteTei(json, ranked, shown) : json => Write(json, name, ranked, shown, tokens), halted);
+        await buffers.SendWholeAsync(
+            new HttpChannel(context), isTei ? json => WriteTei(json, ranked, shown) : json => Write(json, name, ranked, shown, tokens), halted);
     }
 
     private static async Task<(IEnumerable<float> Scores, int Tokens)> ScoreAsync(

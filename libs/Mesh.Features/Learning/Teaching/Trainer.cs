@@ -7,7 +7,8 @@ using Mesh.Store;
 namespace Mesh.Features.Learning.Teaching;
 
 /// <summary>Makes lessons of feedback, brings them to the learners, and takes them back.</summary>
-public sealed partial class Trainer(DecisionLog decisions, TrainingSet examples, Learners learners, IMeshNode node, TimeProvider time, ILogger<Trainer> log)
+public sealed partial class Trainer(
+    DecisionLog decisions, TrainingSet examples, Learners learners, IMeshNode node, TimeProvider time, ILogger<Trainer> log)
 {
     /// <summary>What became of a piece of feedback, as the header <c>x-mesh-learned</c> says it.</summary>
     public const string Header = "x-mesh-learned", Learned = "yes", UnknownAnswer = "unknown_answer", Halted = "halted", Unavailable = "unavailable";

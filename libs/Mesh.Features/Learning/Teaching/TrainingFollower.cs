@@ -10,7 +10,8 @@ namespace Mesh.Features.Learning.Teaching;
 
 /// <summary>Keeps this router's copy of the examples up to date, and delivers the lessons that are due, also those that a router left when it died.</summary>
 public sealed partial class TrainingFollower(
-    TrainingSet examples, Trainer trainer, IMeshNode node, NodeSleep sleep, IOptions<LearningOptions> options, TimeProvider time, ILogger<TrainingFollower> log)
+    TrainingSet examples, Trainer trainer, IMeshNode node, NodeSleep sleep, IOptions<LearningOptions> options,
+    TimeProvider time, ILogger<TrainingFollower> log)
     : BackgroundService
 {
     private static readonly TimeSpan WholeInterval = TimeSpan.FromMinutes(10);
