@@ -44,7 +44,8 @@ internal static class TestRouter
     }
 
     /// <inheritdoc cref="Build"/>
-    public static async Task<WebApplication> StartAsync(string[] settings, Action<WebApplicationBuilder> first, Action<WebApplicationBuilder>? last = null)
+    public static async Task<WebApplication> StartAsync(
+        string[] settings, Action<WebApplicationBuilder> first, Action<WebApplicationBuilder>? last = null)
     {
         var app = Build(settings, first, last);
         await app.StartAsync();

@@ -183,7 +183,7 @@ public sealed record ModelCard
 /// <param name="MemoryBytes">What it takes from the first image on, beside <see cref="ModelCard.MemoryBytes"/>.</param>
 public sealed record ProjectorCard(string Id, string Type, long MemoryBytes)
 {
-    /// <summary>The limit on an image's tokens that suits its encoder. Null: it takes no limit.</summary>
+    /// <summary>The limit on an image's tokens that suits its encoder.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public int? ImageTokens { get; init; }
 }

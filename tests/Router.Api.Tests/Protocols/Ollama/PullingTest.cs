@@ -64,6 +64,9 @@ public abstract class PullingTest : IAsyncLifetime
             builder => builder.Services.AddSingleton<IActorCalls>(new LocalSidecar(_worker)).AddSingleton<ISpecStore>(Store),
             builder => builder.Services.AddSingleton<IMeshNode>(Node));
         Client = _router.CreateClient();
+        // The pulled models are read from the store after the start.
+        var experts = _router.Services.GetRequiredService<ExpertDirectory>();
+        await Eventually.HoldsAsync(() => experts.IsComplete);
     }
 
     private async Task StopRouterAsync()

@@ -12,15 +12,14 @@ public sealed class ImageDetailTests
     private static readonly string Photo = TestImages.DataUrl(TestImages.Noise(1152)), NineTokens = TestImages.DataUrl(TestImages.Noise(96));
 
     [SkippableTheory]
-    [InlineData(null, false, 256, 1024, 1296), InlineData(64, false, 64, 64, 64), InlineData(4096, false, 256, 1296, 1296)]
-    [InlineData(null, true, 1296, 1296, 1296)]
-    public async Task The_detail_the_setting_and_the_projector_decide_the_tokens(int? setting, bool takesNoLimit, int low, int auto, int high)
+    [InlineData(null, 256, 1024, 1296), InlineData(64, 64, 64, 64), InlineData(4096, 256, 1296, 1296)]
+    public async Task The_detail_the_setting_and_the_projector_decide_the_tokens(int? setting, int low, int auto, int high)
     {
         await using var expert = await LlamaExpert.LoadAsync(
             new() { Id = ExpertId.Parse("qwen"), ModelPath = TodayModels.Path("qwen35"), ProjectorPath = TodayModels.Projector("qwen35") },
             new() { EncoderProgram = "Expert.Worker", Threads = 1 }, NullLogger.Instance);
         var experts = new ScriptedWorkers();
-        experts.Put(expert, takesNoLimit ? expert.Card with { Projector = expert.Card.Projector! with { ImageTokens = null } } : null);
+        experts.Put(expert);
         await using var router = await RouterHost.StartToysAsync(experts, null, $"--Mesh:Router:MaxImageTokens={setting}");
 
         foreach (var count in new[] { ChatAsync, SecondResponseAsync })
