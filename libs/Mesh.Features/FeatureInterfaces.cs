@@ -16,6 +16,9 @@ public interface IRatingFile
     /// <summary>The field of a line that has the second part of its user's id.</summary>
     const string KeyFingerprint = "key_fingerprint";
 
+    /// <summary>The field of a line whose answer had to stay on own machines.</summary>
+    const string OwnMachines = "own_machines";
+
     string FilePath { get; }
 }
 
@@ -55,10 +58,4 @@ public interface IKnownLabels
 
     /// <summary>The same for the answer with this id.</summary>
     ValueTask<bool> CatchUpAsync(string completion, CancellationToken cancellationToken);
-}
-
-/// <summary>Ends a user's running requests at every router.</summary>
-public interface IUserRequests
-{
-    Task EndAsync(IReadOnlyList<string> ids, CancellationToken cancellationToken);
 }

@@ -155,7 +155,9 @@ internal sealed partial class RouterHost : IAsyncDisposable
         // On a busy machine, an expert with little weight would miss a deadline, and the probabilities would differ a little.
         if (ensemble.MinimumDeadline == new EnsembleOptions().MinimumDeadline)
             ensemble = ensemble with { MinimumDeadline = TimeSpan.FromMinutes(1) };
-        var host = await StartAsync(experts, new(), (pool, time) => around(RealLoop(pool, ensemble, time)), builder => builder.Services.AddSingleton(Options.Create(ensemble)), settings);
+        var host = await StartAsync(
+            experts, new(), (pool, time) => around(RealLoop(pool, ensemble, time)),
+            builder => builder.Services.AddSingleton(Options.Create(ensemble)), settings);
         host._real.AddRange(loaded);
         return host;
     }

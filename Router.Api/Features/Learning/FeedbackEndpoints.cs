@@ -62,7 +62,7 @@ internal static class FeedbackEndpoints
             if (caller.Fingerprint is { } fingerprint)
                 json.WriteString(FeedbackStore.KeyFingerprint, fingerprint);
             if (OwnMachines.AreDemanded(body, context.Request) || atHome.Contains(completion))
-                json.WriteBoolean(OwnMachines.Field, true);
+                json.WriteBoolean(IRatingFile.OwnMachines, true);
             WriteWeights(json, body);
             json.WriteEndObject();
             if (corrects)

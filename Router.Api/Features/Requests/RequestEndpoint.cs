@@ -26,7 +26,7 @@ internal static class RequestEndpoint
         services.TryAddSingleton<IRequestStore>(provider => new RequestFile(
             FolderOf(provider), provider.GetRequiredService<TimeProvider>(), provider.GetRequiredService<ILogger<RequestFile>>()));
         services.AddSingleton<IUserData, RequestData>().AddSingleton<IRecordedAnswers, RequestData>();
-        services.AddSingleton<IUserRequests, UserRequests>();
+        services.AddSingleton<UserRequests>();
         services.AddSingleton<RequestLog>().AddSingleton<RunningRequests>().AddSingleton<RequestRecorder>();
     }
 

@@ -2,7 +2,7 @@ using System.ComponentModel;
 using System.Text.Json;
 using Mesh.Accounts.Users;
 using Mesh.Contracts.Requests;
-using Mesh.Features;
+using Mesh.Features.Requests.Running;
 using Mesh.Platform.Keys;
 using Mesh.Store;
 using Microsoft.AspNetCore.Http.Json;
@@ -82,7 +82,7 @@ internal static partial class UserEndpoints
         var (found, counts) = (UserList.Find(await users.ReadAsync(context.RequestAborted), user, "user"), new Dictionary<string, int>());
         LogAct(log, Caller.Of(context).Id, "delete the data of", found.Id);
         // A request that ended later would leave data again.
-        await context.RequestServices.GetRequiredService<IUserRequests>().EndAsync(found.Ids, context.RequestAborted);
+        await context.RequestServices.GetRequiredService<UserRequests>().EndAsync(found.Ids, context.RequestAborted);
         foreach (var store in context.RequestServices.GetServices<IUserData>())
             counts[store.Name] = await store.DeleteAsync(found.Ids, context.RequestAborted);
         await directory.ForgetSignInsAsync(found.Ids, context.RequestAborted);

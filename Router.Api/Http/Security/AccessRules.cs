@@ -16,7 +16,7 @@ internal sealed class AccessRules(ApiKeys keys, IConfiguration configuration)
     public static void AddTo(IServiceCollection services)
     {
         // AddAuthentication would also make a key ring on a disk that routers do not share.
-        services.AddAuthenticationCore(options => options.AddScheme<CallerHandler>(Authentication.Scheme, null));
+        services.AddAuthenticationCore(options => options.AddScheme<CallerHandler>(MeshIdentity.Scheme, null));
         services.AddTransient<CallerHandler>().AddSingleton<CallerFinder>().AddSingleton<KeyCheck>().AddSingleton<AccessRules>();
         services.AddSingleton<IAuthorizationHandler>(provider => provider.GetRequiredService<AccessRules>());
         services.AddSingleton<IAuthorizationMiddlewareResultHandler>(provider => provider.GetRequiredService<AccessRules>());

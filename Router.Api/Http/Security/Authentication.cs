@@ -7,7 +7,6 @@ namespace Router.Api.Http.Security;
 /// <summary>What handlers ask about the <see cref="MeshIdentity"/> of a request.</summary>
 internal static class Authentication
 {
-    public const string Scheme = MeshIdentity.Scheme;
 
     public const string ForeignHost = PageRules.ForeignHost, ForeignOrigin = PageRules.ForeignOrigin;
 

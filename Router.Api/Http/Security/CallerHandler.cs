@@ -1,3 +1,4 @@
+using Mesh.Platform.Keys;
 using Microsoft.AspNetCore.Authentication;
 
 namespace Router.Api.Http.Security;
@@ -14,7 +15,7 @@ internal sealed class CallerHandler(CallerFinder callers) : IAuthenticationHandl
     }
 
     public async Task<AuthenticateResult> AuthenticateAsync() => await callers.FindAsync(_context) is { } identity
-        ? AuthenticateResult.Success(new(new(identity), Authentication.Scheme))
+        ? AuthenticateResult.Success(new(new(identity), MeshIdentity.Scheme))
         : AuthenticateResult.NoResult();
 
     public Task ChallengeAsync(AuthenticationProperties? properties) => Results.Unauthorized().ExecuteAsync(_context);

@@ -19,7 +19,9 @@ internal sealed partial class AnswerBuffers(IOptions<RouterOptions> options, Tim
 
     /// <summary>For an answer in the making: its writer waits while the reader is <see cref="RouterOptions.ReadAheadBytes"/> behind.</summary>
     public AnswerBuffer Bounded(IReplyChannel channel, string contentType, CancellationToken halted) =>
-        new(channel, contentType, new(pauseWriterThreshold: options.Value.ReadAheadBytes, resumeWriterThreshold: options.Value.ReadAheadBytes / 2, useSynchronizationContext: false), this, halted);
+        new(channel, contentType, new(
+            pauseWriterThreshold: options.Value.ReadAheadBytes, resumeWriterThreshold: options.Value.ReadAheadBytes / 2,
+            useSynchronizationContext: false), this, halted);
 
     /// <summary>For an answer that is there already.</summary>
     public AnswerBuffer Whole(IReplyChannel channel, string contentType, CancellationToken halted) =>

@@ -9,7 +9,10 @@ internal readonly struct Rally
     /// <summary>Decodes that a rally takes: what is under way ends, the answers go and the sessions come back.</summary>
     private const int Decodes = 3;
 
-    /// <summary>A hold is this or a power of two times as long, so that experts of about the same speed agree on it; half an epoch or <see cref="PolicyWindow.MostPatience"/> at most.</summary>
+    /// <summary>
+    /// A hold is this or a power of two times as long, so that experts of about the same speed agree on it.
+    /// It is at most half an epoch or <see cref="PolicyWindow.MostPatience"/>.
+    /// </summary>
     private static readonly TimeSpan ShortestHold = TimeSpan.FromMilliseconds(125);
 
     /// <param name="decode">Mean of a decode.</param>

@@ -23,8 +23,9 @@ public sealed record ReportedNote(string Entry, long Index, IReadOnlyList<string
 /// Tells the ledger what workers signed, which seed says who is audited, and what audits have shown: once a minute where there is news, at once after a breach.
 /// What governance does not take yet is told with the next report.
 /// </summary>
-public sealed partial class AuditReporter(AuditStore store, IMeshNode node, MeshApps apps, IOptions<FieldprintOptions> options, IOptions<RegistryOptions> registry, TimeProvider time,
-    ILogger<AuditReporter> log) : BackgroundService
+public sealed partial class AuditReporter(
+    AuditStore store, IMeshNode node, MeshApps apps, IOptions<FieldprintOptions> options, IOptions<RegistryOptions> registry,
+    TimeProvider time, ILogger<AuditReporter> log) : BackgroundService
 {
     /// <summary>Heads of one report; what comes before it goes out is left to the next.</summary>
     private const int MaxHeads = 65_536;

@@ -73,7 +73,7 @@ public sealed class Backup(string data, RouterDatabases router, Func<string, str
     {
         var given = LastStart.Read(data) ?? RestoredFolder.ReadSettings(data);
         if (given is null)
-            warn("An earlier release ran this mesh last, so the backup lacks what its start named: models, key files and --lan.");
+            warn("The data folder has no record of its last start, so the backup lacks what that start named: models, key files and --lan.");
         given ??= [];
         foreach (var name in BackupArchive.Copied.Append($"{StateFile.Folder}/format"))
             Include(name, Path.Combine(data, name));

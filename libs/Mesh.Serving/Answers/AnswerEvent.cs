@@ -13,7 +13,10 @@ namespace Mesh.Serving.Answers;
 /// </summary>
 public abstract record AnswerEvent
 {
-    /// <summary>The request waits for its model or its budget, which can take minutes. It comes before <see cref="Started"/>, if at all, and may come again. Writing it must not fail.</summary>
+    /// <summary>
+    /// The request waits for its model or its budget, which can take minutes.
+    /// It comes before <see cref="Started"/>, if at all, and may come again. Writing it must not fail.
+    /// </summary>
     public sealed record Loading : AnswerEvent;
 
     /// <summary>An early <see cref="Completion.Loss"/>, because a stream's headers may go out while the request waits for its model or its turn.</summary>

@@ -47,7 +47,9 @@ internal sealed class ResponseHistory(IResponseStore store)
         {
             before[i] = await FindAsync(last.Before[i], owner, token) ?? throw Gone(last.Before[i]);
             if (Interlocked.Add(ref characters, Size(before[i])) > MaxCharacters)
-                throw ApiErrors.Invalid("previous_response_id", $"Invalid 'previous_response_id': the conversation has more than {MaxCharacters} characters. Send its items as 'input' instead.", "conversation_too_long");
+                throw ApiErrors.Invalid("previous_response_id",
+                    $"Invalid 'previous_response_id': the conversation has more than {MaxCharacters} characters. Send its items as 'input' instead.",
+                    "conversation_too_long");
         });
         string[] ids = [.. last.Before, previous];
         return new(ids, [.. before.Append(last).SelectMany((response, r) => response.Input.Concat(response.Output)

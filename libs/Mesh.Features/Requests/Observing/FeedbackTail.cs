@@ -54,7 +54,7 @@ public static class FeedbackTail
             using var document = JsonDocument.Parse(line);
             var root = document.RootElement;
             var user = Caller.IdOf(Field("key"), Field(IRatingFile.KeyFingerprint));
-            var showsTexts = withTexts(user) && !root.TryGetProperty("own_machines", out _);
+            var showsTexts = withTexts(user) && !root.TryGetProperty(IRatingFile.OwnMachines, out _);
             return new(root.GetProperty("completion_id").GetString()!, root.GetProperty("at").GetDateTimeOffset(), root.GetProperty("vote").GetString() == "up", Text("prompt"), Text("answer"), Text("comment"));
 
             string? Text(string name) => showsTexts ? ObservedText.Cut(root.GetProperty(name).GetString()) : null;

@@ -1,8 +1,8 @@
 namespace Mesh.Features.Requests.Running;
 
-/// <inheritdoc/>
+/// <summary>Ends a user's running requests at every router.</summary>
 /// <param name="shared">Null for a lone router.</param>
-public sealed class UserRequests(RunningRequests running, SharedRunning? shared = null) : IUserRequests
+public sealed class UserRequests(RunningRequests running, SharedRunning? shared = null)
 {
     public async Task EndAsync(IReadOnlyList<string> ids, CancellationToken cancellationToken)
     {
