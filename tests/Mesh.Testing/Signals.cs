@@ -16,8 +16,14 @@ public static class Signals
     /// <param name="also">Gives a task that completes with the next change of something else.</param>
     /// <param name="seen">What is so instead, for the message.</param>
     /// <exception cref="TimeoutException">Two minutes have passed.</exception>
+    public static Task UntilAsync(
+        Func<bool> holds, [CallerArgumentExpression(nameof(holds))] string what = "", Func<Task>? also = null, Func<string>? seen = null) =>
+        UntilAsync(() => Task.FromResult(holds()), what, also, seen);
+
+    /// <inheritdoc cref="UntilAsync(Func{bool}, string, Func{Task}?, Func{string}?)"/>
+    /// <remarks>Asking must raise no signal itself, or this is a busy loop.</remarks>
     public static async Task UntilAsync(
-        Func<bool> holds, [CallerArgumentExpression(nameof(holds))] string what = "", Func<Task>? also = null, Func<string>? seen = null)
+        Func<Task<bool>> holds, [CallerArgumentExpression(nameof(holds))] string what = "", Func<Task>? also = null, Func<string>? seen = null)
     {
         using var limit = new CancellationTokenSource(Limit);
         while (!limit.IsCancellationRequested)
@@ -25,9 +31,9 @@ public static class Signals
             var fresh = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             var raised = (Interlocked.CompareExchange(ref _next, fresh, null) ?? fresh).Task;
             var changed = also is null ? raised : Task.WhenAny(raised, also());
-            if (holds())
+            if (await holds())
                 return;
-            await changed.WaitAsync(limit.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await changed.WaitAsync(limit.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
         }
         throw new TimeoutException($"After {Limit.TotalSeconds} s this is still not so: {what}. {seen?.Invoke()}".TrimEnd());
     }
