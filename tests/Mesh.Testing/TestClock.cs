@@ -19,6 +19,15 @@ public sealed class TestClock(DateTimeOffset start) : FakeTimeProvider(start)
     /// <summary>The lengths of the pauses and timeouts that run now, the one that ends first at the front.</summary>
     public IReadOnlyList<TimeSpan> Pauses => [.. _set.Values.OrderBy(pause => pause.End).Select(pause => pause.Length)];
 
+    /// <summary>Sets the date, as people or NTP do. Timestamps and pauses do not notice it.</summary>
+    public TimeSpan DateOffset { get; set; }
+
+    private DateTimeOffset Steady => base.GetUtcNow();
+
+    public override DateTimeOffset GetUtcNow() => Steady + DateOffset;
+
+    public override long GetTimestamp() => Steady.Ticks;
+
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
     {
         var alarm = new Alarm(this, () => callback(state));
@@ -44,13 +53,24 @@ public sealed class TestClock(DateTimeOffset start) : FakeTimeProvider(start)
     /// <param name="holds">Asked after each signal.</param>
     /// <param name="counts">Tells by its length whether a pause is meant. Leave out the timeouts that must not pass.</param>
     public Task RunUntilAsync(Func<bool> holds, Func<TimeSpan, bool> counts, string what = "the pauses have led to the condition") =>
+        RunUntilAsync(holds, counts, what, null);
+
+    /// <summary>Ends one pause after the other until the task has ended, and throws what that throws.</summary>
+    /// <param name="counts">Tells by its length whether a pause is meant. Leave out the timeouts that must not pass.</param>
+    public async Task RunUntilAsync(Task task, Func<TimeSpan, bool> counts)
+    {
+        await RunUntilAsync(() => task.IsCompleted, counts, "the pauses have led to the end of the task", () => task);
+        await task;
+    }
+
+    private Task RunUntilAsync(Func<bool> holds, Func<TimeSpan, bool> counts, string what, Func<Task>? also) =>
         Signals.UntilAsync(() =>
         {
             if (holds())
                 return true;
             EndFirst(counts);
             return false;
-        }, what, seen: Describe);
+        }, what, also, Describe);
 
     private string Describe() => $"These pauses run: {string.Join(", ", Pauses)}.";
 
@@ -58,7 +78,7 @@ public sealed class TestClock(DateTimeOffset start) : FakeTimeProvider(start)
     {
         foreach (var (length, end) in _set.Values.Where(pause => counts?.Invoke(pause.Length) != false).OrderBy(pause => pause.End))
         {
-            Advance(TimeSpan.FromTicks(Math.Max(0, (end - GetUtcNow()).Ticks)));
+            Advance(TimeSpan.FromTicks(Math.Max(0, (end - Steady).Ticks)));
             return length;
         }
         return null;
@@ -84,7 +104,7 @@ public sealed class TestClock(DateTimeOffset start) : FakeTimeProvider(start)
             // Only now, because a test that moved the clock earlier would miss the timer. It may have rung meanwhile.
             lock (_gate)
                 if (isChanged && turn == _turn && dueTime > TimeSpan.Zero)
-                    clock._set[this] = (dueTime, clock.GetUtcNow() + dueTime);
+                    clock._set[this] = (dueTime, clock.Steady + dueTime);
             Signals.Raise();
             return isChanged;
         }
@@ -95,7 +115,7 @@ public sealed class TestClock(DateTimeOffset start) : FakeTimeProvider(start)
             {
                 _turn++;
                 if (_period > TimeSpan.Zero)
-                    clock._set[this] = (_period, clock.GetUtcNow() + _period);
+                    clock._set[this] = (_period, clock.Steady + _period);
                 else
                     clock._set.TryRemove(this, out _);
             }

@@ -39,10 +39,10 @@ public sealed class Inbox : IAsyncDisposable
             using var reader = new StreamReader(context.Request.Body);
             var headers = context.Request.Headers.ToDictionary(header => header.Key.ToLowerInvariant(), header => $"{header.Value}");
             var (post, answer) = (new Post(context.Request.Path, headers, await reader.ReadToEndAsync()), Answer);
-            _attempts.Enqueue(post);
+            _attempts.EnqueueAndRaise(post);
             await answer(post, context);
             if (context.Response.StatusCode < 300)
-                _taken.Enqueue(post);
+                _taken.EnqueueAndRaise(post);
         });
     }
 
@@ -74,7 +74,7 @@ public sealed class Inbox : IAsyncDisposable
 
     public async Task<Post[]> TakenAsync(int count)
     {
-        await Eventually.HoldsAsync(() => _taken.Count >= count, $"{count} messages have come", seen: () => string.Join('\n', _attempts.Select(post => post.Body)));
+        await Signals.UntilAsync(() => _taken.Count >= count, $"{count} messages have come", seen: () => string.Join('\n', _attempts.Select(post => post.Body)));
         return Taken;
     }
 

@@ -63,7 +63,7 @@ public sealed class FileStore : IAsyncDisposable
 
     private async Task SendAsync(HttpContext context, string hash)
     {
-        Requests.Enqueue(StandInHub.See(context.Request));
+        Requests.EnqueueAndRaise(StandInHub.See(context.Request));
         await Gate.WaitAsync(context.RequestAborted);
         var (response, bytes) = (context.Response, _files[hash]);
         // As on Xet's bridge, a range that the hub was asked for is signed into the address.

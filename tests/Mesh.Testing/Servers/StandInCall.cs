@@ -62,5 +62,6 @@ public sealed class StandInCall(HttpContext context, JsonObject body)
     {
         await using (Context.RequestAborted.Register(_left.SetResult))
             await _left.Task;
+        Signals.Raise();
     }
 }

@@ -99,7 +99,7 @@ public sealed class StandInMcp : IAsyncDisposable
     {
         var headers = context.Request.Headers.ToDictionary(header => header.Key, header => $"{header.Value}", StringComparer.OrdinalIgnoreCase);
         var call = new McpCall((string)parameters["name"]!, parameters["arguments"]?.AsObject() ?? [], headers, context);
-        Calls.Enqueue(call);
+        Calls.EnqueueAndRaise(call);
         if (_tools.FirstOrDefault(tool => tool.Name == call.Tool).Run is not { } run)
             return new { content = new[] { new { type = "text", text = "No such tool." } }, isError = true };
         var result = await run(call);
