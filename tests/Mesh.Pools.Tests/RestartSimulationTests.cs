@@ -7,9 +7,12 @@ namespace Mesh.Pools.Tests;
 /// <summary>Five models in a budget for three, ten clients, and one worker that is killed again and again. On a virtual clock.</summary>
 public sealed class RestartSimulationTests
 {
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 12)];
+    public static TheoryData<int> MoreSeeds => [.. Enumerable.Range(3, 10)];
 
-    [Theory, MemberData(nameof(Seeds))]
+    [Theory, MemberData(nameof(MoreSeeds)), Trait("Suite", "Full")]
+    public void No_request_is_refused_with_more_seeds(int seed) => No_request_is_refused(seed);
+
+    [Theory, InlineData(1), InlineData(2)]
     public void No_request_is_refused(int seed)
     {
         var time = new VirtualTime(seed);

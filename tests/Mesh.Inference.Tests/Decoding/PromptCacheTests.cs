@@ -5,17 +5,16 @@ using Mesh.Inference.Loading;
 using Mesh.Inference.Native;
 using Mesh.Inference.PromptCache;
 using Mesh.Testing;
-using Microsoft.Extensions.Time.Testing;
 
 namespace Mesh.Inference.Tests.Decoding;
 
 /// <summary>Conversations on disk. Sessions are told apart by the tokens that they decode.</summary>
-public sealed class PromptCacheTests(SharedCacheFixture fixture) : IClassFixture<SharedCacheFixture>, IDisposable
+public sealed class PromptCacheTests(PromptCacheTests.Reference reference) : IClassFixture<PromptCacheTests.Reference>, IDisposable
 {
     private static readonly int[] System = Tokens(1, 300);
 
     private readonly TemporaryFolder _folder = new();
-    private readonly FakeTimeProvider _time = new(DateTimeOffset.UnixEpoch.AddYears(50));
+    private readonly TestClock _time = new(DateTimeOffset.UnixEpoch.AddYears(50));
 
     public void Dispose() => _folder.Dispose();
 
@@ -96,7 +95,7 @@ public sealed class PromptCacheTests(SharedCacheFixture fixture) : IClassFixture
 
         var reply = await session.StepAsync(0, [.. System, 9]);
 
-        Session.AssertNear(fixture.Bare.LogProbabilities([.. System, 9])[^1], reply.Distributions[0]);
+        Session.AssertNear(reference.After([.. System, 9]), reply.Distributions[0]);
         Assert.Equal(701, expert.DecodedTokens);
     }
 
@@ -280,20 +279,18 @@ public sealed class PromptCacheTests(SharedCacheFixture fixture) : IClassFixture
         Assert.Equal(20, await AskAsync(next, [.. System, .. Tokens(9, 20)]));
     }
 
-    private Task IdleUntilAsync(Func<bool> holds) => Eventually.HoldsAsync(() =>
+    private async Task IdleUntilAsync(Func<bool> holds)
     {
-        _time.Advance(TimeSpan.FromSeconds(1));
-        return holds();
-    }, "the conversation is saved");
+        using var watch = SignalSources.Watch(_folder.Path);
+        await _time.RunUntilAsync(holds, _ => true, "the conversation is saved");
+    }
 
     /// <summary>As <see cref="DecodedAsync"/>, and the answer is as that of a model that shares nothing.</summary>
     private async Task<long> AskAsync(LlamaExpert expert, int[] prompt)
     {
         var answer = new SparseDistribution();
         var decoded = await DecodedAsync(expert, prompt, answer);
-        // The bare model is not for several threads.
-        lock (fixture.Bare)
-            Session.AssertNear(fixture.Bare.LogProbabilities(prompt)[^1], answer);
+        Session.AssertNear(reference.After(prompt), answer);
         return decoded;
     }
 
@@ -329,5 +326,19 @@ public sealed class PromptCacheTests(SharedCacheFixture fixture) : IClassFixture
     {
         var random = new Random(seed);
         return [seed, .. Enumerable.Range(1, count - 1).Select(_ => random.Next(4096))];
+    }
+
+    public sealed class Reference : IDisposable
+    {
+        private readonly FreshReader _reader = new(TestModels.Arithmetic, cells: 512);
+
+        /// <summary>The log-probabilities of the next token. Safe for concurrent use.</summary>
+        public double[] After(int[] text)
+        {
+            lock (_reader)
+                return _reader.LastRows(text)[0];
+        }
+
+        public void Dispose() => _reader.Dispose();
     }
 }

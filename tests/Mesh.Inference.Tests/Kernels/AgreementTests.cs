@@ -28,8 +28,11 @@ public sealed class AgreementTests
 
     public static TheoryData<WeightType> Types => [.. Enum.GetValues<WeightType>()];
 
+    [SkippableFact]
+    public void A_dense_model_of_the_commonest_type_agrees() => A_dense_model_agrees(WeightType.Q4_K);
+
     /// <summary>The rows of ffn_down are no multiple of 256 weights.</summary>
-    [SkippableTheory, MemberData(nameof(Types))]
+    [SkippableTheory, MemberData(nameof(Types)), Trait("Suite", "Full")]
     public void A_dense_model_agrees(WeightType type)
     {
         using var model = new QuantizedModel(TestModels.Arithmetic, $"{type}", "attn|ffn_up|ffn_gate");
@@ -38,7 +41,7 @@ public sealed class AgreementTests
         Assert.True(census.OwnsAttention);
     }
 
-    [SkippableTheory, InlineData("qwen35moe", WeightType.Q4_0), InlineData("gpt-oss", WeightType.MXFP4)]
+    [SkippableTheory, InlineData("qwen35moe", WeightType.Q4_0), InlineData("gpt-oss", WeightType.MXFP4), Trait("Suite", "Full")]
     public void A_mixture_of_experts_agrees(string family, WeightType type)
     {
         using var model = new QuantizedModel(TodayModels.Path(family), $"{type}", "_exps");
@@ -48,7 +51,7 @@ public sealed class AgreementTests
     }
 
     /// <summary>Tokens are taken back, so that an earlier state of the delta rule's is read.</summary>
-    [SkippableTheory, InlineData(0), InlineData(3)]
+    [SkippableTheory, InlineData(0), InlineData(3), Trait("Suite", "Full")]
     public void Recurrent_layers_agree(int snapshots)
     {
         using var model = new QuantizedModel(TodayModels.Path("qwen35"), "Q8_0");
@@ -64,7 +67,7 @@ public sealed class AgreementTests
         Assert.Equal(LlamaLibrary.Layout == LlamaLayout.Ggml029, census.OwnsDeltaRule);
     }
 
-    [SkippableFact]
+    [SkippableFact, Trait("Suite", "Full")]
     public void A_model_with_an_adapter_agrees()
     {
         using var file = new TemporaryFile().Write(LoraFile.Of("blk.0.attn_output.weight", width: 256, strength: 1));
@@ -91,7 +94,7 @@ public sealed class AgreementTests
         }
     }
 
-    [SkippableFact]
+    [SkippableFact, Trait("Suite", "Full")]
     public void With_a_q8_0_cache_the_products_agree_and_attention_stays_with_ggml() => Assert.False(Compare(
         TestModels.Arithmetic, reader => reader.Read(), parameters => parameters with { TypeK = CacheShape.Q8, TypeV = CacheShape.Q8 }).OwnsAttention);
 
@@ -118,7 +121,7 @@ public sealed class AgreementTests
     }
 
     /// <summary>ggml then also repacks types that the kernels serve, and they must not read those.</summary>
-    [SkippableFact]
+    [SkippableFact, Trait("Suite", "Full")]
     public void Weights_that_ggml_repacks_stay_with_it()
     {
         using var most = new QuantizedModel(TestModels.Arithmetic, "Q2_K", "attn_q", "Q4_0");

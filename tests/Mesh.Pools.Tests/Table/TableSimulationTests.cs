@@ -7,7 +7,7 @@ public sealed class TableSimulationTests
     [Theory, Trait("Category", "Seeds"), InlineData(false), InlineData(true)]
     public void No_budget_is_exceeded_no_answer_loses_its_last_replica_to_an_eviction_and_every_request_ends(bool kills)
     {
-        var runs = Enumerable.Range(1, Schedules.Or(20)).Select(seed => Run(seed, kills)).Select(run => Events.Select(run.Count).ToArray()).ToList();
+        var runs = Enumerable.Range(1, Schedules.Or(4)).Select(seed => Run(seed, kills)).Select(run => Events.Select(run.Count).ToArray()).ToList();
         // A run in which nothing happens would pass too.
         foreach (var (at, what) in Events.Index().Where(one => kills || one.Item != "kill"))
             Assert.True(runs.Sum(counts => counts[at]) >= 2 * runs.Count, $"Too few of '{what}'.");
