@@ -13,6 +13,9 @@ internal sealed class MachineDelivery(TimeProvider time)
     private readonly PriorityQueue<string, TimeSpan> _retries = new();
     private int _running;
 
+    /// <summary>Completes when all that was sent so far has been tried.</summary>
+    public Task Sending { get; private set; } = Task.CompletedTask;
+
     /// <summary>A machine that is waiting for its turn already is told only once.</summary>
     /// <param name="tell">Returns whether it worked, and does not throw.</param>
     public void Send(IEnumerable<string> machines, Func<string, Task<bool>> tell)
@@ -24,7 +27,7 @@ internal sealed class MachineDelivery(TimeProvider time)
                 if (_running == MostAtOnce)
                     continue;
                 _running++;
-                _ = Task.Run(() => RunAsync(tell));
+                Sending = Task.WhenAll(Sending, Task.Run(() => RunAsync(tell)));
             }
     }
 

@@ -1,6 +1,7 @@
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
 using Mesh.Runner.Experts;
+using Mesh.Testing;
 
 namespace Expert.Worker.Tests;
 
@@ -61,6 +62,7 @@ internal sealed class ScriptedLoader : IExpertLoader
     private sealed class Backend(ScriptedLoader loader, ExpertSpec spec) : IExpertBackend
     {
         private int _running;
+        private volatile bool _isDraining;
 
         public ModelCard Card { get; } = loader.Inspect(spec, 0) with { TokensPerSecond = 1, PromptTokensPerSecond = 1 };
 
@@ -78,6 +80,9 @@ internal sealed class ScriptedLoader : IExpertLoader
             finally
             {
                 Interlocked.Decrement(ref _running);
+                // Only then: waking other tests' waits would count in the tests of allocations.
+                if (_isDraining)
+                    Signals.Raise();
             }
         }
 
@@ -89,10 +94,10 @@ internal sealed class ScriptedLoader : IExpertLoader
                 loader.Released.Add(session);
         }
 
-        public async Task DrainAsync(CancellationToken cancellationToken)
+        public Task DrainAsync(CancellationToken cancellationToken)
         {
-            while (Volatile.Read(ref _running) > 0)
-                await Task.Delay(1, cancellationToken);
+            _isDraining = true;
+            return Signals.UntilAsync(() => Volatile.Read(ref _running) == 0).WaitAsync(cancellationToken);
         }
 
         public ValueTask DisposeAsync()

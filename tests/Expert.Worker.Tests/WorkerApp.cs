@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Expert.Worker.Hosting;
 using Expert.Worker.Streams;
 using Mesh.Contracts;
@@ -6,6 +7,7 @@ using Mesh.Contracts.Streams;
 using Mesh.Governance.Http;
 using Mesh.Runner;
 using Mesh.Runner.Experts;
+using Mesh.Testing;
 using Mesh.Testing.Governance;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting.Server;
@@ -43,7 +45,7 @@ internal sealed class WorkerApp : IAsyncDisposable
         builder.Logging.ClearProviders();
         builder.Services.AddCleanStop();
         builder.AddExpertWorker();
-        builder.Services.AddSingleton<IMeshNode>(new FakeNode());
+        builder.Services.AddSingleton<IMeshNode>(new FakeNode()).RaiseOnLogOf<Standby>();
         if (loader is not null)
             builder.Services.AddSingleton(loader);
         var app = builder.Build();
@@ -57,6 +59,18 @@ internal sealed class WorkerApp : IAsyncDisposable
         var expert = Experts.Want(Wanted.Loaded, spec);
         await expert.Loading.WaitAsync(TimeSpan.FromSeconds(30));
         return expert;
+    }
+
+    /// <summary>For a condition on the statuses of its experts. It follows their news, as a router does.</summary>
+    public async Task UntilAsync(Func<bool> holds, [CallerArgumentExpression(nameof(holds))] string what = "")
+    {
+        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(2));
+        for (long revision = 0; !holds();)
+        {
+            if (limit.IsCancellationRequested)
+                throw new TimeoutException($"This is still not so: {what}. {string.Join(' ', Experts.List().Select(one => one.Describe()))}");
+            revision = (await Experts.FollowAsync(new(revision, TimeSpan.FromMinutes(2), []), limit.Token)).Revision;
+        }
     }
 
     public string Ticket(ExpertId expert) => Tickets.Issue(expert, "test").Ticket;

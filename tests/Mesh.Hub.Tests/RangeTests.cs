@@ -19,8 +19,8 @@ public sealed class RangeTests : HubTest
         var hash = AddModel(new Trouble { BytesSent = 1000, IsSilent = true });
         var folder = new RepositoryFolder(Cache, Repository);
         using var stop = new CancellationTokenSource();
-        var pull = PullAsync(Name, null, stop.Token);
-        await Eventually.HoldsAsync(() => Hub.Store.Requests.Count == RangeReader.MaxConnections && folder.PartialBytes(hash) == 1000);
+        var pull = PullAsync(Name, _ => Signals.Raise(), stop.Token);
+        await Signals.UntilAsync(() => Hub.Store.Requests.Count == RangeReader.MaxConnections && folder.PartialBytes(hash) == 1000);
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => pull);
         Assert.Equal(_model[..1000], await File.ReadAllBytesAsync(folder.Partial(hash)));

@@ -19,8 +19,8 @@ public sealed class UnfinishedDownloadTests : HubTest
             Hub.Add(Repository, file, Size, seed);
             Hub.Store.Troubles.Enqueue(seed < 2 ? new() : new() { BytesSent = Half, IsSilent = true });
         }
-        var pull = PullAsync(Name);
-        await Eventually.HoldsAsync(() => Downloads.List() is [(Name, 5 * Half, 3 * Size)]);
+        var pull = PullAsync(Name, _ => Signals.Raise());
+        await Signals.UntilAsync(() => Downloads.List() is [(Name, 5 * Half, 3 * Size)]);
         Assert.Equal(5 * Half, await Downloads.RemoveAsync(HubName.Parse(name), default));
         Assert.Contains("was removed", (await Assert.ThrowsAsync<HubException>(() => pull)).Message);
         Assert.Empty(Directory.GetDirectories(Cache, "models--*"));

@@ -81,7 +81,7 @@ public sealed class HttpServerTests : IAsyncLifetime
     public async Task A_hung_call_is_cancelled_and_the_next_one_works()
     {
         var call = _rig.CallAsync("hang");
-        await Eventually.HoldsAsync(() => !_server.Calls.IsEmpty);
+        await Signals.UntilAsync(() => !_server.Calls.IsEmpty);
         _rig.Clock.Advance(Connection.Timeout);
         Assert.Equal(("The MCP server 'it' failed. It did not answer within 60 seconds.", true), ((await call).Text, (await call).IsError));
         var id = $"{_server.Messages.Single(message => $"{message["method"]}" == "tools/call")["id"]}";
@@ -96,7 +96,7 @@ public sealed class HttpServerTests : IAsyncLifetime
         using var stop = new CancellationTokenSource();
         using var stopWaiting = new CancellationTokenSource();
         Task[] running = [.. Enumerable.Range(0, Connection.MaxRequests).Select(_ => _rig.CallAsync("hang", "{}", stop.Token))];
-        await Eventually.HoldsAsync(() => _server.Calls.Count == running.Length);
+        await Signals.UntilAsync(() => _server.Calls.Count == running.Length);
         var waiting = _rig.CallAsync("echo", "{}", stopWaiting.Token);
         await stopWaiting.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);

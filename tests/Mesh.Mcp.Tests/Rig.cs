@@ -2,7 +2,6 @@ using Mesh.Contracts.Requests;
 using Mesh.Mcp.Connections;
 using Mesh.Mcp.Setup;
 using Mesh.Testing;
-using Microsoft.Extensions.Time.Testing;
 
 namespace Mesh.Mcp.Tests;
 
@@ -25,7 +24,7 @@ internal sealed class Rig : IAsyncDisposable
     {
     }
 
-    public FakeTimeProvider Clock { get; } = new();
+    public TestClock Clock { get; } = new();
 
     public SetupFile File { get; }
 
@@ -47,11 +46,7 @@ internal sealed class Rig : IAsyncDisposable
     /// <summary>Moves the clock on until the task has ended.</summary>
     public async Task<T> OutwaitAsync<T>(Task<T> task)
     {
-        await Eventually.HoldsAsync(() =>
-        {
-            Clock.Advance(TimeSpan.FromSeconds(61));
-            return task.IsCompleted;
-        });
+        await Clock.RunUntilAsync(task, pause => pause != ConnectionPool.PollInterval);
         return await task;
     }
 

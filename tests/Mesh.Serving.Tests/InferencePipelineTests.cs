@@ -78,7 +78,8 @@ public sealed class InferencePipelineTests : IAsyncLifetime
         _sink.Behind = reader.Task;
         var answering = AnswerAsync(Ask() with { Stream = true });
         await _sink.Waits.Task.WaitAsync(Limit);
-        await Eventually.HoldsAsync(() => _mesh.Models.Default.Queue.Running == 0);
+        _mesh.Models.Default.Queue.Changed += Signals.Raise;
+        await Signals.UntilAsync(() => _mesh.Models.Default.Queue.Running == 0);
         reader.SetResult();
         await answering;
         Assert.Equal(3, _sink.Completion.CompletionTokens);

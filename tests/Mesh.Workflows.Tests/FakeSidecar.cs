@@ -3,6 +3,7 @@ using Dapr.Workflow;
 using Dapr.Workflow.Wire;
 using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
+using Mesh.Testing;
 using Mesh.Workflows.Hosting;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -80,7 +81,7 @@ internal sealed class FakeSidecar : IAsyncDisposable
         /// <summary>Of another service of daprd: an empty gRPC answer.</summary>
         public async Task ShutdownAsync(HttpContext context)
         {
-            Shutdowns.Enqueue(Streams);
+            Shutdowns.EnqueueAndRaise(Streams);
             context.Response.ContentType = "application/grpc";
             await context.Response.Body.WriteAsync(new byte[5]);
             context.Response.AppendTrailer("grpc-status", "0");
@@ -89,6 +90,7 @@ internal sealed class FakeSidecar : IAsyncDisposable
         public override Task<Empty> Hello(Empty request, ServerCallContext context)
         {
             Interlocked.Increment(ref _hellos);
+            Signals.Raise();
             return IsWell() ? Task.FromResult(new Empty()) : throw new RpcException(new(StatusCode.Internal, "not yet"));
         }
 
@@ -96,6 +98,7 @@ internal sealed class FakeSidecar : IAsyncDisposable
         {
             Interlocked.Increment(ref _streams);
             Interlocked.Increment(ref _open);
+            Signals.Raise();
             await Task.Delay(Timeout.Infinite, context.CancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             Interlocked.Decrement(ref _open);
         }
@@ -103,6 +106,7 @@ internal sealed class FakeSidecar : IAsyncDisposable
         public override Task<GetInstanceResponse> GetInstance(GetInstanceRequest request, ServerCallContext context)
         {
             Interlocked.Increment(ref _questions);
+            Signals.Raise();
             return Task.FromResult(new GetInstanceResponse { Exists = Exists, OrchestrationState = new() { InstanceId = request.InstanceId, OrchestrationStatus = Status } });
         }
 
@@ -133,11 +137,10 @@ internal sealed class FakeSidecar : IAsyncDisposable
         public override async Task<RaiseEventResponse> RaiseEvent(RaiseEventRequest request, ServerCallContext context)
         {
             // A question may overtake the stream. Refused now, the watchdog would end a stream that was never counted here.
-            while (!IsHosted() && Volatile.Read(ref _open) == 0)
-                await Task.Delay(5, context.CancellationToken);
+            await Signals.UntilAsync(() => IsHosted() || Volatile.Read(ref _open) > 0).WaitAsync(context.CancellationToken);
             if (!IsHosted())
                 throw new RpcException(new(StatusCode.Internal, "did not find address for actor dapr.internal.default.app.workflow"));
-            Raised.Enqueue((request.InstanceId, request.Name));
+            Raised.EnqueueAndRaise((request.InstanceId, request.Name));
             return new();
         }
     }

@@ -1,11 +1,9 @@
-using System.Collections.Concurrent;
 using Mesh.Contracts.Experts;
 using Mesh.Runner.Experts;
 using Mesh.Testing;
 using Mesh.Testing.Hub;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging.Abstractions;
-using Microsoft.Extensions.Time.Testing;
 
 namespace Expert.Worker.Tests.Experts;
 
@@ -38,7 +36,7 @@ public sealed class HubModelsTests : IAsyncLifetime
         _hub.Store.Troubles.Enqueue(new() { BytesSent = _model.Length / 2, Rest = rest.Task });
         await using var worker = await StartAsync();
         var expert = worker.Experts.Want(Wanted.Loaded, Unix);
-        await Eventually.HoldsAsync(() => expert.Describe().Progress > 0.49f);
+        await worker.UntilAsync(() => expert.Describe().Progress > 0.49f);
         var status = expert.Describe();
         Assert.Equal(ExpertState.Loading, status.State);
         Assert.Matches(@"^Downloading: [\d.]+ [kM]B of [\d.]+ [kM]B$", status.Reason);
@@ -63,7 +61,7 @@ public sealed class HubModelsTests : IAsyncLifetime
         {
             var expert = worker.Experts.Want(Wanted.Loaded, Unix);
             // Every byte that was sent: the next worker must ask for exactly the rest.
-            await Eventually.HoldsAsync(() => expert.Describe().Progress >= (float)half / _model.Length);
+            await worker.UntilAsync(() => expert.Describe().Progress >= (float)half / _model.Length);
             await worker.StopAsync().WaitAsync(TimeSpan.FromSeconds(30));
         }
         await using var next = await StartAsync();
@@ -79,7 +77,7 @@ public sealed class HubModelsTests : IAsyncLifetime
         _hub.Store.Troubles.Enqueue(new() { BytesSent = half, Rest = new TaskCompletionSource().Task });
         await using var worker = await StartAsync();
         var moving = worker.Experts.Want(Wanted.Loaded, Unix);
-        await Eventually.HoldsAsync(() => moving.Describe().Progress >= (float)half / _model.Length);
+        await worker.UntilAsync(() => moving.Describe().Progress >= (float)half / _model.Length);
         var staying = worker.LoadAsync(Unix with { Id = ExpertId.Parse("staying") });
 
         await worker.Experts.LeaveAsync(Unix.Id);
@@ -132,19 +130,17 @@ public sealed class HubModelsTests : IAsyncLifetime
     {
         var configuration = new ConfigurationBuilder().AddInMemoryCollection(Variables()).Build();
         configuration["HF_HUB_OFFLINE"] = "1";
-        var (time, people) = (new AwaitedTime(), new StringWriter());
+        var (time, people) = (new TestClock(), new StringWriter());
         var hub = new HubModels(configuration, people, time, NullLogger<HubModels>.Instance);
         var expert = new HostedExpert(Unix, time);
         var fetching = hub.FetchAsync(expert);
-        await Eventually.HoldsAsync(() => expert.Describe().Reason?.EndsWith("Retrying in 5 s.", StringComparison.Ordinal) == true);
+        await Signals.UntilAsync(() => expert.Describe().Reason?.EndsWith("Retrying in 5 s.", StringComparison.Ordinal) == true);
         Assert.Null(hub.Find(Unix));
         Assert.Empty(_hub.Requests);
         configuration["HF_HUB_OFFLINE"] = "";
         // Once only: a clock that runs on during the download would end its patience with the network.
-        await Eventually.HoldsAsync(() => time.Timers.Contains(TimeSpan.FromSeconds(5)));
-        time.Advance(TimeSpan.FromSeconds(5));
-        await Eventually.HoldsAsync(() => fetching.IsCompleted);
-        Assert.Equal(await fetching, hub.Find(Unix));
+        await time.EndPauseAsync(TimeSpan.FromSeconds(5));
+        Assert.Equal(await fetching.WaitAsync(TimeSpan.FromMinutes(2)), hub.Find(Unix));
         Assert.Contains("unix.gguf 100 % of", people.ToString());
     }
 
@@ -152,17 +148,4 @@ public sealed class HubModelsTests : IAsyncLifetime
         WorkerApp.StartAsync(null, [.. Variables().Select(v => $"--{v.Key}={v.Value}"), $"--Mesh:ModelRoots={Checkout.Models}", "--Mesh:Worker:Standby=false", .. settings]);
 
     private Dictionary<string, string?> Variables() => new() { ["HF_HOME"] = _folder.Path, ["HF_ENDPOINT"] = _hub.Url };
-
-    private sealed class AwaitedTime : FakeTimeProvider
-    {
-        /// <summary>The due times of those that have been set.</summary>
-        public ConcurrentQueue<TimeSpan> Timers { get; } = new();
-
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
-        {
-            var timer = base.CreateTimer(callback, state, dueTime, period);
-            Timers.Enqueue(dueTime);
-            return timer;
-        }
-    }
 }

@@ -130,7 +130,7 @@ public sealed class ModelRunnerTests
         var step = expert.StepAsync(Steps.Request(1, 7), begun, default).AsTask();
         await running.Task;
         var stopping = worker.StopAsync();
-        await Eventually.HoldsAsync(() => expert.State == ExpertState.Draining);
+        await worker.UntilAsync(() => expert.State == ExpertState.Draining);
         await expert.StepAsync(Steps.Request(2, 7), late, default);
         Assert.Equal(StepStatus.Refused, late.Status);
         Assert.Equal(0, loader.Disposed);

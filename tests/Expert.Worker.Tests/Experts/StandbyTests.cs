@@ -69,7 +69,7 @@ public sealed class StandbyTests
         await using var worker = await WorkerApp.StartAsync(null, $"--Mesh:Models={folder.Path}", $"--Mesh:Worker:StandbyBytes={new FileInfo(small).Length}");
         var loader = worker.Services.GetRequiredService<IExpertLoader>();
         var specs = ModelCatalog.Read(folder.Path, folder.Path).Select(spec => worker.Services.GetRequiredService<ModelRoots>().Resolve(spec).Spec).ToArray();
-        await Eventually.HoldsAsync(() => loader.IsPrepared(specs[1]));
+        await Signals.UntilAsync(() => loader.IsPrepared(specs[1]));
         Assert.False(loader.IsPrepared(specs[0]));
     }
 

@@ -50,7 +50,7 @@ public sealed class GatewayConnectionsTests : IAsyncLifetime
         builder.WebHost.ConfigureKestrel(kestrel => kestrel.Limits.KeepAliveTimeout = TimeSpan.FromHours(1));
         var listener = new GatewayListener();
         listener.Configure(builder);
-        builder.Services.AddSingleton<DeletionRelay>();
+        builder.Services.AddSingleton<DeletionRelay>().RaiseOnLogOf<MachineTunnels>();
         builder.Services.AddSingleton(listener).AddSingleton<IMeshNode>(node).AddSingleton<MachineTunnels>().AddSingleton<NodeCertificate>();
         builder.Services.AddSingleton<TimeProvider>(new FakeTimeProvider(DateTimeOffset.UtcNow));
         builder.Services.AddSingleton<CertificateOffice>((_, _) => throw new HttpRequestException("The gateway has its certificate."));
@@ -64,7 +64,7 @@ public sealed class GatewayConnectionsTests : IAsyncLifetime
         Assert.StartsWith("HTTP/1.1 101", await SendAsync(await ConnectAsync(_sam.Certificate), Dial));
         // The gateway answers first and holds the tunnel then.
         var tunnels = _app.Services.GetRequiredService<MachineTunnels>();
-        await Eventually.HoldsAsync(() => tunnels.Find("sam") is not null);
+        await Signals.UntilAsync(() => tunnels.Find("sam") is not null);
         var idle = new List<SslStream>();
         while (idle.Count < GatewayConnections.Most)
             idle.Add(await ConnectAsync(null));

@@ -99,21 +99,23 @@ public sealed class EntranceTests : IAsyncLifetime
     public Task One_whose_home_has_another_protocol_says_so_and_connects_after_the_upgrade(int? number, string sentence)
     {
         _number = number?.ToString(System.Globalization.CultureInfo.InvariantCulture);
+        var time = new TestClock();
         return EnterAsync(Address, async entrance =>
         {
             using var leave = new CancellationTokenSource(Limit);
             var serving = entrance.ServeAsync(new(), leave.Token);
-            await Eventually.HoldsAsync(() => AloneNote.Read(Path.Combine(_folder.Path, "sam")) is not null);
+            await Signals.UntilAsync(() => AloneNote.Read(Path.Combine(_folder.Path, "sam")) is not null);
             Assert.StartsWith(sentence, Assert.Single(_said));
             Assert.Empty(entrance.Gateways);
 
             _number = MeshProtocol.Text;
+            await time.EndPauseAsync(IsBetweenDials);
 
             Assert.Same(_connected.Task, await Task.WhenAny(serving, _connected.Task));
             Assert.Equal([Address], entrance.Gateways);
             await leave.CancelAsync();
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() => serving);
-        });
+        }, time);
     }
 
     [Fact]
@@ -151,7 +153,7 @@ public sealed class EntranceTests : IAsyncLifetime
             Assert.Equal([Address], entrance.Gateways);
             Assert.True(entrance.Accepts(restored));
             Assert.Empty(entrance.Gateways);
-            await Eventually.HoldsAsync(() => _said.Any(line => line.Contains("is an old home")));
+            await Signals.UntilAsync(() => _said.Any(line => line.Contains("is an old home")));
             Assert.Single(_said, line => line.Contains("is still running"));
             await leave.CancelAsync();
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() => serving);
@@ -199,7 +201,7 @@ public sealed class EntranceTests : IAsyncLifetime
             entrance.OnGateways([$"127.0.0.1:{Ports.Free(1)[0]}"]);
             return entrance.ServeAsync(new(), leave.Token);
         });
-        await Eventually.HoldsAsync(() => !_said.IsEmpty);
+        await Signals.UntilAsync(() => !_said.IsEmpty);
         await leave.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => serving);
         Assert.Equal([$"Connected to {Address}."], _said);
@@ -211,8 +213,10 @@ public sealed class EntranceTests : IAsyncLifetime
         foreach (var status in Enumerable.Repeat(429, 10).Append(404))
             _joins.Enqueue(status);
         var token = new JoinToken("lab", "sam", _authority.Fingerprint, new('0', 64), new byte[32], [Address]);
-        var joining = EnterAsync(Address, entrance => entrance.JoinAsync([ExpertId.Parse("sam")], token, CancellationToken.None), new HurriedTime());
-        await Assert.ThrowsAsync<JoinRefusedException>(() => joining.WaitAsync(Limit));
+        var time = new TestClock();
+        var joining = EnterAsync(Address, entrance => entrance.JoinAsync([ExpertId.Parse("sam")], token, CancellationToken.None), time);
+        // Timeouts are longer.
+        await Assert.ThrowsAsync<JoinRefusedException>(() => time.RunUntilAsync(joining, pause => pause <= TimeSpan.FromSeconds(5)));
         Assert.Single(_said);
     }
 
@@ -220,11 +224,15 @@ public sealed class EntranceTests : IAsyncLifetime
     public async Task Connections_that_end_at_once_are_dialled_with_growing_pauses()
     {
         using var leave = new CancellationTokenSource(Limit);
-        var (listener, time) = (new DialledListener(), new HurriedTime { StandsStill = true });
+        var (listener, time, pauses) = (new DialledListener(), new TestClock(), new List<TimeSpan>());
         var serving = EnterAsync(Address, entrance => entrance.ServeAsync(listener, leave.Token), time);
         for (var count = 0; count < 5; count++)
+        {
+            if (count > 0)
+                pauses.Add(await time.EndPauseAsync(IsBetweenDials));
             await (await listener.AcceptAsync(leave.Token))!.DisposeAsync();
-        Assert.Contains(time.Pauses, pause => pause.TotalMilliseconds is > 200 and <= 800);
+        }
+        Assert.Contains(pauses, pause => pause.TotalMilliseconds is > 200 and <= 800);
         await leave.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => serving);
     }
@@ -233,13 +241,13 @@ public sealed class EntranceTests : IAsyncLifetime
     public async Task After_an_hour_it_takes_a_new_certificate()
     {
         _own.Take(Issue(SignedNote.Sign(_own.OrderOf("lab", "sam"), _node).ToString(), _node, isMachine: true));
-        var (first, time) = (_own.Certificate, new FakeTimeProvider(DateTimeOffset.UtcNow));
+        var (first, time) = (_own.Certificate, new TestClock());
         using var leave = new CancellationTokenSource(Limit);
         var serving = EnterAsync(Address, entrance => entrance.ServeAsync(new(), leave.Token), time);
         await _connected.Task.WaitAsync(Limit);
         Assert.Same(first, _own.Certificate);
         time.Advance(TimeSpan.FromHours(1));
-        await Eventually.HoldsAsync(() => !ReferenceEquals(first, _own.Certificate) || serving.IsCompleted);
+        await Signals.UntilAsync(() => !ReferenceEquals(first, _own.Certificate) || serving.IsCompleted, also: () => serving);
         Assert.NotSame(first, _own.Certificate);
         await leave.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => serving);
@@ -293,7 +301,7 @@ public sealed class EntranceTests : IAsyncLifetime
     public async Task After_a_move_the_old_address_goes_and_the_proved_one_stays()
     {
         using var folder = MachineFolder.Make(_folder.Path, new("lab", "sam", _authority.Fingerprint, new('0', 64), new byte[32], ["old.invalid:1"]));
-        var addresses = new GatewayAddresses(folder, TimeProvider.System, _said.Enqueue);
+        var addresses = new GatewayAddresses(folder, TimeProvider.System, _said.EnqueueAndRaise);
         await addresses.MoveAsync([$"127.0.0.1:{Ports.Free(1)[0]}", Address], CancellationToken.None);
         Assert.Equal([Address, "old.invalid:1"], addresses.BestFirst);
         addresses.Add(["new.invalid:1"]);
@@ -316,12 +324,15 @@ public sealed class EntranceTests : IAsyncLifetime
 
     private string Address => new Uri(_app.Services.GetRequiredService<IServer>().Features.Get<IServerAddressesFeature>()!.Addresses.First()).Authority;
 
+    /// <summary>The first four such pauses are shorter than all others.</summary>
+    private static bool IsBetweenDials(TimeSpan pause) => pause < TimeSpan.FromSeconds(1);
+
     private Task ServeAsync(CancellationToken cancellationToken) => EnterAsync(Address, entrance => entrance.ServeAsync(new(), cancellationToken));
 
     private async Task EnterAsync(string gateway, Func<Entrance, Task> enter, TimeProvider? time = null)
     {
         using var folder = MachineFolder.Make(Path.Combine(_folder.Path, "sam"), new("lab", "sam", _authority.Fingerprint, new('0', 64), new byte[32], [gateway]));
-        using var entrance = new Entrance(folder, new("lab", _authority.Fingerprint), _own, new(time ?? TimeProvider.System), _said.Enqueue);
+        using var entrance = new Entrance(folder, new("lab", _authority.Fingerprint), _own, new(time ?? TimeProvider.System), _said.EnqueueAndRaise);
         await enter(entrance);
     }
 
@@ -348,20 +359,4 @@ public sealed class EntranceTests : IAsyncLifetime
     /// <param name="order">Signed by whoever asks.</param>
     private byte[] Issue(string order, SigningKey of, bool isMachine) =>
         _authority.Issue(CertifiedName.Of("lab", of.Verifier, isMachine), Convert.FromBase64String(SignedAct.Parse<CertificateOrder>(order).Act.TlsKey));
-
-    /// <summary>Pauses end at once; timeouts, which are longer, last as they do.</summary>
-    private sealed class HurriedTime : TimeProvider
-    {
-        public ConcurrentQueue<TimeSpan> Pauses { get; } = [];
-
-        public bool StandsStill { get; init; }
-
-        public override long GetTimestamp() => StandsStill ? 0 : base.GetTimestamp();
-
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
-        {
-            Pauses.Enqueue(dueTime);
-            return base.CreateTimer(callback, state, dueTime <= TimeSpan.FromSeconds(5) ? TimeSpan.Zero : dueTime, period);
-        }
-    }
 }

@@ -32,6 +32,8 @@ public sealed class JoinedExpertsTests : IAsyncLifetime
 
     private MachineRelay Relay => _gateway.Services.GetRequiredService<MachineRelay>();
 
+    private MachineTunnels Tunnels => _gateway.Services.GetRequiredService<MachineTunnels>();
+
     [Fact]
     public async Task The_mesh_swaps_the_models_of_a_machine()
     {
@@ -40,13 +42,13 @@ public sealed class JoinedExpertsTests : IAsyncLifetime
         Assert.Equal((new MachineMemory("machine:sam", Budget), "machine:sam", TimeSpan.FromMinutes(5)), (code.Memory, code.Model!.ModelPath, code.KeepAlive));
 
         await Relay.WantAsync(Wanted.Unloaded, Remote(Unix));
-        await Eventually.HoldsAsync(() => Status(Unix).State == ExpertState.Unloaded);
+        await Tunnels.UntilAsync(() => Status(Unix).State == ExpertState.Unloaded);
         var end = new TaskCompletionSource();
         _loader.OnLoad = _ => end.Task;
         await Relay.WantAsync(Wanted.Loaded, Remote(Code));
         Assert.True(Status(Code) is { State: ExpertState.Loading, Reason: null, Model: not null });
         end.SetResult();
-        await Eventually.HoldsAsync(() => Status(Code).State == ExpertState.Ready);
+        await Tunnels.UntilAsync(() => Status(Code).State == ExpertState.Ready);
         Assert.Equal((_loader.MemoryBytes, 1f, 0), (Status(Code).UsedBytes, Status(Code).Model!.TokensPerSecond, Status(Unix).UsedBytes));
     }
 
@@ -104,10 +106,10 @@ public sealed class JoinedExpertsTests : IAsyncLifetime
         var (experts, said) = (_endpoints.Services.GetRequiredService<JoinedExperts>(), new ConcurrentQueue<string>());
         using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));
         var telling = JoinedWorker.TellAsync(
-            experts, Task.FromResult(new Hardware("cpu", [])), _machine.Node, new(_machine.Node, TimeProvider.System), "lab", said.Enqueue, TimeSpan.FromMilliseconds(5),
-            TimeProvider.System, limit.Token);
+            experts, Task.FromResult(new Hardware("cpu", [])), _machine.Node, new(_machine.Node, TimeProvider.System), "lab", said.EnqueueAndRaise,
+            TimeSpan.FromMilliseconds(5), TimeProvider.System, limit.Token);
         experts.OnRejected(Unix.Id, "It was removed by a vote.");
-        await Eventually.HoldsAsync(() => said.Contains("The mesh rejected unix: It was removed by a vote."));
+        await Signals.UntilAsync(() => said.Contains("The mesh rejected unix: It was removed by a vote."));
         Assert.False(telling.IsCompleted);
         experts.OnRejected(Code.Id, "Its name is taken.");
         Assert.StartsWith("The mesh takes no model of this machine.", (await Assert.ThrowsAsync<JoinRefusedException>(() => telling)).Message, StringComparison.Ordinal);
@@ -117,9 +119,11 @@ public sealed class JoinedExpertsTests : IAsyncLifetime
     {
         _machine = await WorkerApp.StartAsync(_loader, $"--Mesh:Worker:MemoryBudget={Budget}", "--Mesh:Worker:KeepAlive=5m");
         _gateway = await WorkerApp.StartAsync(new ScriptedLoader());
-        var experts = new JoinedExperts("sam", [Unix, Code], _machine.Experts, _machine.Services.GetRequiredService<ModelIdentities>());
+        var identities = _machine.Services.GetRequiredService<ModelIdentities>();
+        var experts = new JoinedExperts("sam", [Unix, Code], _machine.Experts, identities);
         await experts.LoadAsync();
-        await Eventually.HoldsAsync(() => experts.Describe().All(status => status.Model is not null));
+        await Task.WhenAll(experts.All.Select(identities.DigestAsync));
+        Assert.All(experts.Describe(), status => Assert.NotNull(status.Model));
         var builder = WebApplication.CreateBuilder();
         builder.Logging.ClearProviders();
         builder.Services.AddSingleton(experts);
@@ -151,7 +155,7 @@ public sealed class JoinedExpertsTests : IAsyncLifetime
             var sam = new Machine("sam", "", [Unix.Id, Code.Id], Own: false);
             _gateway.Node.Configuration = new() { Mesh = "lab", Version = 2, Machines = [sam] };
             await _line.ConnectAsync(IPAddress.Loopback, new Uri(_endpoints.Urls.Single()).Port);
-            _ = _gateway.Services.GetRequiredService<MachineTunnels>().HoldAsync(sam, _line.GetStream(), CancellationToken.None);
+            _ = Tunnels.HoldAsync(sam, _line.GetStream(), CancellationToken.None);
         }
         await Relay.Reach(Remote(spec))!.Orders.WaitAsync(TimeSpan.FromMinutes(1));
         return Status(spec);

@@ -1,12 +1,12 @@
 using Mesh.Joining.Dialling;
-using Microsoft.Extensions.Time.Testing;
+using Mesh.Testing;
 
 namespace Expert.Worker.Tests.Joining;
 
 public sealed class MeshClockTests
 {
     private static readonly DateTimeOffset Noon = new(2027, 1, 15, 12, 0, 0, TimeSpan.Zero);
-    private readonly FakeTimeProvider _own = new(Noon);
+    private readonly TestClock _own = new(Noon);
 
     [Theory, InlineData(-30), InlineData(0), InlineData(5)]
     public void It_follows_the_mesh_however_wrong_the_machines_clock_is(int hours)
@@ -22,10 +22,9 @@ public sealed class MeshClockTests
     [Fact]
     public void That_the_machines_clock_is_set_changes_nothing()
     {
-        var own = new SetClock { Now = Noon };
-        var clock = new MeshClock(own);
+        var clock = new MeshClock(_own);
         clock.Set(Noon.AddHours(5), TimeSpan.Zero);
-        own.Now = Noon.AddHours(5);
+        _own.DateOffset = TimeSpan.FromHours(5);
         Assert.Equal(Noon.AddHours(5), clock.GetUtcNow());
         Assert.Equal(TimeSpan.Zero, clock.Ahead);
     }
@@ -38,15 +37,5 @@ public sealed class MeshClockTests
         Assert.Equal(Noon, clock.GetUtcNow());
         clock.Set(Noon.AddSeconds(-2), TimeSpan.FromSeconds(1));
         Assert.Equal(Noon.AddSeconds(-1), clock.GetUtcNow());
-    }
-
-    /// <summary>No time passes; it is set.</summary>
-    private sealed class SetClock : TimeProvider
-    {
-        public DateTimeOffset Now { get; set; }
-
-        public override DateTimeOffset GetUtcNow() => Now;
-
-        public override long GetTimestamp() => 0;
     }
 }

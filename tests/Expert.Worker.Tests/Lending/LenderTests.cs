@@ -109,7 +109,7 @@ public sealed class LenderTests : ILentModels, IDisposable
             return attempts.Count;
         }, default);
         _rest.Set("a test says so", isHandingOver: false);
-        await Eventually.HoldsAsync(() => attempts[0].IsCancellationRequested);
+        await attempts[0].UntilCancelledAsync();
         _rest.Set(null, isHandingOver: false);
         Assert.Equal(2, await download.WaitAsync(Limit));
     }

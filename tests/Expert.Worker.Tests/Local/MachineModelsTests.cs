@@ -5,7 +5,6 @@ using Mesh.Joining.Local;
 using Mesh.Platform.Catalog;
 using Mesh.Testing;
 using Mesh.Tunnels;
-using Microsoft.Extensions.Time.Testing;
 
 namespace Expert.Worker.Tests.Local;
 
@@ -70,16 +69,12 @@ public sealed class MachineModelsTests : IDisposable
     [Fact]
     public async Task A_machine_chooses_again_when_a_download_needs_no_split_and_not_before()
     {
-        var (time, offers, asked, fetched) = (new FakeTimeProvider(), new Offers([], 0, 0) { Undecided = [Large.Id] }, 0, 0);
+        var (time, offers, asked, fetched) = (new TestClock(), new Offers([], 0, 0) { Undecided = [Large.Id] }, 0, 0);
         var follower = new ModelFollower(
             Open(), _ => Task.FromResult(++asked < 5 ? offers : new([], 0, 0)), _ => Task.FromResult($"{++fetched}"), _ => { }, time);
         await follower.BeginAsync(default);
         _ = follower.RunAsync(() => true, default);
-        await Eventually.HoldsAsync(() =>
-        {
-            time.Advance(TimeSpan.FromMinutes(1));
-            return asked > 8;
-        });
+        await time.RunUntilAsync(() => asked > 8, _ => true);
         Assert.Equal(2, fetched);
     }
 

@@ -127,7 +127,7 @@ public sealed class SplitterTests : IAsyncLifetime
     private async Task<ExpertStatus> StatusAsync(ExpertState state)
     {
         ExpertStatus status = null!;
-        await Eventually.HoldsAsync(() => (status = Experts.Find(Spec.Id)!.Describe()).State == state, seen: () => $"{status}");
+        await _mesh.Worker.UntilAsync(() => (status = Experts.Find(Spec.Id)!.Describe()).State == state);
         return status;
     }
 }

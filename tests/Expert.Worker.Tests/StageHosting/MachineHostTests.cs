@@ -46,7 +46,7 @@ public sealed class MachineHostTests
             mesh.Cut();
         Assert.Equal(1, await hosts.Task.WaitAsync(Limit));
         await changed.WaitAsync(Limit);
-        await Eventually.HoldsAsync(() => mesh.Said.Contains("Freed layers 0-1 of arithmetic."));
+        await mesh.UntilAsync(() => mesh.Said.Contains("Freed layers 0-1 of arithmetic."));
         Assert.Contains("Running layers 0-1 of arithmetic on the CPU.", mesh.Said);
         Assert.Contains("It has left", (await Assert.ThrowsAsync<StageException>(() => host.RunAsync(Wider))).Message);
     }
@@ -59,11 +59,12 @@ public sealed class MachineHostTests
         await using var stage = await mesh.Host(true).RunAsync(Wider);
         rest.Set("a test says so", isHandingOver: true);
         await mesh.Machine.Services.GetRequiredService<MeshWork>().HandOverAsync(default);
-        await Eventually.HoldsAsync(() => stage.Lost.IsCancellationRequested && mesh.Said.Contains("Freed layers 0-1 of arithmetic."));
-        await Eventually.HoldsAsync(() => mesh.Hosts.All.Count == 1 && mesh.Tunnel.Experts is [{ Rest: "a test says so" }]);
+        await stage.Lost.UntilCancelledAsync();
+        await mesh.UntilAsync(() => mesh.Said.Contains("Freed layers 0-1 of arithmetic."));
+        await mesh.UntilAsync(() => mesh.Hosts.All.Count == 1 && mesh.Tunnel.Experts is [{ Rest: "a test says so" }]);
 
         rest.Set(null, isHandingOver: false);
-        await Eventually.HoldsAsync(() => mesh.Hosts.All.Count == 2);
+        await mesh.UntilAsync(() => mesh.Hosts.All.Count == 2);
         await using var again = await mesh.Host(true).RunAsync(Wider);
     }
 
@@ -114,7 +115,7 @@ public sealed class MachineHostTests
         var (digest, before) = (new TaskCompletionSource<string>(), mesh.Tunnel);
         mesh.Machine.Services.GetRequiredService<JoinedExperts>().All[0].Digest = digest.Task;
         var dialling = mesh.DialAsync(mesh.Worker);
-        await Eventually.HoldsAsync(() => mesh.Tunnel is { StageHost: not null } tunnel && tunnel != before);
+        await mesh.UntilAsync(() => mesh.Tunnel is { StageHost: not null } tunnel && tunnel != before);
         await mesh.Tunnel.CheckAsync();
         Assert.Single(mesh.Hosts.All);
         digest.SetResult(new('a', 64));
@@ -130,7 +131,7 @@ public sealed class MachineHostTests
             await mesh.Machine.Services.GetRequiredService<JoinedExperts>().All[0].StepAsync(Steps.Request(1, 5), new(), default);
         Assert.True(await mesh.Host(true).RoomAsync(Spec.Id, default) is { Bytes: Budget, FreeBytes: Budget });
         await using var stage = await mesh.Host(true).RunAsync(Front with { MemoryBytes = Budget - 1000 });
-        await Eventually.HoldsAsync(() => mesh.Tunnel.Experts is [{ State: ExpertState.Unloaded, Memory.BudgetBytes: 1000 }]);
+        await mesh.UntilAsync(() => mesh.Tunnel.Experts is [{ State: ExpertState.Unloaded, Memory.BudgetBytes: 1000 }]);
     }
 
     [Fact]

@@ -60,7 +60,7 @@ public abstract class StageHostContract(bool isJoined) : IAsyncLifetime
         Assert.False(old.Lost.IsCancellationRequested);
 
         await using var stage = await Host.LoadAsync(Wider, default);
-        await Eventually.HoldsAsync(() => old.Lost.IsCancellationRequested);
+        await old.Lost.UntilCancelledAsync();
         await old.DisposeAsync();
         AssertSound(Wider, Assert.Single(_mesh.Files(isJoined)));
         Assert.Equal((Budget - Bytes, false), ((await Host.RoomAsync(Other, default)).FreeBytes, stage.Lost.IsCancellationRequested));

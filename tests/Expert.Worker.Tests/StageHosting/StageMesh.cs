@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
+using System.Runtime.CompilerServices;
 using Mesh.Contracts.Experts;
 using Mesh.Governance.Http;
 using Mesh.Governance.Members;
@@ -74,7 +75,7 @@ internal sealed class StageMesh : IAsyncDisposable
             Hooks = new() { Configure = builder => builder.Services.AddSingleton<IMeshNode>(Node) },
         };
         ExpertSpec[] specs = Serves is null ? [] : [Checkout.Spec(Serves) with { Id = ExpertId.Parse("sam") }];
-        Machine = JoinedWorker.Build(options, "sam", specs, new(0, 5, 1), new(TimeProvider.System), _listener, Said.Enqueue);
+        Machine = JoinedWorker.Build(options, "sam", specs, new(0, 5, 1), new(TimeProvider.System), _listener, Said.EnqueueAndRaise);
         Machine.Use(Machine.Services.GetRequiredService<MeshWork>().InvokeAsync);
         Machine.MapExpertNews(_ => { });
         Machine.MapStages();
@@ -100,9 +101,14 @@ internal sealed class StageMesh : IAsyncDisposable
         var tunnels = worker.Services.GetRequiredService<MachineTunnels>();
         _ = _listener.ServeAsync(dialled.GetStream(), default);
         _ = tunnels.HoldAsync(sam, accepted.GetStream(), default);
-        await Eventually.HoldsAsync(() =>
-            IsOwn ? worker.Services.GetRequiredService<IStageHosts>().All.Count == 2 : tunnels.Find("sam")?.Experts is [{ Model: not null }]);
+        await Signals.UntilAsync(
+            () => IsOwn ? worker.Services.GetRequiredService<IStageHosts>().All.Count == 2 : tunnels.Find("sam")?.Experts is [{ Model: not null }],
+            also: () => NextChange(worker));
     }
+
+    /// <summary>For a condition on what the machine has said, its tunnel or the worker's hosts.</summary>
+    public Task UntilAsync(Func<bool> holds, [CallerArgumentExpression(nameof(holds))] string what = "") =>
+        Signals.UntilAsync(holds, what, () => NextChange(Worker));
 
     public void Cut() => _lines.ForEach(line => line.Dispose());
 
@@ -114,4 +120,7 @@ internal sealed class StageMesh : IAsyncDisposable
         await Worker.DisposeAsync();
         _folder.Dispose();
     }
+
+    private static Task NextChange(WorkerApp worker) => Task.WhenAny(
+        worker.Services.GetRequiredService<IStageHosts>().Changed, worker.Services.GetRequiredService<MachineTunnels>().NextChange());
 }

@@ -13,7 +13,6 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
-using Microsoft.Extensions.Time.Testing;
 
 namespace Expert.Worker.Tests.Tunnels;
 
@@ -23,7 +22,7 @@ public sealed class MachineTunnelsTests : IAsyncLifetime
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(1);
     private static readonly Machine Sam = new("sam", "", [], Own: false);
     private readonly FakeNode _node = new() { ShowsActs = true, Configuration = new() { Mesh = "lab", Version = 2, Machines = [Sam] } };
-    private readonly FakeTimeProvider _time = new();
+    private readonly TestClock _time = new();
     private readonly TaskCompletionSource<string?[]> _told = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ConcurrentQueue<string> _heads = [];
     private readonly TaskCompletionSource _waiting = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -54,11 +53,11 @@ public sealed class MachineTunnelsTests : IAsyncLifetime
         _machine.MapPost("/chorus/head", async (Stream body, CancellationToken cancellationToken) =>
         {
             using var reader = new StreamReader(body);
-            _heads.Enqueue(await reader.ReadToEndAsync(cancellationToken));
+            _heads.EnqueueAndRaise(await reader.ReadToEndAsync(cancellationToken));
             await Task.Delay(Timeout.Infinite, cancellationToken);
         });
         _machine.MapPost(DeletionRelay.Path, async (Stream body) =>
-            _deleted.Enqueue((await JsonSerializer.DeserializeAsync<PromptDeletions>(body, JsonSerializerOptions.Web))!));
+            _deleted.EnqueueAndRaise((await JsonSerializer.DeserializeAsync<PromptDeletions>(body, JsonSerializerOptions.Web))!));
         _machine.MapGet("/much", () => new string('a', 2 << 20));
         _machine.MapGet("/nothing", (CancellationToken cancellationToken) => Task.Delay(Timeout.Infinite, cancellationToken));
     }
@@ -91,9 +90,9 @@ public sealed class MachineTunnelsTests : IAsyncLifetime
         _deletions.Take(first);
         _deletions.Take(PromptDeletions.None);
         _ = HoldAsync();
-        await Eventually.HoldsAsync(() => !_deleted.IsEmpty);
+        await Signals.UntilAsync(() => !_deleted.IsEmpty);
         _deletions.Take(first.With([3], _time.GetUtcNow()));
-        await Eventually.HoldsAsync(() => _deleted.Count == 2);
+        await Signals.UntilAsync(() => _deleted.Count == 2);
         Assert.Equal(["1", "1 3"], _deleted.Select(told => string.Join(' ', told.All.Select(one => one.Owner))));
     }
 
@@ -122,10 +121,11 @@ public sealed class MachineTunnelsTests : IAsyncLifetime
     {
         await _tunnels.StartAsync(CancellationToken.None);
         _ = HoldAsync();
-        await AdvanceUntilAsync(() => _waiting.Task.IsCompleted);
+        await _time.EndPauseAsync(pause => pause < TimeSpan.FromSeconds(1));   // before it asks for news
+        await _waiting.Task.WaitAsync(Limit);
         Assert.Empty(_heads);
         await _node.HaltAsync("stop", CancellationToken.None);
-        await Eventually.HoldsAsync(() => !_heads.IsEmpty);
+        await Signals.UntilAsync(() => !_heads.IsEmpty);
         Assert.Contains("\"halts\":[\"stop\"]", _heads.Single(), StringComparison.Ordinal);
     }
 
@@ -135,7 +135,7 @@ public sealed class MachineTunnelsTests : IAsyncLifetime
         var held = HoldAsync();
         await _tunnels.Arrivals.After(0).WaitAsync(Limit);
         _tunnels.Find("sam")!.Lease.OnStep();
-        await Eventually.HoldsAsync(() => !_heads.IsEmpty);
+        await Signals.UntilAsync(() => !_heads.IsEmpty);
         _time.Advance(TimeSpan.FromSeconds(4));
         await held.WaitAsync(Limit);
         Assert.Equal(["sam"], _tunnels.Changes.Read(0).Gone);
@@ -154,13 +154,6 @@ public sealed class MachineTunnelsTests : IAsyncLifetime
         _line.Dispose();
         await _machine.DisposeAsync();
     }
-
-    private Task AdvanceUntilAsync(Func<bool> holds) => Eventually.HoldsAsync(() =>
-    {
-        if (_tunnels.Arrivals.After(0).IsCompleted)
-            _time.Advance(TimeSpan.FromMilliseconds(10));
-        return holds();
-    });
 
     private Task HoldAsync() => _tunnels.HoldAsync(Sam, _line.GetStream(), CancellationToken.None);
 }

@@ -14,7 +14,6 @@ using Mesh.Ledger.Tree;
 using Mesh.Testing;
 using Mesh.Testing.Governance;
 using Microsoft.Extensions.Options;
-using Microsoft.Extensions.Time.Testing;
 
 namespace Governance.Workflows.Tests.Audits;
 
@@ -24,7 +23,7 @@ public sealed class FleetAuditsTests : IAsyncLifetime
     private static readonly SigningKey Log = SigningKey.Create("mesh/lab"), Ada = SigningKey.Create("ada"), Governor = SigningKey.Create(new FakeNode().Name),
         Routers = SigningKey.Create("routers"), Gpus = SigningKey.Create("gpus");
 
-    private readonly FakeTimeProvider _time = new();
+    private readonly TestClock _time = new();
     private GovernanceLedger _ledger = null!;
     private FleetAudits _audits = null!;
 
@@ -83,12 +82,11 @@ public sealed class FleetAuditsTests : IAsyncLifetime
     public async Task Reports_that_come_together_share_an_entry_that_proves_each_and_sums_their_findings()
     {
         string[] notes = [.. Enumerable.Range(0, 5).Select(i => Report($"pod-{i}", isUrgent: false, Finding("sam")))];
+        // The log is at rest after this, so each report is in the batch when its call returns.
+        await _ledger.RefreshAsync(default);
         var placed = Task.WhenAll(notes.Select(RecordAsync).ToArray());
-        await Eventually.HoldsAsync(() =>
-        {
-            _time.Advance(FleetAudits.Linger / 100);
-            return placed.IsCompleted;
-        });
+        await _time.EndPauseAsync(FleetAudits.Linger);
+        await placed;
         Assert.Equal((2, new AuditFinding(ExpertId.Parse("sam"), 5, 50, false)), (_ledger.State.Size, Last.Findings.Single()));
         Assert.All(notes.Zip(await placed), one => Assert.True(MerkleProofs.IsIncluded(
             MerkleTree.Leaf(Encoding.UTF8.GetBytes(one.First)), one.Second.Index, Last.Heads, [.. one.Second.Path.Select(Hash.FromBase64)], Hash.FromHex(Last.Root))));

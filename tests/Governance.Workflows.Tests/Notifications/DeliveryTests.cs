@@ -18,12 +18,12 @@ public sealed class DeliveryTests : NotifyFacts
         Inbox.AnswerWith(_ => Inbox.Attempts.Length <= 4 ? 500 : 204);
         await Lab.HaltAsync();
         foreach (var seconds in new[] { 1, 2, 4, 8 })
-            Assert.Equal(TimeSpan.FromSeconds(seconds), await Lab.Clock.EndPauseAsync());
+            Assert.Equal(TimeSpan.FromSeconds(seconds), await Lab.EndPauseAsync());
 
         Assert.Single(await ToldAsync());
         Assert.Single(Inbox.Attempts.DistinctBy(post => (post.Id, post.Body)));
         Assert.Equal(5, Inbox.Attempts.DistinctBy(post => post.Headers["webhook-timestamp"]).Count());
-        await Eventually.HoldsAsync(() => !Lab.Clock.HasPause);
+        await Signals.UntilAsync(() => !Lab.HasPause);
     }
 
     [Fact]
@@ -35,7 +35,7 @@ public sealed class DeliveryTests : NotifyFacts
         Inbox.Hang();
         await Lab.ResumeAsync(halt);
         await Lab.ProposeAsync();
-        await Eventually.HoldsAsync(() => Inbox.Attempts.Length == 2);
+        await Signals.UntilAsync(() => Inbox.Attempts.Length == 2);
 
         Inbox.AnswerWith(_ => 200);
         await StartAsync();
@@ -52,7 +52,7 @@ public sealed class DeliveryTests : NotifyFacts
         await Lab.ResumeAsync(await Lab.HaltAsync());
         await other.TakenAsync(2);
 
-        await Eventually.HoldsAsync(() => Inbox.Attempts.Length == 1);
+        await Signals.UntilAsync(() => Inbox.Attempts.Length == 1);
         Lab.Clock.Advance(Receiver.AttemptTimeout);
         await Lab.LoggedAsync("Failed to notify webhook; retrying. It did not answer within 15 s.");
     }
@@ -69,7 +69,7 @@ public sealed class DeliveryTests : NotifyFacts
         await Lab.ResumeAsync(halt);
         await StartAsync();
 
-        Assert.Equal(TimeSpan.FromSeconds(119), await Lab.Clock.EndPauseAsync());
+        Assert.Equal(TimeSpan.FromSeconds(119), await Lab.EndPauseAsync());
         Assert.Equal(2, (await ToldAsync()).Length);
         Assert.Equal(3, Inbox.Attempts.Length);
     }
@@ -110,7 +110,7 @@ public sealed class DeliveryTests : NotifyFacts
         Inbox.AnswerWith(post => post.Data("reason") == "poison" ? status : 200);
         await Lab.HaltAsync("poison");
         for (var attempt = 1; attempt < 10; attempt++)
-            await Lab.Clock.EndPauseAsync();
+            await Lab.EndPauseAsync();
         await Lab.HaltAsync("later");
 
         Assert.Equal("later", Assert.Single(await ToldAsync()).Data("reason"));
@@ -123,10 +123,10 @@ public sealed class DeliveryTests : NotifyFacts
         await StartAsync();
         Inbox.AnswerWith(_ => Inbox.Attempts.Length <= 3 ? 503 : 200);
         await Lab.HaltAsync();
-        await Eventually.HoldsAsync(() => Lab.Clock.HasPause);
+        await Signals.UntilAsync(() => Lab.HasPause);
         Lab.Clock.Advance(TimeSpan.FromDays(4));
-        await Lab.Clock.EndPauseAsync();
-        await Lab.Clock.EndPauseAsync();
+        await Lab.EndPauseAsync();
+        await Lab.EndPauseAsync();
         Assert.Single(await ToldAsync());
     }
 
@@ -139,8 +139,8 @@ public sealed class DeliveryTests : NotifyFacts
         for (var attempt = 1; attempt <= 10; attempt++)
         {
             if (attempt > 1)
-                await Lab.Clock.EndPauseAsync();
-            await Eventually.HoldsAsync(() => Inbox.Attempts.Length == attempt);
+                await Lab.EndPauseAsync();
+            await Signals.UntilAsync(() => Inbox.Attempts.Length == attempt);
             Lab.Clock.Advance(Receiver.AttemptTimeout);
         }
         await Lab.LoggedAsync("Gave up the message");
@@ -155,8 +155,8 @@ public sealed class DeliveryTests : NotifyFacts
         await Lab.ResumeAsync(await Lab.HaltAsync());
         Lab.Ledger.OnCommitted(Lab.Ledger.Log.Size);
         for (var attempt = 0; attempt < 12; attempt++)
-            await Lab.Clock.EndPauseAsync();
-        await Eventually.HoldsAsync(() => Lab.Clock.HasPause);
+            await Lab.EndPauseAsync();
+        await Signals.UntilAsync(() => Lab.HasPause);
 
         await using var back = await Inbox.StartAsync(port);
         await Lab.Notifier.TestAsync(default);

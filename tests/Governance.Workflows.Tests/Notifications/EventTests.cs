@@ -112,7 +112,7 @@ public sealed class EventTests : NotifyFacts
         await Lab.WithdrawAsync(await Lab.ProposeAsync(hours: hours));
         await ToldAsync();
         while (Lab.Clock.GetUtcNow() < began.AddHours(after))
-            await Lab.Clock.EndPauseAsync();
+            await Lab.EndPauseAsync();
 
         var reminder = (await Inbox.TakenAsync(4))[3];
         Assert.Equal(("proposal.reminder", hash, "1", """["ada","cleo"]"""), (reminder.Type, reminder.Data("proposal"), reminder.Data("approvals"), reminder.Data("waiting_for")));
@@ -157,7 +157,7 @@ public sealed class EventTests : NotifyFacts
             await Lab.StartAsync();
             await Lab.HaltAsync("unheard");
             Assert.Empty(Lab.Files);
-            Assert.False(Lab.Clock.HasPause);
+            Assert.False(Lab.HasPause);
             await StartAsync();
             await Lab.HaltAsync(reason);
             await ToldAsync();

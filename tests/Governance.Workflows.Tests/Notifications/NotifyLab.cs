@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using Governance.Workflows.Ledger;
 using Governance.Workflows.Notifications;
+using Governance.Workflows.Notifications.Receivers;
 using Governance.Workflows.Settings;
 using Mesh.Contracts.Experts;
 using Mesh.Governance.Acts;
@@ -32,9 +33,12 @@ internal sealed class NotifyLab : IAsyncDisposable
     private readonly TemporaryFolder _data = new();
     private Notifier? _notifier;
 
-    public SteppedClock Clock { get; } = new();
+    public TestClock Clock { get; } = new(new(2027, 1, 4, 12, 0, 0, TimeSpan.Zero));
 
-    public FakeLogger<Notifier> Log { get; } = new();
+    /// <summary>Whether an outbox waits for a retry or a reminder.</summary>
+    public bool HasPause => Clock.Pauses.Any(IsOfOutbox);
+
+    public FakeLogger<Notifier> Log { get; } = new(_ => Signals.Raise());
 
     public IServiceProvider Services { get; init; } = new ServiceCollection().BuildServiceProvider();
 
@@ -62,10 +66,10 @@ internal sealed class NotifyLab : IAsyncDisposable
         Clock.Advance(TimeSpan.FromSeconds(1));
         var (options, configuration) = (Options.Create(new ServiceOptions()), Settings([$"PublicUrl={PublicUrl}/", .. settings]));
         configuration["Mesh:Data"] = _data.Path;
-        Ledger = new(options, Clock.WithRealTimers, new());
+        Ledger = new(options, Clock, new());
         _notifier = new(new(configuration), Ledger, options, configuration, Services, Clock, Log);
         await _notifier.StartAsync(default);
-        Ledger.Open(await LedgerLog<LedgerView>.OpenAsync(_store, new(_log, "governance"), LedgerView.Empty, LedgerView.Reduce, Clock.WithRealTimers, default));
+        Ledger.Open(await LedgerLog<LedgerView>.OpenAsync(_store, new(_log, "governance"), LedgerView.Empty, LedgerView.Reduce, Clock, default));
         await AppendAsync(Drafts.Genesis(new MeshConfiguration
         {
             Mesh = MeshName,
@@ -122,10 +126,17 @@ internal sealed class NotifyLab : IAsyncDisposable
         AppendAsync(Drafts.Resume(SignedAct.Sign(new ResumeOrder(MeshName, [halt], "It is mended.", Now, Nonce), People["ben"], People["cleo"])));
 
     /// <summary>A receiver has a message a moment before that is stored.</summary>
-    public Task SettledAsync() => Eventually.HoldsAsync(() => Files.Where(file => file.EndsWith(".json")).Select(DeliveryState.Read).All(state =>
-        Backlog.Of(Ledger.View, Ledger.Committed, state!, new ServiceOptions().Reminder, Clock.GetUtcNow().ToUnixTimeMilliseconds()).Due.Count == 0));
+    public async Task SettledAsync()
+    {
+        using var watch = SignalSources.Watch(_data.Path);
+        await Signals.UntilAsync(() => Files.Where(file => file.EndsWith(".json")).Select(DeliveryState.Read).All(state =>
+            Backlog.Of(Ledger.View, Ledger.Committed, state!, new ServiceOptions().Reminder, Clock.GetUtcNow().ToUnixTimeMilliseconds()).Due.Count == 0));
+    }
 
-    public Task LoggedAsync(string words) => Eventually.HoldsAsync(() => Log.Collector.GetSnapshot().Any(line => line.Message.Contains(words)), $"the log says '{words}'");
+    /// <summary>Waits until an outbox pauses, and moves to the end of that pause.</summary>
+    public Task<TimeSpan> EndPauseAsync() => Clock.EndPauseAsync(IsOfOutbox);
+
+    public Task LoggedAsync(string words) => Signals.UntilAsync(() => Log.Collector.GetSnapshot().Any(line => line.Message.Contains(words)), $"the log says '{words}'");
 
     public async ValueTask DisposeAsync()
     {
@@ -134,6 +145,8 @@ internal sealed class NotifyLab : IAsyncDisposable
         _log.Dispose();
         _node.Dispose();
     }
+
+    private bool IsOfOutbox(TimeSpan pause) => pause != Receiver.AttemptTimeout && pause != new LedgerLogOptions(_log, "governance").Deadline;
 
     private async Task StopAsync()
     {

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
 using Governance.Workflows.Ledger;
 using Governance.Workflows.Nodes;
 using Governance.Workflows.Settings;
@@ -104,6 +105,10 @@ internal sealed class IdleMesh : IAsyncDisposable, IHttpClientFactory, IRequired
 
     public Uri UrlOf(string name) => new(_apps[name].Urls.Single());
 
+    /// <summary>Looks after each change of a node, and each call to one. No time passes.</summary>
+    public Task UntilAsync(Func<bool> holds, [CallerArgumentExpression(nameof(holds))] string what = "") =>
+        Signals.UntilAsync(holds, what, () => Task.WhenAny(Nodes.Select(node => node.WaitForChangeAsync(node.Revision, default))));
+
     /// <summary>Lets time pass in small steps, and only between calls: on a busy machine they would time out.</summary>
     public Task PassUntilAsync(Func<bool> holds) => Eventually.HoldsAsync(() =>
     {
@@ -162,10 +167,12 @@ internal sealed class IdleMesh : IAsyncDisposable, IHttpClientFactory, IRequired
             builder.Services.AddSingleton<IReplicaOffice>(_ => new ReplicaOffice(Ledger, Replicas, Time, NullLogger<ReplicaOffice>.Instance));
         builder.AddMeshNode(node.Kind);
         var app = _apps[node.Name] = builder.Build();
-        app.Use((context, next) =>
+        app.Use(async (context, next) =>
         {
             Calls.Enqueue(context.Request.Path.Value!.Split('/')[^1]);
-            return next(context);
+            await next(context);
+            // A node tells of no change if a head renews its lease before its timer has seen the end.
+            Signals.Raise();
         });
         app.MapMeshNode();
         await app.StartAsync();

@@ -13,32 +13,34 @@ public sealed class MachineDeliveryTests
         var (delivery, told, slow) = (new MachineDelivery(new FakeTimeProvider()), new ConcurrentQueue<string>(), new TaskCompletionSource());
         delivery.Send(Enumerable.Range(0, 100).Select(number => $"m{number}").Append("m99"), async machine =>
         {
-            told.Enqueue(machine);
+            told.EnqueueAndRaise(machine);
             await slow.Task;
             return machine != "m7";
         });
-        await Eventually.HoldsAsync(() => told.Count >= MachineDelivery.MostAtOnce);
+        await Signals.UntilAsync(() => told.Count >= MachineDelivery.MostAtOnce);
         Assert.Equal(MachineDelivery.MostAtOnce, told.Count);
 
         slow.SetResult();
-        await Eventually.HoldsAsync(() => told.Count == 100);
-        await Eventually.HoldsAsync(() => delivery.TakeFailed() is ["m7"]);
+        await delivery.Sending;
+        Assert.Equal(100, told.Count);
+        Assert.Equal(["m7"], delivery.TakeFailed());
     }
 
     [Fact]
     public async Task A_machine_that_keeps_refusing_is_retried_after_pauses_that_double()
     {
         var time = new FakeTimeProvider();
-        var (delivery, start) = (new MachineDelivery(time), time.GetTimestamp());
-        for (var tries = 0; tries < 8; tries++)
+        var delivery = new MachineDelivery(time);
+        foreach (var seconds in new[] { 0, 1, 2, 4, 8, 16, 32, 64 })
         {
             delivery.Send(["old"], _ => Task.FromResult(false));
-            await Eventually.HoldsAsync(() =>
+            await delivery.Sending;
+            for (var second = 0; second < seconds; second++)
             {
-                time.Advance(TimeSpan.FromSeconds(4));
-                return delivery.TakeFailed() is ["old"];
-            });
+                Assert.Empty(delivery.TakeFailed());
+                time.Advance(TimeSpan.FromSeconds(1));
+            }
+            Assert.Equal(["old"], delivery.TakeFailed());
         }
-        Assert.True(time.GetElapsedTime(start) >= TimeSpan.FromSeconds(127));
     }
 }

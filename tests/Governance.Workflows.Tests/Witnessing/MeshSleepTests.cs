@@ -10,7 +10,6 @@ using Mesh.Governance.Http.Nodes;
 using Mesh.Governance.Members;
 using Mesh.Ledger.Leases;
 using Mesh.Ledger.Signing;
-using Mesh.Testing;
 using Microsoft.Extensions.Configuration;
 
 namespace Governance.Workflows.Tests.Witnessing;
@@ -32,7 +31,7 @@ public sealed class MeshSleepTests
 
         await mesh.Node("router").WaitForLeaseAsync(default);
         Assert.True(mesh.Node("router").MayChange);
-        await Eventually.HoldsAsync(() => mesh.Nodes.All(node => node.Lease == LeaseState.Held) && mesh.Sleep("worker").Awake.IsCompleted);
+        await mesh.UntilAsync(() => mesh.Nodes.All(node => node.Lease == LeaseState.Held) && mesh.Sleep("worker").Awake.IsCompleted);
         Assert.Equal(["add-checkpoint", "add-checkpoint", "add-checkpoint", "head", "head", "head"], mesh.Calls);
         Assert.Equal(awakeTime, mesh.Sleep("worker").AwakeTime);
         await mesh.FallAsleepAsync();
@@ -55,7 +54,7 @@ public sealed class MeshSleepTests
         await using var mesh = await IdleMesh.StartAsync();
         await mesh.FallAsleepAsync();
         await mesh.Node("worker").HaltAsync(Halt(mesh), default);
-        await Eventually.HoldsAsync(() => mesh.Node("governance").IsHalted);
+        await mesh.UntilAsync(() => mesh.Node("governance").IsHalted);
         await mesh.PassUntilAsync(() => mesh.Node("router").IsHalted);
     }
 
@@ -71,7 +70,7 @@ public sealed class MeshSleepTests
 
         await mesh.FallAsleepAsync();
         await office.JoinAsync(request, default);
-        await Eventually.HoldsAsync(() => mesh.Node("worker").Configuration!.FindMachine("laptop") is not null);
+        await mesh.UntilAsync(() => mesh.Node("worker").Configuration!.FindMachine("laptop") is not null);
         await AssertStaysAwakeAsync(mesh);
     }
 
@@ -81,7 +80,7 @@ public sealed class MeshSleepTests
         await using var mesh = await IdleMesh.StartAsync();
         await mesh.FallAsleepAsync();
         await mesh.StopNodeAsync("worker");
-        await Eventually.HoldsAsync(() => mesh.Nodes.All(node => node.Lease == LeaseState.Held));
+        await mesh.UntilAsync(() => mesh.Nodes.All(node => node.Lease == LeaseState.Held));
         await AssertStaysAwakeAsync(mesh);
     }
 
@@ -91,7 +90,7 @@ public sealed class MeshSleepTests
         await using var mesh = await IdleMesh.StartAsync();
         await mesh.FallAsleepAsync();
         mesh.BeginToStop("worker");
-        await Eventually.HoldsAsync(() => mesh.Nodes.All(node => node.Lease == LeaseState.Held));
+        await mesh.UntilAsync(() => mesh.Nodes.All(node => node.Lease == LeaseState.Held));
         await AssertStaysAwakeAsync(mesh);
     }
 
@@ -101,7 +100,7 @@ public sealed class MeshSleepTests
         await using var mesh = await IdleMesh.StartAsync();
         await mesh.FallAsleepAsync();
         await mesh.Cosigning.StopAsync(default);
-        await Eventually.HoldsAsync(() => mesh.Sleep("router").Awake.IsCompleted);
+        await mesh.Sleep("router").Awake.WaitAsync(TimeSpan.FromMinutes(1));
         var told = mesh.Node("router").WaitForChangeAsync(mesh.Node("router").Revision, default);
         await mesh.PassUntilAsync(() => told.IsCompleted && mesh.Nodes.All(node => node.Lease == LeaseState.Lost));
         Assert.True(mesh.Sleep("router").Renewed.IsCompleted);

@@ -28,10 +28,8 @@ public sealed class PhaseLoopTests
         }
         Assert.All(await counts, turning => Assert.True(turning > 0));
 
-        async Task SeesAsync(bool isThere)
-        {
-            await Eventually.HoldsAsync(() => counts.IsCompleted || field.Current.Find("guest") is not null == isThere);
-        }
+        Task SeesAsync(bool isThere) =>
+            Signals.UntilAsync(() => counts.IsCompleted || field.Current.Find("guest") is not null == isThere, also: () => counts);
     }
 
     [Fact]
@@ -62,6 +60,7 @@ public sealed class PhaseLoopTests
             }
             Assert.True(last is null || (snapshot.Timestamp >= last.Timestamp && snapshot.Steps >= last.Steps));
             last = snapshot;
+            Signals.Raise();
             var members = snapshot.Names.Select(name => snapshot.Find(name)!.Value).ToArray();
             var turning = members.Where(m => m.IsTurning).Select(m => m.Phase).ToArray();
             Assert.All(members, m => Assert.InRange(m.Phase, 0, 2 * Math.PI));

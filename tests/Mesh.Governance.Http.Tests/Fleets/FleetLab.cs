@@ -64,7 +64,7 @@ internal sealed class FleetLab : IAsyncDisposable
     public async Task<NodeHost> JoinAsync(string name = "pod-1")
     {
         var replica = await StartReplicaAsync(name);
-        await Eventually.HoldsAsync(() => replica.Node.Refusal is null, seen: () => replica.Node.Refusal!);
+        await replica.Node.UntilAsync(() => replica.Node.Refusal is null, seen: () => replica.Node.Refusal!);
         return replica;
     }
 

@@ -23,7 +23,7 @@ public sealed class ReplicaReadinessTests
         var replica = await lab.StartReplicaAsync();
         await RefusesAsync(replica, "Mesh__Fleet__KeyFile");
         lab.Mount(FleetLab.First);
-        await Eventually.HoldsAsync(() => replica.Node.MaySpeak);
+        await replica.Node.UntilAsync(() => replica.Node.MaySpeak);
     }
 
     [Fact]
@@ -34,7 +34,7 @@ public sealed class ReplicaReadinessTests
         var replica = await lab.StartReplicaAsync();
         await RefusesAsync(replica, "does not list the key");
         await lab.VoteAsync(c => c with { Fleets = FleetLab.FleetOf(NodeKind.Router, FleetLab.First, FleetLab.Second) });
-        await Eventually.HoldsAsync(() => replica.Node.MaySpeak);
+        await replica.Node.UntilAsync(() => replica.Node.MaySpeak);
     }
 
     [Fact]
@@ -52,7 +52,7 @@ public sealed class ReplicaReadinessTests
         var stream = replica.Node.Halted;
         await lab.VoteAsync(c => c with { Fleets = [] });
         await RefusesAsync(replica, "revoked");
-        await Eventually.HoldsAsync(() => stream.IsCancellationRequested);
+        await stream.UntilCancelledAsync();
         await RefusesAsync(await lab.StartReplicaAsync("pod-2"), "revoked");
     }
 
@@ -77,34 +77,39 @@ public sealed class ReplicaReadinessTests
     {
         await using var lab = await FleetLab.StartAsync();
         using var authority = MeshAuthority.Open(Path.Combine(lab.Data.Path, "authority.pem"), TestMesh.Name, TimeProvider.System);
-        var isUp = false;
+        var (isUp, isIssued) = (false, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
         var replica = await lab.StartReplicaAsync(services: services => services.AddSingleton<NodeCertificate>().AddSingleton<CertificateOffice>((note, _) =>
         {
             var order = SignedAct.Parse<CertificateOrder>(note);
             var name = CertifiedName.Of(TestMesh.Name, lab.Configuration.FindFleet(order.Act.Name)!.Verifiers.First(order.Note.IsSignedBy), false) with { IsFleet = true };
             var issued = Convert.ToBase64String(authority.Issue(name, Convert.FromBase64String(order.Act.TlsKey)));
-            return Task.FromResult(Volatile.Read(ref isUp) ? (HttpStatusCode.OK, $$"""{"certificate":"{{issued}}"}""") : (HttpStatusCode.ServiceUnavailable, ""));
+            if (!Volatile.Read(ref isUp))
+                return Task.FromResult((HttpStatusCode.ServiceUnavailable, ""));
+            isIssued.TrySetResult();
+            return Task.FromResult((HttpStatusCode.OK, $$"""{"certificate":"{{issued}}"}"""));
         }));
-        await Eventually.HoldsAsync(() => replica.Node.MaySpeak);
+        await replica.Node.UntilAsync(() => replica.Node.MaySpeak);
         Assert.Contains("certificate", (await replica.HealthAsync()).Description);
         Volatile.Write(ref isUp, true);
-        await Eventually.HoldsAsync(async () => (await replica.HealthAsync()).Status == HealthStatus.Healthy);
+        await isIssued.Task.WaitAsync(NodeHost.Soon);
 
         var (stream, certificates) = (replica.Node.Halted, replica.Services.GetRequiredService<NodeCertificate>());
+        // It waits for the request that the replica has made by itself.
         X509Certificate2 first = await certificates.GetAsync(NodeHost.Soon);
+        Assert.Equal(HealthStatus.Healthy, (await replica.HealthAsync()).Status);
         Assert.Null(MeshTrust.MeshOfNode(first));
         lab.Mount(FleetLab.Second);
         await lab.VoteAsync(c => c with { Fleets = FleetLab.FleetOf(NodeKind.Router, FleetLab.First, FleetLab.Second) });
-        await Eventually.HoldsAsync(() => replica.Node.FleetKey?.Text == FleetLab.Second.Verifier.Text);
+        await replica.Node.UntilAsync(() => replica.Node.FleetKey?.Text == FleetLab.Second.Verifier.Text);
         await lab.VoteAsync(c => c with { Fleets = FleetLab.FleetOf(NodeKind.Router, FleetLab.Second) });
-        await Eventually.HoldsAsync(() => replica.Node.Configuration!.Version == 3);
+        await replica.Node.UntilAsync(() => replica.Node.Configuration!.Version == 3);
         Assert.True(certificates.IsOf(await certificates.GetAsync(NodeHost.Soon), NodeKind.Router));
         Assert.False(certificates.IsOf(first, NodeKind.Router) || stream.IsCancellationRequested);
     }
 
     private static async Task RefusesAsync(NodeHost replica, string reason)
     {
-        await Eventually.HoldsAsync(() => replica.Node.Refusal?.Contains(reason) == true, seen: () => $"{replica.Node.Refusal}");
+        await replica.Node.UntilAsync(() => replica.Node.Refusal?.Contains(reason) == true, seen: () => $"{replica.Node.Refusal}");
         var health = await replica.HealthAsync();
         Assert.Equal((HealthStatus.Unhealthy, replica.Node.Refusal, false), (health.Status, health.Description, replica.Node.MaySpeak));
     }

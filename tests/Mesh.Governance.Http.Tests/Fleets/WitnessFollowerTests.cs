@@ -32,11 +32,9 @@ public sealed class WitnessFollowerTests
         await lab.StopAsync("w1");
         var replica = (await lab.JoinAsync()).Node;
         Assert.Equal((true, false, LeaseState.Lost), (replica.MaySpeak, replica.MayChange, replica.Lease));
-        await Eventually.HoldsAsync(async () =>
-        {
+        // On a busy machine, a head may be too old for a lease when it arrives.
+        for (var (head, soon) = (default(string), Soon); !replica.MayChange; head = await replica.WaitForHeadAsync(head, soon))
             await lab.SendHeadAsync();
-            return replica.MayChange;
-        });
     }
 
     [Fact]
@@ -88,9 +86,9 @@ public sealed class WitnessFollowerTests
         var replica = (await lab.JoinAsync()).Node;
         var (stream, halt) = (replica.Halted, lab.Mesh.Halt(Fay));
         await lab["w2"].Node.HaltAsync(halt.Note.ToString(), Soon);
-        await Eventually.HoldsAsync(() => stream.IsCancellationRequested);
+        await stream.UntilCancelledAsync();
         await lab["w2"].Node.ResumeAsync(lab.Mesh.Resume([halt.Hash], Ada, Ben), Soon);
-        await Eventually.HoldsAsync(() => replica.MaySpeak);
+        await replica.UntilAsync(() => replica.MaySpeak);
     }
 
     [Fact]
@@ -133,7 +131,7 @@ public sealed class WitnessFollowerTests
             await lab[name].Node.ResumeAsync(resume, Soon);
         await lab.VoteAsync(c => c with { Members = [.. c.Members.Select(m => m.Name == Ben.Name ? Member(Key("ben", 1), Role.Approver) : m)] });
         var replica = (await lab.JoinAsync()).Node;
-        await Eventually.HoldsAsync(() => replica.MaySpeak);
+        await replica.UntilAsync(() => replica.MaySpeak);
         Assert.False((await replica.HaltAsync(halt.Note.ToString(), Soon)).Halted);
     }
 

@@ -44,6 +44,7 @@ public sealed class WitnessRecoveryTests : IAsyncLifetime
             if (_nodes.TryGetValue(name, out var node))
                 return Results.Text(await node.Host.Client.WitnessedAsync(node.Host.Url, nonce, NodeHost.Soon));
             Interlocked.Increment(ref _callsToAbsent);
+            Signals.Raise();
             return Results.StatusCode(503);
         });
         await _names.StartAsync(NodeHost.Soon);
@@ -63,7 +64,7 @@ public sealed class WitnessRecoveryTests : IAsyncLifetime
         var (one, two) = (await StartAsync("one"), await StartAsync("two"));
         Assert.True(one.Node.IsGoverned);
         Assert.Equal(_mesh.One.Verifier, one.Key);
-        await UntilAsync(() => Task.FromResult(Volatile.Read(ref _callsToAbsent) >= 6));
+        await Signals.UntilAsync(() => Volatile.Read(ref _callsToAbsent) >= 6);
         var refused = await Assert.ThrowsAsync<NodeRefusedException>(() => AskAsync(one, _mesh.Ask(0)));
         Assert.Contains("new disk", refused.Message);
 
@@ -120,7 +121,7 @@ public sealed class WitnessRecoveryTests : IAsyncLifetime
     private async Task<NodeHost> StartAsync(string name)
     {
         var (disk, names) = (new TemporaryFolder(), _names.Urls.Single());
-        var host = await NodeHost.StartAsync(disk, name, settings:
+        var host = await NodeHost.StartAsync(disk, name, services: services => services.RaiseOnLogOf<WitnessRecovery>(), settings:
         [
             $"Mesh:Governance:NodeKeyFile={KeyFile(name)}", $"Mesh:Governance:Genesis={Path.Combine(_secrets.Path, "genesis.json")}",
             $"Mesh:Governance:NodeUrls=one={names}/one;two={names}/two;three={names}/three",
@@ -139,11 +140,5 @@ public sealed class WitnessRecoveryTests : IAsyncLifetime
     private static Task<WitnessAnswer> AskAsync(NodeHost node, AddCheckpoint asked) => node.Client.AddCheckpointAsync(node.Url, asked, NodeHost.Soon);
 
     private static Task RecoveredAsync(NodeHost node) =>
-        UntilAsync(async () => (await node.Client.StatusAsync(node.Url, NodeHost.Soon)).WitnessSize is not null);
-
-    private static async Task UntilAsync(Func<Task<bool>> holds)
-    {
-        for (var deadline = NodeHost.Soon; !await holds();)
-            await Task.Delay(50, deadline);
-    }
+        Signals.UntilAsync(async () => (await node.Client.StatusAsync(node.Url, NodeHost.Soon)).WitnessSize is not null);
 }

@@ -29,7 +29,7 @@ public sealed class StopPortTests : IDisposable
         }
         Assert.Equal(0, _stops);
         Assert.True(await AskAsync());
-        await Eventually.HoldsAsync(() => Volatile.Read(ref _stops) == 1);
+        await Signals.UntilAsync(() => Volatile.Read(ref _stops) == 1);
     }
 
     [Fact]
@@ -43,7 +43,11 @@ public sealed class StopPortTests : IDisposable
     }
 
     // A clock that stands still, so that a busy machine misses no deadline.
-    private StopPort Open() => new(_data.Path, () => Interlocked.Increment(ref _stops), new FakeTimeProvider());
+    private StopPort Open() => new(_data.Path, () =>
+    {
+        Interlocked.Increment(ref _stops);
+        Signals.Raise();
+    }, new FakeTimeProvider());
 
     private Task<bool> AskAsync() => StopPort.AskAsync(_data.Path, new FakeTimeProvider(), default);
 }

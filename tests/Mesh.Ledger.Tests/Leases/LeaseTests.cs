@@ -1,13 +1,13 @@
 using Mesh.Ledger.Leases;
 using Mesh.Ledger.Signing;
-using Microsoft.Extensions.Time.Testing;
+using Mesh.Testing;
 
 namespace Mesh.Ledger.Tests.Leases;
 
 public sealed class LeaseTests
 {
     private static readonly VerifierKey A = Key(1), B = Key(2), C = Key(3);
-    private readonly FakeTimeProvider _clock = new(DateTimeOffset.FromUnixTimeSeconds(1000)) { AutoAdvanceAmount = TimeSpan.Zero };
+    private readonly TestClock _clock = new(DateTimeOffset.FromUnixTimeSeconds(1000));
     private readonly Lease _lease;
 
     public LeaseTests() => _lease = new(TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(1), _clock);
@@ -36,24 +36,20 @@ public sealed class LeaseTests
     [Fact]
     public void A_clock_set_back_prolongs_nothing()
     {
-        var clock = new SteppedClock();
-        var lease = new Lease(TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(1), clock);
-        lease.Renew(1, [(A, 1000)], 1);
-        clock.Step(TimeSpan.FromSeconds(3));
-        clock.Offset = TimeSpan.FromHours(-1);
-        Assert.Equal(TimeSpan.FromSeconds(1), lease.Remaining);
-        lease.Renew(1, [(A, 1003)], 1);   // an hour in this clock's future
-        Assert.Equal(TimeSpan.FromSeconds(1), lease.Remaining);
+        _lease.Renew(1, [(A, 1000)], 1);
+        _clock.Advance(TimeSpan.FromSeconds(3));
+        _clock.DateOffset = TimeSpan.FromHours(-1);
+        Assert.Equal(TimeSpan.FromSeconds(1), _lease.Remaining);
+        _lease.Renew(1, [(A, 1003)], 1);   // an hour in this clock's future
+        Assert.Equal(TimeSpan.FromSeconds(1), _lease.Remaining);
     }
 
     [Fact]
     public void A_clock_set_forward_ends_it()
     {
-        var clock = new SteppedClock();
-        var lease = new Lease(TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(1), clock);
-        lease.Renew(1, [(A, 1000)], 1);
-        clock.Offset = TimeSpan.FromHours(1);
-        Assert.False(lease.IsHeld);
+        _lease.Renew(1, [(A, 1000)], 1);
+        _clock.DateOffset = TimeSpan.FromHours(1);
+        Assert.False(_lease.IsHeld);
     }
 
     [Theory]
@@ -88,19 +84,4 @@ public sealed class LeaseTests
     }
 
     private static VerifierKey Key(byte seed) => SigningKey.FromSeed($"node{seed}", [.. Enumerable.Repeat(seed, 32)]).Verifier.As(KeyKind.Cosignature);
-
-    private sealed class SteppedClock : TimeProvider
-    {
-        private TimeSpan _passed;
-
-        public TimeSpan Offset { get; set; }
-
-        public override long TimestampFrequency => TimeSpan.TicksPerSecond;
-
-        public void Step(TimeSpan by) => _passed += by;
-
-        public override long GetTimestamp() => _passed.Ticks;
-
-        public override DateTimeOffset GetUtcNow() => DateTimeOffset.FromUnixTimeSeconds(1000) + _passed + Offset;
-    }
 }

@@ -2,7 +2,6 @@ using System.Text.Json;
 using Mesh.Platform.Catalog;
 using Mesh.Platform.Files;
 using Mesh.Testing;
-using Microsoft.Extensions.Time.Testing;
 
 namespace Mesh.Platform.Tests.Catalog;
 
@@ -11,9 +10,10 @@ public sealed class LiveCatalogueTests : IAsyncLifetime, IDisposable
 {
     private readonly TemporaryFolder _home = new();
     private readonly CancellationTokenSource _stop = new();
-    private readonly Clock _time = new();
+    private readonly TestClock _time = new();
     private readonly List<CatalogueChange> _changes = [];
     private Task _following = Task.CompletedTask;
+    private bool _polls;
 
     public Task InitializeAsync() => Task.CompletedTask;
 
@@ -96,7 +96,7 @@ public sealed class LiveCatalogueTests : IAsyncLifetime, IDisposable
         await FollowAsync("ollama:./store");
 
         Pull("copy", 'a');
-        await UntilAsync(() => Changes[^1].Catalogue.Experts[0].Aliases.Contains("copy:latest"), FolderWatch.QuietTime / 4);
+        await UntilAsync(() => Changes[^1].Catalogue.Experts[0].Aliases.Contains("copy:latest"), "the tag is known");
         Assert.Equal(Changes[0].Catalogue.Experts, Changes[^1].Catalogue.Experts);
         Assert.Equal(["model:latest"], Names());
     }
@@ -120,13 +120,13 @@ public sealed class LiveCatalogueTests : IAsyncLifetime, IDisposable
     public async Task A_folder_that_was_gone_is_found_again_by_the_poll()
     {
         Write("disk/models/a.gguf");
-        _time.Polls = true;
+        _polls = true;
         await FollowAsync("disk/models");
 
         Directory.Move(At("disk"), At("away"));
-        await HasAsync(FolderWatch.PollInterval);
+        await HasAsync();
         Write("disk/models/b.gguf");
-        await HasAsync(FolderWatch.PollInterval, "b");
+        await HasAsync("b");
     }
 
     [Fact]
@@ -141,22 +141,22 @@ public sealed class LiveCatalogueTests : IAsyncLifetime, IDisposable
         }
         Directory.CreateDirectory(At("links"));
         Directory.CreateSymbolicLink(At("links/current"), At("a"));
-        _time.Polls = true;
+        _polls = true;
         await FollowAsync("links/current/mesh/experts.json");
 
         Directory.Delete(At("links/current"));
         Directory.CreateSymbolicLink(At("links/current"), At("b"));
-        await HasAsync(FolderWatch.PollInterval, "b");
+        await HasAsync("b");
     }
 
     [Fact]
     public async Task Nothing_is_read_again_while_nothing_changes()
     {
         Write("models/a.gguf");
-        _time.Polls = true;
         await FollowAsync("models");
 
-        await UntilAsync(() => _time.PollCount >= 3, FolderWatch.PollInterval);
+        for (var poll = 0; poll < 3; poll++)
+            await _time.EndPauseAsync(FolderWatch.PollInterval);
         Assert.Single(Changes);
     }
 
@@ -175,23 +175,21 @@ public sealed class LiveCatalogueTests : IAsyncLifetime, IDisposable
         _following = Task.Run(async () =>
         {
             await foreach (var change in changes)
+            {
                 lock (_changes)
                     _changes.Add(change);
+                Signals.Raise();
+            }
         });
-        return Eventually.HoldsAsync(() => Changes.Length > 0);
+        return Signals.UntilAsync(() => Changes.Length > 0);
     }
 
-    private Task HasAsync(params string[] names) => HasAsync(FolderWatch.QuietTime / 4, names);
+    private Task HasAsync(params string[] names) => UntilAsync(() => Names().SequenceEqual(names), $"the models are {string.Join(' ', names)}");
 
-    private Task HasAsync(TimeSpan step, params string[] names) => UntilAsync(() => Names().SequenceEqual(names), step);
+    private Task SaysAsync(string text) => UntilAsync(() => Changes.SelectMany(change => change.News).Any(line => line.Contains(text)), $"it says {text}");
 
-    private Task SaysAsync(string text) => UntilAsync(() => Changes.SelectMany(change => change.News).Any(line => line.Contains(text)), FolderWatch.QuietTime / 4);
-
-    private Task UntilAsync(Func<bool> holds, TimeSpan step) => Eventually.HoldsAsync(() =>
-    {
-        _time.Advance(step);
-        return holds();
-    }, "the change is noticed", seen: () => $"The models are {string.Join(' ', Names())}.");
+    private Task UntilAsync(Func<bool> holds, string what) =>
+        _time.RunUntilAsync(holds, pause => _polls || pause != FolderWatch.PollInterval, what);
 
     private IEnumerable<string> Names() => Changes[^1].Catalogue.Experts.Select(spec => spec.GivenName ?? spec.Id.Value);
 
@@ -208,22 +206,5 @@ public sealed class LiveCatalogueTests : IAsyncLifetime, IDisposable
     {
         Directory.CreateDirectory(Path.GetDirectoryName(At(path))!);
         File.WriteAllText(At(path), text);
-    }
-
-    private sealed class Clock : FakeTimeProvider
-    {
-        private int _pollCount;
-
-        public bool Polls { get; set; }
-
-        public int PollCount => Volatile.Read(ref _pollCount);
-
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
-        {
-            if (dueTime != FolderWatch.PollInterval)
-                return base.CreateTimer(callback, state, dueTime, period);
-            Interlocked.Increment(ref _pollCount);
-            return base.CreateTimer(callback, state, Polls ? dueTime : Timeout.InfiniteTimeSpan, period);
-        }
     }
 }

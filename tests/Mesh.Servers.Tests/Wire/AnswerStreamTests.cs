@@ -20,7 +20,7 @@ public sealed class AnswerStreamTests : ScriptedTest
             Time.Advance(TimeSpan.FromMinutes(1));
         }
         Assert.Equal("It took too long to answer.", (await FailsAsync(answer)).Message);
-        await Eventually.HoldsAsync(() => call.HasLeft);
+        await Signals.UntilAsync(() => call.HasLeft);
     }
 
     [Theory, InlineData(false, 120), InlineData(true, 600)]
@@ -51,7 +51,7 @@ public sealed class AnswerStreamTests : ScriptedTest
         var (events, call) = await BeginAsync(Ask.Greedy(), leaving.Token);
         var read = how == "cancels a read" ? events.MoveNextAsync().AsTask() : null;
         await (how == "disposes" ? events.DisposeAsync().AsTask() : leaving.CancelAsync());
-        await Eventually.HoldsAsync(() => call.HasLeft);
+        await Signals.UntilAsync(() => call.HasLeft);
         if (how != "disposes")
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() => read ?? events.MoveNextAsync().AsTask());
     }

@@ -1,6 +1,6 @@
 using Grpc.Core;
+using Mesh.Testing;
 using Mesh.Workflows.Sidecar;
-using Microsoft.Extensions.Time.Testing;
 
 namespace Mesh.Workflows.Tests.Sidecar;
 
@@ -15,7 +15,7 @@ public sealed class ClientRetriesTests
         Taken = Fault(StatusCode.Unknown, "an active workflow with ID 'x' already exists"),
         Other = Fault(StatusCode.Unknown, "no such instance exists");
 
-    private readonly AwaitedTime _time = new();
+    private readonly TestClock _time = new();
     private readonly ClientRetries _retries;
     private readonly Queue<RpcException?> _answers = new();
     private int _calls;
@@ -68,34 +68,9 @@ public sealed class ClientRetriesTests
             _calls++;
             return _answers.Dequeue() is { } fault ? Task.FromException<string>(fault) : Task.FromResult("done");
         }, waits, () => "taken", CancellationToken.None);
-        while (!run.IsCompleted)
-        {
-            if (_time.IsAwaited)
-                _time.Advance(TimeSpan.FromMilliseconds(100));
-            await Task.Yield();
-        }
+        await _time.RunUntilAsync(run, _ => true);
         return await run;
     }
 
     private static RpcException Fault(StatusCode code, string detail) => new(new(code, detail));
-
-    /// <summary>Says whether somebody waits for it: on a busy machine it must not run ahead of the work between two pauses.</summary>
-    private sealed class AwaitedTime : FakeTimeProvider
-    {
-        private int _pauses;
-
-        public bool IsAwaited => Volatile.Read(ref _pauses) > 0;
-
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
-        {
-            var timer = base.CreateTimer(
-                passed =>
-                {
-                    Interlocked.Decrement(ref _pauses);
-                    callback(passed);
-                }, state, dueTime, period);
-            Interlocked.Increment(ref _pauses);   // only now: until the timer is set, nothing would stop the clock
-            return timer;
-        }
-    }
 }

@@ -12,7 +12,7 @@ public sealed class WatchdogTests
         await using var sidecar = await FakeSidecar.StartAsync();
         using var end = new CancellationTokenSource();
         var wait = sidecar.Client.WaitForWorkflowCompletionAsync("w", cancellation: end.Token);
-        await Eventually.HoldsAsync(() => sidecar.Calls.Raised.Contains(("w", Watchdog.WakeEvent)), "it is woken");
+        await Signals.UntilAsync(() => sidecar.Calls.Raised.Contains(("w", Watchdog.WakeEvent)), "it is woken");
         await end.CancelAsync();
         await Assert.ThrowsAnyAsync<Exception>(() => wait);
     }
@@ -23,9 +23,9 @@ public sealed class WatchdogTests
         await using var sidecar = await FakeSidecar.StartAsync(calls => calls.Status = (OrchestrationStatus)status);
         using var end = new CancellationTokenSource();
         var wait = sidecar.Client.WaitForWorkflowCompletionAsync("w", cancellation: end.Token);
-        await Eventually.HoldsAsync(() => sidecar.Calls.Questions > 0, "the watchdog looks");
+        await Signals.UntilAsync(() => sidecar.Calls.Questions > 0, "the watchdog looks");
         var looks = sidecar.Calls.Raised.Count;
-        await Eventually.HoldsAsync(() => sidecar.Calls.Raised.Count > looks + 2, "it looks again at whether workflows are hosted");
+        await Signals.UntilAsync(() => sidecar.Calls.Raised.Count > looks + 2, "it looks again at whether workflows are hosted");
         Assert.DoesNotContain(sidecar.Calls.Raised, r => r.Id == "w");
         await end.CancelAsync();
         await Assert.ThrowsAnyAsync<Exception>(() => wait);
@@ -35,7 +35,7 @@ public sealed class WatchdogTests
     public async Task A_worker_that_the_sidecar_forgot_opens_its_stream_anew()
     {
         await using var sidecar = await FakeSidecar.StartAsync(calls => calls.IsHosted = () => calls.Streams > 1);
-        await Eventually.HoldsAsync(() => sidecar.Calls.Streams == 2 && !sidecar.Calls.Raised.IsEmpty, "a second stream is open, and workflows are hosted");
+        await Signals.UntilAsync(() => sidecar.Calls.Streams == 2 && !sidecar.Calls.Raised.IsEmpty, "a second stream is open, and workflows are hosted");
         Assert.Empty(sidecar.Calls.Shutdowns);
     }
 
@@ -43,7 +43,7 @@ public sealed class WatchdogTests
     public async Task A_sidecar_that_hosts_nothing_even_then_is_told_to_end()
     {
         await using var sidecar = await FakeSidecar.StartAsync(calls => calls.IsHosted = () => false);
-        await Eventually.HoldsAsync(() => !sidecar.Calls.Shutdowns.IsEmpty, "it is told to end");
+        await Signals.UntilAsync(() => !sidecar.Calls.Shutdowns.IsEmpty, "it is told to end");
         Assert.Equal(2, sidecar.Calls.Shutdowns.First());
     }
 
@@ -52,9 +52,9 @@ public sealed class WatchdogTests
     {
         var well = false;
         await using var sidecar = await FakeSidecar.StartAsync(calls => calls.IsWell = () => Volatile.Read(ref well));
-        await Eventually.HoldsAsync(() => sidecar.Calls.Hellos > 3, "it asks");
+        await Signals.UntilAsync(() => sidecar.Calls.Hellos > 3, "it asks");
         Assert.Equal(0, sidecar.Calls.Streams);
         Volatile.Write(ref well, true);
-        await Eventually.HoldsAsync(() => sidecar.Calls.Streams == 1, "the stream opens");
+        await Signals.UntilAsync(() => sidecar.Calls.Streams == 1, "the stream opens");
     }
 }

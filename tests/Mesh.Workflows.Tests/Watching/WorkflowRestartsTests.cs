@@ -2,7 +2,6 @@ using Dapr.Workflow.Wire;
 using Mesh.Testing;
 using Mesh.Workflows.Watching;
 using Microsoft.Extensions.Logging.Abstractions;
-using Microsoft.Extensions.Time.Testing;
 
 namespace Mesh.Workflows.Tests.Watching;
 
@@ -10,7 +9,7 @@ public sealed class WorkflowRestartsTests : IAsyncLifetime
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10), EndPatience = TimeSpan.FromSeconds(5);
     private static readonly string[] Again = ["purge w", "start Work w 7"], EndedAgain = ["terminate w", .. Again];
-    private readonly FakeTimeProvider _time = new();
+    private readonly TestClock _time = new();
     private readonly Records _records = new();
     private FakeSidecar _sidecar = null!;
     private WorkflowRestarts _restarts = null!;
@@ -110,11 +109,7 @@ public sealed class WorkflowRestartsTests : IAsyncLifetime
         _time.Advance(TimeSpan.FromHours(1));
         Assert.Equal(1, _records.Lists);
         _records.Work.SetResult();
-        await Eventually.HoldsAsync(() =>
-        {
-            _time.Advance(TimeSpan.FromSeconds(10));
-            return _records.Lists > 1;
-        });
+        await _time.RunUntilAsync(() => _records.Lists > 1, _ => true);
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);
     }
