@@ -33,11 +33,14 @@ public sealed class TallyTests
     public void Only_the_best_members_finished_open_text_ends_a_vote(string ballots, string weights, bool ends) =>
         Assert.Equal(ends, Tally.IsOpenText([.. ballots.Select(BallotOf)], [.. weights.Select(digit => (decimal)(digit - '0'))]));
 
-    [Fact]
-    public void An_outcome_is_certain_exactly_when_no_later_ballots_change_it()
+    [Fact, Trait("Suite", "Full")]
+    public void Certainty_is_right_in_many_more_votes() => An_outcome_is_certain_exactly_when_no_later_ballots_change_it(3000);
+
+    [Theory, InlineData(300)]
+    public void An_outcome_is_certain_exactly_when_no_later_ballots_change_it(int runs)
     {
         var random = new Random(1);
-        for (var run = 0; run < 3000; run++)
+        for (var run = 0; run < runs; run++)
         {
             var signs = random.GetItems<char>(random.GetItems<char>(Signs, 3), random.Next(2, 7));
             var weights = random.GetItems<decimal>([0, 1, 1, 2, 5], signs.Length);

@@ -65,13 +65,16 @@ public sealed class ResultReaderTests
     public void An_answer_that_was_cut_off_counts_only_if_it_has_stated_its_result(string question, string answer, string? result) =>
         Assert.Equal(result, new ResultReader(question).Read(answer, isCut: true)?.Value);
 
-    [Fact]
-    public void Any_text_is_read_without_an_error()
+    [Fact, Trait("Suite", "Full")]
+    public void Many_more_texts_are_read_without_an_error() => Any_text_is_read_without_an_error(20_000);
+
+    [Theory, InlineData(2000)]
+    public void Any_text_is_read_without_an_error(int texts)
     {
         string[] pieces = [.. "0|9|1e99|-|.|,|/|:|=| |\n|A|B|(|)|{|}|[|]|\"|\\ud800|\ud83d|```|\\boxed{|answer is | is |^|million".Split('|'),
             .. @"x|i|$|€| km|°F|%|√|π|²|½|±|+|*|**|\frac|\sqrt|sin| or | and a half|one |How much |9^600|. So ".Split('|')];
         var random = new Random(1);
-        for (var i = 0; i < 20_000; i++)
+        for (var i = 0; i < texts; i++)
             Assert.NotEqual("", new ResultReader(Text()).Read(Text(), isCut: i % 4 == 0)?.Shown);
 
         string Text() => string.Concat(random.GetItems(pieces, random.Next(12)));
