@@ -130,13 +130,15 @@ internal sealed class NotifyLab : IAsyncDisposable
     {
         using var watch = SignalSources.Watch(_data.Path);
         await Signals.UntilAsync(() => Files.Where(file => file.EndsWith(".json")).Select(DeliveryState.Read).All(state =>
-            Backlog.Of(Ledger.View, Ledger.Committed, state!, new ServiceOptions().Reminder, Clock.GetUtcNow().ToUnixTimeMilliseconds()).Due.Count == 0));
+            Backlog.Of(Ledger.View, Ledger.Committed, state!, new ServiceOptions().Reminder, Clock.GetUtcNow().ToUnixTimeMilliseconds())
+                .Due.Count == 0));
     }
 
     /// <summary>Waits until an outbox pauses, and moves to the end of that pause.</summary>
     public Task<TimeSpan> EndPauseAsync() => Clock.EndPauseAsync(IsOfOutbox);
 
-    public Task LoggedAsync(string words) => Signals.UntilAsync(() => Log.Collector.GetSnapshot().Any(line => line.Message.Contains(words)), $"the log says '{words}'");
+    public Task LoggedAsync(string words) =>
+        Signals.UntilAsync(() => Log.Collector.GetSnapshot().Any(line => line.Message.Contains(words)), $"the log says '{words}'");
 
     public async ValueTask DisposeAsync()
     {

@@ -186,7 +186,8 @@ public sealed class LiveCatalogueTests : IAsyncLifetime, IDisposable
 
     private Task HasAsync(params string[] names) => UntilAsync(() => Names().SequenceEqual(names), $"the models are {string.Join(' ', names)}");
 
-    private Task SaysAsync(string text) => UntilAsync(() => Changes.SelectMany(change => change.News).Any(line => line.Contains(text)), $"it says {text}");
+    private Task SaysAsync(string text) =>
+        UntilAsync(() => Changes.SelectMany(change => change.News).Any(line => line.Contains(text)), $"it says {text}");
 
     private Task UntilAsync(Func<bool> holds, string what) =>
         _time.RunUntilAsync(holds, pause => _polls || pause != FolderWatch.PollInterval, what);

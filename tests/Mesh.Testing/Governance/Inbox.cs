@@ -74,7 +74,8 @@ public sealed class Inbox : IAsyncDisposable
 
     public async Task<Post[]> TakenAsync(int count)
     {
-        await Signals.UntilAsync(() => _taken.Count >= count, $"{count} messages have come", seen: () => string.Join('\n', _attempts.Select(post => post.Body)));
+        await Signals.UntilAsync(
+            () => _taken.Count >= count, $"{count} messages have come", seen: () => string.Join('\n', _attempts.Select(post => post.Body)));
         return Taken;
     }
 

@@ -35,7 +35,8 @@ public sealed class WatchdogTests
     public async Task A_worker_that_the_sidecar_forgot_opens_its_stream_anew()
     {
         await using var sidecar = await FakeSidecar.StartAsync(calls => calls.IsHosted = () => calls.Streams > 1);
-        await Signals.UntilAsync(() => sidecar.Calls.Streams == 2 && !sidecar.Calls.Raised.IsEmpty, "a second stream is open, and workflows are hosted");
+        await Signals.UntilAsync(
+            () => sidecar.Calls.Streams == 2 && !sidecar.Calls.Raised.IsEmpty, "a second stream is open, and workflows are hosted");
         Assert.Empty(sidecar.Calls.Shutdowns);
     }
 
