@@ -91,6 +91,8 @@ public static class RouterApi
         services.AddSingleton<AnswerBuffers>().AddSingleton<RouterClock>().AddSingleton<ModelCalls>().AddSingleton<Responder>();
         services.AddAdmin();
         builder.AddFleets();
+        var isShared = FleetOptions.IsReplica(builder.Configuration);
+        services.AddSingleton(provider => ActivatorUtilities.CreateInstance<LateModels>(provider, isShared));
         services.AddOllama();
         services.AddGrpc(grpc => grpc.IgnoreUnknownServices = true);
         services.AddSingleton<ModelNames>();
@@ -117,7 +119,7 @@ public static class RouterApi
         app.UseAuthentication();
         app.UseAuthorization();
         app.UseMiddleware<UserLimits>();
-        app.UseLateModels();
+        app.Use(app.Services.GetRequiredService<LateModels>().InvokeAsync);   // here, so that strangers cause no reads of the store
         app.MapRoutes();
     }
 }

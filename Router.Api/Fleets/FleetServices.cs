@@ -12,19 +12,11 @@ internal static class FleetServices
             return;
         builder.Services.AddSingleton<RouterDrain>().AddSingleton<IHostLifetime>(provider => provider.GetRequiredService<RouterDrain>());
         builder.Services.AddHealthChecks().AddCheck<RouterDrain>("requests");
-        builder.Services.AddSingleton<LateModels>();
     }
 
     public static void UseDraining(this WebApplication app)
     {
         if (app.Services.GetService<RouterDrain>() is { } drain)
             app.Use(drain.InvokeAsync);
-    }
-
-    /// <summary>Call it behind the authentication, so that strangers cause no reads of the store.</summary>
-    public static void UseLateModels(this WebApplication app)
-    {
-        if (app.Services.GetService<LateModels>() is { } late)
-            app.Use(late.InvokeAsync);
     }
 }

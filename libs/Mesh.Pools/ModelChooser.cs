@@ -172,6 +172,8 @@ internal sealed class ModelChooser(
         _ when experts.WithFile(model) is { Count: > 1 } alike => ApiErrors.NotFound(
             $"'{Short(model)}' can mean several models. Name one: {string.Join(", ", alike.Take(8).Select(experts.NameOf))}.",
             "model", "model_not_found"),
+        _ when !experts.StoreRead.IsCompleted => ApiErrors.NoExperts(
+            $"The state store has not answered since the start, so the mesh cannot tell whether it has '{Short(model)}'. Try again later."),
         _ => ApiErrors.ModelNotFound(Short(model)),
     };
 

@@ -44,7 +44,7 @@ public sealed partial class ExpertDirectory
             _isStarted |= Now.Wanted.Bundled.IsEmpty || time.GetElapsedTime(_firstStart.Value) >= StoreWait;
             await ApplyAsync(_layers with { Stored = stored });
         }
-        _hasReadStore = true;
+        _storeRead.TrySetResult();
     }
 
     /// <summary>Takes over what admins have changed at other routers. It reads without the turn, so a store that hangs holds up no vote.</summary>
@@ -65,7 +65,7 @@ public sealed partial class ExpertDirectory
     public async Task RememberAsync(CancellationToken cancellationToken)
     {
         // Read first: an older snapshot does not have what the store knows.
-        if (!_hasReadStore)
+        if (!StoreRead.IsCompleted)
             return;
         var now = Now;
         if (KnownModel.After(now.All, now.Groups, now.Wanted.Known) is var known && known.ToHashSet().SetEquals(now.Wanted.Known.Values))
@@ -231,7 +231,7 @@ public sealed partial class ExpertDirectory
         var awaited = _entries.Keys.Where(id => before is null || (before != layers.Catalogue && RowOf(id) is not null) || outdated.Contains(id));
         // Until a stored or replaced model's header is read, the bundled ones must not answer for it.
         if (!bundled.IsEmpty)
-            awaited = awaited.Concat(layers.Own.Keys.Where(id => !_hasReadStore || (!_entries.ContainsKey(id) && RowOf(id)?.Card is not null)));
+            awaited = awaited.Concat(layers.Own.Keys.Where(id => !StoreRead.IsCompleted || (!_entries.ContainsKey(id) && RowOf(id)?.Card is not null)));
         await table.SetAsync(new(wanted)
         {
             // The gate comes with the workers' catalogue, and a pool needs it from its first expert on.

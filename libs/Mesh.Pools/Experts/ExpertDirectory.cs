@@ -15,7 +15,7 @@ public sealed partial class ExpertDirectory(ReplicaTable table, ISpecStore store
     private volatile Dictionary<ExpertId, ExampleQuestions> _examples = [];
     private volatile ServerModelNames _serverNames = new([], []);
     private volatile Dictionary<ExpertId, string> _fileNames = [];
-    private volatile bool _hasReadStore;
+    private readonly TaskCompletionSource _storeRead = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>All replicas at one moment. Wait for its <see cref="ReplicaSnapshot.Replaced"/> to hear of a change.</summary>
     public ReplicaSnapshot Now => table.Now;
@@ -35,8 +35,11 @@ public sealed partial class ExpertDirectory(ReplicaTable table, ISpecStore store
     /// <inheritdoc cref="ReplicaSnapshot.IsStarting"/>
     public bool IsStarting => Now.IsStarting;
 
+    /// <summary>Completes when the experts that were added at run time, such as pulled models, are known.</summary>
+    public Task StoreRead => _storeRead.Task;
+
     /// <summary>Whether the catalogue, the store and the servers' lists have been read. Until then, experts are missing from the lists.</summary>
-    public bool IsComplete => _hasReadStore && Catalogue is not null && !Now.IsListing;
+    public bool IsComplete => StoreRead.IsCompleted && Catalogue is not null && !Now.IsListing;
 
     /// <inheritdoc cref="ReplicaGroups.Experts"/>
     public IReadOnlyList<ExpertId> Experts => Now.Groups.Experts;

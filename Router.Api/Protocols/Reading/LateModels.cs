@@ -3,35 +3,56 @@ using Mesh.Contracts.Timing;
 using Mesh.Pools.Experts;
 using Router.Api.Http.Json;
 
-namespace Router.Api.Fleets;
+namespace Router.Api.Protocols.Reading;
 
 /// <summary>
-/// Reads the stored experts again when a request names a model that this router does not know: another router may just have pulled it.
+/// Holds a request for a model that this router does not know until it has read the stored experts: a router listens before its sidecar does.
 /// Safe for concurrent use.
 /// </summary>
-internal sealed class LateModels(ExpertDirectory experts, TimeProvider time) : IBodyObserver, IDisposable
+/// <param name="isShared">Another router may just have pulled the model, so the store is read again.</param>
+internal sealed class LateModels(ExpertDirectory experts, TimeProvider time, bool isShared) : IBodyObserver, IDisposable
 {
     internal static readonly TimeSpan MinInterval = TimeSpan.FromMilliseconds(200), MaxWait = TimeSpan.FromSeconds(2);
+
+    /// <summary>A store that has not answered so long after the start is down, and holds up no request.</summary>
+    internal static readonly TimeSpan StartWait = TimeSpan.FromSeconds(15);
 
     private const int MaxName = 1024;
 
     private readonly SemaphoreSlim _turns = new(1);
+    private readonly long _started = time.GetTimestamp();
     private long _begun, _ended;
     private long? _begunAt;
 
-    public async Task InvokeAsync(HttpContext context, RequestDelegate next)
+    public Task InvokeAsync(HttpContext context, RequestDelegate next) =>
+        isShared || !experts.StoreRead.IsCompleted ? WatchAsync(context, next) : next(context);
+
+    public Task OnReadAsync(JsonElement body, CancellationToken cancellationToken) =>
+        body.EnumerateObject().Any(NamesUnknownModel) ? CatchUpAsync(cancellationToken) : Task.CompletedTask;
+
+    public void Dispose() => _turns.Dispose();
+
+    private async Task WatchAsync(HttpContext context, RequestDelegate next)
     {
         context.Features.Set<IBodyObserver>(this);
+        if (context.Request.Path == "/v1/models" || context.Request.Path == "/api/tags")
+            await AwaitFirstReadAsync(context.RequestAborted);
         if (NamesInUrl(context.Request).Any(IsUnknown))
             await CatchUpAsync(context.RequestAborted);
         await next(context);
     }
 
-    public Task OnReadAsync(JsonElement body, CancellationToken cancellationToken) =>
-        body.EnumerateObject().Any(NamesUnknownModel) ? CatchUpAsync(cancellationToken) : Task.CompletedTask;
+    private Task CatchUpAsync(CancellationToken cancellationToken) =>
+        isShared && experts.StoreRead.IsCompleted ? ReadAgainAsync(cancellationToken) : AwaitFirstReadAsync(cancellationToken);
+
+    private async Task AwaitFirstReadAsync(CancellationToken cancellationToken)
+    {
+        if (StartWait - time.GetElapsedTime(_started) is { Ticks: > 0 } left)
+            await experts.StoreRead.WaitAsync(left, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
 
     /// <summary>Waits for a read that begins after this call. Callers that come together share one. If it fails, the list stays as it is.</summary>
-    public async Task CatchUpAsync(CancellationToken cancellationToken)
+    private async Task ReadAgainAsync(CancellationToken cancellationToken)
     {
         var before = Volatile.Read(ref _begun);
         using var deadline = new Deadline(MaxWait, time, cancellationToken);
@@ -53,8 +74,6 @@ internal sealed class LateModels(ExpertDirectory experts, TimeProvider time) : I
             // The request gets the answer that it would have got without the read.
         }
     }
-
-    public void Dispose() => _turns.Dispose();
 
     private static IEnumerable<string?> NamesInUrl(HttpRequest request) =>
         request.Path.StartsWithSegments("/v1/models", out var rest) ? [rest.Value?.Trim('/')]
