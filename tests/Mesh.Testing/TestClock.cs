@@ -10,6 +10,7 @@ namespace Mesh.Testing;
 public sealed class TestClock(DateTimeOffset start) : FakeTimeProvider(start)
 {
     private readonly ConcurrentDictionary<Alarm, (TimeSpan Length, DateTimeOffset End)> _set = [];
+    private long _ticks;
 
     /// <summary>It stands at the present, so that certificates and the dates of files fit.</summary>
     public TestClock() : this(DateTimeOffset.UtcNow)
@@ -22,11 +23,20 @@ public sealed class TestClock(DateTimeOffset start) : FakeTimeProvider(start)
     /// <summary>Sets the date, as people or NTP do. Timestamps and pauses do not notice it.</summary>
     public TimeSpan DateOffset { get; set; }
 
+    /// <summary>
+    /// For a whole service, whose many little pauses no test wants to know. A shorter one than this also ends after as much real time.
+    /// The clock does not move then.
+    /// </summary>
+    public TimeSpan ShortPause { get; init; }
+
+    /// <summary>How far each reading of a timestamp moves the next, so that work takes some time.</summary>
+    public TimeSpan Tick { get; init; }
+
     private DateTimeOffset Steady => base.GetUtcNow();
 
     public override DateTimeOffset GetUtcNow() => Steady + DateOffset;
 
-    public override long GetTimestamp() => Steady.Ticks;
+    public override long GetTimestamp() => Steady.Ticks + Interlocked.Add(ref _ticks, Tick.Ticks);
 
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
     {
@@ -88,7 +98,7 @@ public sealed class TestClock(DateTimeOffset start) : FakeTimeProvider(start)
     {
         private readonly Lock _gate = new();
         private TimeSpan _period;
-        private int _turn;
+        private int _turn, _setting;
 
         public ITimer Timer { get; set; } = null!;
 
@@ -98,6 +108,7 @@ public sealed class TestClock(DateTimeOffset start) : FakeTimeProvider(start)
             lock (_gate)
             {
                 (turn, _period) = (++_turn, period);
+                _setting = turn;
                 clock._set.TryRemove(this, out _);
             }
             var isChanged = Timer.Change(dueTime, period);
@@ -105,6 +116,7 @@ public sealed class TestClock(DateTimeOffset start) : FakeTimeProvider(start)
             lock (_gate)
                 if (isChanged && turn == _turn && dueTime > TimeSpan.Zero)
                     clock._set[this] = (dueTime, clock.Steady + dueTime);
+            _ = RingByItselfAsync(dueTime, period, turn);
             Signals.Raise();
             return isChanged;
         }
@@ -138,6 +150,21 @@ public sealed class TestClock(DateTimeOffset start) : FakeTimeProvider(start)
         {
             Dispose();
             return default;
+        }
+
+        private async Task RingByItselfAsync(TimeSpan dueTime, TimeSpan period, int setting)
+        {
+            for (var length = dueTime; length > TimeSpan.Zero && length < clock.ShortPause; length = period)
+            {
+                await Task.Delay(length).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+                lock (_gate)
+                {
+                    if (setting != _setting || !clock._set.ContainsKey(this))
+                        return;
+                    Timer.Change(period > TimeSpan.Zero ? period : Timeout.InfiniteTimeSpan, period);
+                }
+                Ring();
+            }
         }
     }
 }

@@ -60,6 +60,7 @@ internal sealed partial class RouterHost : IAsyncDisposable
     public ExpertDirectory Directory => Services.GetRequiredService<ExpertDirectory>();
     public FakeNode Node => (FakeNode)Services.GetRequiredService<IMeshNode>();
     public ScriptedLoop Loop { get; }
+    public TestClock Clock => _app.Clock;
     /// <summary>For other clients than <see cref="Client"/>. Only now does the router listen there.</summary>
     public Uri Address
     {
@@ -182,12 +183,7 @@ internal sealed partial class RouterHost : IAsyncDisposable
                 new LocalSwarm(services.GetRequiredService<IConfiguration>().GetSection(ISwarmLab.Section).Get<SwarmOptions>() ?? new()));
             if (SharedDatabase.IsSet(builder.Configuration))
                 builder.Services.AddKeyedSingleton<IStateStore, MemoryLearningStore>(IStateStore.Access);
-        }, builder =>
-        {
-            if (builder.Configuration.GetValue<DateTimeOffset?>(StoppedDate.SettingName) is { } date)
-                builder.Services.AddSingleton<TimeProvider>(new StoppedDate { At = date });
-            configure?.Invoke(builder);
-        });
+        }, configure);
         app.MapDefaultEndpoints();
         return app;
     }

@@ -1,26 +1,38 @@
-using System.Runtime.CompilerServices;
 using Mesh.Pools.Experts;
-using Mesh.Pools.Queueing;
 using Mesh.Testing;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Router.Api.Tests;
 
-/// <summary>Waits as <see cref="Signals"/> does, and also looks after each change of a part of the router.</summary>
-internal static class RouterSignals
+/// <summary>
+/// Raises <see cref="Signals"/> after each change of a router's table of replicas, and after each request but a GET, with which conditions ask.
+/// Its queues, waits and background loops raise it through the clock.
+/// </summary>
+internal sealed class RouterSignals : IStartupFilter
 {
-    public static Task UntilAsync(
-        this ExpertDirectory directory, Func<bool> holds, [CallerArgumentExpression(nameof(holds))] string what = "", Func<string>? seen = null) =>
-        Signals.UntilAsync(holds, what, () => directory.Now.Replaced, seen);
-
-    public static Task UntilAsync(this GenerationQueue queue, Func<bool> holds, [CallerArgumentExpression(nameof(holds))] string what = "")
+    /// <summary>It holds nothing but the next snapshot's task, so it goes with the directory.</summary>
+    public static async Task FollowAsync(ExpertDirectory directory)
     {
-        queue.Changed += Signals.Raise;
-        return Signals.UntilAsync(holds, what);
+        for (var next = directory.Now.Replaced; ; Signals.Raise())
+        {
+            await next.ConfigureAwait(false);
+            next = directory.Now.Replaced;
+        }
     }
 
-    public static Task UntilAsync(this BackgroundPace pace, Func<bool> holds, [CallerArgumentExpression(nameof(holds))] string what = "")
+    public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) => app =>
     {
-        pace.Changed += Signals.Raise;
-        return Signals.UntilAsync(holds, what);
+        _ = FollowAsync(app.ApplicationServices.GetRequiredService<ExpertDirectory>());
+        next(app.Use(WatchAsync));
+    };
+
+    private static Task WatchAsync(HttpContext context, RequestDelegate next)
+    {
+        if (!HttpMethods.IsGet(context.Request.Method))
+            context.Response.OnCompleted(() => Task.Run(Signals.Raise));
+        return next(context);
     }
 }

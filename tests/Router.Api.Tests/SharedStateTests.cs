@@ -54,7 +54,7 @@ public sealed class SharedStateTests(PostgresServer server)
     {
         using var keys = new TemporaryKeys();
         string[] settings =
-            [$"--Mesh:ApiKeysFile={keys.File}", "--Mesh:Router:RequestsPerMinute=3", "--Mesh:Router:WrongKeysPerMinute=3", StoppedDate.Setting];
+            [$"--Mesh:ApiKeysFile={keys.File}", "--Mesh:Router:RequestsPerMinute=3", "--Mesh:Router:WrongKeysPerMinute=3", TestRouter.SameDate];
         await using var routers = await CreateAsync();
         var (one, two) = (await routers.StartAsync("one", settings), await routers.StartAsync("two", settings));
         Assert.Equal([200, 200, 401, 401], await TryAsync(one));

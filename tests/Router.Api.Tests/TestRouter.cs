@@ -2,11 +2,14 @@ using Mesh.Governance.Http;
 using Mesh.Platform.Network;
 using Mesh.Pools.Experts;
 using Mesh.Store;
+using Mesh.Testing;
 using Mesh.Testing.Governance;
 using Mesh.Testing.Sidecars;
 using Mesh.Workers;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Router.Api.Tests.Features.Learning;
@@ -16,9 +19,17 @@ using ServiceDefaults;
 
 namespace Router.Api.Tests;
 
-/// <summary>How every router in the tests' process is built and reached. It has no sidecar, unless the settings name one.</summary>
+/// <summary>
+/// How every router in the tests' process is built and reached. It has no sidecar, unless the settings name one.
+/// Its clock stands until the test moves it, unless they name a database or have <see cref="RunningClock.Setting"/>.
+/// </summary>
 internal static class TestRouter
 {
+    private const string DateSetting = "Test:Date";
+
+    /// <summary>The setting for routers that count together, or go on with another's files: for them, no day or minute ends.</summary>
+    public static readonly string SameDate = $"--{DateSetting}={DateTimeOffset.UtcNow:O}";
+
     /// <summary>Nobody listens there. At Dapr's default ports, a developer's own sidecar may.</summary>
     private static readonly int NoSidecar = Ports.Free(1)[0];
 
@@ -32,6 +43,7 @@ internal static class TestRouter
         services.AddSingleton<IConnectionListenerFactory>(provider => provider.GetRequiredService<MemoryTransport>()).AddCleanStop();
         services.AddSingleton<ISpecStore>(new MemoryStore()).AddKeyedSingleton<IStateStore, MemoryLearningStore>(IStateStore.Learning);
         services.AddKeyedSingleton<IStateStore, FakeMemoryStore>(IStateStore.Memories);
+        services.AddSingleton(ClockOf(builder.Configuration)).AddSingleton<IStartupFilter, RouterSignals>();
         first(builder);
         builder.AddExperts();
         builder.AddRouterApi();
@@ -59,9 +71,22 @@ internal static class TestRouter
         Timeout = TimeSpan.FromMinutes(3),
     };
 
+    extension(WebApplication router)
+    {
+        public TestClock Clock => (TestClock)router.Services.GetRequiredService<TimeProvider>();
+    }
+
     public static Uri OpenPort(this WebApplication router)
     {
         router.Services.GetRequiredService<MemoryTransport>().OpenPort();
         return new(router.Urls.First());
+    }
+
+    private static TimeProvider ClockOf(IConfiguration settings)
+    {
+        var date = settings.GetValue<DateTimeOffset?>(DateSetting)?.ToUniversalTime();
+        return settings.GetValue<bool>(RunningClock.SettingName) || SharedDatabase.IsSet(settings)
+            ? new RunningClock { At = date }
+            : new TestClock(date ?? DateTimeOffset.UtcNow) { ShortPause = TimeSpan.FromSeconds(5), Tick = TimeSpan.FromMicroseconds(20) };
     }
 }

@@ -155,5 +155,6 @@ public sealed class FakeNode : IMeshNode
             (changed, _changed) = (_changed, new(TaskCreationOptions.RunContinuationsAsynchronously));
         }
         changed.SetResult();
+        Signals.Raise();
     }
 }

@@ -39,7 +39,7 @@ public sealed class MapApiTests
         await using var house = await Household.StartAsync();
         var (router, release) = (house.Router, house.Hold());
         var asking = house.AskAsync("big");
-        await Eventually.HoldsAsync(async () => (await MapAsync(router)).Flows.Count > 0, "it runs");
+        await Signals.UntilAsync(async () => (await MapAsync(router)).Flows.Count > 0, "it runs");
         var running = await MapAsync(router);
         Assert.Equal([new(Home, Home, 1, 0), new(Home, Attic, 1, 0)], running.Flows);
         Assert.True(running.Chains[0].Busy);
@@ -72,7 +72,7 @@ public sealed class MapApiTests
         server.Models = ["heron"];
         await using var router = await RouterHost.StartAsync();
         using var added = await router.PostAsync("/mesh/experts", $$"""{"id":"studio","model_path":"server:{{server.Url}}v1"}""");
-        await Eventually.HoldsAsync(async () => (await MapAsync(router)).Nodes[^1].Models is [{ Name: "heron", State: "ready" }], "it is listed");
+        await Signals.UntilAsync(async () => (await MapAsync(router)).Nodes[^1].Models is [{ Name: "heron", State: "ready" }], "it is listed");
         await router.AskAsync("/v1/chat/completions", new { model = "heron", messages = new[] { new { role = "user", content = "Hi" } } });
         Assert.Equal([new("router", $"server:{server.Url.Authority}", 0, 1)], (await MapAsync(router, 0)).Flows);
     }

@@ -40,11 +40,11 @@ public sealed class SplitApiTests
     {
         await using var router = await StartAsync();
         var (peers, parts) = (router.Pool.Experts.Peers, router.Services.GetRequiredService<AnswerParts>());
-        var began = TimeProvider.System.GetTimestamp() - 60 * TimeProvider.System.TimestampFrequency;
+        var began = router.Clock.GetTimestamp() - 60 * router.Clock.TimestampFrequency;
         var chain = new Chain([Head, Tail with { Host = "tom" }]) { Former = [new("pat", TimeSpan.FromSeconds(9)), new("old", TimeSpan.FromDays(1))] };
         router.Experts["big"].Leave();
         Assert.Equal(["sam"], (await parts.StagesOfAsync(peers, began, default)).Select(one => one.Machine));
-        await Eventually.HoldsAsync(() => router.Pool.Experts.Peers.IsEmpty, "it has left its pool");
+        await Signals.UntilAsync(() => router.Pool.Experts.Peers.IsEmpty, "it has left its pool");
         router.Experts["big"].Change(status => status with { Chain = chain });
         router.Experts["big"].Return();
         Assert.Equal(["tom", "pat", "sam"], (await parts.StagesOfAsync(peers, began, default)).Select(one => one.Machine));

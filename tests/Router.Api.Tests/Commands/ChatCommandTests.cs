@@ -143,7 +143,7 @@ public sealed class ChatCommandTests(ThinkingModel thinking) : IClassFixture<Thi
         var streams = new ScriptedStreams("first\rsecond\rthird\r");
         _router.Loop.Before = (_, token) => _router.Loop.Requests.Count == 2 ? Task.Delay(Timeout.Infinite, token) : Task.CompletedTask;
         var chat = ChatAsync(streams);
-        await Eventually.HoldsAsync(() => _router.Loop.Requests.Count == 2 || chat.IsCompleted, "the second answer runs");
+        await Signals.UntilAsync(() => _router.Loop.Requests.Count == 2 || chat.IsCompleted, "the second answer runs");
         streams.Interrupt();
         Assert.Equal(ExitCode.Ok, (await chat).Code);
         Assert.Matches("(?s)first.*Hello there.*third", Prompts[2]);
@@ -176,11 +176,12 @@ public sealed class ChatCommandTests(ThinkingModel thinking) : IClassFixture<Thi
         {
             if (context.Request.Path == "/v1/chat/completions")
                 _isAsked = true;
+            Signals.Raise();
             return next(context);
         }));
         await _router.PutAsync("delta", ExpertState.Loading);
         var chat = ChatAsync(new(), "delta", "Hi");
-        await Eventually.HoldsAsync(() => _isAsked || chat.IsCompleted, "the question is sent");
+        await Signals.UntilAsync(() => _isAsked || chat.IsCompleted, "the question is sent");
         await _router.PutAsync("delta", ExpertState.Ready);
         Assert.Equal(new(ExitCode.Ok, "Hello there, dear friend.\n", "Loading delta...\n"), await chat);
     }

@@ -137,7 +137,7 @@ public sealed class EverydayCommandTests : PullingTest
         var (hash, rest) = (Publish('b'), new TaskCompletionSource());
         Hub.Store.Troubles.Enqueue(new() { BytesSent = 1000, Rest = rest.Task });
         var update = RunAsync(ExitCode.Ok, pull);
-        await Eventually.HoldsAsync(() => Hub.Store.Troubles.IsEmpty, "the download has begun");
+        await Signals.UntilAsync(() => Hub.Store.Troubles.IsEmpty, "the download has begun");
         Assert.Equal(old, await AskAsync());
         rest.SetResult();
         Assert.Contains("updated", $"{await update}");
@@ -173,7 +173,7 @@ public sealed class EverydayCommandTests : PullingTest
     {
         Hub.Store.Troubles.Enqueue(new() { BytesSent = 1000, IsSilent = true });
         var pull = RunAsync(ExitCode.Refused, "models", "pull", Unix);
-        await Eventually.HoldsAsync(async () => (await RunAsync(ExitCode.Ok, "models", "list")).Output.Contains("unfinished"), "it is listed");
+        await Signals.UntilAsync(async () => (await RunAsync(ExitCode.Ok, "models", "list")).Output.Contains("unfinished"), "it is listed");
         Assert.StartsWith("Removed the unfinished download", (await RunAsync(ExitCode.Ok, "rm", Unix)).Line);
         Assert.Contains("removed", (await pull).Error);
         Assert.Empty((await RunAsync(ExitCode.Ok, "models", "list")).Output);

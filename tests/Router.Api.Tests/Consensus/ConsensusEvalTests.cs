@@ -30,7 +30,7 @@ public sealed class ConsensusEvalTests : PanelTest
         Assert.Equal("B", Report(await VoteAsync(Odd), "result"));
 
         Assert.Contains("Consensus does not pay: use c alone.", (await EvalAsync("--model", "panel", "--save", CataloguePath)).Output);
-        await Eventually.HoldsAsync(async () => Report(await VoteAsync(Odd), "result") == "A");
+        await Signals.UntilAsync(async () => Report(await VoteAsync(Odd), "result") == "A");
 
         var (saved, copy) = ((await File.ReadAllTextAsync(CataloguePath)).ReplaceLineEndings("\r\n"), Path.Combine(Data.Path, "copy.json"));
         Assert.Contains("// a comment", saved);

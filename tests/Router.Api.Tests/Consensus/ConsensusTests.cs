@@ -40,7 +40,7 @@ public sealed class ConsensusTests : PanelTest
         };
         var answer = await VoteAsync();
         Assert.Equal(("agreed", "1", "stopped answered answered"), (Report(answer, "outcome"), Report(answer, "agreement"), OfMembers(answer, "status")));
-        await Eventually.HoldsAsync(() => First.Calls.Any(call => call.HasLeft));
+        await Signals.UntilAsync(() => First.Calls.Any(call => call.HasLeft));
     }
 
     [Fact]
@@ -175,7 +175,7 @@ public sealed class ConsensusTests : PanelTest
         }
         else
             Router.Client.CancelPendingRequests();
-        await Eventually.HoldsAsync(() => First.Calls.Count(call => call.HasLeft) == 2);
+        await Signals.UntilAsync(() => First.Calls.Count(call => call.HasLeft) == 2);
     }
 
     [Fact]

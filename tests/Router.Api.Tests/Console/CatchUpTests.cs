@@ -168,7 +168,8 @@ public sealed class CatchUpTests(Browser browser) : ConsoleTest(browser)
     {
         using var data = new TemporaryFolder();
         var loop = new ScriptedLoop();
-        var first = await RouterHost.StartAsync(loop, null, $"--Mesh:Data={data.Path}/first", "--Mesh:Router:ShutdownGrace=00:00:00");
+        var first = await RouterHost.StartAsync(
+            loop, null, $"--Mesh:Data={data.Path}/first", "--Mesh:Router:ShutdownGrace=00:00:00", RunningClock.Setting);
         await using var network = new Network(first.Address);
         await first.Client.PutAsJsonAsync("/mesh/chats", new { sync = isSynced }).JsonAsync();
         Forget("404");
@@ -187,7 +188,8 @@ public sealed class CatchUpTests(Browser browser) : ConsoleTest(browser)
         var start = await Answers(page).TextContentAsync();
 
         await using var next = await RouterHost.StartAsync(
-            Loop, builder => builder.Services.AddSingleton(new AnswerLimits { ClaimLifetime = TimeSpan.FromSeconds(3) }), $"--Mesh:Data={data.Path}/next");
+            Loop, builder => builder.Services.AddSingleton(new AnswerLimits { ClaimLifetime = TimeSpan.FromSeconds(3) }),
+            $"--Mesh:Data={data.Path}/next", RunningClock.Setting);
         network.Mend(next.Address);
         await Expect(page.Locator("#failure")).ToContainTextAsync(told);
         await Expect(Answers(page)).ToHaveTextAsync(start!);

@@ -15,7 +15,7 @@ namespace Router.Api.Tests.Console;
 public sealed class CompanySignInTests(Browser browser, TestProvider provider) : ConsoleTest(browser), IClassFixture<TestProvider>
 {
     private readonly MemoryLearningStore _store = new();
-    private readonly MovedClock _clock = new();
+    private readonly RunningClock _clock = new();
     private readonly List<RouterHost> _routers = [];
 
     public override async Task DisposeAsync()
@@ -150,15 +150,5 @@ public sealed class CompanySignInTests(Browser browser, TestProvider provider) :
         Forget($"Outside asset: {provider.Address}");
         await provider.AllowAsync(new(console.GetLeftPart(UriPartial.Path)));
         return await OpenAsync(scheme, width, 800, console);
-    }
-
-    /// <summary>It runs on, because the router's timers must.</summary>
-    private sealed class MovedClock : TimeProvider
-    {
-        public TimeSpan Ahead { get; set; }
-
-        public override DateTimeOffset GetUtcNow() => base.GetUtcNow() + Ahead;
-
-        public override long GetTimestamp() => base.GetTimestamp() + (long)(Ahead.TotalSeconds * TimestampFrequency);
     }
 }

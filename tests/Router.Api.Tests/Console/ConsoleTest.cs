@@ -19,7 +19,7 @@ public abstract class ConsoleTest(Browser browser) : IClassFixture<Browser>, IAs
     internal RouterHost Router => _router;
 
     public async Task InitializeAsync() => _router = await RouterHost.StartAsync(
-        Experts, Loop, Map, [$"--Mesh:Data={Data}", "--Mesh:Router:ShutdownGrace=00:00:00", .. await PrepareAsync()]);
+        Experts, Loop, Map, [$"--Mesh:Data={Data}", "--Mesh:Router:ShutdownGrace=00:00:00", RunningClock.Setting, .. await PrepareAsync()]);
 
     public virtual async Task DisposeAsync()
     {

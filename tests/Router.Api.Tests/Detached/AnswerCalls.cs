@@ -16,7 +16,7 @@ internal static class AnswerCalls
         return goOn;
     }
 
-    public static Task AbandonedAsync(this ScriptedLoop loop) => Eventually.HoldsAsync(() => loop.Abandoned.Task.IsCompleted);
+    public static Task AbandonedAsync(this ScriptedLoop loop) => loop.Abandoned.Task.WaitAsync(TimeSpan.FromMinutes(2));
 
     public static async Task<JsonNode> JsonAsync(this Task<HttpResponseMessage> call)
     {
@@ -37,11 +37,11 @@ internal static class AnswerCalls
         return $"{Responses}/{response["id"]}";
     }
 
-    /// <summary>Polls as clients do.</summary>
+    /// <summary>Asks again as clients do, but only after a signal.</summary>
     public static async Task<JsonNode> EndOfAsync(this HttpClient client, string path)
     {
         JsonNode response = null!;
-        await Eventually.AnswersAsync(
+        await Signals.UntilAsync(
             async () => (string?)(response = await client.GetAsync(path).JsonAsync())["status"] is not ("queued" or "in_progress"), "the response has ended");
         return response;
     }

@@ -36,7 +36,7 @@ public sealed class DetachedResponseTests : IDisposable
         var response = await client.EndOfAsync(path);
         Assert.Equal(("completed", _loop.Answer), ((string?)response["status"], (string?)response["output"]![0]!["content"]![0]!["text"]));
         Assert.Equal("completed", (string?)(await client.PostAsync($"{path}/cancel", null).JsonAsync())["status"]);
-        await Eventually.AnswersAsync(async () => (await client.RecordsAsync()).Requests.Count > 0, "it has a record");
+        await Signals.UntilAsync(async () => (await client.RecordsAsync()).Requests.Count > 0, "it has a record");
         Assert.Equal((string?)response["id"], Assert.Single((await client.RecordsAsync()).Requests).Id);
         await router.AskAsync(Responses, new { model = "alpha", input = "More", previous_response_id = (string?)response["id"] });
         Assert.Contains(_loop.Answer, ScriptedWorkers.Tokenizer.Decode(_loop.Requests[^1].Prompt.Span));
@@ -151,7 +151,7 @@ public sealed class DetachedResponseTests : IDisposable
         string[] ids = [Assert.Single(await data.ListOwnersAsync(default))];
         Assert.Equal(3, (await data.ExportAsync(ids, default).ToListAsync()).DistinctBy(part => part.GetProperty("id").GetString()).Count());
         Assert.Equal(3, await data.DeleteAsync(ids, default));
-        await Eventually.AnswersAsync(async () => (await router.Client.RunningAsync()).Requests.Count == 0, "nothing runs");
+        await Signals.UntilAsync(async () => (await router.Client.RunningAsync()).Requests.Count == 0, "nothing runs");
         Assert.Empty(await data.ListOwnersAsync(default));
     }
 
@@ -170,7 +170,7 @@ public sealed class DetachedResponseTests : IDisposable
     {
         var keys = new ApiKeyFile(Path.Combine(_data.Path, "keys"));
         var ann = keys.Add("ann", limits: new(["alpha"], TokensPerDay: 1));
-        await using var router = await StartAsync(null, $"--{ApiKeys.FileSetting}={keys.FilePath}", StoppedDate.Setting);
+        await using var router = await StartAsync(null, $"--{ApiKeys.FileSetting}={keys.FilePath}");
         Assert.Equal("model_not_found", await FailureAsync("beta"));
         await router.Client.EndOfAsync(await router.Client.CreateAsync());
         Assert.Equal("insufficient_quota", await FailureAsync("alpha"));
@@ -215,7 +215,9 @@ public sealed class DetachedResponseTests : IDisposable
     {
         await using var router = await StartAsync(code == "answer_too_large" ? new() { MaxAnswerBytes = 2000 } : new() { MaxDuration = TimeSpan.Zero });
         _loop.Hold();
-        Assert.Equal(("failed", code), OutcomeOf(await router.Client.EndOfAsync(await router.Client.CreateAsync())));
+        var path = await router.Client.CreateAsync();
+        router.Clock.Advance(TimeSpan.FromSeconds(1));
+        Assert.Equal(("failed", code), OutcomeOf(await router.Client.EndOfAsync(path)));
     }
 
     [Fact]

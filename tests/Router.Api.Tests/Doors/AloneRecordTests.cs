@@ -28,7 +28,7 @@ public sealed class AloneRecordTests : IAsyncLifetime
         await _door.AskAsync(path, BodyOf(Turns));
         await _door.MendAsync();
 
-        await Eventually.HoldsAsync(async () => (await _home.Client.RecordsAsync()).Requests.Count(record => record.Alone) == 2);
+        await Signals.UntilAsync(async () => (await _home.Client.RecordsAsync()).Requests.Count(record => record.Alone) == 2);
         var list = await _door.Client.RecordsAsync();
         Assert.Equal(3, list.Total);
         Assert.All(list.Requests, record => Assert.Equal((whole.Outcome, whole.CompletionTokens, "sam"), (record.Outcome, record.CompletionTokens, record.Key)));

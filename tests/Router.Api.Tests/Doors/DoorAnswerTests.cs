@@ -24,7 +24,7 @@ public sealed class DoorAnswerTests : IAsyncLifetime
         foreach (var path in (string[])[ChatPath, "/chat/completions", "/v1/messages", "/api/chat"])
             Assert.Contains("Hello there", await TextAsync(path, Chat()));
         var expected = (4, 4 * usage.GetProperty("prompt_tokens").GetInt32(), 4 * usage.GetProperty("completion_tokens").GetInt32());
-        await Eventually.HoldsAsync(async () => await TookAsync() == expected, "the four answers are counted");
+        await Signals.UntilAsync(async () => await TookAsync() == expected, "the four answers are counted");
         foreach (var path in (string[])["/v1/completions", "/completion", "/api/generate"])
             Assert.Contains("Hello", await TextAsync(path, new { model = "mesh", prompt = "Hi", stream = false }));
     }
@@ -42,7 +42,7 @@ public sealed class DoorAnswerTests : IAsyncLifetime
     {
         (await BeginAsync()).Dispose();
         await _router.Loop.Abandoned.Task.WaitAsync(Limit);
-        await Eventually.HoldsAsync(async () => await TookAsync() is (1, > 0, > 0), "the unfinished answer is counted");
+        await Signals.UntilAsync(async () => await TookAsync() is (1, > 0, > 0), "the unfinished answer is counted");
     }
 
     [Theory, InlineData(true), InlineData(false)]
@@ -102,7 +102,7 @@ public sealed class DoorAnswerTests : IAsyncLifetime
         while (running.Count < DoorRelay.MaxPerMachine)
         {
             running.Add(_line.Client.GetStringAsync("/v1/hold"));
-            await Eventually.HoldsAsync(() => Volatile.Read(ref _held) == running.Count);
+            await Signals.UntilAsync(() => Volatile.Read(ref _held) == running.Count);
         }
         Assert.Equal("rate_limit_exceeded", await CodeAsync(_line.Client.GetAsync("/v1/models"), 429));
         _released.SetResult();
@@ -124,6 +124,7 @@ public sealed class DoorAnswerTests : IAsyncLifetime
         app.MapGet("/v1/hold", () =>
         {
             Interlocked.Increment(ref _held);
+            Signals.Raise();
             return _released.Task;
         });
         app.MapPost(ChatPath + "/length", async (HttpRequest request) => (await new StreamContent(request.Body).ReadAsByteArrayAsync()).Length);

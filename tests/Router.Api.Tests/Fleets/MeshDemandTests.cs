@@ -17,7 +17,7 @@ public sealed class MeshDemandTests
         Assert.Equal((0, 0), await ReadAsync(router));
 
         await WhileAnsweringAsync(router, router.Loop, async () => Assert.Equal((1, 1), await ReadAsync(router)));
-        await Eventually.HoldsAsync(async () => (await ReadAsync(router)).Requests == 0, "the request has ended");
+        await Signals.UntilAsync(async () => (await ReadAsync(router)).Requests == 0, "the request has ended");
     }
 
     internal static async Task<(int Requests, int Peak)> ReadAsync(RouterHost router)

@@ -48,7 +48,7 @@ public sealed class ParkedExpertTests
         };
         var answer = router.Client.ChatAsync("Which port does billing use?");
         var demand = router.Services.GetRequiredService<ModelDirectory>().WorkerDemand;
-        await Eventually.HoldsAsync(() => answer.IsCompleted || demand.Read().Requests == 1, "the request waits");
+        await Signals.UntilAsync(() => answer.IsCompleted || demand.Read().Requests == 1, "the request waits");
         await router.ScaleAsync(First);
         await answer;
         Assert.True(embeddedBefore > 0);

@@ -19,7 +19,7 @@ public sealed class ParkedPullTests : PullingTest
 
         using var added = await Client.PostAsJsonAsync("/mesh/experts", new { id = "again", model_path = "hf:ada/Unix-GGUF:Q8_0" });
         Assert.Equal(202, (int)added.StatusCode);
-        await Eventually.HoldsAsync(() => IsParkedAsync("again"), "its header is read");
+        await Signals.UntilAsync(() => IsParkedAsync("again"), "its header is read");
     }
 
     /// <summary><c>mesh pull</c> ends when this list has the model's card.</summary>

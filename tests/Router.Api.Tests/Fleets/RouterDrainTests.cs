@@ -1,4 +1,3 @@
-using System.Threading.Channels;
 using Mesh.Pools;
 using Mesh.Testing;
 using Microsoft.AspNetCore.Http;
@@ -6,7 +5,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting.Internal;
 using Microsoft.Extensions.Logging.Abstractions;
-using Microsoft.Extensions.Time.Testing;
 using Router.Api.Fleets;
 
 namespace Router.Api.Tests.Fleets;
@@ -15,7 +13,7 @@ public sealed class RouterDrainTests : IAsyncLifetime
 {
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1), Limit = TimeSpan.FromMinutes(2);
 
-    private readonly PausingClock _time = new();
+    private readonly TestClock _time = new();
     private readonly ApplicationLifetime _life = new(NullLogger<ApplicationLifetime>.Instance);
     private RouterHost _router = null!;
     private RouterDrain Drain => field ??= new(_router.Services, _life, _time, NullLogger<RouterDrain>.Instance);
@@ -29,10 +27,10 @@ public sealed class RouterDrainTests : IAsyncLifetime
     [Fact]
     public async Task An_idle_router_is_unready_at_once_and_stops_after_the_minimum()
     {
-        await Eventually.HoldsAsync(async () => (await Drain.CheckHealthAsync(new())).Status == HealthStatus.Healthy);
+        await Signals.UntilAsync(async () => (await Drain.CheckHealthAsync(new())).Status == HealthStatus.Healthy);
         var draining = Drain.DrainAsync();
         Assert.Equal("This router is stopping.", (await Drain.CheckHealthAsync(new())).Description);
-        Assert.Equal(RouterDrain.MinDrain, await _time.NextPauseAsync());
+        Assert.Equal(RouterDrain.MinDrain, await NextPauseAsync());
         _time.Advance(RouterDrain.MinDrain - Second);
         Assert.False(HasStopped);
         _time.Advance(Second);
@@ -48,8 +46,8 @@ public sealed class RouterDrainTests : IAsyncLifetime
         using var answer = isPull ? null : _router.Services.GetRequiredService<ModelDirectory>().Demand.Begin();
         var pull = isPull ? SendAsync("POST", end.Task) : Task.CompletedTask;
         var draining = Drain.DrainAsync();
-        _time.Advance(await _time.NextPauseAsync());
-        var pause = await _time.NextPauseAsync();
+        _time.Advance(await NextPauseAsync());
+        var pause = await NextPauseAsync();
         Assert.False(HasStopped);
 
         answer?.Dispose();
@@ -65,9 +63,9 @@ public sealed class RouterDrainTests : IAsyncLifetime
     {
         _ = SendAsync("POST", new TaskCompletionSource().Task);
         var draining = Drain.DrainAsync();
-        await _time.NextPauseAsync();
+        await NextPauseAsync();
         _time.Advance(RouterDrain.MaxDrain - Second);
-        await _time.NextPauseAsync();
+        await NextPauseAsync();
         Assert.False(HasStopped);
         _time.Advance(Second);
         await draining.WaitAsync(Limit);
@@ -76,19 +74,10 @@ public sealed class RouterDrainTests : IAsyncLifetime
 
     private Task SendAsync(string method, Task end) => Drain.InvokeAsync(new DefaultHttpContext { Request = { Method = method } }, _ => end);
 
-    /// <summary>Tells when the drain has looked at its requests and pauses again.</summary>
-    private sealed class PausingClock : FakeTimeProvider
+    /// <summary>Waits until the drain has looked at its requests and pauses again.</summary>
+    private async Task<TimeSpan> NextPauseAsync()
     {
-        private readonly Channel<TimeSpan> _pauses = Channel.CreateUnbounded<TimeSpan>();
-
-        public Task<TimeSpan> NextPauseAsync() => _pauses.Reader.ReadAsync().AsTask().WaitAsync(Limit);
-
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
-        {
-            var timer = base.CreateTimer(callback, state, dueTime, period);
-            if (dueTime != RouterDrain.MaxDrain)
-                _pauses.Writer.TryWrite(dueTime);
-            return timer;
-        }
+        await Signals.UntilAsync(() => _time.Pauses.Any(pause => pause != RouterDrain.MaxDrain));
+        return _time.Pauses.First(pause => pause != RouterDrain.MaxDrain);
     }
 }

@@ -124,7 +124,7 @@ public sealed class RaceTests(ThinkingModel model) : ThinkersTest(model)
         await StartAsync();
         Router.Experts["alpha"].Leave();
         Router.Experts["m3"].Leave();
-        await Eventually.HoldsAsync(() => Router.Pool.Experts.Peers.Length == 2);
+        await Signals.UntilAsync(() => Router.Pool.Experts.Peers.Length == 2);
         Array.ForEach(Thinkers, one => one.Say(Short, stall: 0));
         _ = AskAsync();
         await Signals.UntilAsync(() => Thinkers.Sum(one => one.Sessions) == 2);
@@ -132,7 +132,7 @@ public sealed class RaceTests(ThinkingModel model) : ThinkersTest(model)
         extra.Say("<think>Mine.</think>Here");
         Assert.Equal("Here", At(await AskAsync("\"n\": 1", question: "Other"), Content));
         Router.Client.CancelPendingRequests();
-        await Eventually.HoldsAsync(() => Thinkers.All(one => one.Sessions == 0 && !Router.Experts[one.Expert.Value].Load.IsLent));
+        await Signals.UntilAsync(() => Thinkers.All(one => one.Sessions == 0 && !Router.Experts[one.Expert.Value].Load.IsLent));
     }
 
     [Fact]
@@ -195,7 +195,7 @@ public sealed class RaceTests(ThinkingModel model) : ThinkersTest(model)
         Lead(1, Short);
         using var begun = await Router.PostAsync("/v1/responses", $$"""{"model": "alpha", "input": "Hi", "background": true, {{Race}} }""");
         var (id, answer) = ($"{JsonNode.Parse(await begun.Content.ReadAsStringAsync())!["id"]}", Array.Empty<JsonNode>());
-        await Eventually.HoldsAsync(async () => At(answer = [JsonNode.Parse(await Router.Client.GetStringAsync($"/v1/responses/{id}"))!], "status") == "completed");
+        await Signals.UntilAsync(async () => At(answer = [JsonNode.Parse(await Router.Client.GetStringAsync($"/v1/responses/{id}"))!], "status") == "completed");
         Assert.Equal((id, "It is 42.", "won"), (At(answer, "id"), At(answer, "output.1.content.0.text"), At(answer, "mesh.race.outcome")));
     }
 
@@ -232,7 +232,7 @@ public sealed class RaceTests(ThinkingModel model) : ThinkersTest(model)
     {
         var keys = new ApiKeyFile(Path.Combine(Data.Path, "api-keys"));
         var key = keys.Add("sam", limits: new() { TokensPerDay = 1200 });
-        await StartAsync(settings: [$"--Mesh:ApiKeysFile={keys.FilePath}", StoppedDate.Setting]);
+        await StartAsync(settings: [$"--Mesh:ApiKeysFile={keys.FilePath}"]);
         Array.ForEach(Thinkers, one => one.Say(Short));
         WaitFor(2, Thinkers);
         var reply = await Router.CallAsync(key, KeyCalls.Chat, $"'model': 'alpha', {KeyCalls.Hi}, 'max_tokens': 500, 'mesh': {{'race': 4}}");

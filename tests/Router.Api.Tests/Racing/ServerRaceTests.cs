@@ -37,7 +37,7 @@ public sealed class ServerRaceTests : ServerTest, IAsyncLifetime
             var all = string.Concat(events.Select(one => one.ToJsonString()));
             Assert.True(all.Contains("Pondering") && all.Contains("\"won\"") && !all.Contains("Losing"), all);
         }
-        await Eventually.HoldsAsync(() => _servers.Sum(server => server.Calls.Count(call => call.HasLeft)) == 12);
+        await Signals.UntilAsync(() => _servers.Sum(server => server.Calls.Count(call => call.HasLeft)) == 12);
     }
 
     [Fact]
@@ -77,7 +77,7 @@ public sealed class ServerRaceTests : ServerTest, IAsyncLifetime
         ];
         Lead(winner, async call =>
         {
-            await Eventually.HoldsAsync(() => ended == 3);
+            await Signals.UntilAsync(() => ended == 3);
             await ThinkAsync(call, "Right");
         });
         foreach (var (server, script) in _servers.Where((_, i) => i != winner).Zip(losing))
@@ -86,6 +86,7 @@ public sealed class ServerRaceTests : ServerTest, IAsyncLifetime
                 await Signals.UntilAsync(() => _servers.All(one => ChatsOf(one).Length > 0));
                 await script(call);
                 Interlocked.Increment(ref ended);
+                Signals.Raise();
             };
         Assert.Equal("Right", At(await AskAsync(Chat, $"{Race}, \"stream\": true"), "choices.0.delta.content"));
         Assert.All(_servers, server => Assert.Single(ChatsOf(server)));
@@ -100,7 +101,8 @@ public sealed class ServerRaceTests : ServerTest, IAsyncLifetime
             server.Routes[Chat] = async call =>
             {
                 var number = Interlocked.Increment(ref calls);
-                await Eventually.HoldsAsync(() => calls >= 2);
+                Signals.Raise();
+                await Signals.UntilAsync(() => calls >= 2);
                 await (number <= 2 ? call.ErrorAsync(500, "It broke.") : ThinkAsync(call, "Still here"));
             };
         Assert.Equal("Still here", At(await AskAsync(Chat, Race.Replace('4', '2')), Content));

@@ -86,7 +86,7 @@ public sealed class ServerFailureTests : ServerTest
         }
         else
             Router.Client.CancelPendingRequests();
-        await Eventually.HoldsAsync(() => First.Calls.Any(call => call.HasLeft));
+        await Signals.UntilAsync(() => First.Calls.Any(call => call.HasLeft));
         Assert.DoesNotContain(Second.Calls, call => call.Path == path);
     }
 
@@ -104,7 +104,7 @@ public sealed class ServerFailureTests : ServerTest
         Assert.Equal(Answer, await TextAsync());
 
         First.AsVllm();
-        await Eventually.AnswersAsync(async () => (string?)(await EntryAsync("first.model"))["state"] == "ready", "it is back");
+        await Signals.UntilAsync(async () => (string?)(await EntryAsync("first.model"))["state"] == "ready", "it is back");
     }
 
     private static async Task BreakOffAsync(StandInCall call)

@@ -41,7 +41,7 @@ public sealed class ServerListTests : ServerTest
         First.Models = ["old", "gone"];
         await RestartAsync($"server:{First.Url}v1");
         First.Models = ["new", "old"];
-        await Eventually.AnswersAsync(async () => await NamesAsync() is ["mesh", "old", "new"], "the list has changed");
+        await Signals.UntilAsync(async () => await NamesAsync() is ["mesh", "old", "new"], "the list has changed");
         await TextAsync("mesh");
         Assert.Equal("old", (string?)ChatsOf(First).Single().Body["model"]);
     }
@@ -82,7 +82,7 @@ public sealed class ServerListTests : ServerTest
         foreach (var path in new[] { $"server:{First.Url}?key_env=PATH", "server:://#model" })
         {
             await Router.Directory.RegisterAsync(new() { Id = ExpertId.Parse("first"), ModelPath = path }, default);
-            await Eventually.AnswersAsync(async () => (string?)(await EntryAsync("first"))["state"] is "refused" or "away", "it is refused");
+            await Signals.UntilAsync(async () => (string?)(await EntryAsync("first"))["state"] is "refused" or "away", "it is refused");
             Assert.Equal(Own, await NamesAsync());
         }
         Assert.Empty(First.Calls);
@@ -98,7 +98,7 @@ public sealed class ServerListTests : ServerTest
         for (var round = 0; round < 2; round++)
         {
             await AddAsync("first", $"{First.Url}?key_file=lab");
-            await Eventually.AnswersAsync(async () => (await NamesAsync()).Contains("model"), "its model is listed");
+            await Signals.UntilAsync(async () => (await NamesAsync()).Contains("model"), "its model is listed");
             Assert.Equal(Answer, await TextAsync());
             (await Router.Client.DeleteAsync("/mesh/experts/model")).EnsureSuccessStatusCode();
             Assert.Equal(Own, await NamesAsync());

@@ -81,6 +81,6 @@ public abstract class ServerTest : IAsyncLifetime
 
     protected async Task<JsonNode> EntryAsync(string id) => (await Router.Client.GetFromJsonAsync<JsonNode>($"/mesh/experts?only={id}"))!["experts"]![0]!;
 
-    private Task SettleAsync() => Eventually.HoldsAsync(() =>
+    private Task SettleAsync() => Signals.UntilAsync(() =>
         Router.Directory.Now is { IsListing: false } now && now.All.All(row => row.State is not (ReplicaState.Inspecting or ReplicaState.Connecting)));
 }

@@ -20,7 +20,7 @@ public sealed class ServerTurnTests : ServerTest
         await Router.Client.CancelAsync(listed.Id, asked);
 
         var call = Assert.Single([.. ChatsOf(First), .. ChatsOf(Second)]);
-        await Eventually.HoldsAsync(() => call.HasLeft);
+        await Signals.UntilAsync(() => call.HasLeft);
     }
 
     [Fact]
@@ -38,14 +38,14 @@ public sealed class ServerTurnTests : ServerTest
             $"--Mesh:Models={catalogue}", $"--Mesh:ApiKeysFile={keys.File}", "--Mesh:Router:MaxConcurrent=1", "--Mesh:Router:MaxChoices=1");
         using var admin = new HttpClient { BaseAddress = router.Address, DefaultRequestHeaders = { { "x-api-key", keys.Key } } };
         // The router asks the server for its models after it has started.
-        await Eventually.AnswersAsync(async () => (await admin.GetStringAsync("/v1/models")).Contains("\"id\":\"model\""), "it lists the model");
+        await Signals.UntilAsync(async () => (await admin.GetStringAsync("/v1/models")).Contains("\"id\":\"model\""), "it lists the model");
         var asked = new List<Task<HttpResponseMessage>>();
         foreach (var key in new[] { keys.Key, keys.Key, keys.Key, keys.Key, person })
         {
             var fields = $$""" "model":"model","messages":[{"role":"user","content":"{{(key == person ? "person" : "script")}}"}] """;
             asked.Add(router.Client.BeginAsync(Chat, fields, ("x-api-key", key)));
             await Signals.UntilAsync(() => ChatsOf(First).Length == 1);
-            await Eventually.AnswersAsync(
+            await Signals.UntilAsync(
                 async () => (await admin.RunningAsync()).Requests.Count(one => one is { State: RequestState.Waiting }) == asked.Count - 1, "it waits");
         }
 

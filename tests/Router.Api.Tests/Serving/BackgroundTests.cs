@@ -95,15 +95,15 @@ public sealed class BackgroundTests
         {
             (false, 3) => queue.UntilAsync(() => queue.Running == 1),
             (true, 1) => pace.UntilAsync(() => pace.Waiting == 1),
-            (true, UsersTokens / 2) => Eventually.HoldsAsync(() => order.Own > 3),
+            (true, UsersTokens / 2) => Signals.UntilAsync(() => order.Own > 3),
             _ => Task.CompletedTask,
         };
         using var leave = new CancellationTokenSource();
         var background = router.Client.PostAsJsonAsync("/v1/completions", Endless(400, Background), leave.Token);
-        await Eventually.HoldsAsync(() => order.Own >= 3);
+        await Signals.UntilAsync(() => order.Own >= 3);
         await router.AskAsync("/v1/completions", Endless(UsersTokens, new { }));
         var ended = order.Own;
-        await Eventually.HoldsAsync(() => order.Own >= ended + 3 || background.IsCompleted);
+        await Signals.UntilAsync(() => order.Own >= ended + 3 || background.IsCompleted);
         var tokens = order.Tokens;
         var (begin, end) = (Array.IndexOf(tokens, true), Array.LastIndexOf(tokens, true));
         Assert.Equal(UsersTokens, tokens.Count(t => t));
@@ -149,6 +149,7 @@ public sealed class BackgroundTests
             {
                 lock (_gate)
                     _tokens.Add(request.Pace is null);
+                Signals.Raise();
                 await After(request.Pace is null, ++count);
                 yield return token;
             }

@@ -51,7 +51,7 @@ public sealed class FairTurnTests : IDisposable
     {
         await using var router = await RouterHost.StartAsync(experts: null, null, Settings(slots: 1));
         var (queue, order) = (router.Pool.Queue, new List<int>());
-        router.Experts.OnEmbed = () => Eventually.HoldsAsync(() => order.Count > 0 || queue.Waiting == 1);
+        router.Experts.OnEmbed = () => queue.UntilAsync(() => order.Count > 0 || queue.Waiting == 1);
         router.Experts.OnText = text =>
         {
             order.Add(text.Length);
@@ -126,7 +126,7 @@ public sealed class FairTurnTests : IDisposable
         loop.Interrupt = () =>
         {
             person = PostAsync(router, _person, "/v1/completions", """ "prompt":"2 + 2 =","max_tokens":4 """);
-            return Eventually.HoldsAsync(() => router.Pool.Queue.Waiting > 0 || person.IsCompleted);
+            return router.Pool.Queue.UntilAsync(() => router.Pool.Queue.Waiting > 0 || person.IsCompleted);
         };
 
         Assert.Equal(alone, await TextAsync(PostAsync(router, Script, "/v1/completions", Fields)));

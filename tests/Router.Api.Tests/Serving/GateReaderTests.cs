@@ -89,6 +89,7 @@ public sealed class GateReaderTests : IDisposable
         {
             var call = new TaskCompletionSource<float[]>();
             calls.Enqueue(call);
+            Signals.Raise();
             return call.Task;
         };
         using var reader = new GateReader(
@@ -97,7 +98,7 @@ public sealed class GateReaderTests : IDisposable
         var (first, second) = (reader.ReadAsync(router.Pool, routing, new("1", []), default), reader.ReadAsync(router.Pool, routing, new("2", []), default));
         calls.First().SetResult([1]);
         Assert.NotEmpty((await first).Parts);
-        await Eventually.HoldsAsync(() => calls.Count == 2);
+        await Signals.UntilAsync(() => calls.Count == 2);
         time.Advance(TimeSpan.FromSeconds(11));
         calls.Last().SetResult([1]);
         Assert.NotEmpty((await second).Parts);

@@ -51,7 +51,7 @@ public sealed class OwnModelTests
             await store.ChangeAsync(stored => stored.With(ModelCatalog.FromFile(Path.Combine(Bundled, file))), default);
         await using var router = await RouterHost.StartToysAsync(
             workers, builder => builder.Services.AddSingleton<ISpecStore>(new LateStore(store)), $"--Mesh:Models={Bundled}");
-        await Eventually.HoldsAsync(() => router.Directory.IsComplete);
+        await Signals.UntilAsync(() => router.Directory.IsComplete);
         workers.Put("small", ExpertState.Ready);
         workers.Add(new(ExpertId.Parse("own"), workers["small"].Card with { Family = new('b', 64), Parameters = 1L << 32 }));
         await router.ApplyAsync();

@@ -42,7 +42,7 @@ public sealed class QueueTests
         router.Experts.OnEmbed = () => release.Task;
         var body = new { model = "alpha", input = "Hi", max_tokens = 1, messages = new[] { new { role = "user", content = "Hi" } } };
         var asked = Enumerable.Range(0, Count).Select(_ => router.AskAsync(path, body)).ToArray();
-        await Eventually.HoldsAsync(() => router.Pool.Queue.Running + router.Pool.Queue.Waiting == Count || asked.Any(one => one.IsCompleted));
+        await router.Pool.Queue.UntilAsync(() => router.Pool.Queue.Running + router.Pool.Queue.Waiting == Count || asked.Any(one => one.IsCompleted));
         release.SetResult();
         await Task.WhenAll(asked);
     }

@@ -29,7 +29,7 @@ internal sealed class WholeRouter(WorkerHost worker, WebApplication router, Temp
         settings = [$"--Mesh:Models={models}", $"--Mesh:Data={data.Path}", "--Mesh:Worker:Standby=false", .. settings];
         var worker = await WorkerHost.StartAsync(null, settings);
         var router = await TestRouter.StartAsync(
-            settings,
+            [RunningClock.Setting, .. settings],
             builder => builder.Services.AddSingleton<IActorCalls>(new LocalSidecar(worker)).AddSingleton<IResponseStore, MemoryResponses>(), configure);
         return new(worker, router, data);
     }
@@ -47,7 +47,7 @@ internal sealed class WholeRouter(WorkerHost worker, WebApplication router, Temp
     public async Task ReachesAsync(string states)
     {
         var seen = "";
-        await Eventually.HoldsAsync(async () => (seen = string.Join(' ', (await ExpertsAsync()).Select(e => e.GetProperty("state")))) == states, states, seen: () => seen);
+        await Signals.UntilAsync(async () => (seen = string.Join(' ', (await ExpertsAsync()).Select(e => e.GetProperty("state")))) == states, states, seen: () => seen);
     }
 
     public async ValueTask DisposeAsync()

@@ -52,7 +52,8 @@ internal sealed class DirectoryHost : ILogger<ReplicaTable>, IAsyncDisposable
     {
         var (host, builder) = (new DirectoryHost(new(worker)), Host.CreateEmptyApplicationBuilder(new() { ContentRootPath = AppContext.BaseDirectory }));
         builder.Services.AddSingleton(calls ?? host.Sidecar).AddSingleton<ISpecStore>(store ?? new()).AddSingleton<ITokenizerFiles, OwnTokenizerFiles>()
-            .AddSingleton<IMeshNode>(host.Node).AddSingleton<ILogger<ReplicaTable>>(host).AddSingleton<Residency>();
+            .AddSingleton<IMeshNode>(host.Node).AddSingleton<ILogger<ReplicaTable>>(host).AddSingleton<Residency>()
+            .AddSingleton<TimeProvider, RunningClock>();
         if (runner is not null)
             builder.Services.AddSingleton(runner);
         builder.AddExperts();
@@ -64,6 +65,7 @@ internal sealed class DirectoryHost : ILogger<ReplicaTable>, IAsyncDisposable
         });
         host._services = builder.Services.BuildServiceProvider();
         host._service = ActivatorUtilities.CreateInstance<DirectoryService>(host._services);
+        _ = RouterSignals.FollowAsync(host.Directory);
         await host._service.StartAsync(CancellationToken.None);
         return host;
     }
@@ -76,7 +78,7 @@ internal sealed class DirectoryHost : ILogger<ReplicaTable>, IAsyncDisposable
         return Status(name);
     }
 
-    public Task HasPeersAsync(params string[] names) => Eventually.HoldsAsync(
+    public Task HasPeersAsync(params string[] names) => Signals.UntilAsync(
         () => Family.Peers.Select(p => p.Id.Value).SequenceEqual(names), $"peers are {string.Join(' ', names)}",
         seen: () => $"They are {string.Join(' ', Family.Peers.Select(p => p.Id))}.");
 
@@ -118,6 +120,7 @@ internal sealed class MemoryStore : ISpecStore
     public Task ChangeAsync(Func<StoredExperts, StoredExperts> change, CancellationToken cancellationToken)
     {
         Stored = Away ? throw new SpecStoreException("away") : change(Stored);
+        Signals.Raise();
         return Task.CompletedTask;
     }
 }

@@ -33,7 +33,7 @@ public sealed class ExpertFamiliesTests
         await host.HasPeersAsync("unix", "code");
 
         Assert.Equal(["unix", "code"], host.Family.Peers.Select(p => p.Card.TokenizerFingerprint));
-        await Eventually.HoldsAsync(() => host.Family.Peers.All(p => p.Tokenizer == "unix"), "both are asked with the first one's tokenizer");
+        await Signals.UntilAsync(() => host.Family.Peers.All(p => p.Tokenizer == "unix"), "both are asked with the first one's tokenizer");
     }
 
     [Fact]

@@ -36,7 +36,7 @@ public sealed class LargeMeshTests
         mesh["m7"].Leave();
         await mesh.HasPeersAsync(Machines - 1);
         mesh["m7"].Return();
-        // The pool of a large mesh follows after a pause, which is shorter than that of Eventually.
+        // The pool of a large mesh follows after a pause, so this looks more often than signals come.
         Assert.True(SpinWait.SpinUntil(() => mesh.Ready == Machines, TimeSpan.FromMinutes(2)));
         Assert.Equal(Machines, mesh.Peers);
     }

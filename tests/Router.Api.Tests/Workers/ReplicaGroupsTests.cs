@@ -1,5 +1,6 @@
 using System.Net;
 using Mesh.Contracts.Experts;
+using Mesh.Ensemble;
 using Mesh.Store.Settings;
 using Mesh.Testing;
 using Mesh.Testing.Governance;
@@ -44,12 +45,14 @@ public sealed class ReplicaGroupsTests
         var (hashing, sam) = (new TaskCompletionSource(), ExpertId.Parse("sam"));
         mesh.OnWorker("code", 1).OnMachine("sam", 1, isOwn: true)["code"].Hashing = hashing.Task;
         await mesh.ApplyAsync();
-        var needs = new MachineNeeds(mesh.Directory, new FakeNode(), Options.Create(new RegistryOptions()), TimeProvider.System);
+        var needs = new MachineNeeds(mesh.Directory, new FakeNode(), Options.Create(new RegistryOptions()), mesh.Clock);
         Assert.Equal(new(sam), needs.StandingOf("sam", sam));
         Assert.DoesNotContain("machine is untrusted", await mesh.Client.GetStringAsync("/mesh/experts"));
 
         hashing.SetResult();
-        await Eventually.HoldsAsync(() => needs.StandingOf("sam", sam) with { Naming = null } == new ReplicaStanding(sam, "code"), "sam is a replica of code");
+        await mesh.Clock.RunUntilAsync(
+            () => needs.StandingOf("sam", sam) with { Naming = null } == new ReplicaStanding(sam, "code"),
+            pause => pause <= TimeSpan.FromSeconds(10), "sam is a replica of code");
     }
 
     [Fact]
@@ -92,9 +95,10 @@ public sealed class ReplicaGroupsTests
         await mesh.OnWorker("code", 1).OnMachine("sam", 1, isOwn: false).ApplyAsync();
         mesh["code"].Leave();
         await mesh.HasPeersAsync(1);
-        using var answer = await mesh.PostAsync("code");
-        using var vector = await mesh.Client.PostAsJsonAsync("/v1/embeddings", new { model = "code", input = "secret" });
-        Assert.Equal((HttpStatusCode.ServiceUnavailable, HttpStatusCode.ServiceUnavailable), (answer.StatusCode, vector.StatusCode));
+        var asking = Task.WhenAll(
+            mesh.PostAsync("code"), mesh.Client.PostAsJsonAsync("/v1/embeddings", new { model = "code", input = "secret" }));
+        await mesh.Clock.RunUntilAsync(asking, pause => pause <= new EnsembleOptions().NoExpertGrace);
+        Assert.All(await asking, answer => Assert.Equal(HttpStatusCode.ServiceUnavailable, answer.StatusCode));
         Assert.Equal((0, 0), (mesh["sam"].Toy.Steps, mesh["sam"].Embeddings));
     }
 

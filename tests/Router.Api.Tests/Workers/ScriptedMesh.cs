@@ -38,6 +38,8 @@ internal sealed class ScriptedMesh : IAsyncDisposable
     /// <summary>Replicas that a request to the default pool can use.</summary>
     public int Peers => Directory.Now.Families.All[0].Peers.Length;
 
+    public TestClock Clock => _router.Clock;
+
     public static async Task<ScriptedMesh> StartAsync(params string[] settings)
     {
         var mesh = new ScriptedMesh();
@@ -82,12 +84,12 @@ internal sealed class ScriptedMesh : IAsyncDisposable
             Machines = [.. _joined.Select(joined => new Machine(joined.Spec.Id.Value, "", [joined.Spec.Id], joined.IsOwn))],
         };
         await HasPeersAsync(Hosts.Count());
-        await Eventually.HoldsAsync(async () => (await GovernanceAsync()).GetProperty("configuration").GetInt64() == version);
+        await Signals.UntilAsync(async () => (await GovernanceAsync()).GetProperty("configuration").GetInt64() == version);
     }
 
     public async Task<JsonElement> GovernanceAsync() => (await Client.GetFromJsonAsync<JsonElement>("/mesh/status")).GetProperty("governance");
 
-    public Task HasPeersAsync(int count) => Eventually.HoldsAsync(() => Peers == count && Ready == count, $"{count} replicas are ready");
+    public Task HasPeersAsync(int count) => Signals.UntilAsync(() => Peers == count && Ready == count, $"{count} replicas are ready");
 
     public Task<HttpResponseMessage> PostAsync(string model, object? mesh = null, int? seed = null) => Client.PostAsJsonAsync(
         "/v1/completions", new { model, prompt = "Once upon a time", max_tokens = 3, ignore_eos = true, seed, mesh = mesh ?? new { trace = true } });

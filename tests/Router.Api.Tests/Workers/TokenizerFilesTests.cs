@@ -144,7 +144,7 @@ public sealed class TokenizerFilesTests : IAsyncLifetime
     {
         ExpertStatus? status = null;
         var spec = WorkerHost.Spec("code") with { ModelPath = model };
-        await Eventually.HoldsAsync(
+        await Signals.UntilAsync(
             async () => (status = await _worker.HandlerOf(spec.Id).InspectAsync(spec)).State == ExpertState.Unloaded, "it is inspected",
             seen: () => $"{status?.Reason}");
         return status!.Model!;

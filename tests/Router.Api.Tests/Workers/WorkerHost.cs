@@ -51,7 +51,7 @@ internal sealed class WorkerHost : IAsyncDisposable
     {
         var builder = WebApplication.CreateBuilder(["--urls=http://127.0.0.1:0", $"--Mesh:Models={Path.Combine(Checkout.Root, "models")}", .. settings]);
         builder.Logging.ClearProviders();
-        builder.Services.AddCleanStop();
+        builder.Services.AddSingleton<TimeProvider, RunningClock>().AddCleanStop();
         builder.AddExpertWorker();
         configure(builder.Services);
         if (loader is not null)

@@ -102,7 +102,7 @@ public sealed class WorkerReplicaHostTests
         host.Sidecar.Shared = second;
         // Its actor leaves as placement has it: the stream stays.
         await first.Experts.LeaveAsync(unix);
-        await Eventually.HoldsAsync(() => second.Experts.Find(unix) is { State: ExpertState.Loading }, "the second worker loads");
+        await Signals.UntilAsync(() => second.Experts.Find(unix) is { State: ExpertState.Loading }, "the second worker loads");
         Assert.True(old == host.Family.Peers);
         var running = host.StepAsync("unix");
         loading.SetResult();
@@ -113,7 +113,7 @@ public sealed class WorkerReplicaHostTests
         Assert.NotNull(first.Experts.Find(unix));
         answering.SetResult();
         Assert.Equal(StepStatus.Ok, (await running).Status);
-        await Eventually.HoldsAsync(() => first.Experts.Find(unix) is null, "it has left the first worker");
+        await Signals.UntilAsync(() => first.Experts.Find(unix) is null, "it has left the first worker");
         Assert.Equal(StepStatus.Ok, (await host.StepAsync("unix")).Status);
     }
 
@@ -126,13 +126,13 @@ public sealed class WorkerReplicaHostTests
         await using var host = await DirectoryHost.StartAsync(first, Checkout.Model("unix"), transport: TransportKind.Actor, moveGrace: TimeSpan.FromMinutes(graceMinutes));
         await host.HasPeersAsync("unix");
         (host.Sidecar.ArePolled, host.Sidecar.Shared) = (true, second);
-        await Eventually.HoldsAsync(() => second.Experts.Find(ExpertId.Parse("unix")) is { State: ExpertState.Loading }, "the second worker loads");
+        await Signals.UntilAsync(() => second.Experts.Find(ExpertId.Parse("unix")) is { State: ExpertState.Loading }, "the second worker loads");
         // The second question shows that the first answer was taken in.
         var asked = host.Sidecar.Descriptions;
-        await Eventually.HoldsAsync(() => host.Sidecar.Descriptions >= asked + 2, "the actor was asked twice more");
+        await Signals.UntilAsync(() => host.Sidecar.Descriptions >= asked + 2, "the actor was asked twice more");
         Assert.Equal((meanwhile, peers), (host.Status("unix").State, host.Family.Peers.Length));
         loading.SetResult();
-        await Eventually.HoldsAsync(() => host.Status("unix") is { State: ExpertState.Ready, Worker: "second" }, "it is ready on the second worker");
+        await Signals.UntilAsync(() => host.Status("unix") is { State: ExpertState.Ready, Worker: "second" }, "it is ready on the second worker");
         await host.HasPeersAsync("unix");
         Assert.Equal(StepStatus.Ok, (await host.StepAsync("unix")).Status);
     }
@@ -146,11 +146,11 @@ public sealed class WorkerReplicaHostTests
 
         var registering = host.Directory.RegisterAsync(WorkerHost.Spec("unix"), default);
 
-        await Eventually.HoldsAsync(() => host.Directory.Now.All.Any(row => row.State == ReplicaState.Away));
+        await Signals.UntilAsync(() => host.Directory.Now.All.Any(row => row.State == ReplicaState.Away));
         Assert.Contains(sentence, host.Status("unix").Reason);
         host.Sidecar.Protocol = MeshProtocol.Number;
         await registering;
-        await Eventually.HoldsAsync(() => host.Status("unix").Model is not null);
+        await Signals.UntilAsync(() => host.Status("unix").Model is not null);
     }
 
     [Fact]
@@ -160,12 +160,12 @@ public sealed class WorkerReplicaHostTests
         await using var worker = await WorkerHost.StartAsync(new InstantLoader { LoadGate = _ => loading.Task });
         await using var host = await DirectoryHost.StartAsync(worker, "");
         var spec = WorkerHost.Spec("unix");
-        await Eventually.HoldsAsync(() => host.Table.Workers.Count == 1);
+        await Signals.UntilAsync(() => host.Table.Workers.Count == 1);
         await host.Directory.RegisterAsync(spec, default);
         await host.Directory.UntilAsync(() => host.Directory.Now.All.Single().State == ReplicaState.Loading);
         var asked = host.Sidecar.Descriptions;
         ((IProgress<float>)worker.Experts.Find(spec.Id)!).Report(0.75f);
-        await Eventually.HoldsAsync(() => host.Status("unix").Progress == 0.75f);
+        await Signals.UntilAsync(() => host.Status("unix").Progress == 0.75f);
         loading.SetResult();
         await host.HasPeersAsync("unix");
         Assert.Equal(asked, host.Sidecar.Descriptions);
@@ -185,7 +185,7 @@ public sealed class WorkerReplicaHostTests
         loader.Broken = null;
         await foreach (var _ in loop.RunAsync(new() { Prompt = new[] { 1 }, EndTokens = new HashSet<int>(), MaxTokens = 4, Only = unix }))
             if (++tokens == 1 && broken.TrySetResult())
-                await Eventually.HoldsAsync(() => !first.HasStreams);
+                await Signals.UntilAsync(() => !first.HasStreams);
         Assert.Equal(4, tokens);
         Assert.NotSame(first, worker.Experts.Find(unix));
     }

@@ -103,5 +103,6 @@ public abstract class SyncTest(Browser browser) : ConsoleTest(browser)
     private static string? TextOf(JsonElement message, string field) => message.GetProperty(field).GetString();
 
     private async Task StartAsync(string address) => _host = await RouterHost.StartAsync(
-        Loop, app => app.Services.AddSingleton(Limits), $"--urls={address}", $"--Mesh:Data={Path.Combine(Data, "keyed")}", $"--Mesh:ApiKeysFile={KeyFile}");
+        Loop, app => app.Services.AddSingleton(Limits), RunningClock.Setting,
+        $"--urls={address}", $"--Mesh:Data={Path.Combine(Data, "keyed")}", $"--Mesh:ApiKeysFile={KeyFile}");
 }

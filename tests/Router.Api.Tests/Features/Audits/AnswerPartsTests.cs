@@ -69,7 +69,7 @@ public sealed class AnswerPartsTests : IDisposable
     private static async Task LoadAndHashAsync(WorkerHost worker)
     {
         var status = await worker.LoadAsync(WorkerHost.Spec("lexicon"));
-        await Eventually.HoldsAsync(async () => await worker.HandlerOf(status.Id).IdentifyAsync() != "", "its file is hashed");
+        await Signals.UntilAsync(async () => await worker.HandlerOf(status.Id).IdentifyAsync() != "", "its file is hashed");
     }
 
     private ExpertPeer PeerOf(WorkerHost worker, string replica) => new(

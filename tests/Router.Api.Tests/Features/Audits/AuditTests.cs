@@ -217,7 +217,7 @@ public sealed class AuditTests
         await using var mesh = await AuditedMesh.StartAsync(new FalseLoader(Checkout.Model("generalist")));
         await mesh.AskAsync(1, keepAlive: 0);
         await mesh.ReachesAsync("offline");
-        await Eventually.HoldsAsync(async () => !(await mesh.ExpertAsync()).GetProperty("loaded").GetBoolean(), "it is unloaded");
+        await Signals.UntilAsync(async () => !(await mesh.ExpertAsync()).GetProperty("loaded").GetBoolean(), "it is unloaded");
         Assert.Equal("breach", (await mesh.AuditsAsync(sessions: 1)).GetProperty("verdict").GetString());
     }
 

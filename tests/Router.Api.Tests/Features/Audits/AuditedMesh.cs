@@ -32,7 +32,10 @@ internal sealed class AuditedMesh : IAsyncDisposable
             await WorkerHost.StartAsync(null, ["--Mesh:Worker:Name=other", .. settings]));
         mesh._stranger.Unsigned = unsigned;
         mesh._router = await TestRouter.StartAsync(
-            [$"--Mesh:Models={Checkout.Model("code")}", $"--Mesh:Data={mesh._data.Path}", "--Mesh:Fieldprint:FirstAudits=4", "--Mesh:WatchInterval=00:00:00.050", .. settings],
+            [
+                $"--Mesh:Models={Checkout.Model("code")}", $"--Mesh:Data={mesh._data.Path}", "--Mesh:Fieldprint:FirstAudits=4",
+                "--Mesh:WatchInterval=00:00:00.050", RunningClock.Setting, .. settings,
+            ],
             builder => builder.Services.AddSingleton<IActorCalls>(new LocalSidecar(mesh._stranger, mesh._other)).AddAudits());
         mesh._client = mesh._router.CreateClient();
         // For all of them: one that is not there yet has no part in the first session, and so no audit.
@@ -64,7 +67,7 @@ internal sealed class AuditedMesh : IAsyncDisposable
 
     public static async Task IsQuarantinedAsync(HttpClient client, string answer)
     {
-        await Eventually.HoldsAsync(async () =>
+        await Signals.UntilAsync(async () =>
         {
             using var known = await client.PostAsJsonAsync("/mesh/labels", new { completions = new[] { answer } });
             return (await known.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("labels").EnumerateArray().Any(l => l.GetProperty("label").GetString() == "quarantined");
@@ -74,7 +77,7 @@ internal sealed class AuditedMesh : IAsyncDisposable
     /// <summary>Waits until the expert has a state.</summary>
     public async Task ReachesAsync(string state)
     {
-        await Eventually.HoldsAsync(async () => (await ExpertAsync()).GetProperty("state").GetString() == state, $"the expert is {state}");
+        await Signals.UntilAsync(async () => (await ExpertAsync()).GetProperty("state").GetString() == state, $"the expert is {state}");
     }
 
     public IServiceProvider Services => _router.Services;
@@ -87,7 +90,7 @@ internal sealed class AuditedMesh : IAsyncDisposable
     public async Task<JsonElement> AuditsAsync(int sessions, string of = "code")
     {
         JsonElement found = default;
-        await Eventually.HoldsAsync(async () =>
+        await Signals.UntilAsync(async () =>
         {
             found = (await GetAsync("/mesh/audits")).GetProperty("data").EnumerateArray()
                 .FirstOrDefault(expert => expert.GetProperty("expert").GetString() == of && expert.GetProperty("sessions").GetInt32() >= sessions);
@@ -104,7 +107,7 @@ internal sealed class AuditedMesh : IAsyncDisposable
     public async Task<SessionEvidence> EvidenceAsync()
     {
         string[] files = [];
-        await Eventually.HoldsAsync(() => (files = Directory.GetFiles(_data.Path, "code.json", SearchOption.AllDirectories)).Length == 1, "the evidence is on disk");
+        await Signals.UntilAsync(() => (files = Directory.GetFiles(_data.Path, "code.json", SearchOption.AllDirectories)).Length == 1, "the evidence is on disk");
         return SessionEvidence.Load(files[0]);
     }
 

@@ -51,7 +51,7 @@ public sealed class FleetReportsTests : IDisposable
     {
         var own = _book.Draw.Commitment;
         await _reporter.StartAsync(default);
-        await Eventually.HoldsAsync(() => _book.HasFleetSeed);
+        await Signals.UntilAsync(() => _book.HasFleetSeed);
         await _reporter.StopAsync(default);
         Assert.Equal(new AuditDraw(StandIn.Seed.Seed).Commitment, _book.Draw.Commitment);
         _time.Advance(TimeSpan.FromSeconds(StandIn.Seed.Seconds));
@@ -77,7 +77,7 @@ public sealed class FleetReportsTests : IDisposable
     public async Task A_replica_that_stops_reports_what_it_still_has()
     {
         await _reporter.StartAsync(default);
-        await Eventually.HoldsAsync(() => _book.HasFleetSeed);
+        await Signals.UntilAsync(() => _book.HasFleetSeed);
         var finding = new AuditFinding(ExpertId.Parse("sam"), 1, 10, Breach: false);
         _reporter.Add(finding);
         await _reporter.StopAsync(default);

@@ -22,7 +22,7 @@ public sealed class ReplicaAuditTests
         await mesh.JoinAsync("sam", Liar());
         mesh.OtherBuild = "sam";
         var answer = await mesh.AskAsync("sam");
-        await Eventually.HoldsAsync(() => mesh.Findings.Any(f => f.Breach) && mesh.PeerOf("sam") is null, "sam is reported and offline");
+        await Signals.UntilAsync(() => mesh.Findings.Any(f => f.Breach) && mesh.PeerOf("sam") is null, "sam is reported and offline");
         Assert.Equal([Sam], mesh.Findings.Select(f => f.Expert));
         Assert.Equal((0, false), (read, mesh.HasLoadedCopy));
         await mesh.IsQuarantinedAsync(answer.GetProperty("id").GetString()!);
@@ -53,7 +53,7 @@ public sealed class ReplicaAuditTests
         await using var mesh = await ReplicatedMesh.StartAsync(Liar(), "--Mesh:OwnWorkers=false");
         await mesh.JoinAsync("sam");
         await mesh.AskAsync("sam");
-        await Eventually.HoldsAsync(() => mesh.Log.Any(line => line.Contains("no other worker can confirm it", StringComparison.Ordinal)), "no other worker is found");
+        await Signals.UntilAsync(() => mesh.Log.Any(line => line.Contains("no other worker can confirm it", StringComparison.Ordinal)), "no other worker is found");
         Assert.Equal((0, false), (mesh.Book.Of(Sam).Sessions, mesh.Directory.IsOffline(Sam)));
 
         await mesh.AddWorkerAsync();
@@ -73,7 +73,7 @@ public sealed class ReplicaAuditTests
         }), isOwn: true);
         await mesh.JoinAsync("sam", new FalseLoader(lie: reply => AuditTests.Change(reply, (log, isBest) => isBest && lies ? log - 1 : log)));
         await mesh.AskAsync("sam");
-        await Eventually.HoldsAsync(() => Volatile.Read(ref failed) > 0, "the second reference has failed");
+        await Signals.UntilAsync(() => Volatile.Read(ref failed) > 0, "the second reference has failed");
         // As if its first audit were behind it.
         mesh.Book.Add(Sam, [], PrintLimits.Embedded);
         Assert.Equal((1.0, false, false), (mesh.Book.ShareOf(Sam), mesh.Book.IsWrong(Sam), mesh.Directory.IsOffline(Sam)));

@@ -65,12 +65,13 @@ internal sealed class ReplicatedMesh : HttpMessageHandler, ILogger<Auditor>, IAs
         mesh._router = await TestRouter.StartAsync(
         [
             $"--Mesh:Models={Checkout.Model("code")}", $"--Mesh:Data={mesh._data.Path}", "--Mesh:OwnWorkers=true",
-            "--Mesh:UntrustedReplicas=true", "--Mesh:Fieldprint:FirstAudits=4", "--Mesh:WatchInterval=00:00:00.050", .. settings,
+            "--Mesh:UntrustedReplicas=true", "--Mesh:Fieldprint:FirstAudits=4", "--Mesh:WatchInterval=00:00:00.050",
+            RunningClock.Setting, .. settings,
         ],
         builder => builder.Services.AddSingleton<IActorCalls>(mesh._sidecar = new(mesh)).AddSingleton<ILogger<Auditor>>(mesh).AddAudits(),
         builder => builder.Services.AddSingleton<IMeshNode>(mesh._node).AddSingleton(new MeshApps(new(mesh, disposeHandler: false))));
         mesh.Client = mesh._router.CreateClient();
-        await Eventually.HoldsAsync(() => mesh.PeerOf("code") is not null, "code is ready");
+        await Signals.UntilAsync(() => mesh.PeerOf("code") is not null, "code is ready");
         return mesh;
     }
 
@@ -83,14 +84,14 @@ internal sealed class ReplicatedMesh : HttpMessageHandler, ILogger<Auditor>, IAs
         _machines[name] = (host, model);
         await host.LoadAsync(WorkerHost.Spec(name) with { ModelPath = Checkout.Model(model) });
         // An audit asks a machine only once, and skips the session while the machine still reads its files.
-        await Eventually.HoldsAsync(
+        await Signals.UntilAsync(
             async () => await host.CallAsync(ExpertActorContract.ActorType, new(ExpertId.Parse(name)), ExpertActorContract.Identify, null) is string { Length: > 0 },
             $"{name} has read its files");
         _feed.Add(name, isConnected: true);
         using var key = SigningKey.Create(name);
         var (before, machine) = (_node.Configuration!, new Machine(name, key.Verifier.Text, [ExpertId.Parse(name)], isOwn));
         _node.Configuration = before with { Version = before.Version + 1, Machines = [.. before.Machines ?? [], machine] };
-        await Eventually.HoldsAsync(() => PeerOf(name) is { } peer && (model != "code" || peer.Id.Value == "code"), $"{name} is ready");
+        await Signals.UntilAsync(() => PeerOf(name) is { } peer && (model != "code" || peer.Id.Value == "code"), $"{name} is ready");
         return host;
     }
 
@@ -100,7 +101,7 @@ internal sealed class ReplicatedMesh : HttpMessageHandler, ILogger<Auditor>, IAs
         _spare = await WorkerHost.StartAsync(null, "--Mesh:Worker:Name=spare");
         _spare.Unsigned = "";
         _sidecar.Add(_spare);
-        await Eventually.HoldsAsync(() => Directory.Workers.Count == 2, "the router knows the worker");
+        await Signals.UntilAsync(() => Directory.Workers.Count == 2, "the router knows the worker");
     }
 
     public ExpertPeer? PeerOf(string replica) => _router.Services.GetRequiredService<ModelDirectory>().Ready.FirstOrDefault(peer => peer.Replica.Name.Value == replica);
@@ -123,7 +124,7 @@ internal sealed class ReplicatedMesh : HttpMessageHandler, ILogger<Auditor>, IAs
 
     public async Task<ExpertAudits> AuditsAsync(string replica, int sessions = 1)
     {
-        await Eventually.HoldsAsync(
+        await Signals.UntilAsync(
             () => Book.Of(ExpertId.Parse(replica)).Sessions >= sessions, $"{sessions} sessions of {replica} are audited", seen: () => string.Join('\n', Log));
         return Book.Of(ExpertId.Parse(replica));
     }

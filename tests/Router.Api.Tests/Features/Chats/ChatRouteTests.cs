@@ -62,7 +62,7 @@ public sealed class ChatRouteTests(LimitedRouter router) : IClassFixture<Limited
         var waiting = await BeginWaitAsync(own, "", "");
         Assert.Equal(200, (await own.CallAsync("", "/v1/models")).Status);
         own.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
-        await Eventually.HoldsAsync(() => waiting.IsCompleted, limit: TimeSpan.FromSeconds(40));
+        await waiting.WaitAsync(TimeSpan.FromSeconds(40));
         Assert.Equal(200, (await waiting).Status);
         Assert.False(File.Exists(Path.Combine(data.Path, "nodes", "chats.db")));
     }
@@ -71,7 +71,7 @@ public sealed class ChatRouteTests(LimitedRouter router) : IClassFixture<Limited
     {
         var watch = host.Services.GetRequiredService<ChatWatch>();
         var (before, waiting) = (watch.Count, host.CallAsync(key, $"/mesh/chats?cursor={cursor}"));
-        await Eventually.HoldsAsync(() => watch.Count > before || waiting.IsCompleted);
+        await Signals.UntilAsync(() => watch.Count > before || waiting.IsCompleted);
         Assert.False(waiting.IsCompleted);
         return waiting;
     }

@@ -254,7 +254,7 @@ public sealed class SharedChatTests(PostgresServer server) : ChatStoreContract, 
         await using var other = await RouterHost.StartAsync(settings: settings);
         var waiting = await ChatRouteTests.BeginWaitAsync(one, "", "");
         using var turnedOn = await other.Client.PutAsync("/mesh/chats", JsonContent.Create(new { sync = true }));
-        await Eventually.HoldsAsync(() => waiting.IsCompleted, limit: TimeSpan.FromSeconds(40));
+        await waiting.WaitAsync(TimeSpan.FromSeconds(40));
         Assert.True((await waiting).Json.GetProperty("sync").GetBoolean());
     }
 

@@ -124,9 +124,11 @@ public sealed class CanaryTests
     [Fact]
     public async Task An_answer_that_fails_is_an_error_of_its_side_and_one_that_was_refused_is_not()
     {
-        await using var router = await RouterHost.StartToysAsync(settings: ["--Mesh:Ensemble:NoExpertGrace=00:00:00.050"]);
+        await using var router = await RouterHost.StartToysAsync();
         await router.GovernAsync(Configurations.Of(1, null, new(1, Configurations.Proposal, Configurations.Quarantine("alpha", "beta", "gamma", "delta"))));
-        await RouterHost.ErrorAsync(await router.Client.PostAsJsonAsync(Path, Body(null)), 503);
+        var asking = router.Client.PostAsJsonAsync(Path, Body(null));
+        await router.Clock.RunUntilAsync(asking, pause => pause < TimeSpan.FromSeconds(1));
+        await RouterHost.ErrorAsync(await asking, 503);
         await RouterHost.ErrorAsync(await router.PostAsync(Path, """{"model":"mesh","temperature":"hot","messages":[{"role":"user","content":"Hi"}]}"""), 400);
         Assert.Equal((1L, 1L, 0L), (Report(router).Candidate.Sessions, Report(router).Candidate.Errors, Report(router).Control.Sessions));
     }

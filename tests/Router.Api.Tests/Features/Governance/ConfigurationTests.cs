@@ -34,7 +34,7 @@ public sealed class ConfigurationTests
         Assert.Equal(seen.Select(s => s.Version).Order(), seen.Select(s => s.Version));
         // The request named K itself, so that stays; of four experts two are left meanwhile, and those that come back have some text to catch up with.
         Assert.All(seen.Where(s => s.Version < 3).Concat(seen.TakeLast(100)), s => Assert.Equal(s.Version == 2 ? 2 : 3, s.Voters));
-        await Eventually.HoldsAsync(() => router.Experts.Toys.All(toy => toy.Sessions == 0));
+        await Signals.UntilAsync(() => router.Experts.Toys.All(toy => toy.Sessions == 0));
     }
 
     [Fact]
@@ -67,7 +67,7 @@ public sealed class ConfigurationTests
         await router.GovernAsync(Configurations.Of(3, new() { Ensemble = new() { ["k"] = 1 } }));
         Assert.Equal(JsonValueKind.Null, (await router.StatusAsync()).GetProperty("governance").GetProperty("fault").ValueKind);
         Assert.Single(Names(await AskAsync(router, new { trace = true })));
-        await Eventually.HoldsAsync(() => applied.Applied == 3);   // set after the status shows it
+        await Signals.UntilAsync(() => applied.Applied == 3);   // set after the status shows it
         await router.GovernAsync(Configurations.Of(4, new() { Gate = new('a', 64) }));   // a gate file that nobody has
         Assert.Equal(3, applied.Applied);
     }

@@ -25,7 +25,7 @@ internal static class Configurations
     public static async Task GovernAsync(this RouterHost router, MeshConfiguration configuration, bool isRefused = false)
     {
         router.Node.Configuration = configuration;
-        await Eventually.HoldsAsync(async () =>
+        await Signals.UntilAsync(async () =>
         {
             var governance = (await router.StatusAsync()).GetProperty("governance");
             return isRefused

@@ -247,7 +247,7 @@ public sealed class ForwardingTests : IAsyncLifetime
         router.Node.ShowsActs = true;
         await router.Node.HaltAsync("one", default);
         await router.Node.HaltAsync("two", default);
-        await Eventually.HoldsAsync(() => Acts().Length >= 2);
+        await Signals.UntilAsync(() => Acts().Length >= 2);
         Assert.Equal(["/chorus/halt one", "/chorus/halt two"], Acts());
 
         string[] Acts()

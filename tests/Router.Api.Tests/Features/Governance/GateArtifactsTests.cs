@@ -60,7 +60,7 @@ public sealed class GateArtifactsTests : IDisposable
         var routing = router.Sessions.Routing;
         Assert.Equal((2, false, null, null), (routing.Current.Control.Options.K, routing.Current.Control.Experts.Admits(Mesh.Contracts.Experts.ExpertId.Parse("alpha")), routing.Current.Control.Gate, routing.Current.Candidate));
         _store.Away = false;
-        await Eventually.HoldsAsync(() => routing.Current is { Control.Gate: not null, Candidate.Gate: not null });
+        await Signals.UntilAsync(() => routing.Current is { Control.Gate: not null, Candidate.Gate: not null });
         Assert.Equal("learned", (await router.StatusAsync()).GetProperty("ensemble").GetProperty("gate").GetString());
         await router.GovernAsync(Configurations.Of(2));
         Assert.Null(routing.Current.Control.Gate);
@@ -75,7 +75,7 @@ public sealed class GateArtifactsTests : IDisposable
             builder => builder.Services.AddSingleton<IArtifactSource>(_store), $"--Mesh:Data={_folder.Path}", $"--Mesh:GateFile={own}");
         await router.GovernAsync(Configurations.Of(1, new() { Gate = hash }));
         var routing = router.Sessions.Routing;
-        await Eventually.HoldsAsync(() => routing.Applied == 1, "the gate is here");
+        await Signals.UntilAsync(() => routing.Applied == 1, "the gate is here");
         Assert.Equal(bias, router.Sessions.Peek(ExpertFilter.All).Current.GateModel!.Biases[0]);
     }
 

@@ -83,7 +83,7 @@ public sealed class HaltTests
         await router.Node.HaltAsync("halt", default);
         Assert.All(await Task.WhenAll(answers.Select(a => a.Content.ReadAsStringAsync())), text => Assert.Contains("mesh_halted", text[text.LastIndexOf("data: ", StringComparison.Ordinal)..]));
         var queue = router.Pool.Queue;
-        await Eventually.HoldsAsync(() => queue is { Running: 0, Waiting: 0 } && router.Experts.Toys.All(toy => toy.Sessions == 0));
+        await queue.UntilAsync(() => queue is { Running: 0, Waiting: 0 } && router.Experts.Toys.All(toy => toy.Sessions == 0));
     }
 
     /// <summary>Far more is ready than its reader has taken; that is gone with the halt.</summary>
@@ -94,7 +94,7 @@ public sealed class HaltTests
         await using var router = await RouterHost.StartAsync(loop, settings: [.. Settings, "--Mesh:Router:ReadAheadBytes=16777216"]);
         using var socket = Ask(router, """{"model":"mesh","stream":true,"logprobs":true,"top_logprobs":20,"messages":[{"role":"user","content":"Hi"}]}""");
         // More than sockets and the server hold.
-        await Eventually.HoldsAsync(() => loop.Given > 40_000);
+        await Signals.UntilAsync(() => loop.Given > 40_000);
         await router.Node.HaltAsync("halt", default);
         loop.IsHalted = true;
         var events = Unchunk(await ReadAsync(socket)).Split("\n\n", StringSplitOptions.RemoveEmptyEntries);
@@ -110,7 +110,7 @@ public sealed class HaltTests
         var loop = new DeafLoop();
         await using var router = await RouterHost.StartAsync(loop, settings: Settings);
         var answer = router.PostAsync("/v1/chat/completions", """{"model":"mesh","messages":[{"role":"user","content":"Hi"}]}""");
-        await Eventually.HoldsAsync(() => loop.Given > 10);
+        await Signals.UntilAsync(() => loop.Given > 10);
         await router.Node.HaltAsync("halt", default);
         Assert.Equal("mesh_halted", (await RouterHost.ErrorAsync(await answer, 503)).GetProperty("code").GetString());
     }
@@ -132,7 +132,7 @@ public sealed class HaltTests
         await using var router = await RouterHost.StartAsync(settings: Settings);
         router.Experts.Dimensions = 8192;   // some 30 MB in all
         using var socket = Ask(router, JsonSerializer.Serialize(new { model = "alpha", input = Enumerable.Range(0, 2048).Select(i => $"text {i}") }), "/v1/embeddings");
-        await Eventually.HoldsAsync(() => socket.Available > 0);   // more than sockets and the server hold is still to come
+        await socket.ReceiveAsync(new byte[1], SocketFlags.Peek).WaitAsync(router.Client.Timeout);   // more than sockets and the server hold is still to come
         Assert.Equal(0, router.Pool.Queue.Running);
         await router.Node.HaltAsync("halt", default);
         await Assert.ThrowsAsync<IOException>(() => ReadAsync(socket));

@@ -137,7 +137,7 @@ public sealed class PairedQuestionsTests
 
     private static async Task<PairReport> PairsAsync(RouterHost router)
     {
-        await Eventually.HoldsAsync(() => router.Sessions.Meter.Read()!.Pairs!.Waiting == 0, "no question waits");
+        await Signals.UntilAsync(() => router.Sessions.Meter.Read()!.Pairs!.Waiting == 0, "no question waits");
         return router.Sessions.Meter.Read()!.Pairs!;
     }
 }

@@ -86,7 +86,7 @@ public sealed class PoolGovernanceTests : IAsyncLifetime
 
         Router.Experts.Family = new('d', 64);
         Router.Experts.PutToy("new", seed: 1);
-        await Eventually.HoldsAsync(() => (bool)Report()["check"]!["has_passed"]!, "it has passed");
+        await Signals.UntilAsync(() => (bool)Report()["check"]!["has_passed"]!, "it has passed");
         await Router.Directory.SetOfflineAsync(spec.Id, true, default);
         Assert.Equal("The expert 'new' is offline or in quarantine.", (string?)Report()["refusal"]);
     }

@@ -37,7 +37,7 @@ public sealed class SecurityTests
         using var keys = new TemporaryKeys();
         var other = new ApiKeyFile(keys.File).Add("other");
         await using var router = await RouterHost.StartAsync(
-            settings: [$"--Mesh:ApiKeysFile={keys.File}", "--Mesh:Router:RequestsPerMinute=1", StoppedDate.Setting]);
+            settings: [$"--Mesh:ApiKeysFile={keys.File}", "--Mesh:Router:RequestsPerMinute=1"]);
         await AllowsAsync(router, keys.Key, 1);
         router.Node.Configuration = Configurations.Of(1, security: new() { RateLimits = [new("client", 3)], RateLimit = 2 });
         await AllowsAsync(router, keys.Key, 3);

@@ -29,11 +29,11 @@ public sealed class TrainerTests
         await using var third = await LearningRouter.StartAsync(store);
         foreach (var router in new[] { second, third })
         {
-            await Eventually.HoldsAsync(async () => (await router.ExportAsync()).Count == 12);
+            await Signals.UntilAsync(async () => (await router.ExportAsync()).Count == 12);
             Assert.Equal(learned, await router.SelectAsync());
         }
         Assert.Equal("yes", await third.RateAsync(unrated, "up"));
-        await Eventually.HoldsAsync(async () => (await second.StatusAsync()).Lessons == 13);
+        await Signals.UntilAsync(async () => (await second.StatusAsync()).Lessons == 13);
     }
 
     [Fact]
@@ -43,7 +43,7 @@ public sealed class TrainerTests
         store.Before = (key, _) => _ = key.StartsWith("decision", StringComparison.Ordinal) && refused++ == 0 ? throw new StateStoreException("It is away.") : false;
         await using var router = await LearningRouter.StartAsync(store);
         var id = (await router.AskAsync()).Id;
-        await Eventually.HoldsAsync(() => Task.FromResult(store.Values.ContainsKey("decision-" + id)));
+        await Signals.UntilAsync(() => store.Values.ContainsKey("decision-" + id));
         Assert.Equal(2, refused);
     }
 
@@ -101,13 +101,13 @@ public sealed class TrainerTests
         }
         learner.IsAway = false;
         await using var next = await StartAsync();
-        await Eventually.HoldsAsync(async () => await next.StatusAsync() is { Lessons: 1, Waiting: 0 });
+        await Signals.UntilAsync(async () => await next.StatusAsync() is { Lessons: 1, Waiting: 0 });
         Assert.Equal([id], learner.Answers.Keys);
 
         var (advised, weights) = await next.AskAsync();
         Assert.Equal("beta", weights[0].Expert);
         await next.RateAsync(advised, "up");
-        await Eventually.HoldsAsync(async () => await next.StatusAsync() is { Lessons: 2, Waiting: 0 });
+        await Signals.UntilAsync(async () => await next.StatusAsync() is { Lessons: 2, Waiting: 0 });
         Assert.Equal("who took part", learner.Answers[advised].Decision.Note);
         await next.ForgetAsync();
         Assert.Empty(learner.Answers);
@@ -127,7 +127,7 @@ public sealed class TrainerTests
         var last = TrainingSetTests.LessonOf("last", "flood");
         await book.AddAsync(last with { Decision = last.Decision with { Method = LearningMethod.Swarm } }, isDue: true, default);
         await using var router = await LearningRouter.StartAsync(store, builder => builder.Services.AddKeyedSingleton<ILearner>(LearningMethod.Swarm, learner));
-        await Eventually.HoldsAsync(async () => await router.StatusAsync() is { Lessons: 42, Waiting: 0 });
+        await Signals.UntilAsync(async () => await router.StatusAsync() is { Lessons: 42, Waiting: 0 });
         Assert.Equal(LessonWeights.LeastCap / 40, learner.Answers["last"].Weight);
     }
 

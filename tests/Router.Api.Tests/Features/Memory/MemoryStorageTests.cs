@@ -42,7 +42,7 @@ public sealed class MemoryStorageTests
         await using RouterHost first = await StartAsync(_store), second = await StartAsync(_store);
         await second.Client.ChatAsync();
         var id = await first.Client.RememberAsync();
-        await Eventually.HoldsAsync(async () => (await second.Client.ChatAsync()).Used == id);
+        await Signals.UntilAsync(async () => (await second.Client.ChatAsync()).Used == id);
     }
 
     [Theory, InlineData(0), InlineData(1), InlineData(2)]

@@ -23,7 +23,7 @@ public sealed class ServerRecallTests : ServerTest
         await AddAsync("first", $"{server.Url}");
         var id = await Router.Client.RememberAsync(MemoryCalls.Correction);
         var request = new { model = "model", messages = new[] { MemoryCalls.Turn("user", "What socket should I try for billing?") } };
-        await Eventually.HoldsAsync(async () => (await Router.Client.CallAsync(Chat, request)).Used == id);
+        await Signals.UntilAsync(async () => (await Router.Client.CallAsync(Chat, request)).Used == id);
         Assert.Contains(server.Calls, call => $"{call.Body["input"]}".Contains("socket"));
     }
 

@@ -29,7 +29,7 @@ public sealed class OwnedRouter : IAsyncLifetime, IDisposable
     internal RouterHost Router { get; private set; } = null!;
 
     /// <summary>The router's clock. It runs until a test stops it.</summary>
-    internal StoppedDate Date { get; } = new();
+    internal RunningClock Date { get; } = new();
 
     /// <summary>The genesis was made by people, though it has the same names and its keys are in the same place.</summary>
     public bool HasOwnGenesis { get; init; }

@@ -90,7 +90,7 @@ public sealed class CancelTests
         var first = router.Client.BeginAsync();
         var listed = await router.Client.ListedAsync();
         var second = router.Client.BeginAsync();
-        await Eventually.AnswersAsync(async () => (await router.Client.RunningAsync()).Total == 2, "both are listed");
+        await Signals.UntilAsync(async () => (await router.Client.RunningAsync()).Total == 2, "both are listed");
 
         Assert.Contains(listed.UniqueId, $"{await RouterHost.ErrorAsync(await router.Client.CancelAsync("req_"), 409)}");
 

@@ -55,7 +55,10 @@ public sealed class RequestRouteTests : IDisposable
     {
         await using var router = await RouterHost.StartAsync(settings: Data);
         foreach (var model in (string[])["alpha", "beta", "unknown", "gamma"])
+        {
+            router.Clock.Advance(TimeSpan.FromSeconds(1));
             (await router.Client.PostAsJsonAsync("/v1/completions", new { model, prompt = "Hi" })).Dispose();
+        }
         await router.AskAsync("/v1/tokenize", new { model = "alpha", text = "Hi" });
         await router.AskAsync("/v1/completions", new { prompt = "Hi", mesh = new { background = true } });
         var all = await router.Client.RecordsAsync("order=slowest");
@@ -88,7 +91,7 @@ public sealed class RequestRouteTests : IDisposable
             is { Outcome: RequestOutcome.Refused, Error: "rate_limit_exceeded", PromptTokens: > 0, Replicas: [{ Replica: "alpha" }] });
         await leave.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => second);
-        await Eventually.HoldsAsync(async () =>
+        await Signals.UntilAsync(async () =>
             (await router.Client.RecordsAsync()).Requests[0] is { Outcome: RequestOutcome.Abandoned, QueueSeconds: > 0, ReadSeconds: 0 });
         release.SetException(new InvalidOperationException());
         Assert.True(await first is { Outcome: RequestOutcome.Failed, Error: "internal_error", QueueSeconds: 0 });

@@ -29,7 +29,7 @@ internal static class RunningCalls
     public static async Task<RunningRequest> ListedAsync(this HttpClient client, RequestState state = RequestState.Running)
     {
         RunningRequest? found = null;
-        await Eventually.AnswersAsync(async () => (found = (await client.RunningAsync()).Requests.SingleOrDefault(
+        await Signals.UntilAsync(async () => (found = (await client.RunningAsync()).Requests.SingleOrDefault(
             one => one.State == state && (state != RequestState.Running || one.CompletionTokens == 3))) is not null, $"a request is {state}");
         return found!;
     }

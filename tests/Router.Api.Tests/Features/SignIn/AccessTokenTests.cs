@@ -103,7 +103,7 @@ public sealed class AccessTokenTests(TestProvider provider) : IClassFixture<Test
         {
             await using var cold = await RouterHost.StartAsync(
                 null, null, app => app.MapPost("/governance/halt", () => "halted").WithOrder(-1), [$"--Mesh:Data={_data.Path}/cold", .. provider.Settings,
-                    $"--Mesh:ApiKeysFile={_data.Path}/api-keys"]);
+                    $"--Mesh:ApiKeysFile={_data.Path}/api-keys", RunningClock.Setting]);
             Assert.Matches("^503 .*provider_unavailable", await AskAsync(cold, ann));
             Assert.StartsWith("200", await AskAsync(cold, key));
             Assert.StartsWith("200", await AskAsync(warm, key));

@@ -58,7 +58,7 @@ public sealed class TestProvider : IAsyncLifetime, IDisposable
         {
             builder.Services.AddKeyedSingleton(IStateStore.Access, store ?? new MemoryLearningStore());
             configure?.Invoke(builder);
-        }, [$"--Mesh:Data={data}", .. Settings, .. settings]);
+        }, [$"--Mesh:Data={data}", RunningClock.Setting, .. Settings, .. settings]);
 
     /// <param name="claims">They replace those of the account.</param>
     /// <param name="issuer">Another issuer, which has the same keys.</param>

@@ -6,7 +6,6 @@ using Mesh.Serving.Hosted;
 using Mesh.Store;
 using Mesh.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
-using Microsoft.Extensions.Time.Testing;
 using Router.Api.Tests.State;
 
 namespace Router.Api.Tests.Features.Tools;
@@ -17,7 +16,7 @@ public abstract class CallStoreContract
     private static readonly Caller Ann = new("ann:1"), Bob = new("bob:1");
     private static readonly HostedCall Call = new("call_1", 1, "files__write", "{}");
 
-    private readonly FakeTimeProvider _time = new();
+    private readonly TestClock _time = new();
 
     [SkippableFact]
     public async Task Of_many_routers_one_runs_an_approved_call_and_the_others_get_its_result()
@@ -28,13 +27,10 @@ public abstract class CallStoreContract
         var claims = routers.Select(store => store.ClaimAsync(Ann, Call, [Server], default)).ToList();
         Assert.Null(await await Task.WhenAny(claims));
         await routers[1].EndAsync(Ann, Call, new("wrote 🌊"));
-        await Eventually.HoldsAsync(() =>
-        {
-            _time.Advance(TimeSpan.FromMilliseconds(50));
-            return claims.TrueForAll(claim => claim.IsCompleted);
-        });
+        var ended = Task.WhenAll(claims);
+        await _time.RunUntilAsync(ended, pause => pause < TimeSpan.FromSeconds(1));
 
-        Assert.Equal([null, "wrote 🌊", "wrote 🌊"], (await Task.WhenAll(claims)).Select(result => result?.Text).Order());
+        Assert.Equal([null, "wrote 🌊", "wrote 🌊"], (await ended).Select(result => result?.Text).Order());
     }
 
     [SkippableFact]

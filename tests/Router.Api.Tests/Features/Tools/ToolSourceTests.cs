@@ -21,7 +21,7 @@ public sealed class ToolSourceTests(ToolMesh shared) : IClassFixture<ToolMesh>
         await _mesh.Router.GovernAsync(Configurations.Of(1, null, new(1, Configurations.Proposal, new())));
 
         await _mesh.PostAsync(Chat, $"'messages':[{{'role':'user','content':'CALL files__read lake;'}}],'tools':[{Files[..^1]},'allowed_tools':['read']}}]");
-        await Eventually.HoldsAsync(() => _mesh.Router.Sessions.Meter.Read()!.Pairs!.Waiting == 0, "no question waits");
+        await Signals.UntilAsync(() => _mesh.Router.Sessions.Meter.Read()!.Pairs!.Waiting == 0, "no question waits");
 
         Assert.True(_mesh.Prompts.Count > 2, $"{_mesh.Prompts.Count}");
         Assert.Single(_mesh.Server.Calls);
@@ -48,7 +48,7 @@ public sealed class ToolSourceTests(ToolMesh shared) : IClassFixture<ToolMesh>
     {
         var (begun, both) = (0, new TaskCompletionSource());
         await using StandInServer first = await AddServerAsync("racer", AnswerAsync), second = await AddServerAsync("racer", AnswerAsync);
-        await Eventually.AnswersAsync(async () => (await AskAsync("'Hi'}]")).Text.Contains("\"won\""), "both replicas race");
+        await Signals.UntilAsync(async () => (await AskAsync("'Hi'}]")).Text.Contains("\"won\""), "both replicas race");
 
         var answer = await AskAsync($"'Birds?'}}],'tools':[{Files}]");
 
@@ -73,7 +73,7 @@ public sealed class ToolSourceTests(ToolMesh shared) : IClassFixture<ToolMesh>
     {
         var (withResult, ports) = (0, new ConcurrentDictionary<int, bool>());
         await using StandInServer first = await AddServerAsync("twin", AnswerAsync), second = await AddServerAsync("twin", AnswerAsync);
-        await Eventually.AnswersAsync(async () => (await AskAsync("'mesh':{'race':2}")).Text.Contains("\"won\""), "both replicas answer");
+        await Signals.UntilAsync(async () => (await AskAsync("'mesh':{'race':2}")).Text.Contains("\"won\""), "both replicas answer");
 
         var answer = await AskAsync($"'tools':[{Files}]");
 
@@ -146,7 +146,7 @@ public sealed class ToolSourceTests(ToolMesh shared) : IClassFixture<ToolMesh>
         var server = (await StandInServer.StartAsync()).AsVllm();
         (server.Models, server.Routes[Chat]) = ([model], answer);
         await _mesh.PostAsync("/mesh/experts", $"'id':'at-{server.Url.Port}','model_path':'server:{server.Url}'");
-        await Eventually.AnswersAsync(async () => (await _mesh.GetAsync("/v1/models")).ToJsonString().Contains($"\"{model}\""), "the model is listed");
+        await Signals.UntilAsync(async () => (await _mesh.GetAsync("/v1/models")).ToJsonString().Contains($"\"{model}\""), "the model is listed");
         return server;
     }
 

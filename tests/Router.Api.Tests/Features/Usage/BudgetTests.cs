@@ -110,8 +110,8 @@ public sealed class BudgetTests(LimitedRouter router) : IClassFixture<LimitedRou
         var calls = Enumerable.Range(0, 3).Select(_ => Host.CallAsync(key, Chat, Hi + ", 'max_tokens': 5")).ToList();
         await Signals.UntilAsync(() => Host.Loop.Requests.Count == 3);
         calls.AddRange(Enumerable.Range(0, 3).Select(_ => Host.CallAsync(key, Chat, Hi + ", 'max_tokens': 400")));
-        await Eventually.HoldsAsync(() => Host.Services.GetRequiredService<Budgets>().Waiting > 0);
-        await Eventually.AnswersAsync(
+        await Signals.UntilAsync(() => Host.Services.GetRequiredService<Budgets>().Waiting > 0);
+        await Signals.UntilAsync(
             async () => (await Host.CallAsync(router.Admin, "/mesh/requests/running")).Json.GetProperty("total").GetInt32() == 6, "all are listed");
         goOn.SetResult();
         Assert.All(await Task.WhenAll(calls), reply => Assert.Equal(200, reply.Status));
@@ -125,7 +125,7 @@ public sealed class BudgetTests(LimitedRouter router) : IClassFixture<LimitedRou
         var first = Host.CallAsync(key, Chat, Hi + ", 'max_tokens': 400");
         await Signals.UntilAsync(() => Host.Loop.Requests.Count == 1);
         var second = Host.CallAsync(key, path, body);
-        await Eventually.HoldsAsync(() => Host.Services.GetRequiredService<Budgets>().Waiting > 0);
+        await Signals.UntilAsync(() => Host.Services.GetRequiredService<Budgets>().Waiting > 0);
         var running = (await Host.CallAsync(router.Admin, "/mesh/requests/running")).Json.GetProperty("requests");
         goOn.SetResult();
         Assert.All(await Task.WhenAll(first, second), reply => Assert.Equal(200, reply.Status));

@@ -12,9 +12,6 @@ namespace Router.Api.Tests.Features.Usage;
 /// <summary>A router that requires keys. Its experts are alpha (also called first), beta and gamma, and its ensembles duo and panel.</summary>
 public sealed class LimitedRouter : IAsyncLifetime, IDisposable
 {
-    /// <summary>One for all, because a router may go on with another's files.</summary>
-    private static readonly string Date = StoppedDate.Setting;
-
     private readonly TemporaryFolder _data = new();
 
     public string Data => _data.Path;
@@ -38,7 +35,8 @@ public sealed class LimitedRouter : IAsyncLifetime, IDisposable
     public async Task StartAsync() => Host = await RouterHost.StartAsync(
         settings:
         [
-            $"--Mesh:Data={Data}", $"--Mesh:ApiKeysFile={Keys.FilePath}", $"--Mesh:Models={Path.Combine(Data, "experts.json")}", Date, .. Settings,
+            $"--Mesh:Data={Data}", $"--Mesh:ApiKeysFile={Keys.FilePath}", $"--Mesh:Models={Path.Combine(Data, "experts.json")}",
+            TestRouter.SameDate, .. Settings,
         ]);
 
     /// <returns>A new key.</returns>

@@ -12,9 +12,8 @@ namespace Router.Api.Tests.Features.Usage;
 public sealed class SharedBudgetTests(PostgresServer server) : IDisposable
 {
     private readonly TemporaryKeys _keys = new();
-    private readonly string _date = StoppedDate.Setting;
 
-    private string[] Settings => [$"--Mesh:ApiKeysFile={_keys.File}", _date];
+    private string[] Settings => [$"--Mesh:ApiKeysFile={_keys.File}", TestRouter.SameDate];
 
     public void Dispose() => _keys.Dispose();
 

@@ -98,7 +98,7 @@ public sealed class IsolationTests : IDisposable
             var (calls, call) = (router.Services.GetRequiredService<CallStore>(), new HostedCall(_ids["call"] = $"call_{Guid.NewGuid():n}", 1, "tool", "{}"));
             await calls.AddWaitingAsync(new(_ids["user"]), call, "server", default);
             await calls.EndAsync(new(_ids["user"]), call, new($"the result of {call.Id}"));
-            await Eventually.HoldsAsync(
+            await Signals.UntilAsync(
                 async () => await _client.GetStringAsync("/mesh/requests") is var records && records.Contains(_ids["rated"], StringComparison.Ordinal)
                     && records.Contains(_ids["background"], StringComparison.Ordinal), "the requests are recorded");
         }

@@ -75,14 +75,14 @@ public abstract class UserContract : IDisposable
         var router = await StartAsync();
         var memory = await router.As(_bob).RememberAsync();
         await router.Services.GetRequiredService<UserDirectory>().JoinAsync(IdOf("bob"), IdOf("ann"), default);
-        await Eventually.HoldsAsync(async () => (await router.Client.ListAsync()).SequenceEqual([memory]), "the memory has moved");
+        await Signals.UntilAsync(async () => (await router.Client.ListAsync()).SequenceEqual([memory]), "the memory has moved");
     }
 
     [SkippableFact]
     public async Task A_budget_and_a_rate_limit_count_all_credentials_of_a_user()
     {
         Keys.SetLimits("ann", _ => new(TokensPerDay: 1));
-        var router = await StartAsync("--Mesh:Router:RequestsPerMinute=4", StoppedDate.Setting);
+        var router = await StartAsync("--Mesh:Router:RequestsPerMinute=4", TestRouter.SameDate);
         await router.As(_admin).CallAsync("/mesh/users/bob/join", new { into = "ann" });
         await router.As(_ann).ChatAsync();
         var request = new { model = "mesh", messages = new[] { Turn("user", "Hi") } };
@@ -163,7 +163,7 @@ public abstract class UserContract : IDisposable
         var ofAnn = client.BeginAsync(path, fields, ("x-api-key", _ann));
         Assert.Equal(IdOf("ann"), (await router.As(_admin).ListedAsync()).User);
         var ofBob = client.BeginAsync(path, fields, ("x-api-key", _bob));
-        await Eventually.AnswersAsync(async () => (await router.Client.RunningAsync()).Total == 2, "both run");
+        await Signals.UntilAsync(async () => (await router.Client.RunningAsync()).Total == 2, "both run");
 
         Assert.Equal(ExitCode.Ok, (await RunAsync(deleting, "delete", "ann", "--yes")).Code);
 
@@ -214,7 +214,7 @@ public abstract class UserContract : IDisposable
         var id = (await client.CallAsync("/v1/responses", new { model = "mesh", input = question })).Id;
         await client.CallAsync("/mesh/feedback", new { completion_id = id, vote = "up" });
         await client.RememberAsync(question == Question ? Correction : "Sam is on call.", question);
-        await Eventually.HoldsAsync(async () => (await client.GetStringAsync("/mesh/requests")).Contains(id, StringComparison.Ordinal), "it is recorded");
+        await Signals.UntilAsync(async () => (await client.GetStringAsync("/mesh/requests")).Contains(id, StringComparison.Ordinal), "it is recorded");
         return id;
     }
 

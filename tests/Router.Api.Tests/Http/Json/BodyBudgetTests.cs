@@ -19,10 +19,10 @@ public sealed class BodyBudgetTests
         await Signals.UntilAsync(() => loop.Requests.Count == 1);
         Assert.Contains("large requests", (await RouterHost.ErrorAsync(await router.PostAsync(Path, large), 429)).GetProperty("message").GetString());
         var small = router.AskAsync(Path, new { prompt = "x" });
-        await Eventually.HoldsAsync(() => loop.Requests.Count == 2 || small.IsCompleted);
+        await Signals.UntilAsync(() => loop.Requests.Count == 2 || small.IsCompleted);
         release.SetResult();
         await Task.WhenAll(first, small);
-        await Eventually.HoldsAsync(async () => (await router.PostAsync(Path, large)).IsSuccessStatusCode, "the budget is given back");
+        await Signals.UntilAsync(async () => (await router.PostAsync(Path, large)).IsSuccessStatusCode, "the budget is given back");
     }
 
     [Fact]

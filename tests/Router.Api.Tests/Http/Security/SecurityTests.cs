@@ -87,9 +87,8 @@ public sealed class SecurityTests : IDisposable
         router.Client.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", output.ToString().Trim());
         Assert.True((await router.Client.GetAsync("/v1/models")).IsSuccessStatusCode);
         Assert.Equal(0, KeyCommand.Run(["keys", "revoke", "ann", "--file", _file], TextWriter.Null, TextWriter.Null));
-        var limit = DateTime.UtcNow.AddMinutes(1);
-        while ((await router.Client.GetAsync("/v1/models")).IsSuccessStatusCode)
-            Assert.True(DateTime.UtcNow < limit, "The key still opens after a minute.");
+        router.Clock.Advance(TimeSpan.FromSeconds(1));
+        await RouterHost.ErrorAsync(await router.Client.GetAsync("/v1/models"), 401);
     }
 
     [Fact]
@@ -234,7 +233,7 @@ public sealed class SecurityTests : IDisposable
     [Fact]
     public async Task Too_many_requests_a_minute_are_told_when_to_come_back()
     {
-        await using var router = await RouterHost.StartAsync(settings: ["--Mesh:Router:RequestsPerMinute=2", StoppedDate.Setting]);
+        await using var router = await RouterHost.StartAsync(settings: ["--Mesh:Router:RequestsPerMinute=2"]);
         Assert.True((await router.Client.GetAsync("/v1/models")).IsSuccessStatusCode);
         Assert.True((await router.Client.GetAsync("/v1/models")).IsSuccessStatusCode);
         using var third = await router.Client.GetAsync("/v1/models");
@@ -247,7 +246,7 @@ public sealed class SecurityTests : IDisposable
     [InlineData("/governance/status"), InlineData("/ledger/checkpoint"), InlineData("/mesh/status")]
     public async Task What_people_govern_by_has_the_limit_too_and_a_halt_and_its_end_have_none(string path)
     {
-        await using var router = await RouterHost.StartAsync(settings: ["--Mesh:Router:RequestsPerMinute=2", StoppedDate.Setting]);
+        await using var router = await RouterHost.StartAsync(settings: ["--Mesh:Router:RequestsPerMinute=2"]);
         foreach (var _ in Enumerable.Range(0, 2))
             Assert.NotEqual(429, (int)(await router.Client.GetAsync(path)).StatusCode);
         await RouterHost.ErrorAsync(await router.Client.GetAsync(path), 429);

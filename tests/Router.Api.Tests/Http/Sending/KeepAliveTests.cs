@@ -1,7 +1,6 @@
 using Mesh.Contracts.Experts;
 using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Time.Testing;
 using Router.Api.Http.Sending;
 
 namespace Router.Api.Tests.Http.Sending;
@@ -15,7 +14,7 @@ public sealed class KeepAliveTests
     [InlineData("/v1/responses", "input", "event: response.created", "event: response.in_progress", "response.completed")]
     public async Task A_stream_gives_signs_of_life_while_the_prompt_is_read(string path, string field, string first, string sign, string end)
     {
-        var (time, reading, read) = (new FakeTimeProvider(), new TaskCompletionSource(), new TaskCompletionSource());
+        var (reading, read) = (new TaskCompletionSource(), new TaskCompletionSource());
         var loop = new ScriptedLoop
         {
             Before = (_, token) =>
@@ -24,7 +23,7 @@ public sealed class KeepAliveTests
                 return read.Task.WaitAsync(token);
             },
         };
-        await using var router = await RouterHost.StartAsync(loop, builder => builder.Services.AddSingleton<TimeProvider>(time));
+        await using var router = await RouterHost.StartAsync(loop);
         var body = new Dictionary<string, object>
         {
             ["stream"] = true,
@@ -35,11 +34,11 @@ public sealed class KeepAliveTests
         using var request = new HttpRequestMessage(HttpMethod.Post, path) { Content = JsonContent.Create(body) };
         var sending = router.Client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, limit.Token);
         await reading.Task.WaitAsync(limit.Token);
-        time.Advance(KeepAlive.Interval);
+        router.Clock.Advance(KeepAlive.Interval);
         using var response = await sending;
         using var lines = new StreamReader(await response.Content.ReadAsStreamAsync(limit.Token));
         Assert.Equal(first, await lines.ReadLineAsync(limit.Token));
-        time.Advance(KeepAlive.Interval);
+        router.Clock.Advance(KeepAlive.Interval);
         // Where the stream begins with events, the first of these signs is part of its beginning.
         for (var signs = first == sign ? 1 : 0; signs < (first == sign ? 2 : 3);)
             signs += (await lines.ReadLineAsync(limit.Token) ?? throw new EndOfStreamException()) == sign ? 1 : 0;
@@ -58,30 +57,23 @@ public sealed class KeepAliveTests
     {
         foreach (var state in new[] { ExpertState.Ready, ExpertState.Refused })
         {
-            var (time, experts) = (new FakeTimeProvider(), new ScriptedWorkers("code"));
+            var experts = new ScriptedWorkers("code");
             experts.Put("unix", ExpertState.Loading);
             await using var router = await RouterHost.StartToysAsync(experts, builder =>
-                builder.Services.AddSingleton<TimeProvider>(time).AddSingleton<Mesh.Workers.TokenLoopFactory>((_, _) => new ScriptedLoop()),
+                builder.Services.AddSingleton<Mesh.Workers.TokenLoopFactory>((_, _) => new ScriptedLoop()),
                 "--Mesh:Router:LoadTimeout=01:00:00");
             var turns = new[] { new { role = "user", content = "Hi" } };
             object body = path == "/v1/responses" ? new { model = "unix", stream = true, input = "Hi" } : new { model = "unix", stream = true, max_tokens = 99, messages = turns };
             using var request = new HttpRequestMessage(HttpMethod.Post, path) { Content = JsonContent.Create(body) };
             var sending = router.Client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
-            await PassAsync(time, sending, TimeSpan.FromSeconds(5));
+            await router.Clock.EndPauseAsync(KeepAlive.Interval);
             using var response = await sending;
             using var lines = new StreamReader(await response.Content.ReadAsStreamAsync());
             Assert.EndsWith(sign, await lines.ReadLineAsync());
             experts.Put("unix", state, state == ExpertState.Refused ? "The file is cut short." : null);
             var rest = lines.ReadToEndAsync();
-            await PassAsync(time, rest, TimeSpan.FromMilliseconds(10));
             Assert.Contains(state == ExpertState.Ready ? end : error, await rest);
             Assert.Equal(state == ExpertState.Refused, (await rest).Contains("cut short"));
         }
     }
-
-    private static Task PassAsync(FakeTimeProvider time, Task until, TimeSpan step) => Eventually.HoldsAsync(() =>
-    {
-        time.Advance(step);
-        return until.IsCompleted;
-    });
 }

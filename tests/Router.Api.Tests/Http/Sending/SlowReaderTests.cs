@@ -76,10 +76,14 @@ public sealed class SlowReaderTests
             if (instrument.Name == "mesh.router.stalled_readers" && instrument.Meter.Scope == router.Services.GetRequiredService<IMeterFactory>())
                 listener.EnableMeasurementEvents(instrument);
         };
-        meters.SetMeasurementEventCallback<long>((_, count, _, _) => Interlocked.Add(ref given, count));
+        meters.SetMeasurementEventCallback<long>((_, count, _, _) =>
+        {
+            Interlocked.Add(ref given, count);
+            Signals.Raise();
+        });
         meters.Start();
         using var reader = Ask(router, stream);
-        await Eventually.HoldsAsync(() => Interlocked.Read(ref given) == 1);
+        await Signals.UntilAsync(() => Interlocked.Read(ref given) == 1);
         if (stream)
             await router.Loop.Abandoned.Task.WaitAsync(TimeSpan.FromMinutes(2));
         await Signals.UntilAsync(() => router.Loop.Requests.Count == 8);   // they begin one after the other, and the first alone can stall the reader

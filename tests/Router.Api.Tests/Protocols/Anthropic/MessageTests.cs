@@ -220,7 +220,7 @@ public sealed class MessageTests
     {
         using var keys = new TemporaryKeys();
         await using var router = await RouterHost.StartAsync(settings:
-            [$"--Mesh:ApiKeysFile={keys.File}", "--Mesh:Router:RequestsPerMinute=2", "--Mesh:Router:MaxBodyBytes=2000", StoppedDate.Setting]);
+            [$"--Mesh:ApiKeysFile={keys.File}", "--Mesh:Router:RequestsPerMinute=2", "--Mesh:Router:MaxBodyBytes=2000"]);
         await ErrorAsync(await router.PostAsync(Path, Ask().ToJsonString()), 401, "authentication_error");
         router.Client.DefaultRequestHeaders.Add("x-api-key", keys.Key);
         router.Client.DefaultRequestHeaders.Add("anthropic-version", "2023-06-01");

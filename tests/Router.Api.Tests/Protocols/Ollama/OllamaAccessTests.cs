@@ -11,7 +11,7 @@ public sealed class OllamaAccessTests
     {
         using var keys = new TemporaryKeys(ApiKeyRole.User);
         await using var router = await RouterHost.StartAsync(
-            experts: null, null, $"--{ApiKeys.FileSetting}={keys.File}", "--Mesh:Router:RequestsPerMinute=2", StoppedDate.Setting);
+            experts: null, null, $"--{ApiKeys.FileSetting}={keys.File}", "--Mesh:Router:RequestsPerMinute=2");
         Assert.Contains("Ollama is running", await router.Client.GetStringAsync("/"));
         await router.Client.GetAsync("/api/tags").RefusalAsync(401);
         router.Client.DefaultRequestHeaders.Authorization = new("Bearer", keys.Key);

@@ -20,7 +20,7 @@ public sealed class OllamaPullTests : PullingTest
         Assert.Contains(Name, await Client.NamesAsync("tags"));
 
         await RestartAsync(Checkout.Model("code"));
-        await Eventually.HoldsAsync(async () => (await Client.NamesAsync("tags")).Contains(Name), "the model is listed again");
+        await Signals.UntilAsync(async () => (await Client.NamesAsync("tags")).Contains(Name), "its header is read");
         foreach (var name in new[] { Name, "hf:ada/unix-gguf:q8_0" })
             Assert.Equal(name, (await Client.LinesAsync("generate", $"{{'model':'{name}','prompt':'Hi','options':{{'num_predict':2}}}}"))[^1].Text("model"));
         Assert.Equal(["It is up to date.", "success"], (await Client.LinesAsync("pull", Pull))[^2..].Select(line => line.Text("status")));
@@ -36,7 +36,7 @@ public sealed class OllamaPullTests : PullingTest
         Assert.Empty(Store.Stored.Specs);
         var rest = new TaskCompletionSource();
         (await PullHalfAsync(rest.Task)).Dispose();
-        await Eventually.HoldsAsync(() => Store.Stored.Specs.Count == 0, "the expert is removed");
+        await Signals.UntilAsync(() => Store.Stored.Specs.Count == 0, "the expert is removed");
         rest.SetResult();
     }
 
@@ -82,7 +82,7 @@ public sealed class OllamaPullTests : PullingTest
             Assert.Contains("removed", await running.ReadToEndAsync());
         }
         (await PullHalfAsync(new TaskCompletionSource().Task)).Dispose();
-        await Eventually.HoldsAsync(() => Store.Stored.Specs.Count == 0, "the expert is removed");
+        await Signals.UntilAsync(() => Store.Stored.Specs.Count == 0, "the expert is removed");
         await DeleteAsync(200);
         await Client.LinesAsync("pull", Pull);
         await DeleteAsync(200);

@@ -60,13 +60,10 @@ public abstract class PullingTest : IAsyncLifetime
     private async Task StartRouterAsync(string models)
     {
         _router = await TestRouter.StartAsync(
-            [$"--Mesh:Models={models}", $"--Mesh:Data={Folder.Path}"],
+            [$"--Mesh:Models={models}", $"--Mesh:Data={Folder.Path}", RunningClock.Setting],
             builder => builder.Services.AddSingleton<IActorCalls>(new LocalSidecar(_worker)).AddSingleton<ISpecStore>(Store),
             builder => builder.Services.AddSingleton<IMeshNode>(Node));
         Client = _router.CreateClient();
-        // The pulled models are read from the store after the start.
-        var experts = _router.Services.GetRequiredService<ExpertDirectory>();
-        await Eventually.HoldsAsync(() => experts.IsComplete);
     }
 
     private async Task StopRouterAsync()

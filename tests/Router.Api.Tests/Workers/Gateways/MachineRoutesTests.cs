@@ -21,7 +21,7 @@ public sealed class MachineRoutesTests : IActorCalls, IAsyncLifetime
 
     public MachineRoutesTests()
     {
-        _gateways = new(this, Options.Create(new RegistryOptions()), TimeProvider.System);
+        _gateways = new(this, Options.Create(new RegistryOptions()), new RunningClock());
         _routes = new(_gateways, this);
         _gateways.Changed += _ => ThreadPool.QueueUserWorkItem(news => news.TrySetResult(), _news, preferLocal: false);
     }
@@ -45,11 +45,11 @@ public sealed class MachineRoutesTests : IActorCalls, IAsyncLifetime
         _feeds["one"]!.Add("sam", isConnected: true);
         await GoesToAsync("one");
         _feeds["one"] = null;
-        await Eventually.HoldsAsync(() => _routes.Of(Sam)!.IsDown);
+        await Signals.UntilAsync(() => _routes.Of(Sam)!.IsDown);
         Assert.Null(Check());
 
         _feeds["two"]!.Add("sam", isConnected: true);
-        await Eventually.HoldsAsync(() => Check() is not null);
+        await Signals.UntilAsync(() => Check() is not null);
         Assert.Null(Check(hasSessions: true));
         await GoesToAsync("two");
     }
@@ -60,7 +60,7 @@ public sealed class MachineRoutesTests : IActorCalls, IAsyncLifetime
         _feeds["one"]!.Add("sam", isConnected: true);
         await GoesToAsync("one");
         _feeds["two"]!.Add("sam", isConnected: true);
-        await Eventually.HoldsAsync(() => _gateways.Of("sam").Length == 2);
+        await Signals.UntilAsync(() => _gateways.Of("sam").Length == 2);
         Assert.False(_routes.Choose(Sam, "sam"));
         _routes.Avoid(Sam);
         Assert.True(_routes.Choose(Sam, "sam"));

@@ -30,7 +30,7 @@ public abstract class DownloadContract(RunnerHost host)
         using var stop = new CancellationTokenSource();
         var order = await OrderAsync("stopped");
         var running = Runner.DownloadAsync(order, _ => { }, stop.Token);
-        await Eventually.HoldsAsync(() => HasBegun, "the download has begun");
+        await Signals.UntilAsync(() => HasBegun, "the download has begun");
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);
         var report = await Runner.DownloadAsync(order with { Id = Guid.NewGuid() }, _ => { }, default).WaitAsync(RunnerHost.Limit);

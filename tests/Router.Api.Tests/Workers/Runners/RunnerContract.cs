@@ -63,20 +63,20 @@ public abstract class RunnerContract(RunnerHost host)
     {
         var stream = Row.Connection!;
         Router.Residency.Unload([host.Replica]);
-        await Eventually.HoldsAsync(() => Row is { State: ReplicaState.Inspected, Report: { UsedBytes: 0, Model: not null } });
+        await Signals.UntilAsync(() => Row is { State: ReplicaState.Inspected, Report: { UsedBytes: 0, Model: not null } });
         Assert.True(stream.Closed.IsCompleted);
         using var hold = Router.Residency.Hold([host.Replica], 0, null);
-        await Eventually.HoldsAsync(() => Row is { State: ReplicaState.Ready, Report.UsedBytes: > 0 });
+        await Signals.UntilAsync(() => Row is { State: ReplicaState.Ready, Report.UsedBytes: > 0 });
     }
 
     [Fact]
     public async Task It_pushes_its_sessions_as_they_come_and_go()
     {
-        await Eventually.HoldsAsync(() => Row.Report is { ActiveSessions: 0 });
+        await Signals.UntilAsync(() => Row.Report is { ActiveSessions: 0 });
         var (before, reply) = (Row.Report!.Revision, await StepAsync(Row.Connection!));
-        await Eventually.HoldsAsync(() => Row.Report is { ActiveSessions: 1 });
+        await Signals.UntilAsync(() => Row.Report is { ActiveSessions: 1 });
         Row.Connection!.Release(reply.Session);
-        await Eventually.HoldsAsync(() => Row.Report is { ActiveSessions: 0 });
+        await Signals.UntilAsync(() => Row.Report is { ActiveSessions: 0 });
         Assert.InRange(before, 1, Row.Report!.Revision - 1);
     }
 
@@ -94,9 +94,9 @@ public abstract class RunnerContract(RunnerHost host)
     {
         var lost = Row.Connection!;
         await StepAsync(lost);
-        await Eventually.HoldsAsync(() => Row.Report is { ActiveSessions: 1 });
+        await Signals.UntilAsync(() => Row.Report is { ActiveSessions: 1 });
         await lost.DisposeAsync();
-        await Eventually.HoldsAsync(() => Row is { State: ReplicaState.Ready, Report.ActiveSessions: 0 } row && row.Connection != lost);
+        await Signals.UntilAsync(() => Row is { State: ReplicaState.Ready, Report.ActiveSessions: 0 } row && row.Connection != lost);
     }
 
     [Fact]

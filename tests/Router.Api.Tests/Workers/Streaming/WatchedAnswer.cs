@@ -58,7 +58,7 @@ internal sealed record WatchedAnswer(StreamedModel Model, GenerationRequest Requ
         await Task.Run(() => ReadAsync(loop.RunAsync(request, cancel.Token), seen, cancel)).WaitAsync(Limit);
         foreach (var watch in watches)
             await watch.CloseAsync();
-        await Eventually.HoldsAsync(() => Model.Expert.Describe().ActiveSessions == 0);
+        await Signals.UntilAsync(() => Model.Expert.Describe().ActiveSessions == 0);
         return seen;
     }
 
@@ -70,7 +70,7 @@ internal sealed record WatchedAnswer(StreamedModel Model, GenerationRequest Requ
             {
                 seen.Tokens.Add(token);
                 if (seen.Tokens.Count == PauseAt)
-                    await Eventually.HoldsAsync(() => !Model.Expert.IsStepping);
+                    await Signals.UntilAsync(() => !Model.Expert.IsStepping);
                 if (seen.Tokens.Count == CancelAt)
                     await cancel.CancelAsync();
                 if (seen.Tokens.Count == StopAt)

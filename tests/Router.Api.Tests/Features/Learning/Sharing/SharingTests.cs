@@ -51,7 +51,7 @@ public sealed class SharingTests
         var (pool, routing) = (Put(("lab", Liking("gamma"))), router.Host.Sessions.Routing);
         _store.Away = true;
         await router.Host.GovernAsync(Configurations.Of(++_version, new() { Phase = 3 }, new(1, Configurations.Proposal, new() { Phase = 3, Learning = new() { Pool = pool } })));
-        await Eventually.HoldsAsync(() => Task.FromResult(_store.Asked > 0));
+        await Signals.UntilAsync(() => _store.Asked > 0);
         Assert.Equal((null, 0), (routing.Current.Candidate, routing.Applied));
 
         _store.Away = false;
@@ -105,5 +105,5 @@ public sealed class SharingTests
         LearningRouter.StartAsync(null, builder => builder.Services.AddSingleton<IArtifactSource>(_store), settings);
 
     private Task AppliedAsync(LearningRouter router) =>
-        Eventually.HoldsAsync(() => Task.FromResult(router.Host.Sessions.Routing.Applied == _version));
+        Signals.UntilAsync(() => router.Host.Sessions.Routing.Applied == _version);
 }

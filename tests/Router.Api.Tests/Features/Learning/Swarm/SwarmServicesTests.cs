@@ -30,7 +30,7 @@ public sealed class SwarmServicesTests
         Assert.True(await StatusAsync(router) is { Living: 0, Unborn: 0, Agents: [], Memories: 0, Shards: [0, 0, 0, 0] });
 
         await router.PreferAsync("delta");
-        await Eventually.HoldsAsync(async () => await router.StatusAsync() is { Lessons: 12, Waiting: 0 });
+        await Signals.UntilAsync(async () => await router.StatusAsync() is { Lessons: 12, Waiting: 0 });
 
         Assert.Equal("delta", (await router.AskAsync()).Weights[0].Expert);
         var status = await StatusAsync(router);

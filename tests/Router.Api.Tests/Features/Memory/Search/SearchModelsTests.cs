@@ -41,7 +41,7 @@ public sealed class SearchModelsTests
         router.Experts.Put(model);
         await router.ApplyAsync();
         // The last shares no letters with its memory, so it needs the vectors from the background.
-        await Eventually.HoldsAsync(async () => (await router.Client.ChatAsync(Cases[^1].Again)).Used == ids[^1]);
+        await Signals.UntilAsync(async () => (await router.Client.ChatAsync(Cases[^1].Again)).Used == ids[^1]);
         foreach (var ((_, again, other), id) in Cases.Zip(ids))
             Assert.Equal((again, id, null), (again, (await router.Client.ChatAsync(again)).Used, (await router.Client.ChatAsync(other)).Used));
     }

@@ -94,7 +94,7 @@ public sealed class ImageLoaderTests
     {
         await using var server = await ServeAsync();
         var refusal = RefusalAsync(Sent($"{server.Urls.First()}/secret/silent"));
-        await Eventually.HoldsAsync(() => _requests == 1, "the server is asked");
+        await Signals.UntilAsync(() => _requests == 1, "the server is asked");
         _time.Advance(ImageLoader.Timeout);
         Assert.Contains("60 seconds", await refusal);
     }
@@ -146,6 +146,7 @@ public sealed class ImageLoaderTests
         app.Use((context, next) =>
         {
             Interlocked.Increment(ref _requests);
+            Signals.Raise();
             return next(context);
         });
         app.MapGet("/secret/picture", () => Results.Bytes(Picture));
