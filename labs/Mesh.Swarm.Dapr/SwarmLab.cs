@@ -1,7 +1,10 @@
+using Mesh.Learning;
+using Mesh.Learning.Comparison;
 using Mesh.Learning.Swarms;
 using Mesh.Swarm.Dapr.Hosted;
 using Mesh.Swarm.Dapr.Routing;
 using Mesh.Swarm.Remote;
+using Mesh.Swarm.Simulation;
 using Mesh.Swarm.Units;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -14,6 +17,12 @@ namespace Mesh.Swarm.Dapr;
 public sealed class SwarmLab : ISwarmLab
 {
     private const string Section = ISwarmLab.Section;
+
+    public IReadOnlyList<Contender> Contenders =>
+    [
+        Local("nearest memories", LearningMethod.Memories), Local("swarm", LearningMethod.Swarm),
+        Local("swarm with memories", LearningMethod.SwarmMemories),
+    ];
 
     public ISwarm Open(IServiceProvider services, string member, TimeSpan adviceTimeout)
     {
@@ -28,6 +37,9 @@ public sealed class SwarmLab : ISwarmLab
 
     public ISwarmUnit Host(IServiceProvider services, string actorType, string actorId) =>
         new ActorUnit(actorType, actorId, services.GetRequiredService<SidecarHttp>(), services.GetRequiredService<TimeProvider>());
+
+    private static Contender Local(string name, LearningMethod method) =>
+        new(name, IsTrained: true, method, () => new LocalSwarm(new()).Learner(method));
 
     private static string? FaultOf(SwarmOptions options, IConfiguration configuration)
     {

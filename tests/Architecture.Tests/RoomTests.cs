@@ -33,7 +33,9 @@ public sealed class RoomTests
         ["Mesh.Splitting"] = ["Mesh.Runner.Http"],
         ["Mesh.Gateway"] = ["Mesh.Tunnels", "ServiceDefaults"],
         ["Mesh.Door"] = ["Mesh.Governance.Http", "ServiceDefaults"],
-        ["Mesh.Joining"] = ["Mesh.Door", "Mesh.Splitting"],
+        ["Mesh.Joining"] = ["Mesh.Door", "Mesh.Splitting", "Mesh.Hosting"],
+        ["Mesh.Doctor"] = ["Mesh.Joining"],
+        ["Mesh.Evaluation"] = ["Mesh.Serving", "Mesh.Inference", "Mesh.Governance", "Mesh.Fieldprint"],
         ["Mesh.Store"] = ["ServiceDefaults"],
         ["Mesh.Workers"] = ["Mesh.Store", "Mesh.Pools", "Mesh.Inference", "Mesh.Servers", "Mesh.Governance.Http"],
         ["Mesh.Accounts"] = ["Mesh.Store", "Mesh.Serving", "Mesh.Governance.Http"],
@@ -91,6 +93,31 @@ public sealed class RoomTests
     [Theory, InlineData("Expert.Worker", "Mesh.Joining"), InlineData("Expert.Worker", "Mesh.Door")]
     [InlineData("Mesh.Joining", "Mesh.Gateway"), InlineData("Router.Api", "Mesh.Runner")]
     public void A_node_does_not_carry_the_job_of_another(string project, string library) => Assert.DoesNotContain(library, Reach([project]));
+
+    /// <summary>The router's program has a command for keys, and AppHost shares the options of <c>mesh serve</c>.</summary>
+    [Fact]
+    public void No_library_draws_on_a_terminal_and_only_two_parse_a_command_line()
+    {
+        Assert.All(["libs", "labs"], folder => Assert.Empty(FilesWith(folder, @"\bSpectre\.Console")));
+        Assert.Equal(["Mesh.Accounts", "Mesh.Hosting"], Repository.Projects
+            .Where(p => p.Layer is "libs" or "labs" && p.Packages.Any(package => package is "System.CommandLine" or "Spectre.Console"))
+            .Select(p => p.Name));
+    }
+
+    [Theory, InlineData("Mesh.Evaluation"), InlineData("Mesh.Doctor"), InlineData("Mesh.Joining")]
+    public void A_library_of_the_command_reads_no_options(string library) => Assert.Empty(FilesWith($"libs/{library}", @"System\.CommandLine"));
+
+    [Fact]
+    public void An_evaluation_neither_prints_nor_speaks_HTTP() => Assert.Empty(FilesWith("libs/Mesh.Evaluation", @"\bConsole\.|HttpClient"));
+
+    [Theory, InlineData("mesh"), InlineData("Router.Api"), InlineData("Expert.Worker")]
+    public void A_program_hides_the_labs_from_its_compiler(string program) => Assert.Matches(
+        @"<Import Project=""[./]+labs/Labs\.targets""",
+        File.ReadAllText(Path.Combine(Repository.Root, Repository.Projects.Single(p => p.Name == program).Path)));
+
+    /// <summary>The compiler cannot tell that a lab is missing. The other labs come with <c>Labs.targets</c>.</summary>
+    [Fact]
+    public void The_command_ships_the_simulator() => Assert.Contains("Mesh.Simulation", ReferencesOf("mesh"));
 
     [Fact]
     public void The_worker_has_only_its_actors_its_ports_and_its_three_ways_to_start() => Assert.Subset(

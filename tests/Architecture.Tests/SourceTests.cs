@@ -28,14 +28,8 @@ public sealed partial class SourceTests
         Assert.Empty(Sources().Where(f => RangeOfAType().IsMatch(File.ReadAllText(f))).Select(Relative));
 
     [Fact]
-    public void No_service_or_library_names_a_lab_but_the_file_that_loads_them() =>
-        Assert.Equal(["libs/Mesh.Platform/Labs/Lab.cs"], FilesThatNameALab("AppHost", "services", "libs", "compat"));
-
-    /// <summary>The command also runs the services, in <c>mesh serve</c> and on a joined machine.</summary>
-    [Fact]
-    public void Only_the_commands_that_run_an_experiment_name_a_lab() => Assert.Equal(
-        ["tools/mesh/Learning/Comparison/Contenders.cs"],
-        FilesThatNameALab("tools").Where(path => !path.StartsWith("tools/mesh/Simulate/", StringComparison.Ordinal)));
+    public void No_service_library_or_command_names_a_lab_but_the_file_that_loads_them() =>
+        Assert.Equal(["libs/Mesh.Platform/Labs/Lab.cs"], FilesThatNameALab("AppHost", "services", "libs", "compat", "tools"));
 
     private static IEnumerable<string> FilesThatNameALab(params string[] layers)
     {

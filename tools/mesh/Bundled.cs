@@ -23,6 +23,9 @@ internal static class Bundled
 
     public static Option<string> TableOption() => new("--table") { Description = "Output of `mesh learn table`.", DefaultValueFactory = _ => AnswerTable };
 
+    public static Option<string> CacheOption(string of) =>
+        new("--cache") { Description = $"{of} cache folder; empty: none.", DefaultValueFactory = _ => Path.Combine(".mesh", "eval") };
+
     /// <summary>Where a trained gate goes without <c>--out</c>. It never replaces the bundled gate, also not that of another checkout or archive.</summary>
     public static string GateToWrite =>
         Directory.Exists(ModelsFolder) && !File.Exists(Path.Combine(ModelsFolder, "smollm2", "experts.json")) ? Gate : Path.Combine(".mesh", "gate.json");

@@ -1,5 +1,6 @@
 using Mesh.Contracts.Settings;
 using Mesh.Contracts.Texts;
+using Mesh.Evaluation;
 using Mesh.Governance.Acts;
 using Mesh.Platform.Processes;
 using ServiceDefaults;
@@ -23,14 +24,15 @@ internal static class Faults
             return await work();
         }
         catch (Exception fault) when (fault is ToolException or InvalidDataException or ActRefusedException or IOException or UnauthorizedAccessException
-            or NewerFormatException or SettingException)
+            or NewerFormatException or SettingException or EvaluationException)
         {
             Write(error, fault.Message);
             return fault switch
             {
                 ToolException tool => tool.Code,
+                EvaluationException { InnerException: ToolException request } => request.Code,
                 NewerFormatException => ExitCode.Newer,
-                SettingException => ExitCode.Usage,
+                SettingException or EvaluationException { IsUsage: true } => ExitCode.Usage,
                 _ => ExitCode.Refused,
             };
         }

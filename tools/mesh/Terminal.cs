@@ -23,6 +23,9 @@ internal sealed record Terminal(IAnsiConsole Out, IAnsiConsole Error, bool IsInt
     /// <summary>A line for people, beside the result. Text of others comes through <see cref="Plain"/>.</summary>
     public void Say(FormattableString line) => Error.MarkupLine(Plain.Markup(line));
 
+    /// <summary>As <see cref="Say"/>, for a line that a library has worded.</summary>
+    public void SayPlain(string line) => Say($"{line}");
+
     public async Task<bool> ConfirmAsync(string question, CancellationToken cancellationToken) =>
         await new ConfirmationPrompt(Markup.Escape(question)) { DefaultValue = false }.ShowAsync(Error, cancellationToken);
 

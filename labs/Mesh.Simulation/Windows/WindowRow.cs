@@ -1,3 +1,5 @@
+using Mesh.Platform.Labs;
+
 namespace Mesh.Simulation.Windows;
 
 /// <summary>A mesh of one kind. Times are milliseconds.</summary>
@@ -10,8 +12,8 @@ namespace Mesh.Simulation.Windows;
 /// <param name="PauseEvery">Tokens after which the user of a session thinks for 0.2 to 2 s, on average; 0: never.</param>
 public sealed record WindowRow(int Sessions, int Experts, int K, double Base, double PerSession, double Delay, double Jitter = 0.1, int ChangeEvery = 0, int PauseEvery = 0)
 {
-    /// <summary>Of <see cref="All"/>. A constant, so that the help of the command can say it without loading this assembly.</summary>
-    public const int Count = 18;
+    /// <summary>Of <see cref="All"/>.</summary>
+    public const int Count = ISimulationLab.WindowRows;
 
     /// <summary>The rows that the design was tried on first.</summary>
     public static IReadOnlyList<WindowRow> Design { get; } =

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Mesh.Learning.Comparison;
 using Mesh.Learning.Lessons;
 
 namespace Mesh.Learning.Swarms;
@@ -8,6 +9,9 @@ public interface ISwarmLab
 {
     /// <summary>The section of its settings.</summary>
     const string Section = "Mesh:Swarm";
+
+    /// <summary>For a replay: each of its methods, with default settings and all units in this process.</summary>
+    IReadOnlyList<Contender> Contenders { get; }
 
     /// <summary>For a router. It checks the settings, and calls nobody yet.</summary>
     /// <param name="member">Whose swarm it is.</param>

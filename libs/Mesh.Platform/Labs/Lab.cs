@@ -11,6 +11,9 @@ public sealed class Lab(string assembly)
     /// <summary>The swarm and its memories.</summary>
     public static Lab Swarm { get; } = new("Mesh.Swarm.Dapr");
 
+    /// <summary>The mesh and its mechanisms in virtual time. Only the command has its files.</summary>
+    public static Lab Simulation { get; } = new("Mesh.Simulation");
+
     /// <summary>Makes the lab's one public class that implements a library's interface.</summary>
     /// <exception cref="FileNotFoundException">The program was copied without the lab's files.</exception>
     public T Create<T>() where T : class =>

@@ -1,7 +1,7 @@
 using System.Text.Json;
+using Mesh.Evaluation.Questions;
 using Mesh.Serving.Grading;
 using Mesh.Testing;
-using Mesh.Tool.Questions;
 using Mesh.Tool.Tests.Governance;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;

@@ -2,9 +2,9 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using System.Text.Json;
+using Mesh.Doctor;
 using Mesh.Platform.Paths;
 using Mesh.Testing;
-using Mesh.Tool.Doctor;
 using Mesh.Tool.Tests.Governance;
 
 namespace Mesh.Tool.Tests.Doctor;

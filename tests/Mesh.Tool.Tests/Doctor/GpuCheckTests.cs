@@ -1,7 +1,7 @@
 using Mesh.Contracts.Experts;
+using Mesh.Doctor;
 using Mesh.Inference.Gpus;
 using Mesh.Testing;
-using Mesh.Tool.Doctor;
 
 namespace Mesh.Tool.Tests.Doctor;
 

@@ -1,10 +1,10 @@
 using System.Net;
+using Mesh.Doctor;
 using Mesh.Hosting.Serve.Phones;
 using Mesh.Hosting.Starting;
 using Mesh.Platform.Keys;
 using Mesh.Platform.Paths;
 using Mesh.Testing;
-using Mesh.Tool.Doctor;
 using Microsoft.Extensions.Configuration;
 
 namespace Mesh.Tool.Tests.Doctor;

@@ -1,5 +1,5 @@
+using Mesh.Doctor;
 using Mesh.Platform.Processes;
-using Mesh.Tool.Doctor;
 
 namespace Mesh.Tool.Tests.Doctor;
 

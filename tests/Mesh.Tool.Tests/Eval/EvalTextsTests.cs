@@ -1,6 +1,7 @@
+using Mesh.Evaluation;
+using Mesh.Evaluation.Perplexity;
 using Mesh.Inference.Tokenizer;
 using Mesh.Testing;
-using Mesh.Tool.Eval;
 using Mesh.Training.Scores;
 
 namespace Mesh.Tool.Tests.Eval;
@@ -65,8 +66,8 @@ public sealed class EvalTextsTests : IDisposable
     [Fact]
     public void A_folder_without_texts_is_refused()
     {
-        Assert.Throws<ToolException>(() => EvalTexts.Read(_folder.Path));
-        Assert.Throws<ToolException>(() => EvalTexts.Read(Path.Combine(_folder.Path, "absent")));
+        Assert.Throws<EvaluationException>(() => EvalTexts.Read(_folder.Path));
+        Assert.Throws<EvaluationException>(() => EvalTexts.Read(Path.Combine(_folder.Path, "absent")));
     }
 
     public void Dispose()

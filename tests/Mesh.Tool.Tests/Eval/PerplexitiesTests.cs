@@ -1,4 +1,4 @@
-using Mesh.Tool.Eval;
+using Mesh.Evaluation.Perplexity;
 
 namespace Mesh.Tool.Tests.Eval;
 

@@ -1,7 +1,8 @@
 using Mesh.Contracts.Experts;
+using Mesh.Evaluation;
+using Mesh.Evaluation.Perplexity;
 using Mesh.Inference.Tokenizer;
 using Mesh.Testing;
-using Mesh.Tool.Eval;
 using Mesh.Training.Scores;
 
 namespace Mesh.Tool.Tests.Eval;
@@ -25,20 +26,20 @@ public sealed class ScorerTests : IDisposable
         EvalText[] texts = [.. EvalTexts.Cut(EvalTexts.Read(_folder.Path), tokenizer, 256, fold: 0), .. EvalTexts.Cut(EvalTexts.Read(_folder.Path), tokenizer, 256, fold: 1)];
         var scorer = new Scorer(Path.Combine(_folder.Path, "cache"));
         var tokens = 0;
-        var table = await scorer.RunAsync(Specs, texts, (_, more) => Interlocked.Add(ref tokens, more), CancellationToken.None);
+        var table = await scorer.RunAsync(Specs, texts, (_, _) => more => Interlocked.Add(ref tokens, more), CancellationToken.None);
         Assert.Equal(2 * texts.Sum(t => t.Tokens.Length), tokens);
         Assert.True(table.Of(0, 0).Sum() > table.Of(0, 1).Sum());
         Assert.True(table.Of(1, 1).Sum() > table.Of(1, 0).Sum());
         Assert.Equal(4, Directory.GetFiles(Path.Combine(_folder.Path, "cache")).Length);
 
         var written = Directory.GetLastWriteTimeUtc(Path.Combine(_folder.Path, "cache"));
-        var again = await scorer.RunAsync(Specs, texts, (_, _) => { }, CancellationToken.None);
+        var again = await scorer.RunAsync(Specs, texts, (_, _) => _ => { }, CancellationToken.None);
         Assert.Equal(table.Of(1, 1), again.Of(1, 1));
         Assert.Equal(written, Directory.GetLastWriteTimeUtc(Path.Combine(_folder.Path, "cache")));
 
         foreach (var file in Directory.GetFiles(Path.Combine(_folder.Path, "cache")))
             File.WriteAllBytes(file, File.ReadAllBytes(file)[..^1]);
-        var afterDamage = await scorer.RunAsync(Specs, texts, (_, _) => { }, CancellationToken.None);
+        var afterDamage = await scorer.RunAsync(Specs, texts, (_, _) => _ => { }, CancellationToken.None);
         Assert.Equal(table.Of(1, 1), afterDamage.Of(1, 1), (first, second) => Math.Abs(first - second) < 0.1);
     }
 
@@ -46,7 +47,8 @@ public sealed class ScorerTests : IDisposable
     public async Task A_window_beyond_the_context_is_refused_with_a_hint()
     {
         var text = new EvalText("a", 0, 0, [.. Enumerable.Range(0, 600).Select(i => 20 + i)], 1);
-        var fault = await Assert.ThrowsAsync<ToolException>(() => new Scorer(null).RunAsync([Specs[0]], [text], (_, _) => { }, CancellationToken.None));
+        var fault = await Assert.ThrowsAsync<EvaluationException>(() =>
+            new Scorer(null).RunAsync([Specs[0]], [text], (_, _) => _ => { }, CancellationToken.None));
         Assert.Contains("--window", fault.Message);
     }
 

@@ -1,7 +1,7 @@
+using Mesh.Evaluation.Audits;
 using Mesh.Fieldprint.Audits;
 using Mesh.Inference.Tokenizer;
 using Mesh.Testing;
-using Mesh.Tool.Fieldprint;
 using Mesh.Tool.Tests.Governance;
 
 namespace Mesh.Tool.Tests.Fieldprint;

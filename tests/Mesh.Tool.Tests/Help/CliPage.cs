@@ -39,7 +39,7 @@ internal static partial class CliPage
         Group("models", "eval", "--models"),
         Group("keys", "api-keys list", "--file"),
         Group("trust", "invite", "--own", "--may-ask"),
-        Group("texts", command => _ = new Corpus(command)),
+        Group("texts", command => _ = new CorpusOptions(command)),
     ];
 
     public static string Path { get; } = System.IO.Path.Combine(Checkout.Root, "docs", "reference", "cli.md");

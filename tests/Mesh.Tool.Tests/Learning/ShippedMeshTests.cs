@@ -1,4 +1,5 @@
 using Mesh.Ensemble.Gating;
+using Mesh.Evaluation.Comparison;
 using Mesh.Inference.Tokenizer;
 using Mesh.Learning;
 using Mesh.Learning.Choices;
@@ -7,7 +8,6 @@ using Mesh.Learning.Questions;
 using Mesh.Learning.Regression;
 using Mesh.Platform.Catalog;
 using Mesh.Platform.Files;
-using Mesh.Tool.Learning.Comparison;
 
 namespace Mesh.Tool.Tests.Learning;
 

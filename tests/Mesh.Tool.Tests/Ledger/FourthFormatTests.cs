@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Mesh.Governance.Http.Genesis;
+using Mesh.Hosting.Ledgers;
 using Mesh.Testing;
-using Mesh.Tool.Ledger;
 using Mesh.Tool.Tests.Governance;
 
 namespace Mesh.Tool.Tests.Ledger;

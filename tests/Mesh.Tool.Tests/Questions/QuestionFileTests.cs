@@ -1,5 +1,5 @@
+using Mesh.Evaluation.Questions;
 using Mesh.Serving.Grading;
-using Mesh.Tool.Questions;
 
 namespace Mesh.Tool.Tests.Questions;
 

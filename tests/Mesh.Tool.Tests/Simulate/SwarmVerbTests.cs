@@ -1,6 +1,6 @@
 using System.Xml.Linq;
+using Mesh.Simulation.Reports;
 using Mesh.Testing;
-using Mesh.Tool.Simulate;
 using Mesh.Tool.Tests.Governance;
 
 namespace Mesh.Tool.Tests.Simulate;

@@ -1,7 +1,7 @@
 using System.Text;
+using Mesh.Evaluation.Questions;
 using Mesh.Serving.Grading;
 using Mesh.Testing;
-using Mesh.Tool.Questions;
 
 namespace Mesh.Tool.Tests.Texts;
 

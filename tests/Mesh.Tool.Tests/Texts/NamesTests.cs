@@ -1,8 +1,8 @@
+using Mesh.Evaluation.Perplexity;
+using Mesh.Evaluation.Questions;
+using Mesh.Platform.Entries;
 using Mesh.Testing;
-using Mesh.Tool.Eval;
-using Mesh.Tool.Questions;
 using Mesh.Tool.Tests.Governance;
-using Mesh.Tool.Texts;
 
 namespace Mesh.Tool.Tests.Texts;
 

@@ -1,13 +1,14 @@
 using System.Text.Json;
 using Mesh.Contracts.Experts;
 using Mesh.Ensemble.Gating;
+using Mesh.Evaluation;
+using Mesh.Evaluation.Questions;
 using Mesh.Inference.Experts;
 using Mesh.Inference.Tokenizer;
 using Mesh.Platform.Files;
 using Mesh.Templates;
 using Mesh.Testing;
 using Mesh.Tool.Tests.Governance;
-using Mesh.Tool.Training;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Mesh.Tool.Tests.Training;
@@ -70,7 +71,7 @@ public sealed class QuestionTrainingTests : IDisposable
         bytes[bytes.AsSpan().IndexOf(key) + key.Length + sizeof(int)]--;
         var other = Spec("unix") with { ModelPath = Path.Combine(_folder.Path, "unix.gguf") };
         File.WriteAllBytes(other.ModelPath, bytes);
-        Assert.Matches("share no base.*4 layers.*3 layers", Assert.Throws<ToolException>(() => Members.Of([Spec("generalist"), other], "generalist")).Message);
+        Assert.Matches("share no base.*4 layers.*3 layers", Assert.Throws<EvaluationException>(() => Members.Of([Spec("generalist"), other], "generalist")).Message);
     }
 
     public void Dispose() => _folder.Dispose();

@@ -5,9 +5,9 @@ using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Mesh.Contracts.Experts;
+using Mesh.Evaluation.Comparison;
 using Mesh.Inference.Tokenizer;
 using Mesh.Testing;
-using Mesh.Tool.Learning.Comparison;
 using Mesh.Tool.Tests.Texts;
 
 namespace Mesh.Tool.Tests.Training;

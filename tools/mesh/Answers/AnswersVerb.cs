@@ -1,14 +1,12 @@
 using System.CommandLine;
 using System.Text.Json;
+using Mesh.Evaluation.Contests;
+using Mesh.Evaluation.Questions;
 using Mesh.Governance.Members;
+using Mesh.Hosting.Keys;
 using Mesh.Platform.Paths;
 using Mesh.Serving.Grading;
-using Mesh.Tool.Answers.Consensus;
-using Mesh.Tool.Answers.Contests;
-using Mesh.Tool.Answers.Racing;
 using Mesh.Tool.Client;
-using Mesh.Tool.Keys;
-using Mesh.Tool.Questions;
 using Mesh.Tool.Texts;
 using Spectre.Console;
 
@@ -57,7 +55,7 @@ internal static class AnswersVerb
             if (arguments.GetValue(full) && arguments.GetValue(time) is not null)
                 throw ToolException.Usage("--full has no time limit. Leave out --time or --full.");
             var asked = Questions(arguments.GetValue(questions)!);
-            Names.WarnOfCase(terminal, asked.Select(question => question.Domain));
+            CaseWarning.Say(terminal, asked.Select(question => question.Domain));
             using var router = mesh.Open(arguments);
             router.Service = Problem.Router;
             var (asker, isFull) = (new Asker(router, arguments.GetValue(tokens)), arguments.GetValue(full));
@@ -85,18 +83,19 @@ internal static class AnswersVerb
                 return ExitCode.Ok;
             }
             var (alone, root) = await ExpertsAsync(router, arguments.GetValue(experts), arguments.GetValue(baseName), cancellationToken);
-            var (members, trials) = (MeshMembers.Of(await router.ExpertsAsync(cancellationToken)), new MixTrials(router, asked, terminal));
+            var (members, trials) = (MembersOf(await router.ExpertsAsync(cancellationToken)), new MixTrials(router, asked, terminal));
             var rules = limits with
             {
                 Experts = alone,
                 Mixes = await trials.UsableAsync(members?.MixesOf(alone) ?? [], cancellationToken),
-                Adviser = members is null ? null : new(members, trials.SpeedAsync, await SignerAsync(router, mesh.Keys(arguments), cancellationToken)),
+                Advisor = members is null ? null : new(members, trials.SpeedAsync, await SignerAsync(router, mesh.Keys(arguments), cancellationToken)),
                 AddsWriters = arguments.GetValue(experts) is null,
                 Base = root,
                 Passes = arguments.GetValue(passes) ?? (isFull ? null : 1),
                 IsFull = isFull,
             };
-            var results = await terminal.Error.Progress().StartAsync(progress => new Contest(asked, rules, asker.AskAsync, terminal.Clock, progress).RunAsync(cancellationToken));
+            var results = await terminal.Error.Progress().StartAsync(progress =>
+                new Contest(asked, rules, asker.AskAsync, terminal.Clock, progress.Bars()).RunAsync(cancellationToken));
             if (mesh.IsJson(arguments))
                 terminal.Print(results.AsJson());
             else
@@ -104,6 +103,16 @@ internal static class AnswersVerb
             return ExitCode.Ok;
         });
         return verb;
+    }
+
+    /// <summary>Null: nobody can answer.</summary>
+    private static MeshMembers? MembersOf(IReadOnlyList<ExpertAnswer> experts)
+    {
+        if (experts.FirstOrDefault(expert => expert.InMesh?.Role == "leader") is not { } leader)
+            return null;
+        var roles = experts.Where(expert => expert.Pool == leader.Pool).OrderByDescending(expert => expert.Model?.Parameters)
+            .ToLookup(expert => expert.InMesh?.Role, expert => expert.Id);
+        return new([leader.Id, .. roles["voter"], .. roles["specialist"]], [.. roles["fallback"]]);
     }
 
     /// <summary>A member who may propose voters and whose key is here; null if none is needed or known.</summary>

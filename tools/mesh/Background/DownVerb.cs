@@ -1,9 +1,9 @@
 using System.CommandLine;
 using Mesh.Hosting.Services;
 using Mesh.Hosting.Stopping;
+using Mesh.Joining.Computers;
 using Mesh.Platform.Paths;
 using Mesh.Tool.Client;
-using Mesh.Tool.Joined;
 
 namespace Mesh.Tool.Background;
 

@@ -1,8 +1,8 @@
 using System.CommandLine;
 using Mesh.Governance.Http.Joining;
 using Mesh.Joining;
+using Mesh.Joining.Computers;
 using Mesh.Tool.Client;
-using Mesh.Tool.Joined;
 
 namespace Mesh.Tool.Background;
 

@@ -26,7 +26,7 @@ internal static class BackupVerb
             if (!Directory.Exists(Path.GetDirectoryName(path)))
                 throw ToolException.Usage($"The folder {Path.GetDirectoryName(path)} does not exist.");
             var folder = MeshOptions.RunningDataOf(terminal.Variable, arguments.GetValue(data));
-            var backup = new Backup(folder, Databases, terminal.Variable, line => terminal.Say($"{line}"), terminal.Clock);
+            var backup = new Backup(folder, Databases, terminal.Variable, terminal.SayPlain, terminal.Clock);
             backup.Check();
             backup.Write(path, await Passphrase.ReadAsync(terminal, isNew: true, cancellationToken), cancellationToken);
             terminal.Print($"Saved the mesh of {folder} in {path} ({Sizes.Of(new FileInfo(path).Length)}). The models' weights are not in it.");

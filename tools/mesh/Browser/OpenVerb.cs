@@ -1,10 +1,10 @@
 using System.CommandLine;
 using System.Text.Json;
 using Mesh.Governance.Http.Hosting;
+using Mesh.Hosting.Keys;
 using Mesh.Platform.Keys;
 using Mesh.Platform.Network;
 using Mesh.Tool.Client;
-using Mesh.Tool.Keys;
 using Mesh.Tool.Pulling;
 
 namespace Mesh.Tool.Browser;
@@ -71,7 +71,7 @@ internal static class OpenVerb
     private static string AddLink(string data, uint? account, Terminal terminal)
     {
         var keys = terminal.Variable("MESH_KEYS") ?? Path.Combine(data, "governance", "members");
-        using var admin = MemberKeys.Read(Path.Combine(keys, $"{DevelopmentAdmin.Name}.key"));
+        using var admin = Keyring.Read(Path.Combine(keys, $"{DevelopmentAdmin.Name}.key"));
         try
         {
             return OwnerSecrets.Links(data, terminal.Clock).Add(admin, account);

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using Mesh.Doctor;
 using Mesh.Platform.Paths;
 using Microsoft.Extensions.Configuration;
 using Spectre.Console;

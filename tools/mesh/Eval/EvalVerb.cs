@@ -2,6 +2,8 @@ using System.CommandLine;
 using System.Globalization;
 using Mesh.Ensemble;
 using Mesh.Ensemble.Gating;
+using Mesh.Evaluation;
+using Mesh.Evaluation.Perplexity;
 using Mesh.Platform.Files;
 using Mesh.Tool.Texts;
 using Mesh.Training.Gates;
@@ -19,7 +21,7 @@ internal static class EvalVerb
     public static Command Create(Terminal terminal, Command answers)
     {
         var command = new Verb("eval", "Measure the perplexity of each expert and mix.", "mesh eval\nmesh eval --texts mine.jsonl --part all") { answers };
-        var corpus = new Corpus(command);
+        var corpus = new CorpusOptions(command);
         var gate = new Option<string>("--gate") { Description = "Gate file; skipped if missing.", DefaultValueFactory = _ => Bundled.Gate };
         var part = new Option<Part>("--part") { Description = "HeldOut is a fifth of the texts; All cross-validates.", DefaultValueFactory = _ => Part.HeldOut };
         var k = new Option<int>("--k") { Description = "Experts in the top-k rows.", DefaultValueFactory = _ => new EnsembleOptions().K };
@@ -47,13 +49,14 @@ internal static class EvalVerb
     }
 
     /// <summary>The gate for a text, never one that has seen it.</summary>
-    private static Func<int, GateModel>? ModelOf(Corpus.Scores scores, GateModel? file, Part part, CancellationToken cancellationToken)
+    private static Func<int, GateModel>? ModelOf(ScoredCorpus scores, GateModel? file, Part part, CancellationToken cancellationToken)
     {
         if (part == Part.HeldOut)
             return file is null ? null : _ => file;
         if (part == Part.Train)
             return null;
-        GateModel[] models = [.. Enumerable.Range(0, EvalText.Folds).Select(fold => Corpus.Fit(scores, fold, TrainingPlan.DefaultEpochs, cancellationToken).Model)];
+        GateModel[] models = [.. Enumerable.Range(0, EvalText.Folds).Select(fold => Consoles.Error.Progress().Start(progress =>
+            scores.Fit(fold, TrainingPlan.DefaultEpochs, progress.Bars(), cancellationToken).Model))];
         return text => models[scores.Table.Texts[text].Fold];
     }
 

@@ -1,10 +1,9 @@
 using System.CommandLine;
 using System.Globalization;
 using Mesh.Contracts.Experts;
+using Mesh.Evaluation.Audits;
+using Mesh.Evaluation.Models;
 using Mesh.Fieldprint.Audits;
-using Mesh.Fieldprint.Records;
-using Mesh.Inference;
-using Mesh.Inference.Tokenizer;
 using Mesh.Platform.Catalog;
 using Spectre.Console;
 
@@ -29,7 +28,9 @@ internal static class CalibrateVerb
             if (count < 1 || count > most)
                 throw ToolException.Usage($"--texts must be 1 to {most}, not {count}.");
             var specs = Specs(arguments.GetValue(models)!);
-            var sessions = await RecordAsync(terminal, Chosen(KernelsFor(specs[0]), arguments.GetValue(kernels)), arguments.GetValue(models)!, count, cancellationToken);
+            KernelNames.Load(specs[0]);
+            var chosen = Chosen(KernelNames.WithOwn(), arguments.GetValue(kernels));
+            var sessions = await KernelProcess.RecordAsync(chosen, arguments.GetValue(models)!, count, terminal.SayPlain, cancellationToken);
             var differences = HonestDifferences.Of(sessions, count);
             Print(terminal, differences);
             var limits = PrintLimits.Around(differences.Select(d => d.Differences.Greatest)) with
@@ -51,27 +52,11 @@ internal static class CalibrateVerb
     {
         try
         {
-            var specs = ModelCatalog.Read(models, Environment.CurrentDirectory);
-            return specs.FirstOrDefault(s => ModelName.IsOfHub(s.ModelPath)) is { ModelPath: var name }
-                ? throw ToolException.Usage($"'{name}' is not a local path. Use the path that `mesh models pull {name}` prints.")
-                : specs;
+            return LocalModels.Read(models);
         }
         catch (CatalogException fault)
         {
             throw ToolException.Usage(fault.Message);
-        }
-    }
-
-    private static IReadOnlyList<string> KernelsFor(ExpertSpec spec)
-    {
-        try
-        {
-            using (ModelTokenizer.Load(spec.ModelPath))
-                return KernelNames.WithOwn();
-        }
-        catch (ModelLoadException fault)
-        {
-            throw new ToolException(ExitCode.Refused, fault.Message);
         }
     }
 
@@ -82,28 +67,6 @@ internal static class CalibrateVerb
         string[] chosen = [.. names.Split(';', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).Distinct()];
         return chosen.Length > 0 && chosen.All(known.Contains) ? chosen
             : throw ToolException.Usage($"--kernels '{names}' is not supported. This machine supports {string.Join(", ", known)}.");
-    }
-
-    /// <summary>One process after the other: they would disturb each other, and a model of several threads takes all cores anyway.</summary>
-    private static async Task<IReadOnlyList<(string Kernels, IReadOnlyList<Exchange[]> Sessions)>> RecordAsync(
-        Terminal terminal, IReadOnlyList<string> kernels, string models, int texts, CancellationToken cancellationToken)
-    {
-        var (sessions, fault) = (new List<(string, IReadOnlyList<Exchange[]>)>(), (ToolException?)null);
-        foreach (var (number, name) in kernels.Index())
-        {
-            terminal.Say($"{name}, {number + 1} of {kernels.Count}");
-            try
-            {
-                sessions.Add((name, await KernelProcess.RecordAsync(name, models, texts, cancellationToken)));
-            }
-            catch (ToolException left)
-            {
-                // Some builds bring kernels that do not run on every processor.
-                terminal.Say($"{name} was skipped: {left.Message}");
-                fault = left;
-            }
-        }
-        return sessions.Count > 0 ? sessions : throw fault ?? new ToolException(ExitCode.Refused, "This build of llama.cpp has no selectable CPU kernels.");
     }
 
     private static void Print(Terminal terminal, IReadOnlyList<(string Answers, string Audits, HonestDifferences Differences)> all)

@@ -1,21 +1,16 @@
 using System.CommandLine;
-using System.Globalization;
-using System.Security.Cryptography;
 using Mesh.Contracts.Experts;
+using Mesh.Evaluation.Audits;
 using Mesh.Fieldprint.Audits;
 using Mesh.Fieldprint.Records;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Members;
 using Mesh.Governance.State;
-using Mesh.Inference;
-using Mesh.Inference.Experts;
-using Mesh.Inference.Tokenizer;
 using Mesh.Ledger.Signing;
 using Mesh.Platform.Catalog;
 using Mesh.Tool.Client;
 using Mesh.Tool.Keys;
 using Mesh.Tool.Ledger;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Mesh.Tool.Fieldprint;
 
@@ -26,9 +21,6 @@ namespace Mesh.Tool.Fieldprint;
 internal static class JudgeVerb
 {
     private const string Kernels = "MESH_LLAMA_CPU";
-
-    /// <summary>Kernels without the wide instructions, as the builds of llama.cpp call them.</summary>
-    private static readonly string[] Plain = ["x64", "noavx", "sse42"];
 
     public static Verb Create(Terminal terminal)
     {
@@ -43,7 +35,7 @@ internal static class JudgeVerb
         {
             using var key = keys.IsNamed(arguments) ? keys.Load(arguments) : null;   // one that cannot be used is told before the model reads
             var (evidence, spec, band) = Read(arguments.GetValue(file)!, arguments.GetValue(models)!, arguments.GetValue(limits));
-            if (terminal.Variable(Kernels) is null && Plainest(spec) is { } kernels)
+            if (terminal.Variable(Kernels) is null && KernelNames.Plainest(spec) is { } kernels)
             {
                 var (code, output, error) = await KernelProcess.RunAsync(kernels, [.. arguments.Tokens.Select(t => t.Value)], cancellationToken);
                 terminal.Print(output.TrimEnd());
@@ -54,14 +46,20 @@ internal static class JudgeVerb
             terminal.Print(worker is not null
                 ? $"The worker {worker} signed exactly these answers."
                 : "No worker in the genesis signed these answers. Only the router attributes them to the expert.");
-            var (compared, size) = await CompareAsync(evidence, spec, cancellationToken);
-            var found = Rule(terminal, compared, band ?? PrintLimits.For(size));
+            var found = await Judgement.OfAsync(evidence, spec, band, cancellationToken);
+            terminal.Print(FormattableString.Invariant(
+                $"{found.Outside} of {found.Answers} answers are outside the limits; the worst is at {found.Worst:0.0} times the limit."));
+            terminal.Print(found.Verdict switch
+            {
+                RulingVerdict.Honest => "Ruling: it answered as the declared model does.",
+                RulingVerdict.Breach => "Ruling: it did not answer as the declared model does.",
+                _ => "Ruling: this session alone is inconclusive. The router used all of its audits.",
+            });
             if (key is not null)
             {
                 using var client = ledger.Mesh.Open(arguments);
                 var mesh = (await client.ConfigurationAsync(cancellationToken)).Mesh;
-                var (judged, model) = (HashOf([arguments.GetValue(file)!]), HashOf(SplitFile.All(spec.ModelPath)));
-                var ruling = new Ruling(mesh, key.Name, evidence.Expert, $"{evidence.Session}", judged, model, found.Answers, found.Outside, found.Worst, found.Verdict, worker);
+                var ruling = found.ToRuling(mesh, key.Name, arguments.GetValue(file)!, worker);
                 terminal.Print($"Recorded as {await RecordAsync(client, SignedAct.Sign(ruling, key), cancellationToken)}.");
             }
             return found.Outside == 0 ? ExitCode.Ok : ExitCode.Unverified;
@@ -84,72 +82,10 @@ internal static class JudgeVerb
         }
     }
 
-    /// <summary>Null where the build of llama.cpp has one kind only.</summary>
-    private static string? Plainest(ExpertSpec spec)
-    {
-        try
-        {
-            using (ModelTokenizer.Load(spec.ModelPath))
-                return Plain.FirstOrDefault(KernelNames.Find().Contains);
-        }
-        catch (ModelLoadException fault)
-        {
-            throw new ToolException(ExitCode.Refused, fault.Message);
-        }
-    }
-
-    /// <returns>And how many parameters the model has.</returns>
-    private static async Task<(List<PrintComparison>, long)> CompareAsync(SessionEvidence evidence, ExpertSpec spec, CancellationToken cancellationToken)
-    {
-        try
-        {
-            await using var expert = await LlamaExpert.LoadAsync(spec, new(), NullLogger.Instance, cancellationToken: cancellationToken);
-            var comparisons = new List<PrintComparison>();
-            await foreach (var some in new ReplayReader(expert).CompareAsync(SessionReplay.Read(evidence.Steps), cancellationToken))
-                comparisons.AddRange(some);
-            return (comparisons, expert.Card.Parameters);
-        }
-        catch (Exception fault) when (fault is ModelLoadException or ReplayException or InvalidDataException)
-        {
-            throw new ToolException(ExitCode.Refused, fault.Message);
-        }
-    }
-
-    private static (int Answers, int Outside, double Worst, RulingVerdict Verdict) Rule(Terminal terminal, List<PrintComparison> comparisons, PrintLimits limits)
-    {
-        var (outside, most) = (comparisons.Count(c => limits.Reach(c) > 1), comparisons.Select(limits.Reach).DefaultIfEmpty().Max());
-        terminal.Print(
-            string.Create(CultureInfo.InvariantCulture, $"{outside} of {comparisons.Count} answers are outside the limits; the worst is at {most:0.0} times the limit."));
-        var verdict = outside == 0 ? RulingVerdict.Honest
-            : new AuditTest().Add(comparisons, limits).Verdict == AuditVerdict.Breach ? RulingVerdict.Breach
-            : RulingVerdict.Undecided;
-        terminal.Print(verdict switch
-        {
-            RulingVerdict.Honest => "Ruling: it answered as the declared model does.",
-            RulingVerdict.Breach => "Ruling: it did not answer as the declared model does.",
-            _ => "Ruling: this session alone is inconclusive. The router used all of its audits.",
-        });
-        return (comparisons.Count, outside, Math.Min(Math.Round(most, 1), Ruling.Farthest), verdict);
-    }
-
     /// <returns>The id of the ledger's entry.</returns>
     private static async Task<string> RecordAsync(GovernanceClient client, SignedAct<Ruling> ruling, CancellationToken cancellationToken)
     {
         await client.PostNoteAsync("governance/audits/rulings", ruling.Note.ToString(), cancellationToken);
         return EntryIds.Ruling(ruling.Hash);
-    }
-
-    /// <summary>SHA-256 of files, as if they were one.</summary>
-    private static string HashOf(IReadOnlyList<string> files)
-    {
-        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-        var buffer = new byte[1 << 20];
-        foreach (var file in files)
-        {
-            using var stream = File.OpenRead(file);
-            for (int read; (read = stream.Read(buffer)) > 0;)
-                hash.AppendData(buffer, 0, read);
-        }
-        return Convert.ToHexStringLower(hash.GetHashAndReset());
     }
 }

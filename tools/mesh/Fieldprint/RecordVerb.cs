@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Mesh.Evaluation.Audits;
 using Mesh.Inference;
 using Mesh.Platform.Catalog;
 
@@ -7,15 +8,15 @@ namespace Mesh.Tool.Fieldprint;
 /// <summary>The part of <c>mesh fieldprint calibrate</c> that runs in a process of its own, because a process computes with the kernels that it began with.</summary>
 internal static class RecordVerb
 {
-    public const string Name = "record";
-
     public static Verb Create(Terminal terminal)
     {
         var models = new Option<string>("--models") { Required = true };
         var texts = new Option<int>("--texts") { Required = true };
         var kernels = new Option<KernelSource>("--kernels");
         var output = new Option<string>("--out") { Required = true };
-        var command = new Verb(Name, "Read the calibration texts with the kernels of MESH_LLAMA_CPU.", "mesh fieldprint record --models models --texts 8 --out readings")
+        var command = new Verb(
+            KernelProcess.Command, "Read the calibration texts with the kernels of MESH_LLAMA_CPU.",
+            "mesh fieldprint record --models models --texts 8 --out readings")
         {
             models, texts, kernels, output,
         };
@@ -24,11 +25,8 @@ internal static class RecordVerb
         {
             try
             {
-                var options = new InferenceOptions { Kernels = arguments.GetValue(kernels) };
-                using var file = new BinaryWriter(File.Create(arguments.GetValue(output)!));
-                foreach (var spec in ModelCatalog.Read(arguments.GetValue(models)!, Environment.CurrentDirectory))
-                    foreach (var session in await Reading.AllAsync(spec, options, arguments.GetValue(texts), cancellationToken))
-                        Recordings.Write(file, session);
+                await KernelProcess.WriteAsync(arguments.GetValue(output)!, arguments.GetValue(models)!,
+                    arguments.GetValue(texts), arguments.GetValue(kernels), cancellationToken);
                 return ExitCode.Ok;
             }
             catch (Exception fault) when (fault is CatalogException or ModelLoadException)

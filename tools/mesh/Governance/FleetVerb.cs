@@ -3,11 +3,11 @@ using Mesh.Governance;
 using Mesh.Governance.Configurations;
 using Mesh.Governance.Members;
 using Mesh.Governance.Operations;
+using Mesh.Hosting.Keys;
 using Mesh.Ledger.Signing;
 using Mesh.Tool.Client;
 using Mesh.Tool.Governance.Proposals;
 using Mesh.Tool.Governance.Status;
-using Mesh.Tool.Keys;
 
 namespace Mesh.Tool.Governance;
 

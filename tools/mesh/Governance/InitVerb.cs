@@ -3,9 +3,10 @@ using Mesh.Governance.Configurations;
 using Mesh.Governance.Http.Genesis;
 using Mesh.Governance.Members;
 using Mesh.Governance.Tiers;
+using Mesh.Hosting.Founding;
+using Mesh.Hosting.Keys;
 using Mesh.Ledger.Signing;
 using Mesh.Tool.Governance.Changes;
-using Mesh.Tool.Governance.Founding;
 using Mesh.Tool.Keys;
 
 namespace Mesh.Tool.Governance;
@@ -73,7 +74,7 @@ internal static class InitVerb
 
     private static void Write(Terminal terminal, string folder, MeshConfiguration configuration)
     {
-        Check(configuration);
+        GenesisCheck.Run(configuration);
         var (genesis, logKey) = (Path.Combine(folder, "genesis.json"), Path.Combine(folder, "log.key"));
         if (File.Exists(genesis))
             throw ToolException.Usage($"{genesis} already exists. A new genesis would create a different mesh.");
@@ -88,34 +89,13 @@ internal static class InitVerb
     {
         if (platform == AzureParameters.Platform && fleets.Length > 0)
             throw ToolException.Usage("On Azure the fleets are `routers` and `gpu`. Leave out --fleet.");
-        var deployment = new DeploymentFolder(folder).Prepare(people, fleets, Check);
+        var deployment = new DeploymentFolder(folder).Prepare(people, fleets, GenesisCheck.Run);
         terminal.Print(deployment.Genesis.Log);
         foreach (var key in deployment.KeysOutsideGenesis)
             terminal.Say($"The genesis lacks the fleet key {key}. It holds once a vote has passed: `mesh fleet add` or `mesh fleet add-key`.");
         terminal.Say($"Back up {folder}, and keep it secret. Your API key is in {Path.Combine(folder, DeploymentFolder.FirstApiKey)}.");
-        if (platform == HelmValues.Platform)
-            HelmValues.Write(terminal, folder, deployment);
-        else
-            AzureParameters.Write(terminal, folder, deployment);
-    }
-
-    private static void Check(MeshConfiguration configuration)
-    {
-        string[] faults = [.. ConfigurationCheck.Faults(configuration), .. Gaps(configuration)];
-        if (faults.Length > 0)
-            throw ToolException.Usage(string.Join('\n', faults));
-    }
-
-    /// <summary>What would leave the mesh with nobody who could change or resume it.</summary>
-    private static IEnumerable<string> Gaps(MeshConfiguration configuration)
-    {
-        if (configuration.Nodes.Count == 0)
-            yield return "A mesh needs at least one node to witness its ledger.";
-        foreach (var proposer in configuration.Members.Where(m => m.Has(Role.Deployer)))
-            if (configuration.Members.Count(m => Approvals.MayVote(m, proposer.Name)) is var voters && voters < configuration.Policy.MinorApprovals)
-                yield return $"Proposals by '{proposer.Name}' need {configuration.Policy.MinorApprovals} other approvers, but there are {voters}.";
-        foreach (var gap in Governability.Gaps(configuration.Members))
-            yield return gap;
+        var next = platform == HelmValues.Platform ? HelmValues.Write(folder, deployment) : AzureParameters.Write(folder, deployment);
+        terminal.Say($"Next: {next}");
     }
 
     private static Member Member(string text) => Split(text) is var (name, key, rest) && Roles.TryParse(rest, out var roles)

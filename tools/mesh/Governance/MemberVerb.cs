@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Mesh.Governance.Operations;
+using Mesh.Hosting.Keys;
 using Mesh.Tool.Client;
 using Mesh.Tool.Governance.Proposals;
 using Mesh.Tool.Keys;

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json;
+using Mesh.Hosting.Keys;
 using Mesh.Tool.Client;
 
 namespace Mesh.Tool.Keys;

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Mesh.Governance.Configurations;
 using Mesh.Governance.Members;
+using Mesh.Hosting.Keys;
 using Mesh.Ledger.Signing;
 using Mesh.Tool.Client;
 using Mesh.Tool.Parsing;
@@ -58,7 +59,7 @@ internal sealed class MemberKeys
         if (arguments.GetValue(_as) is { Length: > 0 } || arguments.GetValue(_key) is { Length: > 0 })
             return Load(arguments);
         return roles.Select(role => configuration.Members.Where(m => m.Has(role)).Select(m => PathOf(arguments, m.Name)).Where(File.Exists).ToArray())
-            .FirstOrDefault(able => able.Length == 1) is [var only] ? Read(only)
+            .FirstOrDefault(able => able.Length == 1) is [var only] ? Keyring.Read(only)
             : OwnerOf(arguments, configuration)?.Key() ?? Load(arguments);
     }
 
@@ -67,10 +68,10 @@ internal sealed class MemberKeys
     public IReadOnlyList<SigningKey> LoadAll(ParseResult arguments)
     {
         var (names, files) = (arguments.GetValue(_as) ?? [], arguments.GetValue(_key) ?? []);
-        var keys = files.Select(Read).ToList();
-        keys.AddRange(names.Where(name => keys.TrueForAll(k => k.Name != name)).Select(name => Read(PathOf(arguments, name))));
+        var keys = files.Select(Keyring.Read).ToList();
+        keys.AddRange(names.Where(name => keys.TrueForAll(k => k.Name != name)).Select(name => Keyring.Read(PathOf(arguments, name))));
         if (keys.Count == 0)
-            return [Read(OnlyOne(arguments))];
+            return [Keyring.Read(OnlyOne(arguments))];
         if (keys.Find(k => names.Length > 0 && !names.Contains(k.Name)) is { } other)
             throw ToolException.Usage($"A key file belongs to '{other.Name}', who is not named with --as.");
         return keys;
@@ -93,18 +94,5 @@ internal sealed class MemberKeys
             [] => throw ToolException.Usage($"There is no key in {folder}. Specify one with --key-file FILE, or create one with: mesh keys new NAME"),
             _ => throw ToolException.Usage($"Choose a member with --as: {folder} has the keys of {string.Join(", ", files.Select(Path.GetFileNameWithoutExtension).Order())}."),
         };
-    }
-
-    /// <exception cref="ToolException">It is not there or cannot be used.</exception>
-    public static SigningKey Read(string path)
-    {
-        try
-        {
-            return SigningKey.Load(path);
-        }
-        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException or InvalidDataException)
-        {
-            throw ToolException.Usage(fault.Message);
-        }
     }
 }

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Mesh.Governance.Http.Genesis;
+using Mesh.Hosting.Ledgers;
 using Mesh.Tool.Client;
 
 namespace Mesh.Tool.Ledger;

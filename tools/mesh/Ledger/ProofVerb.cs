@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text;
+using Mesh.Hosting.Ledgers;
 using Mesh.Ledger;
 using Mesh.Ledger.Entries;
 using Mesh.Ledger.Proofs;

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Mesh.Hosting.Ledgers;
 using Mesh.Tool.Texts;
 
 namespace Mesh.Tool.Ledger;

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using Mesh.Governance.Configurations;
+using Mesh.Hosting.Ledgers;
 using Mesh.Ledger.Checkpoints;
 using Spectre.Console;
 

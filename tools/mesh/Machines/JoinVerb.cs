@@ -4,11 +4,12 @@ using Mesh.Governance.Http.Joining;
 using Mesh.Hub;
 using Mesh.Hub.Presets;
 using Mesh.Joining;
+using Mesh.Joining.Computers;
 using Mesh.Joining.Dialling;
 using Mesh.Platform.Catalog;
 using Mesh.Platform.Paths;
 using Mesh.Tool.Client;
-using Mesh.Tool.Joined;
+using Router.Api;
 
 namespace Mesh.Tool.Machines;
 
@@ -24,8 +25,9 @@ internal static class JoinVerb
         {
             await MachineProcess.UntilSignalAsync(leave => pairing.JoinAsync(options, async paired =>
             {
-                if (await new JoinedComputer(MeshOptions.DataOf(terminal, null)).MergeAsync(paired, terminal, leave) is { } merged)
-                    await MachineProcess.RunAsync(merged, line => terminal.Say($"{line}"), leave);
+                var computer = new JoinedComputer(MeshOptions.DataOf(terminal, null));
+                if (await computer.MergeAsync(paired, terminal.SayPlain, terminal.Clock, leave) is { } merged)
+                    await MachineProcess.RunAsync(merged with { RunRouter = LocalRouter.RunAsync }, terminal.SayPlain, leave);
             }, leave), cancellationToken);
             return ExitCode.Ok;
         });

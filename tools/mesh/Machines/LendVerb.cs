@@ -1,7 +1,7 @@
 using System.CommandLine;
+using Mesh.Joining.Computers;
 using Mesh.Joining.Lending;
 using Mesh.Tool.Client;
-using Mesh.Tool.Joined;
 using Mesh.Tool.Texts;
 
 namespace Mesh.Tool.Machines;

@@ -1,7 +1,7 @@
 using System.CommandLine;
+using Mesh.Joining.Computers;
 using Mesh.Mcp.Setup;
 using Mesh.Tool.Client;
-using Mesh.Tool.Joined;
 
 namespace Mesh.Tool.Mcp;
 

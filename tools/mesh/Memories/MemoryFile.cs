@@ -1,4 +1,5 @@
 using Mesh.Contracts.Labels;
+using Mesh.Platform.Entries;
 using Mesh.Tool.Corrections;
 using Mesh.Tool.Texts;
 

@@ -3,9 +3,9 @@ using System.Text.Json;
 using Mesh.Contracts.Settings;
 using Mesh.Hub.Progress;
 using Mesh.Inference.PromptCache;
+using Mesh.Joining.Computers;
 using Mesh.Platform.Paths;
 using Mesh.Tool.Client;
-using Mesh.Tool.Joined;
 
 namespace Mesh.Tool.PromptCache;
 

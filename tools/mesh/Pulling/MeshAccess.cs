@@ -3,10 +3,10 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Mesh.Hosting.Background;
 using Mesh.Hub;
+using Mesh.Joining.Computers;
 using Mesh.Platform.Files;
 using Mesh.Platform.Paths;
 using Mesh.Tool.Client;
-using Mesh.Tool.Joined;
 
 namespace Mesh.Tool.Pulling;
 

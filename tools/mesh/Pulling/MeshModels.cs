@@ -2,12 +2,12 @@ using System.Text.Json;
 using Mesh.Hub;
 using Mesh.Hub.Cache;
 using Mesh.Hub.Names;
+using Mesh.Joining.Computers;
 using Mesh.Platform.Catalog;
 using Mesh.Platform.Files;
 using Mesh.Platform.Paths;
 using Mesh.Tool.Chat;
 using Mesh.Tool.Client;
-using Mesh.Tool.Joined;
 
 namespace Mesh.Tool.Pulling;
 

@@ -1,11 +1,11 @@
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Settings;
 using Mesh.Contracts.Timing;
+using Mesh.Doctor;
 using Mesh.Inference.Gpus;
 using Mesh.Platform.Catalog;
 using Mesh.Runner.Experts;
 using Mesh.Tool.Client;
-using Mesh.Tool.Doctor;
 using Microsoft.Extensions.Configuration;
 
 namespace Mesh.Tool.Pulling;

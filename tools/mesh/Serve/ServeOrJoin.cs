@@ -2,12 +2,13 @@ using Mesh.Contracts.Settings;
 using Mesh.Hosting.Serve;
 using Mesh.Hosting.Starting;
 using Mesh.Joining;
+using Mesh.Joining.Computers;
 using Mesh.Joining.Dialling;
 using Mesh.Platform.Network;
 using Mesh.Platform.Paths;
 using Mesh.Platform.Status;
-using Mesh.Tool.Joined;
 using Microsoft.Extensions.Configuration;
+using Router.Api;
 
 namespace Mesh.Tool.Serve;
 
@@ -53,7 +54,7 @@ internal static class ServeOrJoin
         Console.WriteLine("This computer has joined a mesh, and runs as one of its machines. `mesh leave` ends that.");
         try
         {
-            var options = new JoinOptions(folder, null, Environment.CurrentDirectory, null, settings);
+            var options = new JoinOptions(folder, null, Environment.CurrentDirectory, null, settings) { RunRouter = LocalRouter.RunAsync };
             await MachineProcess.UntilSignalAsync(
                 stop => MachineProcess.RunAsync(options, line => Console.WriteLine(PlainText.Of(line)), stop), CancellationToken.None);
         }

@@ -60,7 +60,7 @@ internal sealed class InstallVerb(Terminal terminal)
             return InstallAsync(
                 arguments, ["join", .. words], [], manager => pairing.IsRejoin(options) ? AdmitAsync() : manager.StopForAsync(AdmitAsync, cancellationToken), cancellationToken);
 
-            async Task AdmitAsync() => await Admission.EnsureAsync(await pairing.PrepareAsync(options, cancellationToken), line => terminal.Say($"{line}"), cancellationToken);
+            async Task AdmitAsync() => await Admission.EnsureAsync(await pairing.PrepareAsync(options, cancellationToken), terminal.SayPlain, cancellationToken);
         });
         return join;
     }

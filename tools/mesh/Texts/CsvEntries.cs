@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using CsvHelper;
+using Mesh.Platform.Entries;
 
 namespace Mesh.Tool.Texts;
 

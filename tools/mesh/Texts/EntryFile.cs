@@ -1,3 +1,4 @@
+using Mesh.Platform.Entries;
 using Mesh.Platform.Files;
 
 namespace Mesh.Tool.Texts;

@@ -1,9 +1,11 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using System.Text.Json;
+using Mesh.Evaluation;
+using Mesh.Evaluation.Contests;
 using Mesh.Serving.Grading;
-using Mesh.Tool.Answers.Contests;
-using Spectre.Console;
+using Mesh.Testing;
+using Mesh.Tool.Answers;
 using Spectre.Console.Testing;
 
 namespace Mesh.Tool.Tests.Answers.Contests;
@@ -16,6 +18,7 @@ public sealed class ContestTests
     private static readonly LabelledQuestion[] Numbered = [.. Enumerable.Range(0, 96).Select(i => Single(i < 48 ? "low" : "high", $"{i}", "yes"))];
 
     private readonly ConcurrentQueue<(string Model, int Number, bool MayStop)> _asked = [];
+    private readonly TestClock _clock = new();
 
     [Fact]
     public async Task The_likeliest_try_is_chosen_without_knowing_what_is_right()
@@ -150,8 +153,8 @@ public sealed class ContestTests
     [Theory, InlineData(3, 0), InlineData(32, 16)]
     public async Task A_member_that_never_answers_or_fails_a_whole_round_ends_the_poll(int questions, int failsAfter)
     {
-        var fault = await Assert.ThrowsAsync<ToolException>(() => PollAsync(questions, failsAfter));
-        Assert.Equal((ExitCode.Unreachable, "The model 'b' does not answer. It is away."), (fault.Code, fault.Message));
+        var fault = await Assert.ThrowsAsync<EvaluationException>(() => PollAsync(questions, failsAfter));
+        Assert.Equal((ExitCode.Unreachable, "The model 'b' does not answer. It is away."), (((ToolException)fault.InnerException!).Code, fault.Message));
     }
 
     [Fact]
@@ -161,11 +164,10 @@ public sealed class ContestTests
     private Task<(Contender[] Models, int[] Numbers)> PollAsync(int questions, int failsAfter)
     {
         Ask ask = (model, question, attempt, isEnough, stop) => model == "b" && Count("b") >= failsAfter
-            ? Task.FromResult(new Reply("", 0) { Failure = new(ExitCode.Unreachable, "It is away.") })
+            ? Task.FromResult(new Reply("", 0) { Failure = new ToolException(ExitCode.Unreachable, "It is away.") })
             : Knowing((_, _) => true)(model, question, attempt, isEnough, stop);
-        var (rules, clock) = (new ContestRules([]) { Time = TimeSpan.FromSeconds(50) }, new SecondPerAnswer(() => _asked.Count));
-        return new TestConsole().Progress().StartAsync(progress =>
-            new Contest(Numbered[..questions], rules, ask, clock, progress).PollAsync([("a", 0), ("b", 0)], default));
+        var rules = new ContestRules([]) { Time = TimeSpan.FromSeconds(50) };
+        return new Contest(Numbered[..questions], rules, ask, _clock, (_, _) => _ => { }).PollAsync([("a", 0), ("b", 0)], default);
     }
 
     private static LabelledQuestion Single(string domain, string question, string answer) => new(domain, question, [answer]);
@@ -183,16 +185,10 @@ public sealed class ContestTests
     {
         var number = int.Parse(question, CultureInfo.InvariantCulture);
         _asked.Enqueue((model, number, isEnough is not null));
+        _clock.Advance(TimeSpan.FromSeconds(1));
         return Task.FromResult(new Reply(knows(model, number) ? "yes" : "no", 2, 3, 1, 0, null));
     };
 
     private Task<Results> RunAsync(LabelledQuestion[] questions, ContestRules rules, Ask ask) =>
-        new TestConsole().Progress().StartAsync(progress => new Contest(questions, rules, ask, new SecondPerAnswer(() => _asked.Count), progress).RunAsync(default));
-
-    private sealed class SecondPerAnswer(Func<int> answers) : TimeProvider
-    {
-        public override long TimestampFrequency => 1;
-
-        public override long GetTimestamp() => answers();
-    }
+        new Contest(questions, rules, ask, _clock, (_, _) => _ => { }).RunAsync(default);
 }

@@ -1,4 +1,4 @@
-using Mesh.Tool.Answers.Contests;
+using Mesh.Evaluation.Contests;
 
 namespace Mesh.Tool.Tests.Answers.Contests;
 
@@ -35,7 +35,7 @@ public sealed class RecommendationTests
     public async Task A_few_questions_change_nothing() => Assert.Null(
         (await AdviserOf(new(["large"], ["small"])).RecommendAsync(Of("mesh", 0, 9), [Of("large", 0, 9), Of("small", 9, 9)], [], default)).Command);
 
-    private static Adviser AdviserOf(MeshMembers now) => new(now, (name, _) => Task.FromResult(name == "large" ? 10 : 4.5), "ada");
+    private static Advisor AdviserOf(MeshMembers now) => new(now, (name, _) => Task.FromResult(name == "large" ? 10 : 4.5), "ada");
 
     private static Task<Recommendation> RecommendAsync(MeshMembers now, int mesh, int small, Contender[] mixes) =>
         AdviserOf(now).RecommendAsync(Of("mesh", mesh), [Of("small", small), Of("large", 60)], mixes, default);

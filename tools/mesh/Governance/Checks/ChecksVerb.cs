@@ -2,6 +2,7 @@ using System.CommandLine;
 using Mesh.Governance.Checks;
 using Mesh.Governance.Operations;
 using Mesh.Ledger.Artifacts;
+using Mesh.Platform.Entries;
 using Mesh.Tool.Client;
 using Mesh.Tool.Governance.Proposals;
 using Mesh.Tool.Texts;

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using System.Text.Json;
 using Mesh.Contracts.Timing;
 using Mesh.Governance.Acts;
+using Mesh.Hosting.Keys;
 using Mesh.Tool.Client;
 using Mesh.Tool.Keys;
 using Mesh.Tool.Texts;

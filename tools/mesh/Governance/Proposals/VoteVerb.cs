@@ -5,6 +5,7 @@ using Mesh.Governance.Acts;
 using Mesh.Governance.Checks;
 using Mesh.Governance.Operations;
 using Mesh.Governance.Tiers;
+using Mesh.Hosting.Keys;
 using Mesh.Tool.Client;
 using Mesh.Tool.Corrections;
 using Mesh.Tool.Keys;

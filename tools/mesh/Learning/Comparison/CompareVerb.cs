@@ -1,12 +1,13 @@
 using System.CommandLine;
 using System.Globalization;
 using Mesh.Ensemble.Gating;
+using Mesh.Evaluation.Comparison;
+using Mesh.Evaluation.Questions;
 using Mesh.Inference;
 using Mesh.Learning.Comparison;
 using Mesh.Platform.Catalog;
 using Mesh.Statistics;
 using Mesh.Templates.Refusals;
-using Mesh.Tool.Questions;
 using Mesh.Tool.Texts;
 using Spectre.Console;
 
@@ -28,7 +29,7 @@ internal static class CompareVerb
         var seeds = new Option<int>("--seeds") { Description = $"Replays, 5 to {MostSeeds}.", DefaultValueFactory = _ => 20 };
         var quick = new Option<bool>("--quick") { Description = "Skip the slow methods." };
         var reader = new Option<string>("--reader") { Description = "GGUF file; also learn from its hidden states." };
-        var cache = new Option<string>("--cache") { Description = "State cache folder; empty: none.", DefaultValueFactory = _ => Path.Combine(".mesh", "eval") };
+        var cache = Bundled.CacheOption("State");
         Numbers.AtLeast(answers, 0);
         var verb = new Verb(
             "compare", "Compare learning methods on replayed traffic.",
@@ -49,9 +50,7 @@ internal static class CompareVerb
             var domain = Checked(() => table.DomainOf(expert));
             var traffic = new Traffic(expert) { Answers = arguments.GetValue(answers), Thumbs = arguments.GetValue(thumbs), TiedDomain = arguments.GetValue(tied) ? domain : null };
             var states = arguments.GetValue(reader) is { } model ? await ReadAsync(terminal, model, table, arguments.GetValue(cache), cancellationToken) : null;
-            List<Contender> contenders = [.. arguments.GetValue(quick) ? Contenders.Quick : Contenders.All];
-            if (states is not null)
-                contenders.Insert(contenders.IndexOf(Contenders.Regression) + 1, Contenders.RegressionOnStates);
+            var contenders = Contenders.Of(arguments.GetValue(quick), hasStates: states is not null);
             foreach (var percent in arguments.GetValue(noise)!)
             {
                 var (replay, outcomes) = (Checked(() => new Replay(table, traffic with { Noise = percent / 100.0 }, states)), new OrderedDictionary<Contender, Outcome>());
@@ -88,12 +87,8 @@ internal static class CompareVerb
         {
             if (ModelCatalog.Read(model, Environment.CurrentDirectory) is not [var spec] || ModelName.IsOfHub(spec.ModelPath))
                 throw ToolException.Usage("--reader must name one local model.");
-            return await terminal.Error.Progress().StartAsync(progress =>
-            {
-                var task = progress.AddTask($"{spec.Id} reads", maxValue: table.Rows.Length);
-                var folder = cache is { Length: > 0 } ? Path.GetFullPath(cache) : null;
-                return QuestionStates.ReadAsync(spec, table.Rows.Select(row => row.Question), folder, () => task.Increment(1), cancellationToken);
-            });
+            return await terminal.Error.Progress().StartAsync(progress => QuestionStates.ReadAsync(
+                spec, table.Rows.Select(row => row.Question), cache, progress.Bars()($"{spec.Id} reads", table.Rows.Length), cancellationToken));
         }
         catch (Exception fault) when (fault is CatalogException or ModelLoadException or TemplateException or IOException or UnauthorizedAccessException or ArgumentException)
         {

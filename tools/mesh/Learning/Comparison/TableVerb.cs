@@ -1,13 +1,15 @@
 using System.CommandLine;
 using Mesh.Contracts.Experts;
+using Mesh.Evaluation.Comparison;
+using Mesh.Evaluation.Models;
+using Mesh.Evaluation.Questions;
 using Mesh.Inference;
 using Mesh.Inference.Tokenizer;
 using Mesh.Learning.Comparison;
 using Mesh.Platform.Catalog;
+using Mesh.Platform.Entries;
 using Mesh.Serving.Grading;
 using Mesh.Templates.Refusals;
-using Mesh.Tool.Eval;
-using Mesh.Tool.Questions;
 using Mesh.Tool.Texts;
 using Mesh.Training.Scores;
 using Spectre.Console;
@@ -24,7 +26,7 @@ internal static class TableVerb
         var newDomain = new Option<string>("--new-domain") { Description = "Domain left out of gate training.", Required = true };
         var output = new Option<string>("--out") { Description = "Table to write.", Required = true };
         var tokens = new Option<int>("--tokens") { Description = "Maximum tokens per answer.", DefaultValueFactory = _ => 28 };
-        var cache = new Option<string>("--cache") { Description = "Answer cache folder; empty: none.", DefaultValueFactory = _ => Path.Combine(".mesh", "eval") };
+        var cache = Bundled.CacheOption("Answer");
         Numbers.AtLeast(tokens, 1);
         var verb = new Verb(
             "table", "Record which experts answer which questions correctly.",
@@ -41,9 +43,9 @@ internal static class TableVerb
                 using var tokenizer = ModelTokenizer.Load(specs[0].ModelPath, specs[0].ChatTemplate);
                 foreach (var spec in specs.Skip(1))
                     CheckTokenizer(spec, tokenizer);
-                var harness = new LocalHarness(arguments.GetValue(cache) is { Length: > 0 } folder ? Path.GetFullPath(folder) : null);
                 var table = await terminal.Error.Progress().StartAsync(progress =>
-                    new TableMaker(specs, tokenizer, asked, domain).RunAsync(harness, arguments.GetValue(tokens), progress, cancellationToken));
+                    new TableMaker(specs, tokenizer, asked, domain)
+                        .RunAsync(arguments.GetValue(cache), arguments.GetValue(tokens), progress.Bars(), cancellationToken));
                 table.Save(path);
                 terminal.Out.Write(Summary(table));
                 terminal.Print($"Written: {path}");
@@ -60,7 +62,7 @@ internal static class TableVerb
     private static LabelledQuestion[] Questions(Terminal terminal, string path, string newDomain)
     {
         var questions = QuestionFile.ForTable(Path.GetFullPath(path));
-        Names.WarnOfCase(terminal, questions.Select(question => question.Domain).Append(newDomain));
+        CaseWarning.Say(terminal, questions.Select(question => question.Domain).Append(newDomain));
         if (!questions.Any(question => question.Domain == newDomain))
             throw ToolException.Usage($"--new-domain: '{path}' has no question of the domain '{newDomain}'.");
         return questions.Count(question => question.Domain != newDomain) >= EvalText.Folds
@@ -70,10 +72,7 @@ internal static class TableVerb
 
     private static IReadOnlyList<ExpertSpec> Experts(string models, Terminal terminal)
     {
-        var specs = ModelCatalog.Read(models, Environment.CurrentDirectory);
-        if (specs.FirstOrDefault(spec => ModelName.IsOfHub(spec.ModelPath)) is { ModelPath: var name })
-            throw ToolException.Usage($"'{name}' is not a local path. Use the path that `mesh models pull {name}` prints.");
-        specs = Relatives.OfFirst(specs, terminal);
+        var specs = LocalModels.FirstFamily(LocalModels.Read(models), terminal.SayPlain);
         return specs.Count is >= 2 and <= AnswerTable.MostExperts ? specs
             : throw ToolException.Usage($"--models must name 2 to {AnswerTable.MostExperts} experts, not {specs.Count}.");
     }
