@@ -13,7 +13,7 @@ public sealed class MajorityTests : ServedTests
     public async Task An_act_is_sent_again_until_the_mesh_takes_it(string code)
     {
         Refuse("/governance/proposals", code, times: 1);
-        var ran = await Cli.RunAsync(Propose);
+        var ran = await RunWithoutPausesAsync(Propose);
         Assert.True(ran.Code == ExitCode.Ok, ran.Error);
         Assert.Contains("Retrying", ran.Error);
         Assert.Equal(2, _posts);
@@ -24,8 +24,7 @@ public sealed class MajorityTests : ServedTests
     public async Task Without_a_quorum_it_is_kept_and_the_exit_code_says_not_yet()
     {
         Refuse("/governance/proposals", "quorum_unavailable", times: int.MaxValue);
-        Cli.Clock = new FastStopwatch();
-        var ran = await Cli.RunAsync(Propose);
+        var ran = await RunWithoutPausesAsync(Propose);
         Assert.Equal((ExitCode.TimedOut, ""), (ran.Code, ran.Output));
         Assert.Contains("is saved and takes effect", ran.Error);
     }
@@ -41,10 +40,4 @@ public sealed class MajorityTests : ServedTests
 
     private void Refuse(string path, string code, int times) => Server.Instead = request => request.Method == "POST" && request.Path == path && ++_posts <= times
         ? Results.Problem("1 of 3 nodes cosigned; 2 are needed.", statusCode: 503, extensions: new Dictionary<string, object?> { ["code"] = code }) : null;
-
-    /// <summary>Elapsed times are a hundred times as long as they were.</summary>
-    private sealed class FastStopwatch : TimeProvider
-    {
-        public override long TimestampFrequency => base.TimestampFrequency / 100;
-    }
 }

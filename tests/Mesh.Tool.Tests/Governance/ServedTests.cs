@@ -1,3 +1,5 @@
+using Mesh.Testing;
+
 namespace Mesh.Tool.Tests.Governance;
 
 /// <summary>Tests of verbs that talk to a mesh; it is there with four members, and the command line knows where.</summary>
@@ -25,5 +27,16 @@ public abstract class ServedTests : IAsyncLifetime
         var ran = await Cli.RunAsync(["propose", .. operation.Length > 0 ? operation : ["ensemble", "--k", "3"], "--as", "eve", "--reason", "faster"]);
         Assert.True(ran.Code == 0, ran.Error);
         return ran.Line;
+    }
+
+    /// <summary>Ends each pause of a second as soon as the command has begun it. Its timeouts do not pass.</summary>
+    private protected async Task<Ran> RunWithoutPausesAsync(params string[] arguments)
+    {
+        var clock = new TestClock();
+        Cli.Clock = clock;
+        var running = Cli.RunAsync(arguments);
+        _ = running.ContinueWith(_ => Signals.Raise(), TaskScheduler.Default);
+        await clock.RunUntilAsync(() => running.IsCompleted, pause => pause == TimeSpan.FromSeconds(1), "the command has ended");
+        return await running;
     }
 }

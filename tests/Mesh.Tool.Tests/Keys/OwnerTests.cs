@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Mesh.Governance.State;
+using Mesh.Testing;
 using Mesh.Tool.Tests.Governance;
 using Microsoft.AspNetCore.Http;
 
@@ -113,7 +114,7 @@ public sealed class OwnerTests : ServedTests
             $"override {hash} --reason x", "resume --reason x"])
             Assert.Contains("Choose a member with --as", (await RunAsync(line, ExitCode.Usage)).Error);
         // A halt gives the other mesh only a moment to say who it is.
-        Cli.Clock = new NoTimeouts();
+        Cli.Clock = new TestClock();
         Assert.NotEqual(ExitCode.Ok, (await Cli.RunAsync("halt", "--reason", "x")).Code);
         Assert.Equal(2, other.Mesh.Log.Size);
     }

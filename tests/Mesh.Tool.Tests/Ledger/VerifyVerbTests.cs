@@ -183,16 +183,9 @@ public sealed class VerifyVerbTests : ServedTests
             var configuration = Mesh.State.Configuration! with { Machines = [new("sam", Mesh.Key("ada").Verifier.Text, [], Own: false)] };
             return Results.Json(configuration, GovernanceJson.Default.MeshConfiguration);
         };
-        Cli.Clock = new ShortPauses();
-        var ran = await Cli.RunAsync("ledger", "verify");
+        var ran = await RunWithoutPausesAsync("ledger", "verify");
         Assert.Equal(ExitCode.Unverified, ran.Code);
         Assert.Contains("differs from the one in the ledger", ran.Error);
-    }
-
-    private sealed class ShortPauses : TimeProvider
-    {
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
-            base.CreateTimer(callback, state, dueTime == TimeSpan.FromSeconds(1) ? TimeSpan.FromMilliseconds(1) : dueTime, period);
     }
 
     /// <summary>A minor change all the way: 7 entries.</summary>

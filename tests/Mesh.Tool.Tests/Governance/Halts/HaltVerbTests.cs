@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Mesh.Governance.Acts;
+using Mesh.Testing;
 using Microsoft.AspNetCore.Http;
 
 namespace Mesh.Tool.Tests.Governance.Halts;
@@ -65,7 +66,7 @@ public sealed class HaltVerbTests : ServedTests
     [Fact]
     public async Task Nodes_are_told_directly_all_at_once_with_no_governance_in_reach()
     {
-        Cli.Clock = new NoTimeouts();
+        Cli.Clock = new TestClock();
         Cli.Variables["MESH_URL"] = Nobody;
         var ran = await Cli.RunAsync("halt", "--yes", "--reason", "now", "--as", "ada", "--direct", Server.Url, $"{Server.Url}/sub/..");
         Assert.True(ran.Code == 0, ran.Error);
@@ -77,7 +78,7 @@ public sealed class HaltVerbTests : ServedTests
     [Fact]
     public async Task Who_was_not_reached_is_named_and_the_others_are_halted()
     {
-        Cli.Clock = new NoTimeouts();
+        Cli.Clock = new TestClock();
         var ran = await Cli.RunAsync("halt", "--yes", "--reason", "now", "--as", "ada", "--json", "--direct", Nobody, Server.Url);
         Assert.Equal(ExitCode.Unreachable, ran.Code);
         var outcomes = JsonElement.Parse(ran.Output).EnumerateArray().ToArray();
@@ -89,7 +90,7 @@ public sealed class HaltVerbTests : ServedTests
     [Fact]
     public async Task A_node_that_does_not_answer_or_refuses_is_not_halted()
     {
-        Cli.Clock = new NoTimeouts();
+        Cli.Clock = new TestClock();
         Server.Instead = request => request.Path == "/chorus/halt" ? Results.Problem("no genesis", statusCode: 503) : null;
         var refused = await Cli.RunAsync("halt", "--yes", "--reason", "now", "--as", "ada", "--direct", Server.Url);
         Assert.Equal(ExitCode.Unreachable, refused.Code);
