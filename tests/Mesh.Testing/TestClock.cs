@@ -10,7 +10,7 @@ namespace Mesh.Testing;
 public sealed class TestClock(DateTimeOffset start) : FakeTimeProvider(start)
 {
     private readonly ConcurrentDictionary<Alarm, (TimeSpan Length, DateTimeOffset End)> _set = [];
-    private long _ticks;
+    private long _ticks, _dateTicks;
 
     /// <summary>It stands at the present, so that certificates and the dates of files fit.</summary>
     public TestClock() : this(DateTimeOffset.UtcNow)
@@ -29,12 +29,12 @@ public sealed class TestClock(DateTimeOffset start) : FakeTimeProvider(start)
     /// </summary>
     public TimeSpan ShortPause { get; init; }
 
-    /// <summary>How far each reading of a timestamp moves the next, so that work takes some time.</summary>
+    /// <summary>How far each reading moves the next, so that work takes some time and has an order.</summary>
     public TimeSpan Tick { get; init; }
 
     private DateTimeOffset Steady => base.GetUtcNow();
 
-    public override DateTimeOffset GetUtcNow() => Steady + DateOffset;
+    public override DateTimeOffset GetUtcNow() => (Steady + DateOffset).AddTicks(Interlocked.Add(ref _dateTicks, Tick.Ticks));
 
     public override long GetTimestamp() => Steady.Ticks + Interlocked.Add(ref _ticks, Tick.Ticks);
 

@@ -25,6 +25,7 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
+using OpenTelemetry.Metrics;
 using Router.Api.Tests.Features.Learning;
 using Router.Api.Tests.Protocols.OpenAI.Responses;
 using Router.Api.Tests.Workers;
@@ -38,6 +39,9 @@ namespace Router.Api.Tests;
 /// </summary>
 internal sealed partial class RouterHost : IAsyncDisposable
 {
+    /// <summary>Without this setting, <c>/metrics</c> is empty.</summary>
+    public const string Metrics = "--Test:Metrics=true";
+
     private const int Seed = 1;
     private static readonly ConcurrentStack<RouterHost> Idle = [];
 
@@ -174,6 +178,9 @@ internal sealed partial class RouterHost : IAsyncDisposable
         var app = TestRouter.Build(arguments, builder =>
         {
             builder.AddServiceDefaults();
+            // An exporter hears the meters of every router in the process, and keeps 176 KB for each instrument.
+            if (!arguments.Contains(Metrics))
+                builder.Services.ConfigureOpenTelemetryMeterProvider(metrics => metrics.AddView(_ => MetricStreamConfiguration.Drop));
             experts.AddTo(builder.Services);
             builder.Services.AddSingleton<TokenLoopFactory>(services => (pool, _) => loopOf(pool, services.GetRequiredService<TimeProvider>()));
             // Each service gets its own sequence, so draws in the background do not shift those of a request.

@@ -16,7 +16,7 @@ public sealed class TelemetryTests
     [Fact]
     public async Task Metrics_are_there_for_Prometheus()
     {
-        await using var router = await RouterHost.StartRealAsync(["arithmetic"]);
+        await using var router = await RouterHost.StartRealAsync(["arithmetic"], RouterHost.Metrics);
         await AskAsync(router, traceparent: null);
         var text = await router.Client.GetStringAsync("/metrics");
         Assert.Contains("# HELP mesh_router_completion_tokens_total Completion tokens.", text);

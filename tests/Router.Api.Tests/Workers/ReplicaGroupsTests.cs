@@ -44,15 +44,13 @@ public sealed class ReplicaGroupsTests
         await using var mesh = await ScriptedMesh.StartAsync();
         var (hashing, sam) = (new TaskCompletionSource(), ExpertId.Parse("sam"));
         mesh.OnWorker("code", 1).OnMachine("sam", 1, isOwn: true)["code"].Hashing = hashing.Task;
-        await mesh.ApplyAsync();
+        await mesh.Clock.RunUntilAsync(mesh.ApplyAsync(), pause => pause == TimeSpan.FromSeconds(10));   // the wait for the digest
         var needs = new MachineNeeds(mesh.Directory, new FakeNode(), Options.Create(new RegistryOptions()), mesh.Clock);
         Assert.Equal(new(sam), needs.StandingOf("sam", sam));
         Assert.DoesNotContain("machine is untrusted", await mesh.Client.GetStringAsync("/mesh/experts"));
 
         hashing.SetResult();
-        await mesh.Clock.RunUntilAsync(
-            () => needs.StandingOf("sam", sam) with { Naming = null } == new ReplicaStanding(sam, "code"),
-            pause => pause <= TimeSpan.FromSeconds(10), "sam is a replica of code");
+        await Signals.UntilAsync(() => needs.StandingOf("sam", sam) with { Naming = null } == new ReplicaStanding(sam, "code"), "sam is a replica of code");
     }
 
     [Fact]

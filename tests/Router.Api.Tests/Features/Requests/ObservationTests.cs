@@ -81,7 +81,6 @@ public sealed class ObservationTests : IDisposable
 
         var id = await AskAsync(new { background = false });
         (await router.Client.PostAsJsonAsync("/mesh/feedback", new { completion_id = id, vote = "down", prompt = Hostile, comment = Hostile + new string('!', 3900) })).EnsureSuccessStatusCode();
-        router.Clock.Advance(TimeSpan.FromSeconds(1));
         var (seen, text) = await ReadAsync(router);
         Assert.Equal((1L, 0L, 8L), (seen.Traffic.Completions, seen.Traffic.Errors, seen.Traffic.Tokens));
         Assert.InRange(seen.Traffic.TokensPerSecond, double.Epsilon, double.MaxValue);
