@@ -4,6 +4,7 @@ using Mesh.Testing.Npm;
 namespace AppHost.Tests.Containers;
 
 /// <summary>deploy/azure/apps/one-at-a-time.sh, with programs that write down when they start and stop.</summary>
+[Trait("Suite", "Full")]
 public sealed class OneAtATimeTests
 {
     private const string Replicas = """
@@ -29,7 +30,7 @@ public sealed class OneAtATimeTests
     public async Task The_programs_exit_code_is_the_containers() =>
         Assert.Equal(["7"], await RunAsync("""mkdir own; sh "$script" shared own sh -c 'exit 7'; echo $?; ls shared"""));
 
-    [SkippableFact, Trait("Suite", "Full")]
+    [SkippableFact]
     public async Task The_file_of_a_killed_replica_keeps_no_successor_out() => Assert.Equal(
         ["new starts", "new stops"], await RunAsync("mkdir shared; : > shared/1; replica new & lines 1; kill $!; wait; cat log; ls shared"));
 

@@ -21,7 +21,7 @@ public sealed class DashboardTests(EmbeddedMesh mesh)
         Assert.Equal($"{mesh.Router.BaseAddress}#chat", _rows.Router.Urls.Single(url => url.DisplayProperties.DisplayName == "Console").Url);
     }
 
-    [Fact]
+    [Fact, Trait("Suite", "Full")]
     public async Task A_model_that_is_added_later_shows_why_it_failed_and_goes_when_it_is_removed()
     {
         await _people.ReadyAsync(Rows.Limit);

@@ -68,7 +68,7 @@ public sealed class AloneTests(HomeAndLaptop house) : IClassFixture<HomeAndLapto
 
     private HomeComputer Laptop => house.Laptop;
 
-    [Fact]
+    [Fact, Trait("Suite", "CI")]
     public async Task A_laptop_answers_under_the_same_names_without_its_home_and_returns_by_itself()
     {
         await house.KillHomeAsync();
@@ -127,7 +127,7 @@ public sealed class AloneTests(HomeAndLaptop house) : IClassFixture<HomeAndLapto
         await Laptop.AnswersAsync("sam", InMesh);
     }
 
-    [Fact]
+    [Fact, Trait("Suite", "Full")]
     public async Task A_stored_halt_holds_alone_and_after_a_restart()
     {
         await house.Desk.RunAsync("halt", "--reason", "for a test", "--as", "ben", "--yes");
@@ -143,7 +143,7 @@ public sealed class AloneTests(HomeAndLaptop house) : IClassFixture<HomeAndLapto
         await Laptop.AnswersAsync("sam", InMesh);
     }
 
-    [Fact]
+    [Fact, Trait("Suite", "Full")]
     public async Task A_vote_forbids_answering_alone_and_allows_it_again()
     {
         await VoteAsync(isAllowed: false);
