@@ -14,9 +14,12 @@ internal static class ScenarioReport
     private static readonly (string Name, Func<MeshFigures, double?> Of)[] Figures =
     [
         ("tokens", f => f.Tokens),
-        ("ms per token, p50 before", f => f.Before.P50), ("p50 during", f => f.During.P50), ("p50 between", f => f.Between.P50), ("p50 after", f => f.After.P50),
-        ("slowest before", f => f.Before.Slowest), ("slowest during", f => f.During.Slowest), ("slowest between", f => f.Between.Slowest), ("slowest after", f => f.After.Slowest),
-        ("streams finished", f => f.Finished), ("error", f => f.Errors), ("cancelled", f => f.Cancelled), ("halted", f => f.Halted), ("crashed", f => f.Crashed), ("refused", f => f.Refused),
+        ("ms per token, p50 before", f => f.Before.P50), ("p50 during", f => f.During.P50),
+        ("p50 between", f => f.Between.P50), ("p50 after", f => f.After.P50),
+        ("slowest before", f => f.Before.Slowest), ("slowest during", f => f.During.Slowest),
+        ("slowest between", f => f.Between.Slowest), ("slowest after", f => f.After.Slowest),
+        ("streams finished", f => f.Finished), ("error", f => f.Errors), ("cancelled", f => f.Cancelled),
+        ("halted", f => f.Halted), ("crashed", f => f.Crashed), ("refused", f => f.Refused),
         ("committed heads", f => f.Heads), ("split brains", f => f.SplitBrains), ("changes", f => f.Changes), ("halts", f => f.Halts),
         ("s until the majority serves", f => f.MajorityServes), ("s the minority held the lease", f => f.MinorityHeld),
     ];

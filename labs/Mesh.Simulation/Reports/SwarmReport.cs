@@ -45,7 +45,8 @@ internal static class SwarmReport
             new("A changed vote calls every learner", agents, new("calls (log scale)", IsLogarithmic: true),
                 [Cost("question", c => c.Question.Calls), Cost("example", c => c.Lesson.Calls), Cost("changed vote", c => c.ChangedVote.Calls)]),
             new($"Growth to the bound of {run.Options.MaxLearners}, then turnover", questions, new("learners"),
-                [Life("living", p => p.Census.Living), Life("born so far", p => p.Census.Births), Life("died so far", p => p.Census.Displaced + p.Census.Disused)]),
+                [Life("living", p => p.Census.Living), Life("born so far", p => p.Census.Births),
+                    Life("died so far", p => p.Census.Displaced + p.Census.Disused)]),
             new("Generations", questions, new("generation (founders are 0)"), [Life("highest so far", p => p.Census.Generation)]),
         ];
 

@@ -35,7 +35,8 @@ public static class EvalTexts
         if (!Path.Exists(path))
             throw new EvaluationException($"'{path}' does not exist. --texts must name a .jsonl file or a folder of them.");
         string[] files = Directory.Exists(path) ? [.. Directory.GetFileSystemEntries(path).Where(IsTexts).Order(StringComparer.Ordinal)] : [path];
-        var texts = files.SelectMany(file => JsonLines.Read(file, MaxBytes, "text", Example, line => (line.Name("domain"), line.Text("text", mayBeEmpty: true)))).ToArray();
+        var texts = files.SelectMany(file => JsonLines.Read(
+            file, MaxBytes, "text", Example, line => (line.Name("domain"), line.Text("text", mayBeEmpty: true)))).ToArray();
         return texts.Length > 0 ? texts
             : throw new EvaluationException(files.Length > 0 ? $"'{path}' has no texts." : $"The folder '{path}' has no .jsonl file.");
     }

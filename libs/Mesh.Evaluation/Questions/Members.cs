@@ -37,7 +37,8 @@ public sealed record Members(IReadOnlyList<ExpertSpec> Experts, ExpertSpec Reade
     public void Check(IEnumerable<LabelledQuestion> questions)
     {
         var counts = questions.CountBy(question => Names[NumberOf(question.Domain)]).ToDictionary();
-        if (Names.Where(name => counts.GetValueOrDefault(name) < MinQuestions).Select(name => $"'{name}' has {counts.GetValueOrDefault(name)}").ToArray() is [_, ..] few)
+        if (Names.Where(name => counts.GetValueOrDefault(name) < MinQuestions)
+            .Select(name => $"'{name}' has {counts.GetValueOrDefault(name)}").ToArray() is [_, ..] few)
             throw EvaluationException.Usage(
                 $"Every expert needs {MinQuestions} different questions or more, with its name as their domain: {string.Join(", ", few)}.");
     }

@@ -231,7 +231,8 @@ public sealed partial class ExpertDirectory
         var awaited = _entries.Keys.Where(id => before is null || (before != layers.Catalogue && RowOf(id) is not null) || outdated.Contains(id));
         // Until a stored or replaced model's header is read, the bundled ones must not answer for it.
         if (!bundled.IsEmpty)
-            awaited = awaited.Concat(layers.Own.Keys.Where(id => !StoreRead.IsCompleted || (!_entries.ContainsKey(id) && RowOf(id)?.Card is not null)));
+            awaited = awaited.Concat(
+                layers.Own.Keys.Where(id => !StoreRead.IsCompleted || (!_entries.ContainsKey(id) && RowOf(id)?.Card is not null)));
         await table.SetAsync(new(wanted)
         {
             // The gate comes with the workers' catalogue, and a pool needs it from its first expert on.

@@ -109,7 +109,8 @@ public sealed class SignInLinkPageTests(Browser browser, OwnedRouter owned) : Co
     {
         Forget("403");
         await using var router = await RouterHost.StartAsync(
-            new ScriptedLoop(), app => app.Services.AddSingleton<LocalAccounts, UnknownAccounts>(), $"--Mesh:Data={Data}/shared", RunningClock.Setting);
+            new ScriptedLoop(), app => app.Services.AddSingleton<LocalAccounts, UnknownAccounts>(),
+            $"--Mesh:Data={Data}/shared", RunningClock.Setting);
         var page = await OpenAsync(address: router.Address);
         await IsAsync(page, "Guest");
         await AskAsync(page, "Hi");

@@ -50,7 +50,8 @@ internal static class ResultViews
     {
         var table = Consoles.Table($"{results.Questions} questions", ["right, %", "seconds", "tokens waited", "tokens computed"]);
         foreach (var row in results.Rows)
-            table.AddRow(row.Name, Invariant($"{row.Percent:0.0}"), Invariant($"{row.Seconds:0.0}"), Invariant($"{row.Waited:0}"), Invariant($"{row.Tokens:0}"));
+            table.AddRow(row.Name, Invariant($"{row.Percent:0.0}"), Invariant($"{row.Seconds:0.0}"),
+                Invariant($"{row.Waited:0}"), Invariant($"{row.Tokens:0}"));
         terminal.Out.Write(table);
         Print(terminal, results.Notes.Append(results.Verdict.Text));
     }

@@ -6,6 +6,7 @@ internal static class CaseWarning
     public static void Say(Terminal terminal, IEnumerable<string> domains)
     {
         foreach (var alike in domains.Distinct().GroupBy(domain => domain, StringComparer.OrdinalIgnoreCase).Where(alike => alike.Count() > 1))
-            terminal.Say($"[yellow]Warning:[/] {string.Join(" and ", alike.Select(domain => $"'{domain}'"))} differ only by case, and count as different domains.");
+            terminal.Say(
+                $"[yellow]Warning:[/] {string.Join(" and ", alike.Select(domain => $"'{domain}'"))} differ only by case, and count as different domains.");
     }
 }

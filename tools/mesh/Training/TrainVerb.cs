@@ -63,7 +63,8 @@ internal static class TrainVerb
                 scores.Fit(EvalTexts.HeldOut, arguments.GetValue(epochs), progress.Bars(), cancellationToken));
             var (heldOut, learned, evidence) = scores.Validate(model);
             var culture = CultureInfo.InvariantCulture;
-            var line = string.Create(culture, $"{scores.Table.Texts.Count - heldOut} windows; on {heldOut} others {learned:f4} nats a token, the evidence alone {evidence:f4}");
+            var line = string.Create(culture,
+                $"{scores.Table.Texts.Count - heldOut} windows; on {heldOut} others {learned:f4} nats a token, the evidence alone {evidence:f4}");
             Consoles.Out.WriteLine(string.Create(culture, $"token decay {plan.TokenDecay}, evidence decay {plan.EvidenceDecay}, weight {model.EvidenceWeight:f2}, penalty {plan.Penalty}: trained on {line}"));
             if (learned >= evidence && !arguments.GetValue(force))
                 throw ToolException.Refused("The gate is no better than the evidence alone and was not written. Use --force to write it.");
@@ -103,9 +104,11 @@ internal static class TrainVerb
         foreach (var (domain, count) in all.CountBy(q => q.Domain))
         {
             var verdicts = heldOut.Where(q => q.Question.Domain == domain).Select(q => q.Verdict).ToArray();
-            table.AddRow(Plain.Markup(domain), members.Names[members.NumberOf(domain)], $"{count}", $"{verdicts.Length}", Share(v => v.IsRight), Share(v => v.IsSure));
+            table.AddRow(Plain.Markup(domain), members.Names[members.NumberOf(domain)], $"{count}", $"{verdicts.Length}",
+                Share(v => v.IsRight), Share(v => v.IsSure));
 
-            string Share(Func<QuestionVerdict, bool> holds) => verdicts.Length == 0 ? "-" : FormattableString.Invariant($"{100.0 * verdicts.Count(holds) / verdicts.Length:f1} %");
+            string Share(Func<QuestionVerdict, bool> holds) =>
+                verdicts.Length == 0 ? "-" : FormattableString.Invariant($"{100.0 * verdicts.Count(holds) / verdicts.Length:f1} %");
         }
         terminal.Out.Write(table);
     }

@@ -132,7 +132,8 @@ public sealed class HaltTests
         await using var router = await RouterHost.StartAsync(settings: Settings);
         router.Experts.Dimensions = 8192;   // some 30 MB in all
         using var socket = Ask(router, JsonSerializer.Serialize(new { model = "alpha", input = Enumerable.Range(0, 2048).Select(i => $"text {i}") }), "/v1/embeddings");
-        await socket.ReceiveAsync(new byte[1], SocketFlags.Peek).WaitAsync(router.Client.Timeout);   // more than sockets and the server hold is still to come
+        // More than sockets and the server hold is still to come.
+        await socket.ReceiveAsync(new byte[1], SocketFlags.Peek).WaitAsync(router.Client.Timeout);
         Assert.Equal(0, router.Pool.Queue.Running);
         await router.Node.HaltAsync("halt", default);
         await Assert.ThrowsAsync<IOException>(() => ReadAsync(socket));

@@ -118,7 +118,7 @@ public sealed class IgnoredFieldsTests
     public async Task An_answer_whose_time_is_over_ends_with_its_line(int limit, string expected)
     {
         await using var router = await RouterHost.SharedAsync("one two three\nfour");
-        router.Loop.Before = (token, _) => Task.Run(() => router.Clock.Advance(TimeSpan.FromMilliseconds(token == 1 ? 20 : 0)));
+        router.Loop.Before = (token, stop) => Task.Run(() => router.Clock.Advance(TimeSpan.FromMilliseconds(token == 1 ? 20 : 0)), stop);
         var (body, _) = await router.SendAsync("/completion", $"{Prompt},'t_max_predict_ms':{limit}");
         Assert.Equal(expected, JsonElement.Parse(body).GetProperty("content").GetString());
     }
