@@ -27,7 +27,8 @@ public sealed partial class DirectoryService(
         var catalogue = models.Length == 0 ? Catalogue.Empty : ModelName.IsOfWorkers(models) ? null : ModelCatalog.ReadAll(models, environment.ContentRootPath);
         await base.StartAsync(cancellationToken);
         await directory.OpenAsync(machine?.Catalogue ?? catalogue, tokenizer, cancellationToken).WaitAsync(cancellationToken);
-        if (node?.Configuration is { Labels: not null } voted)
+        // Before the first load, which would otherwise run a model with other settings or on another machine than people voted for.
+        if (node?.Configuration is { } voted && voted.Tunings.Count + voted.EnsembleVoters.Count > 0)
             await directory.TuneAsync(ModelVotes.Of(voted.Tunings, voted.EnsembleVoters, voted.Machines?.Select(m => m.Name)), cancellationToken)
                 .WaitAsync(cancellationToken);
         _opened.SetResult();

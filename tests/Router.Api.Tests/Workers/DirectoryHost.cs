@@ -1,6 +1,7 @@
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
 using Mesh.Contracts.Streams;
+using Mesh.Governance.Configurations;
 using Mesh.Governance.Http;
 using Mesh.Pools.Experts;
 using Mesh.Pools.Memory;
@@ -48,12 +49,13 @@ internal sealed class DirectoryHost : ILogger<ReplicaTable>, IAsyncDisposable
 
     public static async Task<DirectoryHost> StartAsync(
         WorkerHost worker, string models, MemoryStore? store = null, TransportKind transport = TransportKind.Direct, TimeSpan? callTimeout = null, TimeSpan? moveGrace = null,
-        IActorCalls? calls = null, ILocalRunner? runner = null)
+        IActorCalls? calls = null, ILocalRunner? runner = null, MeshConfiguration? configuration = null)
     {
         var (host, builder) = (new DirectoryHost(new(worker)), Host.CreateEmptyApplicationBuilder(new() { ContentRootPath = AppContext.BaseDirectory }));
         builder.Services.AddSingleton(calls ?? host.Sidecar).AddSingleton<ISpecStore>(store ?? new()).AddSingleton<ITokenizerFiles, OwnTokenizerFiles>()
             .AddSingleton<IMeshNode>(host.Node).AddSingleton<ILogger<ReplicaTable>>(host).AddSingleton<Residency>()
             .AddSingleton<TimeProvider, RunningClock>();
+        host.Node.Configuration = configuration;
         if (runner is not null)
             builder.Services.AddSingleton(runner);
         builder.AddExperts();
