@@ -28,7 +28,7 @@ public sealed class NetworkRouter : IAsyncLifetime, IDisposable
         var endpoint = new NetworkEndpoint([IPAddress.Parse(Host)], 0, Keys.FilePath);
         if (MeshPorts.Try(endpoint.Addresses[0], 0) == SocketError.Success)
             _router = await RouterHost.StartAsync(
-                Loop, app => app.Services.AddSingleton(endpoint), "--Mesh:GrpcPort=0", $"--Mesh:Data={_data.Path}");
+                Loop, app => app.Services.AddSingleton(endpoint), "--Mesh:GrpcPort=0", $"--Mesh:Data={_data.Path}", RunningClock.Setting);
     }
 
     /// <param name="route">A method and a path.</param>

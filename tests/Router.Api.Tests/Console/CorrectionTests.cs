@@ -19,7 +19,8 @@ public sealed class CorrectionTests(Browser browser) : ConsoleTest(browser)
         await File.WriteAllTextAsync(catalogue, $$"""
             { "experts": [ { "path": "server:{{server.Url}}" } ], "ensembles": [ { "name": "panel", "experts": ["a", "b", "c"], "consensus": true } ] }
             """);
-        await using var router = await RouterHost.StartAsync(new ScriptedWorkers(), null, $"--Mesh:Data={Data}/panel", $"--Mesh:Models={catalogue}");
+        await using var router = await RouterHost.StartAsync(
+            new ScriptedWorkers(), null, RunningClock.Setting, $"--Mesh:Data={Data}/panel", $"--Mesh:Models={catalogue}");
         await router.Directory.UntilAsync(() => router.Directory.List().Count(expert => expert is { Model: not null, State: ExpertState.Ready }) == 3);
         Forget("400");   // until the models are listed, the page tries to count tokens
         var page = await OpenAsync(width: 360, address: router.Address);

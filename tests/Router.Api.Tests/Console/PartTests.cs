@@ -10,7 +10,8 @@ public sealed class PartTests(Browser browser) : ConsoleTest(browser)
     [SkippableFact]
     public async Task An_answer_in_parts_says_who_answered_which_also_after_a_reload()
     {
-        await using var router = await RouterHost.StartToysAsync(settings: [$"--Mesh:Data={Data}", "--Mesh:Router:QuestionTimeout=00:01:00"]);
+        await using var router = await RouterHost.StartToysAsync(
+            settings: [RunningClock.Setting, $"--Mesh:Data={Data}", "--Mesh:Router:QuestionTimeout=00:01:00"]);
         router.Experts.OnRead = (_, text, _) => Task.FromResult(WordStates.Of(ScriptedWorkers.Tokenizer.Decode(text)));
         foreach (var (expert, field) in new[] { ("beta", "Garden soil watering tips for"), ("gamma", "Harbour mooring fees near"), ("delta", "Telescope orbit distance of") })
             await router.Directory.SetExamplesAsync(ExpertId.Parse(expert), ExampleQuestions.OrNull(WordStates.Questions(field))!, default);

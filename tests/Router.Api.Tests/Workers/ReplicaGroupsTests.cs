@@ -44,7 +44,7 @@ public sealed class ReplicaGroupsTests
         await using var mesh = await ScriptedMesh.StartAsync();
         var (hashing, sam) = (new TaskCompletionSource(), ExpertId.Parse("sam"));
         mesh.OnWorker("code", 1).OnMachine("sam", 1, isOwn: true)["code"].Hashing = hashing.Task;
-        await mesh.Clock.RunUntilAsync(mesh.ApplyAsync(), pause => pause == TimeSpan.FromSeconds(10));   // the wait for the digest
+        await ApplyWithoutDigestAsync(mesh);
         var needs = new MachineNeeds(mesh.Directory, new FakeNode(), Options.Create(new RegistryOptions()), mesh.Clock);
         Assert.Equal(new(sam), needs.StandingOf("sam", sam));
         Assert.DoesNotContain("machine is untrusted", await mesh.Client.GetStringAsync("/mesh/experts"));
@@ -67,7 +67,7 @@ public sealed class ReplicaGroupsTests
         await using var mesh = await ScriptedMesh.StartAsync();
         var (hashing, copy) = (new TaskCompletionSource(), ExpertId.Parse($"sam.{name}"));
         mesh.OnWorker("a", 1).OnWorker("b", 1).OnMachine(copy.Value, 1, isOwn: true, Fastest)[name].Hashing = hashing.Task;
-        await mesh.ApplyAsync();
+        await ApplyWithoutDigestAsync(mesh);
         Assert.Equal(name, mesh.Directory.ExpertOf(copy).Value);
 
         hashing.SetResult();
@@ -143,4 +143,8 @@ public sealed class ReplicaGroupsTests
         for (var i = 0; i < 10; i++)
             Assert.Contains("own", await mesh.VotersAsync("mesh"));
     }
+
+    /// <summary>A machine's model waits ten seconds for a worker that still hashes.</summary>
+    private static Task ApplyWithoutDigestAsync(ScriptedMesh mesh) =>
+        mesh.Clock.RunUntilAsync(mesh.ApplyAsync(), pause => pause == TimeSpan.FromSeconds(10));
 }

@@ -12,7 +12,8 @@ public sealed class MemberRightsTests(Browser browser) : GovernanceTest(browser)
     {
         Forget("401");
         using var keys = new TemporaryKeys(ApiKeyRole.User);
-        await using var router = await RouterHost.StartAsync(null, null, Map, $"--Mesh:Data={Data}/keyed", $"--Mesh:ApiKeysFile={keys.File}");
+        await using var router = await RouterHost.StartAsync(
+            null, null, Map, RunningClock.Setting, $"--Mesh:Data={Data}/keyed", $"--Mesh:ApiKeysFile={keys.File}");
         var page = await OpenAsync(height: 900, address: new(router.Address, "#governance"));
         await page.GetByLabel("Key or sign-in link").FillAsync(keys.Key);
         await Button(page, "Sign in").ClickAsync();

@@ -61,7 +61,8 @@ public sealed class PickerPageTests(Browser browser) : ToolPageTest(browser)
     {
         Forget("400");
         Files.Add("long", _ => "", string.Concat(Enumerable.Repeat("Many words. ", 80)));
-        await using var router = await RouterHost.StartToysAsync(settings: [$"--Mesh:Data={Data}/toys", $"--Mesh:Tools:Servers:files:Url={Files.Url}"]);
+        await using var router = await RouterHost.StartToysAsync(
+            settings: [RunningClock.Setting, $"--Mesh:Data={Data}/toys", $"--Mesh:Tools:Servers:files:Url={Files.Url}"]);
         var page = await OpenAsync(address: router.Address);
         await SetAsync(page, "Max tokens", "3");
         await OpenServerAsync(page);
