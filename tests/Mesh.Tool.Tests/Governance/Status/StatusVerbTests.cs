@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Mesh.Platform.Paths;
+using Mesh.Testing;
 using Microsoft.AspNetCore.Http;
 
 namespace Mesh.Tool.Tests.Governance.Status;
@@ -11,6 +12,8 @@ public sealed class StatusVerbTests : ServedTests
     {
         var hash = await ProposeAsync();
         await Cli.RunAsync("halt", "--yes", "--reason", "it insults people", "--as", "bob");
+        // On a busy machine, a running clock would make the cosignatures older.
+        Cli.Clock = new TestClock();
         var ran = await Cli.RunAsync("status");
         Assert.True(ran.Code == 0, ran.Error);
         foreach (var shown in new[] { "lab, configuration 1", "held, 3.2 s left", "2 of 3; 3 of 3 entries are committed", "degraded: Phase 2 needs 8 experts", "it insults people", "worker-1", "0 s ago", hash[..12] })
