@@ -56,8 +56,7 @@ public static class RouterApi
         services.TryAddSingleton(TimeProvider.System);
         services.AddOptions<RouterOptions>().BindConfiguration(RouterOptions.Section).ValidateOnStart();
         services.AddSingleton<IValidateOptions<RouterOptions>, ValidateRouterOptions>();
-        builder.AddSharedState();
-        services.AddSingleton(provider => new SqlFolder(GovernanceOptions.DataFolder(provider.GetRequiredService<IConfiguration>())));
+        builder.AddStore();
         services.AddPools();
         services.TryAddSingleton<MeshVia>();
         builder.AddGovernance();
@@ -74,7 +73,7 @@ public static class RouterApi
         services.AddLearning();
         services.AddLabs();
         services.AddFieldprint();
-        // A user's data is deleted in this order: running answers leave responses and records, and records help to find responses.
+        // A user's data is deleted in this order: running answers leave responses.
         services.AddSingleton<DetachedResponses>().AddDetachedAnswers();
         services.AddStoredResponses();
         services.AddRequests();

@@ -7,6 +7,7 @@ using Mesh.Governance.Http;
 using Mesh.Governance.Http.Hosting;
 using Mesh.Pools;
 using Mesh.Pools.Experts;
+using Mesh.Store;
 using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.Extensions.Options;
 using Router.Api.Http;
@@ -33,7 +34,8 @@ internal static class StatusEndpoints
 
     /// <summary>Counts are of all pools; limits, tokenizer, gate and phase are those of the mixture's.</summary>
     private static JsonHttpResult<MeshStatus> Get(
-        ExpertDirectory experts, ModelDirectory models, ExpertViews views, PoolGovernance pools, IMeshNode node, IOptions<GovernanceOptions> governance, RouterClock clock)
+        ExpertDirectory experts, ModelDirectory models, ExpertViews views, PoolGovernance pools, IMeshNode node, IOptions<GovernanceOptions> governance,
+        RouterClock clock, Database database)
     {
         var (pool, known) = (models.Default, experts.List().Where(views.IsShown).ToList());
         var peers = models.Ready.Where(peer => !experts.IsOnTrial(peer.Replica.Name)).ToList();
@@ -56,6 +58,7 @@ internal static class StatusEndpoints
                 ExpertsUnloaded = unloaded,
                 ReplicasReady = peers.Count,
                 ReplicasKnown = known.Count,
+                StorageFault = database.Fault,
             },
             MeshJson.Default.MeshStatus);
     }

@@ -4,6 +4,7 @@ using Mesh.Contracts.Records;
 using Mesh.Contracts.Requests;
 using Mesh.Diagnosis;
 using Mesh.Features.Requests;
+using Mesh.Features.Requests.Storage;
 using Mesh.Features.Status;
 using Mesh.Governance.Http.Doors;
 using Microsoft.AspNetCore.Mvc;
@@ -19,7 +20,7 @@ internal sealed class WhyQuery
     [FromQuery(Name = "id"), Description("Only this request: an answer's id, an x-request-id, or a record's number.")]
     public string? Id { get; set; }
 
-    [FromQuery(Name = "since"), Description("Earliest arrival, in ISO 8601. Default: 24 hours before 'until'.")]
+    [FromQuery(Name = "since"), Description("Earliest arrival, in ISO 8601. Default: 24 hours or 1,000 requests before 'until'.")]
     public string? Since { get; set; }
 
     [FromQuery(Name = "until"), Description("Latest arrival. Default: now.")]
@@ -32,6 +33,9 @@ internal sealed class WhyQuery
 /// <summary><c>GET /mesh/why</c>. It makes one report at a time, because the models need the cores.</summary>
 internal sealed class WhyEndpoint(RequestLog log, LayoutViews layout, TimeProvider time, IOwnMachine? machine = null) : IDisposable
 {
+    /// <summary>The requests of a report whose period nobody has chosen. Its cost grows with their number.</summary>
+    private const int Usual = 1000;
+
     private static readonly TimeSpan Period = TimeSpan.FromDays(1), Limit = TimeSpan.FromSeconds(25);
     private readonly ConcurrencyLimiter _turns = new(new() { PermitLimit = 1, QueueLimit = 16 });
 
@@ -73,9 +77,20 @@ internal sealed class WhyEndpoint(RequestLog log, LayoutViews layout, TimeProvid
             Machines = query.Machines is { Length: > 0 } machines ? machines.ToHashSet() : null,
             IsOnMachine = machine is not null,
         };
-        return query.Id is not { Length: > 0 } id ? question
-            : await log.FindAsync(id, cancellationToken) is { } one && isVisible(one)
-                ? question with { Request = one, Since = one.At - Period / 2, Until = one.At + Period / 2 }
-                : throw ApiErrors.NotFound("No request with this id is recorded. `mesh requests` lists them.", "id", "request_not_found");
+        if (query.Id is not { Length: > 0 } id)
+            return query.Since is not null ? question
+                : question with { Since = await EdgeAsync(new(since, until, Owner: RequestEndpoint.OnlyOwner(context)), Usual, fromEnd: true) ?? since };
+        if (await log.FindAsync(id, cancellationToken) is not { } one || !isVisible(one))
+            throw ApiErrors.NotFound("No request with this id is recorded. `mesh requests` lists them.", "id", "request_not_found");
+        (since, until) = (one.At - Period / 2, one.At + Period / 2);
+        return question with
+        {
+            Request = one,
+            Since = await EdgeAsync(new(since, one.At), Usual, fromEnd: true) ?? since,
+            Until = await EdgeAsync(new(one.At + TimeSpan.FromSeconds(one.TotalSeconds), until), Usual / 2, fromEnd: false) ?? until,
+        };
+
+        Task<DateTimeOffset?> EdgeAsync(RequestFilter filter, int place, bool fromEnd) =>
+            log.FindArrivalAsync(filter with { WithBackground = false }, place, fromEnd, cancellationToken);
     }
 }

@@ -11,8 +11,7 @@ internal static class DetachedServices
     public static void AddDetachedAnswers(this IServiceCollection services)
     {
         services.TryAddSingleton(provider => LimitsOf(provider.GetRequiredService<IOptions<RouterOptions>>().Value));
-        services.AddSingleton(provider => ActivatorUtilities.CreateInstance<AnswerStore>(provider, AnswerStore.Tables.Open(provider)));
-        services.AddSingleton<OwnAnswers>().AddHostedService(provider => provider.GetRequiredService<OwnAnswers>());
+        services.AddSingleton<AnswerStore>().AddSingleton<OwnAnswers>().AddHostedService(provider => provider.GetRequiredService<OwnAnswers>());
         services.AddSingleton<AnswerStarter>();
         services.AddSingleton<DetachedAnswers>().AddSingleton<AnswerSender>().AddSingleton<IUserData, AnswerData>();
         services.AddSingleton<IAnswerData, AnswerData>();

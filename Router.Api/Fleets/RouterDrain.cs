@@ -41,7 +41,7 @@ internal sealed partial class RouterDrain(IServiceProvider services, IHostApplic
         _wasReady |= services.GetRequiredService<ExpertDirectory>() is { IsComplete: true, IsStarting: false };
         var reason = Volatile.Read(ref _isDraining) ? "This router is stopping."
             : !_wasReady ? "This router has not read the list of models yet."
-            : services.GetService<SharedJournal>() is { IsLoaded: false } ? "This router has not read the blocked texts from Mesh__Database yet."
+            : !services.GetRequiredService<SharedJournal>().IsLoaded ? "This router has not read the blocked texts from its database yet."
             : null;
         return Task.FromResult(reason is null ? HealthCheckResult.Healthy() : HealthCheckResult.Unhealthy(reason));
     }

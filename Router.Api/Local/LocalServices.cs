@@ -1,10 +1,10 @@
 using Mesh.Contracts.Experts;
-using Mesh.Features.Responses;
 using Mesh.Governance.Http.Doors;
 using Mesh.Pools.Experts;
 using Mesh.Pools.Memory;
 using Mesh.Store;
 using Mesh.Workers.Actors;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 
 namespace Router.Api.Local;
 
@@ -14,13 +14,10 @@ internal static class LocalServices
     /// <summary>After the router's usual services, which these replace.</summary>
     public static void AddMachine(this IServiceCollection services, IOwnMachine machine)
     {
-        var absent = new NoSidecar();
         services.AddSingleton(machine).AddSingleton(machine.Node).AddSingleton<ISpecStore, MachineStore>().AddHostedService<MachineCatalogue>();
-        services.AddKeyedSingleton<IStateStore>(IStateStore.Learning, absent).AddKeyedSingleton<IStateStore>(IStateStore.Memories, absent);
-        services.AddKeyedSingleton<IStateStore>(IStateStore.Prompts, absent);
-        services.AddSingleton<IResponseStore, RecentResponses>();
+        services.RemoveAll<IFormerStore>();
         services.AddSingleton(provider => new Residency(provider.GetRequiredService<TimeProvider>()) { IsUsedElsewhere = machine.IsUsedByHome });
-        services.AddSingleton(machine.Runner).AddSingleton<IActorCalls>(absent);
+        services.AddSingleton(machine.Runner).AddSingleton<IActorCalls, NoSidecar>();
     }
 
     /// <summary>The directory makes one change at a time.</summary>
@@ -57,18 +54,9 @@ internal static class LocalServices
         }
     }
 
-    /// <summary>Memories, ratings and gateways are the home's. <see cref="LocalRequests"/> refuses the routes that would write here.</summary>
-    private sealed class NoSidecar : IStateStore, IActorCalls
+    /// <summary>Gateways are the home's.</summary>
+    private sealed class NoSidecar : IActorCalls
     {
-        public Task<(T? Value, string Tag)> ReadAsync<T>(string key, CancellationToken cancellationToken) where T : class =>
-            Task.FromResult<(T?, string)>((null, ""));
-
-        public Task<bool> TryWriteAsync<T>(string key, T value, string tag, CancellationToken cancellationToken) where T : class =>
-            Task.FromResult(true);
-
-        public Task PutAsync<T>(IReadOnlyList<KeyValuePair<string, T>> values, TimeSpan life, CancellationToken cancellationToken)
-            where T : class => Task.CompletedTask;
-
         public Task<T> AskAsync<T>(string type, ReplicaId id, string method, object? argument, CancellationToken cancellationToken) =>
             Task.FromException<T>(new ExpertUnreachableException(id.Name, "It is not on this machine."));
 

@@ -10,8 +10,8 @@ public interface IRatingListener
     void OnRating(string completion, bool up);
 }
 
-/// <summary>Where ratings are kept, one JSON object a line.</summary>
-public interface IRatingFile
+/// <summary>The ratings, each as one line of JSON.</summary>
+public interface IRatingLines
 {
     /// <summary>The field of a line that has the second part of its user's id.</summary>
     const string KeyFingerprint = "key_fingerprint";
@@ -19,13 +19,7 @@ public interface IRatingFile
     /// <summary>The field of a line whose answer had to stay on own machines.</summary>
     const string OwnMachines = "own_machines";
 
-    string FilePath { get; }
-}
-
-/// <summary>The ratings of all routers, where they share a database.</summary>
-public interface ISharedRatings
-{
-    /// <summary>Lines as in <see cref="IRatingFile"/>, the newest first.</summary>
+    /// <summary>The newest first.</summary>
     Task<List<string>> ReadNewestAsync(int count, int maxBytes, CancellationToken cancellationToken);
 }
 

@@ -9,20 +9,20 @@ public sealed class HomeAnswers
 
     private static readonly JournalTopic Topic = new("home", Most);
 
-    private readonly SharedJournal? _shared;
+    private readonly SharedJournal _shared;
     private readonly HashSet<string> _ids = [];
     private readonly Queue<string> _order = [];
 
-    public HomeAnswers(SharedJournal? shared = null)
+    public HomeAnswers(SharedJournal shared)
     {
         _shared = shared;
-        shared?.Follow<string>(Topic, id => Keep(id));
+        shared.Follow<string>(Topic, id => Keep(id));
     }
 
     public void Add(string id)
     {
         if (Keep(id))
-            _shared?.Add(Topic, id, isUrgent: true);
+            _shared.Add(Topic, id, isUrgent: true);
     }
 
     public bool Contains(string id)

@@ -3,20 +3,21 @@ namespace Mesh.Store;
 /// <summary>JSON values by key, which routers share. Every method throws <see cref="StateStoreException"/> if the store fails.</summary>
 public interface IStateStore
 {
-    /// <summary>The keys of the services.</summary>
-    const string Learning = "learning", Memories = "memories", Access = "access", Prompts = "prompts";
-
     /// <summary>The value is null if there is none. The tag names this state of the key.</summary>
     Task<(T? Value, string Tag)> ReadAsync<T>(string key, CancellationToken cancellationToken) where T : class;
 
     /// <returns>False: the key was written after the tag was read. If the store's reply was lost, this call may be the writer.</returns>
     Task<bool> TryWriteAsync<T>(string key, T value, string tag, CancellationToken cancellationToken) where T : class;
 
-    /// <summary>Writes values that the store forgets by itself.</summary>
-    Task PutAsync<T>(IReadOnlyList<KeyValuePair<string, T>> values, TimeSpan life, CancellationToken cancellationToken) where T : class;
+    /// <summary>Writes a value that the store forgets by itself.</summary>
+    Task PutAsync<T>(string key, T value, TimeSpan life, CancellationToken cancellationToken) where T : class;
 }
 
-public sealed class StateStoreException(string message, Exception? inner = null) : Exception(message, inner);
+public sealed class StateStoreException(string message, Exception? inner = null) : Exception(message, inner)
+{
+    /// <summary>The database refuses these very values, so trying again cannot help.</summary>
+    public bool IsAboutData { get; init; }
+}
 
 public static class StateUpdates
 {

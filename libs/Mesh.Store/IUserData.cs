@@ -3,7 +3,7 @@ using System.Text.Json;
 namespace Mesh.Store;
 
 /// <summary>
-/// One kind of data that belongs to users. Each feature that stores some adds one as a service, so an export or a deletion misses none.
+/// What a kind of users' data needs beyond its <see cref="Tables"/>: it is also in RAM or in files, or its export has a form of its own.
 /// A user has several ids after a join. Calls throw <see cref="StateStoreException"/>, and repeating one does no harm.
 /// </summary>
 public interface IUserData
@@ -11,21 +11,22 @@ public interface IUserData
     /// <summary>The name of its list in an export, such as <c>memories</c>.</summary>
     string Name { get; }
 
-    /// <summary>The ids that have any, as far as the store can list them.</summary>
-    Task<IReadOnlyCollection<string>> ListOwnersAsync(CancellationToken cancellationToken);
+    /// <summary>Writes what this router has buffered. It comes before each use of the tables.</summary>
+    Task FlushAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    /// <summary>Reads a part at a time.</summary>
-    IAsyncEnumerable<JsonElement> ExportAsync(IReadOnlyList<string> ids, CancellationToken cancellationToken);
+    /// <summary>The ids that have any outside the tables.</summary>
+    Task<IReadOnlyCollection<string>> ListOwnersAsync(CancellationToken cancellationToken) => Task.FromResult<IReadOnlyCollection<string>>([]);
 
-    /// <returns>How many there were.</returns>
-    Task<int> DeleteAsync(IReadOnlyList<string> ids, CancellationToken cancellationToken);
+    /// <summary>Reads a part at a time. Null: the list is as <see cref="Owner.Export"/> declares it.</summary>
+    IAsyncEnumerable<JsonElement>? ExportAsync(IReadOnlyList<string> ids, CancellationToken cancellationToken) => null;
 
-    /// <summary>After a join. A store that looks for all of a user's ids has nothing to do.</summary>
+    /// <summary>It comes before the deletion of the rows.</summary>
+    /// <returns>How many it has deleted itself.</returns>
+    Task<int> DeleteAsync(IReadOnlyList<string> ids, CancellationToken cancellationToken) => Task.FromResult(0);
+
+    /// <summary>After a join, for the tables that do not <see cref="Owner.Moves"/>.</summary>
     Task MoveAsync(string from, string to, CancellationToken cancellationToken) => Task.CompletedTask;
-}
 
-/// <summary>The ids of the answers that a user got, as far as the request records go back.</summary>
-public interface IRecordedAnswers
-{
-    IAsyncEnumerable<string> ReadIdsAsync(IReadOnlyList<string> owners, CancellationToken cancellationToken);
+    /// <summary>Rows were deleted or moved.</summary>
+    Task ReloadAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 }

@@ -4,16 +4,13 @@ namespace Mesh.Store;
 public sealed record JournalTopic(string Name, int MaxEntries);
 
 /// <summary>Appends this router's entries to the <see cref="SharedJournal"/>, in their order and in batches. Safe for concurrent use.</summary>
-public sealed class JournalWriter(SharedDatabase database, TimeProvider time, ILogger<JournalWriter> log)
+public sealed class JournalWriter(Database database, TimeProvider time, ILogger<JournalWriter> log)
     : SharedLoop(TimeSpan.FromSeconds(1), time, log)
 {
     /// <summary>While the database is down, further entries stay with this router. Half of the room is kept for urgent ones.</summary>
     public const int MaxUnwritten = 32_768;
 
     private const int MaxBatch = 500, TrimEntries = 256;
-
-    /// <summary>"meshj" in ASCII.</summary>
-    private const long LockKey = 0x6D6573686A;
 
     private readonly Queue<Entry> _unwritten = new();
     private readonly Dictionary<JournalTopic, int> _written = [];
@@ -23,13 +20,15 @@ public sealed class JournalWriter(SharedDatabase database, TimeProvider time, IL
 
     protected override bool FlushesAtStop => true;
 
-    public void Add(JournalTopic topic, string json, bool isUrgent, Action? onWritten)
+    protected override bool MayRest => true;
+
+    public void Add(JournalTopic topic, string json, bool isUrgent)
     {
         lock (_unwritten)
         {
             if (_unwritten.Count >= (isUrgent ? MaxUnwritten : MaxUnwritten / 2))
                 return;
-            _unwritten.Enqueue(new(topic, json, isUrgent, onWritten));
+            _unwritten.Enqueue(new(topic, json, isUrgent));
             _urgent += isUrgent ? 1 : 0;
         }
         _ = Wake();
@@ -42,32 +41,28 @@ public sealed class JournalWriter(SharedDatabase database, TimeProvider time, IL
             all = [.. _unwritten];
         foreach (var batch in all.Chunk(MaxBatch))
         {
-            await database.UseAsync((connection, token) => new Sql(connection).QueryAsync(Write(batch), _ => 0, token), cancellationToken);
+            await database.WriteAsync(sql => Write(sql, batch), cancellationToken);
             lock (_unwritten)
                 for (var i = 0; i < batch.Length; i++)
                     _urgent -= _unwritten.Dequeue().IsUrgent ? 1 : 0;
             foreach (var entry in batch)
-            {
                 _written[entry.Topic] = _written.GetValueOrDefault(entry.Topic) + 1;
-                entry.OnWritten?.Invoke();
-            }
         }
     }
 
-    /// <summary>One transaction. The lock makes numbers appear in their order, so a reader passes over none.</summary>
-    private FormattableString Write(Entry[] batch)
+    /// <summary>The lock makes numbers appear in their order, so a reader passes over none.</summary>
+    private void Write(Sql sql, Entry[] batch)
     {
-        var rows = batch.Select<Entry, FormattableString>(entry => $"({entry.Topic.Name}, {entry.Json})");
-        FormattableString text = $"SELECT pg_advisory_xact_lock({LockKey}); INSERT INTO router_journal (topic, entry) VALUES {rows}";
+        sql.Lock(Tables.Journal.Name);
+        Tables.Journal.Insert(sql, batch.Select(entry => new Row { ["topic"] = entry.Topic.Name, ["entry"] = entry.Json }));
         // The first write trims too, since a router may not live long.
         foreach (var (topic, count) in batch.CountBy(entry => entry.Topic))
             if (!_written.TryGetValue(topic, out var before) || (before + count) / TrimEntries > before / TrimEntries)
-                text = $"""
-                    {text}; DELETE FROM router_journal WHERE topic = {topic.Name} AND number <=
+                sql.Run($"""
+                    DELETE FROM router_journal WHERE topic = {topic.Name} AND number <=
                         (SELECT number FROM router_journal WHERE topic = {topic.Name} ORDER BY number DESC LIMIT 1 OFFSET {topic.MaxEntries})
-                    """;
-        return text;
+                    """);
     }
 
-    private sealed record Entry(JournalTopic Topic, string Json, bool IsUrgent, Action? OnWritten);
+    private sealed record Entry(JournalTopic Topic, string Json, bool IsUrgent);
 }

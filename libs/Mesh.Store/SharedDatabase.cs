@@ -7,62 +7,26 @@ using Npgsql;
 namespace Mesh.Store;
 
 /// <summary>
-/// The PostgreSQL database of several routers. It is a service only with <c>Mesh__Database</c>. Safe for concurrent use.
-/// Calls throw <see cref="StateStoreException"/> if it fails. That never quotes the driver, which may quote the connection string.
+/// The PostgreSQL database of <c>Mesh__Database</c>, which several routers can share.
+/// Its errors never quote the driver, which may quote the connection string.
 /// </summary>
-public sealed partial class SharedDatabase(string connectionString, TimeProvider time, ILogger<SharedDatabase> log) : BackgroundService
+public sealed class SharedDatabase(string connectionString, TimeProvider time, ILogger<SharedDatabase> log, IDatabaseImport? import = null)
+    : Database(import, log)
 {
     public const string Setting = "Mesh:Database";
 
-    private const int MaxConnections = 8, MaxSearches = 2, MaxRouters = 1000;
+    private const int MaxConnections = 8, MaxRouters = 1000;
 
-    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(10), RetryInterval = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan LongTimeout = TimeSpan.FromMinutes(2);
 
     private readonly DbDataSource _source = SourceOf(connectionString);
-    private readonly SemaphoreSlim _searches = new(MaxSearches);
 
     /// <summary>Not the instance's name, which a restarted pod keeps.</summary>
     private readonly string _router = $"{Guid.NewGuid():n}";
 
-    private volatile bool _isMigrated;
-    private bool _isDown;
+    public override bool IsShared => true;
 
     public static bool IsSet(IConfiguration settings) => !string.IsNullOrWhiteSpace(settings[Setting]);
-
-    public static void AddTo(IHostApplicationBuilder builder)
-    {
-        if (IsSet(builder.Configuration))
-            builder.Services
-                .AddSingleton(provider => ActivatorUtilities.CreateInstance<SharedDatabase>(provider, builder.Configuration[Setting]!))
-                .AddHostedService(provider => provider.GetRequiredService<SharedDatabase>());
-    }
-
-    /// <summary>Lends a connection whose schema is up to date. The token that <paramref name="use"/> gets has the deadline.</summary>
-    public Task<T> UseAsync<T>(Func<DbConnection, CancellationToken, Task<T>> use, CancellationToken cancellationToken) =>
-        UseAsync(use, CallTimeout, cancellationToken);
-
-    /// <summary>For searches that a user starts. Few run at once, so that they leave connections for what answers need.</summary>
-    public async Task<T> SearchAsync<T>(Func<Task<T>> search, CancellationToken cancellationToken)
-    {
-        if (!await _searches.WaitAsync(CallTimeout, cancellationToken))
-            throw new StateStoreException("The database of Mesh__Database is too busy.");
-        try
-        {
-            return await search();
-        }
-        finally
-        {
-            _searches.Release();
-        }
-    }
-
-    /// <summary>For code that also runs on SQLite, and so blocks. It gets its own thread, or a database that hangs would stall answers.</summary>
-    public Task<T> RunAsync<T>(Func<Sql, T> run, CancellationToken cancellationToken) => RunAsync(run, CallTimeout, cancellationToken);
-
-    /// <inheritdoc cref="RunAsync{T}(Func{Sql, T}, CancellationToken)"/>
-    public Task<T> RunAsync<T>(Func<Sql, T> run, TimeSpan timeout, CancellationToken cancellationToken) => UseAsync(
-        (connection, token) => Task.Factory.StartNew(() => run(new(connection, token)), token, TaskCreationOptions.LongRunning, TaskScheduler.Default),
-        timeout, cancellationToken);
 
     /// <summary>Replaces this process's note on a topic, and deletes all expired notes. Only the database's clock counts.</summary>
     /// <returns>The other routers' notes on that topic. A router that has stopped keeps its note until that expires.</returns>
@@ -74,68 +38,51 @@ public sealed partial class SharedDatabase(string connectionString, TimeProvider
         ExchangeAsync(topic, json, lifetime, 0, cancellationToken);
 
     /// <summary>An exchange that writes nothing.</summary>
-    public async Task<IReadOnlyList<string>> ReadNotesAsync(string topic, CancellationToken cancellationToken) =>
-        await UseAsync((connection, token) => new Sql(connection).QueryAsync(
-            $"SELECT note FROM router_notes WHERE topic = {topic} AND router <> {_router} AND expires > now() LIMIT {MaxRouters}",
-            row => row.GetString(0), token), cancellationToken);
+    public async Task<IReadOnlyList<string>> ReadNotesAsync(string topic, CancellationToken cancellationToken) => await SearchAsync(sql => sql.Query(
+        $"SELECT note FROM router_notes WHERE topic = {topic} AND router <> {_router} AND expires > now() LIMIT {MaxRouters}",
+        row => row.GetString(0)), cancellationToken);
 
-    public override void Dispose()
-    {
-        base.Dispose();
-        _source.Dispose();
-    }
+    protected override void Dispose(bool isDisposing) => _source.Dispose();
 
-    /// <summary>Migrates, and opens a connection before the first request needs it.</summary>
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    /// <summary>The work gets its own thread, or a database that hangs would stall answers.</summary>
+    protected override async Task<T> RunAsync<T>(Func<Sql, T> work, Access access, CancellationToken cancellationToken)
     {
-        while (!_isMigrated)
-            try
-            {
-                await UseAsync((_, _) => Task.FromResult(0), stoppingToken);
-            }
-            catch (StateStoreException)
-            {
-                await Task.Delay(RetryInterval, time, stoppingToken);
-            }
-    }
-
-    private async Task<T> UseAsync<T>(Func<DbConnection, CancellationToken, Task<T>> use, TimeSpan timeout, CancellationToken cancellationToken)
-    {
-        using var deadline = new Deadline(timeout, time, cancellationToken);
+        var timeout = access is Access.Read or Access.Write ? CallTimeout : LongTimeout;
+        // An import takes as long as its data needs. Each of its commands has the timeout.
+        using var deadline = new Deadline(access == Access.Maintain ? TimeSpan.FromDays(1) : timeout, time, cancellationToken);
         try
         {
-            await using var connection = await _source.OpenConnectionAsync(deadline.Token);
-            if (!_isMigrated)
-                await SharedSchema.MigrateAsync(connection, deadline.Token);
-            _isMigrated = true;
-            var result = await use(connection, deadline.Token);
-            if (Interlocked.Exchange(ref _isDown, false))
-                LogBack(log);
-            return result;
+            var sql = new Sql(await _source.OpenConnectionAsync(deadline.Token), deadline.Token) { Timeout = timeout == CallTimeout ? null : timeout };
+            return await Task.Factory.StartNew(() =>
+            {
+                using (sql)
+                    return work(sql);
+            }, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default).WaitAsync(deadline.Token);
         }
-        catch (Exception fault) when (
-            fault is DbException or TimeoutException or SocketException or IOException || (fault is OperationCanceledException && deadline.HasPassed))
+        catch (OperationCanceledException) when (deadline.HasPassed)
         {
-            // The database may have been made anew.
-            if (fault is DbException { SqlState: PostgresErrorCodes.UndefinedTable })
-                _isMigrated = false;
-            var reason = ReasonOf(fault);
-            if (!Interlocked.Exchange(ref _isDown, true))
-                LogDown(log, reason);
-            throw new StateStoreException($"The database of Mesh__Database is unavailable: {reason}.");
+            throw new TimeoutException();
+        }
+        catch (DbException fault) when (fault.SqlState == PostgresErrorCodes.UndefinedTable)
+        {
+            Close();   // the database may have been made anew
+            throw;
         }
     }
+
+    protected override (string Message, bool IsFull) Describe(Exception fault) =>
+        ($"The database of Mesh__Database is unavailable: {ReasonOf(fault)}.", fault is DbException { SqlState: PostgresErrorCodes.DiskFull });
 
     /// <summary>Skipping locked rows keeps two routers that delete at once from a deadlock.</summary>
     private async Task<IReadOnlyList<string>> ExchangeAsync(string topic, string json, TimeSpan lifetime, int max, CancellationToken cancellationToken) =>
-        await UseAsync((connection, token) => new Sql(connection).QueryAsync($"""
+        await UseAsync(sql => sql.Query($"""
             INSERT INTO router_notes VALUES ({topic}, {_router}, {json}, now() + {lifetime})
             ON CONFLICT (topic, router) DO UPDATE SET note = excluded.note, expires = excluded.expires;
             DELETE FROM router_notes WHERE (topic, router) IN (SELECT topic, router FROM router_notes WHERE expires <= now() FOR UPDATE SKIP LOCKED);
             SELECT note FROM router_notes WHERE topic = {topic} AND router <> {_router} AND expires > now() ORDER BY expires DESC LIMIT {max}
-            """, row => row.GetString(0), token), cancellationToken);
+            """, row => row.GetString(0)), Access.Write, cancellationToken);
 
-    private static NpgsqlDataSource SourceOf(string connectionString)
+    internal static NpgsqlDataSource SourceOf(string connectionString)
     {
         try
         {
@@ -159,12 +106,14 @@ public sealed partial class SharedDatabase(string connectionString, TimeProvider
         }
     }
 
-    private static string ReasonOf(Exception fault) => fault switch
+    internal static string ReasonOf(Exception fault) => fault switch
     {
         DbException { SqlState: ['2', '8', ..] } => "it refuses the user or the password",
         DbException { SqlState: PostgresErrorCodes.InvalidCatalogName } => "the server has no such database",
         DbException { SqlState: PostgresErrorCodes.InsufficientPrivilege } => "the user may not create or use the tables",
+        DbException { SqlState: PostgresErrorCodes.DiskFull } => "its disk is full",
         DbException { SqlState: { } code } => $"PostgreSQL reports the error {code}",
+        ImportException => fault.Message.TrimEnd('.'),
         _ => fault.GetBaseException() switch
         {
             SocketException socket => $"it cannot be reached ({socket.SocketErrorCode})",
@@ -172,10 +121,4 @@ public sealed partial class SharedDatabase(string connectionString, TimeProvider
             var other => $"the connection failed ({other.GetType().Name})",
         },
     };
-
-    [LoggerMessage(LogLevel.Warning, "The database of Mesh__Database is unavailable: {Reason}. This router goes on with what it knows.")]
-    private static partial void LogDown(ILogger log, string reason);
-
-    [LoggerMessage(LogLevel.Information, "The database of Mesh__Database is available again.")]
-    private static partial void LogBack(ILogger log);
 }

@@ -5,10 +5,11 @@ using System.Text.Json.Serialization;
 namespace Mesh.Store;
 
 /// <summary>
-/// What routers tell each other about their answers: hashes and ids, never texts. Each router follows all of it and keeps it in RAM,
-/// because a request is searched for every one of its parts. An entry may arrive twice, also at its writer. Safe for concurrent use.
+/// What routers note about their answers, for a restart and for each other: hashes and ids, never texts.
+/// Each router follows all of it and keeps it in RAM, because a request is searched for every one of its parts.
+/// An entry may arrive twice, also at its writer. Safe for concurrent use.
 /// </summary>
-public sealed class SharedJournal(SharedDatabase database, JournalWriter writer, TimeProvider time, ILogger<SharedJournal> log)
+public sealed class SharedJournal(Database database, JournalWriter writer, TimeProvider time, ILogger<SharedJournal> log)
     : SharedLoop(TimeSpan.FromSeconds(1), time, log)
 {
     private const int PageSize = 2000;
@@ -16,7 +17,10 @@ public sealed class SharedJournal(SharedDatabase database, JournalWriter writer,
     /// <summary>After one request has waited so long in vain, none waits until the database answers again.</summary>
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(2);
 
-    private static readonly JsonSerializerOptions Json = new()
+    /// <summary>A lone router takes requests before it has read the journal.</summary>
+    private static readonly TimeSpan MaxFirstWait = TimeSpan.FromSeconds(20);
+
+    public static readonly JsonSerializerOptions Json = new()
     {
         PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower,
         Converters = { new JsonStringEnumConverter(JsonNamingPolicy.SnakeCaseLower) },
@@ -34,6 +38,12 @@ public sealed class SharedJournal(SharedDatabase database, JournalWriter writer,
     /// <summary>False: other routers may know more than this one.</summary>
     public bool IsCurrent => _isLoaded && !IsFailing;
 
+    /// <summary>Only another router of the same folder could add to a file, so that is read only when a request needs it.</summary>
+    protected override bool MayRest => !database.IsShared;
+
+    /// <summary>For an import.</summary>
+    public static Row RowOf<T>(JournalTopic topic, T entry) => new() { ["topic"] = topic.Name, ["entry"] = JsonSerializer.Serialize(entry, Json) };
+
     /// <summary>Call it before the router starts.</summary>
     public void Follow<T>(JournalTopic topic, Action<T> apply) where T : class => _followers[topic.Name] = json =>
     {
@@ -49,8 +59,8 @@ public sealed class SharedJournal(SharedDatabase database, JournalWriter writer,
     };
 
     /// <param name="isUrgent">A router that missed it would be too lax, so <see cref="SettleAsync"/> waits for it.</param>
-    public void Add<T>(JournalTopic topic, T entry, bool isUrgent, Action? onWritten = null) =>
-        writer.Add(topic, JsonSerializer.Serialize(entry, Json), isUrgent, onWritten);
+    public void Add<T>(JournalTopic topic, T entry, bool isUrgent) =>
+        writer.Add(topic, JsonSerializer.Serialize(entry, Json), isUrgent);
 
     /// <summary>Waits until the urgent entries are written, unless the database is down.</summary>
     public async ValueTask SettleAsync(CancellationToken cancellationToken)
@@ -61,16 +71,17 @@ public sealed class SharedJournal(SharedDatabase database, JournalWriter writer,
 
     /// <summary>Applies all that was written before this call.</summary>
     /// <returns>False: the database is down.</returns>
-    public async ValueTask<bool> CatchUpAsync(CancellationToken cancellationToken) => !IsFailing && await RunRoundAsync(MaxWait, cancellationToken);
+    public async ValueTask<bool> CatchUpAsync(CancellationToken cancellationToken) =>
+        !IsFailing && await RunRoundAsync(_isLoaded || database.IsShared ? MaxWait : MaxFirstWait, cancellationToken);
 
     protected override async Task RoundAsync(CancellationToken cancellationToken)
     {
         while (true)
         {
-            var page = await database.UseAsync((connection, token) => new Sql(connection).QueryAsync($"""
+            var page = await database.ReadAsync(sql => sql.Query($"""
                 SELECT number, topic, entry FROM router_journal WHERE number > {_last} ORDER BY number LIMIT {PageSize};
                 SELECT COALESCE(MAX(number), 0), '', '' FROM router_journal
-                """, row => (Number: row.GetInt64(0), Topic: row.GetString(1), Json: row.GetString(2)), token), cancellationToken);
+                """, row => (Number: row.GetInt64(0), Topic: row.GetString(1), Json: row.GetString(2))), cancellationToken);
             // The database was restored or made anew, and gives its numbers again.
             if (page[^1].Number < _last)
             {

@@ -70,7 +70,6 @@ public static class ExpertServices
         services.AddSingleton(provider => ActivatorUtilities.CreateInstance<ExpertTransport>(provider, () => Now(provider).Wanted.Specs.Count));
         services.AddSingleton<IReplicaHost, WorkerReplicaHost>().AddSingleton<IReplicaHost, MachineReplicaHost>().AddHostedService<FleetFollower>();
         services.AddHostedService<KnownModelsNote>();
-        services.TryAddKeyedSingleton<IStateStore>(IStateStore.Prompts, (provider, _) => DaprState.ForFeedback(provider));
         services.AddSingleton<SavedPromptData>().AddSingleton<IUserData>(provider => provider.GetRequiredService<SavedPromptData>())
             .AddHostedService(provider => provider.GetRequiredService<SavedPromptData>());
 

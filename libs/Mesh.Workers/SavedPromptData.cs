@@ -11,7 +11,7 @@ namespace Mesh.Workers;
 /// gateways. So it reaches those that are away or restart, also if this router dies.
 /// </summary>
 public sealed partial class SavedPromptData(
-    [FromKeyedServices(IStateStore.Prompts)] IStateStore store, IWorkers workers, ActorWorkers actors, IMeshNode node, NodeSleep sleep,
+    IStateStore store, IWorkers workers, ActorWorkers actors, IMeshNode node, NodeSleep sleep,
     TimeProvider time, ILogger<SavedPromptData> log) : BackgroundService, IUserData
 {
     private const string Key = "prompt-deletions";
@@ -19,9 +19,6 @@ public sealed partial class SavedPromptData(
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(5);
 
     public string Name => "saved_prompts";
-
-    /// <summary>Runners know only hashes of the owners.</summary>
-    public Task<IReadOnlyCollection<string>> ListOwnersAsync(CancellationToken cancellationToken) => Task.FromResult<IReadOnlyCollection<string>>([]);
 
     /// <summary>They are a model's states, which are of no use elsewhere.</summary>
     public IAsyncEnumerable<JsonElement> ExportAsync(IReadOnlyList<string> ids, CancellationToken cancellationToken) =>

@@ -26,8 +26,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 using OpenTelemetry.Metrics;
-using Router.Api.Tests.Features.Learning;
-using Router.Api.Tests.Protocols.OpenAI.Responses;
+using Router.Api.Tests.State;
 using Router.Api.Tests.Workers;
 using ServiceDefaults;
 
@@ -78,7 +77,11 @@ internal sealed partial class RouterHost : IAsyncDisposable
 
     /// <summary>Of gRPC, where the settings opened it.</summary>
     public Uri GrpcAddress => new(Urls.Single(url => new Uri(url) != Address));
-    public MemoryResponses Responses => (MemoryResponses)Services.GetRequiredService<IResponseStore>();
+    public ResponseStore Responses => Services.GetRequiredService<ResponseStore>();
+
+    public Database Database => Services.GetRequiredService<Database>();
+
+    public TestStore Store => (TestStore)Database;
     public IServiceProvider Services => _app.Services;
     public ModelPool Pool => Services.GetRequiredService<ModelDirectory>().Default;
     public MeshSessions Sessions => Services.GetRequiredService<PoolGovernance>().Of(Pool);
@@ -185,11 +188,8 @@ internal sealed partial class RouterHost : IAsyncDisposable
             builder.Services.AddSingleton<TokenLoopFactory>(services => (pool, _) => loopOf(pool, services.GetRequiredService<TimeProvider>()));
             // Each service gets its own sequence, so draws in the background do not shift those of a request.
             builder.Services.AddTransient<Random>(_ => new SeededRandom(Seed));
-            builder.Services.AddSingleton<IResponseStore, MemoryResponses>();
             builder.Services.AddSingleton<ISwarmUnits>(services =>
                 new LocalSwarm(services.GetRequiredService<IConfiguration>().GetSection(ISwarmLab.Section).Get<SwarmOptions>() ?? new()));
-            if (SharedDatabase.IsSet(builder.Configuration))
-                builder.Services.AddKeyedSingleton<IStateStore, MemoryLearningStore>(IStateStore.Access);
         }, configure);
         app.MapDefaultEndpoints();
         return app;

@@ -1,21 +1,17 @@
 using Mesh.Store;
 using Mesh.Testing;
-using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
-using Router.Api.Tests.Features.Learning;
 using Router.Api.Tests.State;
 
 namespace Router.Api.Tests;
 
-/// <summary>Routers that share one database and one state store. Each has a folder of its own.</summary>
+/// <summary>Routers that share one database. Each has a folder of its own.</summary>
 internal sealed class SharedRouters(TestDatabase database) : IAsyncDisposable
 {
     private readonly TemporaryFolder _folders = new();
     private readonly List<(RouterHost Host, ScriptedLoop Loop)> _running = [];
 
     public TestDatabase Database => database;
-
-    public MemoryLearningStore Store { get; } = new();
 
     public static SharedJournal JournalOf(RouterHost router) => router.Services.GetRequiredService<SharedJournal>();
 
@@ -28,7 +24,7 @@ internal sealed class SharedRouters(TestDatabase database) : IAsyncDisposable
     {
         var loop = new ScriptedLoop();
         var router = await RouterHost.StartAsync(
-            loop, Share, [$"--Mesh:Data={FolderOf(name)}", $"--Mesh:Database={database.ConnectionString}", .. settings]);
+            loop, null, [$"--Mesh:Data={FolderOf(name)}", $"--Mesh:Database={database.ConnectionString}", .. settings]);
         _running.Add((router, loop));
         await JournalOf(router).RunRoundAsync(TimeSpan.FromMinutes(2), default);
         return router;
@@ -45,11 +41,5 @@ internal sealed class SharedRouters(TestDatabase database) : IAsyncDisposable
         foreach (var (router, _) in _running)
             await router.DisposeAsync();
         _folders.Dispose();
-    }
-
-    private void Share(WebApplicationBuilder builder)
-    {
-        foreach (var key in new[] { IStateStore.Access, IStateStore.Learning, IStateStore.Memories })
-            builder.Services.AddKeyedSingleton<IStateStore>(key, Store);
     }
 }

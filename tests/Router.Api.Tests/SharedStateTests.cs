@@ -170,7 +170,7 @@ public sealed class SharedStateTests(PostgresServer server)
     }
 
     [SkippableFact]
-    public async Task Without_both_stores_answers_go_on_and_an_unknown_history_is_external_and_private()
+    public async Task Without_the_database_answers_go_on_and_an_unknown_history_is_external_and_private()
     {
         await using var routers = await CreateAsync();
         var one = await routers.StartAsync("one");
@@ -183,7 +183,6 @@ public sealed class SharedStateTests(PostgresServer server)
         var answer = AskAsync(one, "Read this.", External);
         await await Task.WhenAny(running.Task, answer);
         await routers.Database.CloseAsync();
-        routers.Store.Before = (_, _) => throw new StateStoreException("The store is away.");
         goOn.SetResult();
         Assert.Contains(Answer, (await answer).Text);
 
@@ -194,7 +193,6 @@ public sealed class SharedStateTests(PostgresServer server)
         Assert.Equal("records_unavailable", await one.Client.GetAsync("/mesh/requests").CodeAsync(503));
         Assert.Equal("state_unavailable", await one.Client.PostAsJsonAsync(Feedback, new { completion_id = unknown.Id, vote = "up" }).CodeAsync(503));
 
-        routers.Store.Before = null;
         await routers.Database.OpenAsync();
         await routers.StopAsync(one);
         var two = await routers.StartAsync("two");
@@ -230,14 +228,14 @@ public sealed class SharedStateTests(PostgresServer server)
     public async Task The_owners_session_and_changes_to_keys_hold_on_every_router()
     {
         await using var routers = await CreateAsync();
-        using var one = new OwnedRouter { Shared = (routers.Database.ConnectionString, routers.Store) };
+        using var one = new OwnedRouter { Shared = routers.Database.ConnectionString };
         using var two = new OwnedRouter { Shared = one.Shared, Ada = one.Ada };
         await Task.WhenAll(one.InitializeAsync(), two.InitializeAsync());
         await using RouterHost first = one.Router, second = two.Router;
         var secret = (await one.SendAsync("POST /mesh/owner/session", new { link = one.NewLink() })).Body.GetProperty("secret").GetString()!;
         var session = $"{OwnerSessions.Header}: {secret}";
         Assert.Equal(200, await two.StatusAsync("GET /mesh/owner/keys", null, session));
-        Assert.DoesNotContain(secret, string.Concat(routers.Store.Values));
+        Assert.DoesNotContain(secret, string.Concat(await first.Database.TextsAsync("SELECT name || body FROM entries")));
 
         var key = $"x-api-key: {(await two.SendAsync("POST /mesh/owner/keys", new { name = "new" }, session)).Body.GetProperty("key")}";
         Assert.Equal(400, await one.StatusAsync("POST /mesh/owner/keys", new { name = "new" }, session));
@@ -253,9 +251,10 @@ public sealed class SharedStateTests(PostgresServer server)
         Assert.Equal(401, await one.StatusAsync($"GET {Models}", null, key));
         Assert.Equal(401, await two.StatusAsync($"GET {Models}", null, $"x-api-key: {two.UserKey}"));
 
-        routers.Store.Before = (_, _) => throw new StateStoreException("The store is away.");
+        await routers.Database.CloseAsync();
         Assert.Equal(503, await two.StatusAsync($"GET {Models}", null, session));
-        routers.Store.Before = null;
+        await routers.Database.OpenAsync();
+        await Eventually.HoldsAsync(() => first.Database.Fault is null && second.Database.Fault is null);
         Assert.Equal(204, await two.StatusAsync("DELETE /mesh/owner/session", null, session));
         Assert.Equal(401, await one.StatusAsync($"GET {Models}", null, session));
     }
@@ -265,9 +264,9 @@ public sealed class SharedStateTests(PostgresServer server)
     {
         await using var router = await RouterHost.SharedAsync();
         Assert.Null(router.Services.GetService<SharedDatabase>());
-        // These also keep a lone router's files.
+        // These also serve a lone router.
         Assert.Equal(
-            ["Budgets", "ChatWatch", "FirstServers", "OwnAnswers", "ResponseList", "UserDirectory"],
+            ["Budgets", "ChatWatch", "DecisionLog", "FirstServers", "Housekeeping", "JournalWriter", "OwnAnswers", "RequestStore", "SharedJournal", "UserDirectory"],
             router.Services.GetServices<IHostedService>().OfType<SharedLoop>().Select(loop => loop.GetType().Name).Order());
     }
 

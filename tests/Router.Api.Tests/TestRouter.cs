@@ -12,15 +12,14 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
-using Router.Api.Tests.Features.Learning;
-using Router.Api.Tests.Features.Memory;
+using Router.Api.Tests.State;
 using Router.Api.Tests.Workers;
 using ServiceDefaults;
 
 namespace Router.Api.Tests;
 
 /// <summary>
-/// How every router in the tests' process is built and reached. It has no sidecar, unless the settings name one.
+/// How every router in the tests' process is built and reached. It has a database of its own, and no sidecar unless the settings name one.
 /// Its clock stands until the test moves it, unless they name a database or have <see cref="RunningClock.Setting"/>.
 /// </summary>
 internal static class TestRouter
@@ -41,8 +40,9 @@ internal static class TestRouter
             [$"--DAPR_HTTP_PORT={NoSidecar}", $"--DAPR_GRPC_PORT={NoSidecar}", "--urls=http://127.0.0.1:0", .. settings]);
         var services = builder.Services.AddSingleton<MemoryTransport>().AddSingleton<LocalAccounts, TestAccounts>();
         services.AddSingleton<IConnectionListenerFactory>(provider => provider.GetRequiredService<MemoryTransport>()).AddCleanStop();
-        services.AddSingleton<ISpecStore>(new MemoryStore()).AddKeyedSingleton<IStateStore, MemoryLearningStore>(IStateStore.Learning);
-        services.AddKeyedSingleton<IStateStore, FakeMemoryStore>(IStateStore.Memories);
+        services.AddSingleton<ISpecStore>(new MemoryStore()).AddSingleton<IFormerStore, MemoryState>();
+        if (!SharedDatabase.IsSet(builder.Configuration))
+            services.AddSingleton<Database>(_ => builder.Configuration["Mesh:Data"] is { Length: > 0 } data ? new TestStore(data) : new TestStore());
         services.AddSingleton(ClockOf(builder.Configuration)).AddSingleton<IStartupFilter, RouterSignals>();
         first(builder);
         builder.AddExperts();

@@ -26,7 +26,7 @@ internal static class ChatEndpoints
     public static void AddChats(this IServiceCollection services)
     {
         services.AddSingleton<ChatAnswers>().AddSingleton(provider => new ChatStore(
-            ChatStore.Tables.Open(provider), provider.GetService<ChatLimits>() ?? new(), provider.GetRequiredService<ChatAnswers>().ForgetAsync));
+            provider.GetRequiredService<Database>(), provider.GetService<ChatLimits>() ?? new(), provider.GetRequiredService<ChatAnswers>().ForgetAsync));
         services.AddSingleton<ChatWatch>().AddHostedService(provider => provider.GetRequiredService<ChatWatch>());
         services.AddSingleton<IUserData, ChatData>();
     }

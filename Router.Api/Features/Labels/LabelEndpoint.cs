@@ -13,7 +13,7 @@ internal static class LabelEndpoint
     private const int MaxCompletions = 512, MaxId = 128;
 
     public static void AddLabels(this IServiceCollection services) =>
-        services.AddSingleton<LabelJournal>().AddSingleton<AnswerLabels>().AddSingleton<OverrideService>()
+        services.AddSingleton<AnswerLabels>().AddSingleton<OverrideService>()
             .AddSingleton<IKnownLabels>(provider => provider.GetRequiredService<AnswerLabels>())
             .AddSingleton<IValueQuarantine>(provider => provider.GetRequiredService<AnswerLabels>());
 

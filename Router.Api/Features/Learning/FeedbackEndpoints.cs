@@ -13,7 +13,7 @@ using Router.Api.Http.Security;
 
 namespace Router.Api.Features.Learning;
 
-/// <summary><c>POST /mesh/feedback</c>: a thumb up or down for an answer, kept in a file and learned from.</summary>
+/// <summary><c>POST /mesh/feedback</c>: a thumb up or down for an answer, stored and learned from.</summary>
 internal static class FeedbackEndpoints
 {
     private const int MaxText = 64 << 10;
@@ -28,8 +28,8 @@ internal static class FeedbackEndpoints
             .Describe("Mesh", $"Stores a rating of an answer and learns from it. The header {Trainer.Header} says whether it was used for learning.");
 
     private static async Task KeepAsync(
-        HttpContext context, IFeedbackStore store, IRatingListener canary, Trainer trainer, HomeAnswers atHome, ICorrections corrections,
-        IKnownLabels labels, TimeProvider time)
+        HttpContext context, RatingStore store, IRatingListener canary, Trainer trainer, HomeAnswers atHome, ICorrections corrections,
+        IKnownLabels labels, Database database, TimeProvider time)
     {
         var line = new ArrayBufferWriter<byte>();
         var caller = Caller.Of(context);
@@ -46,7 +46,7 @@ internal static class FeedbackEndpoints
             completion = body.RequiredText("completion_id", 64);
             // Another router may know that its texts are private, or must stay on own machines.
             if (!await labels.CatchUpAsync(completion, context.RequestAborted))
-                throw new StateStoreException("The database of Mesh__Database is unavailable.");
+                throw new StateStoreException(database.Fault ?? "The router's database does not answer.");
             using var json = Writers.Create(line);
             json.WriteStartObject();
             json.WriteString("at", time.GetUtcNow());
@@ -54,15 +54,15 @@ internal static class FeedbackEndpoints
             json.WriteString("kind", kind);
             json.WriteString("completion_id", completion);
             json.WriteString("model", body.Text("model", 256));
-            // Admins read the file, and deleting a memory does not change it.
+            // Admins read the ratings, and deleting a memory does not change them.
             var isPrivate = corrects || corrections.MayRepeatMemory(caller, completion);
             foreach (var (name, maxLength) in new[] { ("prompt", MaxText), ("answer", MaxText), ("comment", MaxComment) })
                 json.WriteString(name, body.Text(name, maxLength) is { } text && !isPrivate ? text : null);
             json.WriteString("key", caller.Name);
             if (caller.Fingerprint is { } fingerprint)
-                json.WriteString(FeedbackStore.KeyFingerprint, fingerprint);
+                json.WriteString(IRatingLines.KeyFingerprint, fingerprint);
             if (OwnMachines.AreDemanded(body, context.Request) || atHome.Contains(completion))
-                json.WriteBoolean(IRatingFile.OwnMachines, true);
+                json.WriteBoolean(IRatingLines.OwnMachines, true);
             WriteWeights(json, body);
             json.WriteEndObject();
             if (corrects)
@@ -70,7 +70,7 @@ internal static class FeedbackEndpoints
         }
         await store.AppendAsync(line.WrittenMemory, context.RequestAborted);
         canary.OnRating(completion, up);
-        // What was begun is ended, also when the caller leaves: the file has it already.
+        // What was begun is ended, also when the caller leaves: the rating is stored already.
         var learned = await trainer.TakeAsync(
             completion, FeedbackQuery.CallerOf(context), caller.Fingerprint, up, implied is null ? 1 : ImpliedWeight, CancellationToken.None);
         context.Response.Headers[Trainer.Header] = learned;

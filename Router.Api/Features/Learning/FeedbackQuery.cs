@@ -1,6 +1,6 @@
 using System.Globalization;
 using Mesh.Contracts.Requests;
-using Mesh.Features.Learning.Reports;
+using Mesh.Features.Learning.Storage;
 using Mesh.Learning.Lessons;
 using Mesh.Platform.Keys;
 using Router.Api.Http.Security;

@@ -25,7 +25,7 @@ internal static class LearningEndpoints
         app.MapGet("/mesh/learning/feedback", ExportAsync).Produces<string>(contentType: "application/x-ndjson")
             .Describe("Learning", "Exports the training examples made from the caller's feedback, as JSON Lines." + Query);
         app.MapGet("/mesh/feedback", ExportTextsAsync).Produces<string>(contentType: "application/x-ndjson")
-            .Describe("Learning", "Exports the caller's feedback as this router received it, including texts, as JSON Lines." + Query);
+            .Describe("Learning", "Exports the caller's feedback as it was sent, including texts, as JSON Lines." + Query);
         app.MapDelete("/mesh/learning/feedback", ForgetAsync).Describe<Forgotten>("Learning", "Deletes the caller's feedback and what was learned from it." + Query);
     }
 
@@ -51,21 +51,21 @@ internal static class LearningEndpoints
         }
     }
 
-    private static async Task ExportTextsAsync(HttpContext context, IFeedbackStore file)
+    private static async Task ExportTextsAsync(HttpContext context, RatingStore ratings)
     {
         var choice = FeedbackQuery.Read(context, FeedbackQuery.CallerOf(context));
         context.Response.ContentType = "application/x-ndjson";
-        await foreach (var line in file.ReadAsync(choice.Holds, context.RequestAborted))
+        await foreach (var line in ratings.ReadAsync(choice, context.RequestAborted))
             await context.Response.WriteAsync(line + "\n", context.RequestAborted);
     }
 
-    private static async Task<JsonHttpResult<Forgotten>> ForgetAsync(HttpContext context, Trainer trainer, IFeedbackStore file)
+    private static async Task<JsonHttpResult<Forgotten>> ForgetAsync(HttpContext context, Trainer trainer, RatingStore ratings)
     {
         var choice = FeedbackQuery.Read(context, FeedbackQuery.CallerOf(context));
         try
         {
             var lessons = await trainer.ForgetAsync(choice.Holds, context.RequestAborted);
-            return TypedResults.Json(new Forgotten(lessons, await file.RemoveAsync(choice.Holds, context.RequestAborted)), LearningJson.Default.Forgotten);
+            return TypedResults.Json(new Forgotten(lessons, await ratings.RemoveAsync(choice.Where, context.RequestAborted)), LearningJson.Default.Forgotten);
         }
         catch (StateStoreException fault)
         {
@@ -77,7 +77,7 @@ internal static class LearningEndpoints
     {
         try
         {
-            await book.RefreshAsync(whole: false, cancellationToken);
+            await book.RefreshAsync(cancellationToken);
         }
         catch (StateStoreException fault)
         {

@@ -51,14 +51,14 @@ internal static class MemoryEndpoints
         return isList ? Results.Ok(new { data = views }) : Results.Ok(views[0]);
     }
 
-    private static async Task<MemoryList> ListAsync(HttpContext context, MemoryPages pages, MemoryTable table, string? limit, string? after, string? query)
+    private static async Task<MemoryList> ListAsync(HttpContext context, MemoryStore store, MemoryTable table, string? limit, string? after, string? query)
     {
         CheckQuery(context, "limit", "after", "query");
         var count = string.IsNullOrEmpty(limit) ? DefaultLimit
             : int.TryParse(limit, CultureInfo.InvariantCulture, out var number) && number is >= 1 and <= MaxLimit ? number
             : throw ApiErrors.Invalid("limit", $"Invalid 'limit': expected a whole number from 1 to {MaxLimit}.");
         var (caller, words) = (Caller.Of(context), query?.Split(' ', StringSplitOptions.RemoveEmptyEntries) ?? []);
-        await pages.RefreshAsync(context.RequestAborted);
+        await store.RefreshAsync(context.RequestAborted);
         var all = table.List(caller).Where(memory => words.All(word =>
             memory.Question.Contains(word, StringComparison.OrdinalIgnoreCase) || memory.Correction.Contains(word, StringComparison.OrdinalIgnoreCase))).ToList();
         var rest = string.IsNullOrEmpty(after) ? all : all.FindAll(memory => string.CompareOrdinal(memory.Id, after) < 0);
@@ -66,15 +66,15 @@ internal static class MemoryEndpoints
         return new([.. shown.Select(memory => ViewOf(memory, caller, table))], rest.Count > count, all.Count);
     }
 
-    private static async Task<MemoryView> GetAsync(HttpContext context, MemoryPages pages, MemoryTable table, string id)
+    private static async Task<MemoryView> GetAsync(HttpContext context, MemoryStore store, MemoryTable table, string id)
     {
-        await pages.RefreshAsync(context.RequestAborted);
+        await store.RefreshAsync(context.RequestAborted);
         return ViewOf(table.Find(Caller.Of(context), id) ?? throw NotFound(), Caller.Of(context), table);
     }
 
-    private static async Task<MemoryView> GetOfferAsync(HttpContext context, MemoryPages pages, MemoryTable table, string hash)
+    private static async Task<MemoryView> GetOfferAsync(HttpContext context, MemoryStore store, MemoryTable table, string hash)
     {
-        await pages.RefreshAsync(context.RequestAborted);
+        await store.RefreshAsync(context.RequestAborted);
         return ViewOf(table.FindOffer(Caller.Of(context), hash) ?? throw NotFound("No memory with that hash is offered."), Caller.Of(context), table);
     }
 

@@ -3,7 +3,6 @@ using Mesh.Features.Memory.Recall;
 using Mesh.Features.Memory.Search;
 using Mesh.Features.Memory.Storage;
 using Mesh.Store;
-using Microsoft.Extensions.DependencyInjection.Extensions;
 
 namespace Router.Api.Features.Memory;
 
@@ -11,9 +10,8 @@ internal static class MemoryServices
 {
     public static void AddMemories(this IServiceCollection services)
     {
-        services.AddMemorySearch()
-            .TryAddKeyedSingleton<IStateStore>(IStateStore.Memories, (provider, _) => DaprState.ForFeedback(provider, isPrivate: true));
-        services.AddSingleton(new MemoryLimits()).AddSingleton<MemoryTable>().AddSingleton<MemoryPages>().AddSingleton<MemoryWriter>();
+        services.AddMemorySearch();
+        services.AddSingleton(new MemoryLimits()).AddSingleton<MemoryTable>().AddSingleton<MemoryStore>().AddSingleton<MemoryWriter>();
         services.AddSingleton<MemoryFollower>().AddHostedService(provider => provider.GetRequiredService<MemoryFollower>());
         services.AddSingleton<RecalledQuestions>();
         services.AddSingleton<RecentAnswers>().AddSingleton<MemoryFinder>().AddSingleton<KeptMemories>();

@@ -22,12 +22,10 @@ internal static class ObservationEndpoint
             "Shows recent traffic, experts, low-confidence answers, feedback and refused requests.");
 
     private static async Task<JsonHttpResult<RouterObservations>> ReadAsync(
-        ObservedPeriod period, RequestLog log, RecentAccess access, UnsureAnswers unsure, IRatingFile ratings,
-        [FromServices] SharedAccess? allAccess, [FromServices] ISharedRatings? allRatings, CancellationToken cancellationToken)
+        ObservedPeriod period, RequestLog log, RecentAccess access, UnsureAnswers unsure, IRatingLines ratings,
+        [FromServices] SharedAccess? allAccess, CancellationToken cancellationToken)
     {
-        var feedback = await (allRatings is null
-            ? FeedbackTail.ReadAsync(ratings.FilePath, unsure.KeepsTextsOf, cancellationToken)
-            : FeedbackTail.ReadAsync(allRatings, unsure.KeepsTextsOf, cancellationToken));
+        var feedback = await FeedbackTail.ReadAsync(ratings, unsure.KeepsTextsOf, cancellationToken);
         // Other routers have counted before this one started.
         var (from, counts) = await log.ReadCountsAsync(allAccess is null ? period.From : period.Now - period.Length, cancellationToken);
         if (allAccess is not null && counts is [])

@@ -9,7 +9,6 @@ using Mesh.Governance.Http.Hosting;
 using Mesh.Platform.Keys;
 using Mesh.Store;
 using Microsoft.AspNetCore.Http.HttpResults;
-using Microsoft.Extensions.DependencyInjection.Extensions;
 using Router.Api.Http;
 using Router.Api.Http.OpenApi;
 using Router.Api.Http.Security;
@@ -23,16 +22,15 @@ internal static class RequestEndpoint
 
     public static void AddRequests(this IServiceCollection services)
     {
-        services.TryAddSingleton<IRequestStore>(provider => new RequestFile(
-            FolderOf(provider), provider.GetRequiredService<TimeProvider>(), provider.GetRequiredService<ILogger<RequestFile>>()));
-        services.AddSingleton<IUserData, RequestData>().AddSingleton<IRecordedAnswers, RequestData>();
+        services.AddSingleton<RequestStore>().AddHostedService(provider => provider.GetRequiredService<RequestStore>());
+        services.AddSingleton<IUserData>(provider => provider.GetRequiredService<RequestStore>());
         services.AddSingleton<UserRequests>();
         services.AddSingleton<RequestLog>().AddSingleton<RunningRequests>().AddSingleton<RequestRecorder>();
     }
 
     /// <summary>For a machine's local router. Its door brings these records to the home.</summary>
     public static void AddAloneRecords(this IServiceCollection services) => services
-        .AddSingleton(provider => new AloneOutbox(provider.GetRequiredService<IRequestStore>(), FolderOf(provider)))
+        .AddSingleton(provider => new AloneOutbox(provider.GetRequiredService<RequestStore>(), FolderOf(provider)))
         .AddSingleton<IAloneRecords>(provider => provider.GetRequiredService<AloneOutbox>());
 
     public static void MapRequests(this IEndpointRouteBuilder app) => app.MapGet("/mesh/requests", ListAsync)
@@ -46,7 +44,7 @@ internal static class RequestEndpoint
     private static string FolderOf(IServiceProvider provider) => Path.Combine(
         GovernanceOptions.DataFolder(provider.GetRequiredService<IConfiguration>()), "requests", provider.GetRequiredService<IMeshNode>().Name);
 
-    private static string? OnlyOwner(HttpContext context) => Authentication.IsAdmin(context) ? null : Caller.Of(context).Id;
+    public static string? OnlyOwner(HttpContext context) => Authentication.IsAdmin(context) ? null : Caller.Of(context).Id;
 
     private static async Task<JsonHttpResult<RequestList>> ListAsync([AsParameters] RequestQuery query, HttpContext context, RequestLog log)
     {

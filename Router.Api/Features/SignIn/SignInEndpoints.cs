@@ -32,13 +32,7 @@ internal static class SignInEndpoints
     private static void Add(IServiceCollection services, OidcOptions options)
     {
         services.AddSingleton(options).AddSingleton<OidcProvider>().AddSingleton<AccessTokens>().AddSingleton<Admission>();
-        services.AddSingleton(provider => ActivatorUtilities.CreateInstance<ConsoleSessions>(provider, StoreOf(provider)));
-        services.AddSingleton(provider => ActivatorUtilities.CreateInstance<CodeFlow>(provider, StoreOf(provider)));
-        services.AddSingleton<ICompanySignIn, CompanySignIn>();
-
-        // A lone router has no such service, since it would move the owner's sessions out of the data folder.
-        static IStateStore StoreOf(IServiceProvider provider) =>
-            provider.GetKeyedService<IStateStore>(IStateStore.Access) ?? DaprState.ForFeedback(provider, isPrivate: true);
+        services.AddSingleton<ConsoleSessions>().AddSingleton<CodeFlow>().AddSingleton<ICompanySignIn, CompanySignIn>();
     }
 
     private static void Map(RouteGroupBuilder app)

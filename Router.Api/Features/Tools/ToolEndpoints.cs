@@ -18,8 +18,7 @@ internal static class ToolEndpoints
     {
         services.AddSingleton<ToolAccess>().AddSingleton<ToolOffer>();
         services.AddSingleton<FirstServers>().AddHostedService(provider => provider.GetRequiredService<FirstServers>());
-        services.AddSingleton(provider => new CallStore(CallStore.Tables.Open(provider), provider.GetRequiredService<TimeProvider>()));
-        services.AddSingleton<ToolData>().AddSingleton<IUserData>(provider => provider.GetRequiredService<ToolData>());
+        services.AddSingleton<CallStore>().AddSingleton<ToolData>().AddSingleton<IUserData>(provider => provider.GetRequiredService<ToolData>());
     }
 
     public static void MapTools(this IEndpointRouteBuilder app)

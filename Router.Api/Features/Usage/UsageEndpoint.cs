@@ -19,7 +19,6 @@ internal static class UsageEndpoint
 
     public static void AddUsage(this IServiceCollection services)
     {
-        services.AddSingleton(provider => new UsageStore(UsageStore.Tables.Open(provider)));
         services.AddSingleton<Budgets>().AddHostedService(provider => provider.GetRequiredService<Budgets>());
         services.AddSingleton<IUserData, UsageData>();
     }
@@ -28,7 +27,7 @@ internal static class UsageEndpoint
         .Produces<UsageReport>(StatusCodes.Status200OK, "application/json", Csv)
         .Describe("Mesh", "Lists requests and tokens for each day, key and model, as JSON or CSV. A user sees only their own.");
 
-    private static async Task<IResult> ReadAsync([AsParameters] Query query, HttpContext context, Budgets budgets, UsageStore store, TimeProvider time)
+    private static async Task<IResult> ReadAsync([AsParameters] Query query, HttpContext context, Budgets budgets, Database database, TimeProvider time)
     {
         var to = Day("to", query.To) ?? DateOnly.FromDateTime(time.GetUtcNow().UtcDateTime);
         var days = ListQuery.Number("days", query.Days);
@@ -41,7 +40,7 @@ internal static class UsageEndpoint
         var filter = new UsageFilter(from, to, Authentication.IsAdmin(context) ? null : Caller.Of(context).Id, Given(query.Key), Given(query.Model));
 
         await budgets.FlushAsync(context.RequestAborted);
-        var rows = await store.SearchAsync(table => table.Read(filter), context.RequestAborted);
+        var rows = await database.SearchAsync(sql => new UsageTable(sql).Read(filter), context.RequestAborted);
         context.Response.Headers.CacheControl = "no-store";
         if (format == "json" || (format is null && context.Request.GetTypedHeaders().Accept.All(type => type.MediaType != Csv)))
             return Results.Json(new UsageReport(from, to, rows));

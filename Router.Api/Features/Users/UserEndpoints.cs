@@ -4,7 +4,6 @@ using Mesh.Accounts.Users;
 using Mesh.Contracts.Requests;
 using Mesh.Features.Requests.Running;
 using Mesh.Platform.Keys;
-using Mesh.Store;
 using Microsoft.AspNetCore.Http.Json;
 using Microsoft.Extensions.Options;
 using Router.Api.Http.Json;
@@ -27,10 +26,9 @@ internal static partial class UserEndpoints
 
     public static void AddUsers(this IServiceCollection services)
     {
-        services.AddSingleton(provider => ActivatorUtilities.CreateInstance<UserDirectory>(provider, SqlTables.Users.Open(provider)));
-        services.AddHostedService(provider => provider.GetRequiredService<UserDirectory>());
+        services.AddSingleton<UserDirectory>().AddHostedService(provider => provider.GetRequiredService<UserDirectory>());
         services.AddSingleton<IUserJoins>(provider => provider.GetRequiredService<UserDirectory>());
-        services.AddSingleton<UserResolver>().AddSingleton<UserMoves>().AddSingleton<UserList>();
+        services.AddSingleton<UserResolver>().AddSingleton<UserMoves>().AddSingleton<UserList>().AddSingleton<UserData>();
     }
 
     public static void MapUsers(this IEndpointRouteBuilder app)
@@ -52,7 +50,7 @@ internal static partial class UserEndpoints
     private static async Task<UserViews> ListAsync(HttpContext context, UserList users) => new(await users.ReadAsync(context.RequestAborted));
 
     /// <summary>If a store fails midway, the connection is cut, so that nobody takes the export for whole.</summary>
-    private static async Task ExportAsync(HttpContext context, string user, UserList users, ILogger<UserList> log)
+    private static async Task ExportAsync(HttpContext context, string user, UserList users, UserData data, ILogger<UserList> log)
     {
         var found = UserList.Find(await users.ReadAsync(context.RequestAborted), user, "user");
         LogAct(log, Caller.Of(context).Id, "export", found.Id);
@@ -62,10 +60,10 @@ internal static partial class UserEndpoints
         json.WriteStartObject();
         json.WritePropertyName("user");
         JsonSerializer.SerializeToElement(found, context.RequestServices.GetRequiredService<IOptions<JsonOptions>>().Value.SerializerOptions).WriteTo(json);
-        foreach (var store in context.RequestServices.GetServices<IUserData>())
+        foreach (var kind in data.Kinds)
         {
-            json.WriteStartArray(store.Name);
-            await foreach (var item in store.ExportAsync(found.Ids, context.RequestAborted))
+            json.WriteStartArray(kind);
+            await foreach (var item in data.ExportAsync(kind, found.Ids, context.RequestAborted))
             {
                 item.WriteTo(json);
                 if (json.BytesPending > FlushBytes)
@@ -77,20 +75,19 @@ internal static partial class UserEndpoints
     }
 
     /// <summary>After a failure, the user is still listed while any data is left, and the call can be repeated.</summary>
-    private static async Task<DeletedUser> DeleteAsync(HttpContext context, string user, UserList users, UserDirectory directory, ILogger<UserList> log)
+    private static async Task<DeletedUser> DeleteAsync(
+        HttpContext context, string user, UserList users, UserDirectory directory, UserData data, ILogger<UserList> log)
     {
-        var (found, counts) = (UserList.Find(await users.ReadAsync(context.RequestAborted), user, "user"), new Dictionary<string, int>());
+        var found = UserList.Find(await users.ReadAsync(context.RequestAborted), user, "user");
         LogAct(log, Caller.Of(context).Id, "delete the data of", found.Id);
         // A request that ended later would leave data again.
         await context.RequestServices.GetRequiredService<UserRequests>().EndAsync(found.Ids, context.RequestAborted);
-        foreach (var store in context.RequestServices.GetServices<IUserData>())
-            counts[store.Name] = await store.DeleteAsync(found.Ids, context.RequestAborted);
-        await directory.ForgetSignInsAsync(found.Ids, context.RequestAborted);
-        return new(found.Id, counts);
+        directory.ForgetSignIns(found.Ids);
+        return new(found.Id, await data.DeleteAsync(found.Ids, context.RequestAborted));
     }
 
     private static async Task<UserView> JoinAsync(
-        HttpContext context, string user, UserList users, UserDirectory directory, UserMoves moves, ILogger<UserList> log)
+        HttpContext context, string user, UserList users, UserDirectory directory, UserData data, ILogger<UserList> log)
     {
         var into = await RequestBody.ReadAsync(context, body => body.RequiredText("into", 256));
         var all = await users.ReadAsync(context.RequestAborted);
@@ -101,7 +98,7 @@ internal static partial class UserEndpoints
         await directory.JoinAsync(from.Id, to.Id, context.RequestAborted);
         var ids = directory.Joins.Find(to.Id) ?? [to.Id];
         foreach (var id in ids.Skip(1))
-            await moves.MoveAsync(id, ids[0], context.RequestAborted);
+            await data.MoveAsync(id, ids[0], context.RequestAborted);
         return UserList.Find(await users.ReadAsync(context.RequestAborted), ids[0], "into");
     }
 

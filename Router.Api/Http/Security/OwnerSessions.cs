@@ -14,9 +14,7 @@ namespace Router.Api.Http.Security;
 /// The secret comes in a header, because a browser would send a cookie to every port of localhost, and for other pages too.
 /// </summary>
 /// <param name="shared">Where several routers keep the sessions. A link works only at the router in whose folder it was made.</param>
-internal sealed class OwnerSessions(
-    IConfiguration settings, IMeshNode node, LocalAccounts accounts, TimeProvider time,
-    [FromKeyedServices(IStateStore.Access)] IStateStore? shared = null)
+internal sealed class OwnerSessions(IConfiguration settings, IMeshNode node, LocalAccounts accounts, TimeProvider time, IStateStore shared)
 {
     /// <summary>In a request, the session's secret. In its response, whether that was accepted.</summary>
     public const string Header = "x-mesh-owner";
@@ -25,6 +23,7 @@ internal sealed class OwnerSessions(
 
     private readonly OwnerSecrets _links = OwnerSecrets.Links(GovernanceOptions.DataFolder(settings), time);
     private readonly OwnerSecrets _sessions = OwnerSecrets.Sessions(GovernanceOptions.DataFolder(settings), time);
+    private readonly bool _isShared = SharedDatabase.IsSet(settings);
     private readonly Lock _gate = new();
 
     public static bool IsOwner(HttpContext context) => context.Items.ContainsKey(typeof(OwnerSessions));
@@ -63,7 +62,7 @@ internal sealed class OwnerSessions(
                 throw Forbidden("invalid_link", "This link was already used, or it has expired. Run `mesh open` for a new one.");
         }
         await SignOutAsync(context);
-        if (shared is null)
+        if (!_isShared)
             lock (_gate)
                 return _sessions.Add(admin);
         var (secret, note) = _sessions.Create(admin);
@@ -73,18 +72,18 @@ internal sealed class OwnerSessions(
 
     public async Task SignOutAsync(HttpContext context)
     {
-        if (context.Items[typeof(OwnerSessions)] is string secret && !_sessions.Remove(secret) && shared is not null)
+        if (context.Items[typeof(OwnerSessions)] is string secret && !_sessions.Remove(secret) && _isShared)
             await PutAsync(secret, "", context.RequestAborted);
     }
 
     private static string KeyOf(string secret) => $"owner-session-{ApiKeyFile.HashOf(secret)}";
 
     private async Task<bool> IsValidAsync(string secret, VerifierKey admin, CancellationToken cancellationToken) => _sessions.IsValid(secret, admin)
-        || (shared is not null && (await shared.ReadAsync<Session>(KeyOf(secret), cancellationToken)).Value is { Note: [_, ..] note }
+        || (_isShared && (await shared.ReadAsync<Session>(KeyOf(secret), cancellationToken)).Value is { Note: [_, ..] note }
             && _sessions.IsValid(secret, note, admin));
 
     private Task PutAsync(string secret, string note, CancellationToken cancellationToken) =>
-        shared!.PutAsync<Session>([new(KeyOf(secret), new(note))], OwnerSecrets.SessionLifetime, cancellationToken);
+        shared.PutAsync(KeyOf(secret), new Session(note), OwnerSecrets.SessionLifetime, cancellationToken);
 
     private static HttpException Forbidden(string code, string message) => new(StatusCodes.Status403Forbidden, message, code);
 

@@ -4,7 +4,7 @@ namespace Mesh.Accounts.Keys;
 
 /// <summary>The first router's <see cref="FirstKeys"/> hold for all. A new folder would otherwise count every present key among them.</summary>
 public sealed class SharedFirstKeys(
-    ApiKeys keys, [FromKeyedServices(IStateStore.Access)] IStateStore store, TimeProvider time, ILogger<SharedFirstKeys> log)
+    ApiKeys keys, IStateStore store, TimeProvider time, ILogger<SharedFirstKeys> log)
     : SharedLoop(TimeSpan.FromSeconds(2), time, log)
 {
     private readonly TimeProvider _time = time;

@@ -25,8 +25,8 @@ public sealed record StoredKeys(string[] Lines, string[] Revoked)
     }
 }
 
-/// <summary>Follows the <see cref="StoredKeys"/> in the state store. While that is down, a router keeps what it has read.</summary>
-public sealed class SharedKeys([FromKeyedServices(IStateStore.Access)] IStateStore store, TimeProvider time, ILogger<SharedKeys> log)
+/// <summary>Follows the <see cref="StoredKeys"/> in the database. While that is down, a router keeps what it has read.</summary>
+public sealed class SharedKeys(IStateStore store, TimeProvider time, ILogger<SharedKeys> log)
     : SharedLoop(TimeSpan.FromSeconds(1), time, log)
 {
     private const string Key = "api-keys";
@@ -51,7 +51,7 @@ public sealed class SharedKeys([FromKeyedServices(IStateStore.Access)] IStateSto
     public async Task WaitForFirstReadAsync(CancellationToken cancellationToken)
     {
         if (!IsRead && (IsFailing || !await RunRoundAsync(MaxWait, cancellationToken)) && !IsRead)
-            throw new StateStoreException("This router has not yet read the API keys in the state store.");
+            throw new StateStoreException("This router has not yet read the API keys in the database.");
     }
 
     public async Task<StoredKeys> ReadAsync(CancellationToken cancellationToken) =>

@@ -8,7 +8,7 @@ using Mesh.Store;
 namespace Mesh.Accounts.SignIn;
 
 /// <summary>
-/// The browsers that have signed in. The state store has a hash of each secret, so every router knows it, also after a restart.
+/// The browsers that have signed in. The database has a hash of each secret, so every router knows it, also after a restart.
 /// The page sends the secret as it would a key. Unlike a cookie, no other page can make the browser send it. Safe for concurrent use.
 /// </summary>
 public sealed class ConsoleSessions(OidcOptions options, IStateStore store, TimeProvider time)
@@ -40,7 +40,7 @@ public sealed class ConsoleSessions(OidcOptions options, IStateStore store, Time
     /// <summary>Other routers refuse it after <see cref="Recheck"/>.</summary>
     public async Task EndAsync(string secret, CancellationToken cancellationToken)
     {
-        await store.PutAsync<Entry>([new(KeyOf(secret), Ended)], LinkLifetime, cancellationToken);
+        await store.PutAsync(KeyOf(secret), Ended, LinkLifetime, cancellationToken);
         _cached.TryRemove(KeyOf(secret), out _);
     }
 
@@ -83,7 +83,7 @@ public sealed class ConsoleSessions(OidcOptions options, IStateStore store, Time
     private async Task<string> CreateAsync(string start, Person person, TimeSpan life, CancellationToken cancellationToken)
     {
         var secret = start + RandomNumberGenerator.GetHexString(SecretDigits, lowercase: true);
-        await store.PutAsync<Entry>([new(KeyOf(secret), new(person, time.GetUtcNow() + life))], life, cancellationToken);
+        await store.PutAsync(KeyOf(secret), new Entry(person, time.GetUtcNow() + life), life, cancellationToken);
         return secret;
     }
 

@@ -6,7 +6,7 @@ using Microsoft.AspNetCore.DataProtection.Repositories;
 namespace Mesh.Accounts.SignIn;
 
 /// <summary>
-/// Data Protection's keys, in the state store, so that any router can finish a sign-in that another has begun.
+/// Data Protection's keys, in the database, so that any router can finish a sign-in that another has begun.
 /// Data Protection reads its repository synchronously. So each sign-in gets the keys as they were just read, and no thread waits for the store.
 /// </summary>
 public sealed class SharedKeyRing(IEnumerable<string> stored) : IXmlRepository

@@ -12,7 +12,7 @@ namespace Mesh.Accounts.Usage;
 /// Admits requests by their keys' budgets, and exchanges the <see cref="UsageTracker"/> with the store in the background.
 /// A request that finds the rest of a budget reserved waits, because most answers are much shorter than they may be. Safe for concurrent use.
 /// </summary>
-public sealed class Budgets(UsageStore store, TimeProvider time, ILogger<Budgets> log) : SharedLoop(TimeSpan.FromSeconds(1), time, log)
+public sealed class Budgets(Database database, TimeProvider time, ILogger<Budgets> log) : SharedLoop(TimeSpan.FromSeconds(1), time, log)
 {
     private const int MaxWaiting = 512;
 
@@ -51,7 +51,7 @@ public sealed class Budgets(UsageStore store, TimeProvider time, ILogger<Budgets
         {
             // Set first, so that a request that comes in between wakes the loop.
             _isResting = true;
-            return _isResting = !store.IsShared && _usage.IsIdle;
+            return _isResting = !database.IsShared && _usage.IsIdle;
         }
     }
 
@@ -162,19 +162,20 @@ public sealed class Budgets(UsageStore store, TimeProvider time, ILogger<Budgets
     /// <returns>False: there is more to write.</returns>
     private async Task<bool> ExchangeAsync(CancellationToken cancellationToken)
     {
-        var (batch, isAll, claims) = _usage.BeginExchange(reserves: store.IsShared && !_isStopping);
+        var (batch, isAll, claims) = _usage.BeginExchange(reserves: database.IsShared && !_isStopping);
         var (now, writes) = (_time.GetUtcNow(), batch is not null || claims.Count > 0 || _hasClaims);
-        if (!writes && (_isStopping || !(store.IsShared || _isStale || (_isNeeded && !_usage.IsLoaded))))
+        if (!writes && (_isStopping || !(database.IsShared || _isStale || (_isNeeded && !_usage.IsLoaded))))
             return true;
         _isStale = false;
         _hasClaims |= claims.Count > 0;
         var today = UsageTable.DayOf(now);
-        _usage.EndExchange(await store.UseAsync(table =>
+        _usage.EndExchange(await (writes ? database.WriteAsync(sql =>
         {
+            var table = new UsageTable(sql);
             if (batch is not null && _trimmedDay != today)
                 table.Trim(now);
-            return writes ? table.Exchange(_router, batch, claims, now) : table.ReadStandings(_router, now);
-        }, cancellationToken), today);
+            return table.Exchange(_router, batch, claims, now);
+        }, cancellationToken) : database.ReadAsync(sql => new UsageTable(sql).ReadStandings(_router, now), cancellationToken)), today);
         (_hasClaims, _trimmedDay) = (claims.Count > 0, batch is null ? _trimmedDay : today);
         return isAll;
     }
@@ -182,7 +183,7 @@ public sealed class Budgets(UsageStore store, TimeProvider time, ILogger<Budgets
     /// <summary>Without the store, a router has all that it knows to be left.</summary>
     public bool TryAdmit(Charge charge, long size, Admission admission)
     {
-        var isAdmitted = _usage.TryAdmit(charge, size, admission, needsGrant: store.IsShared && !IsFailing);
+        var isAdmitted = _usage.TryAdmit(charge, size, admission, needsGrant: database.IsShared && !IsFailing);
         if (_isResting)
         {
             _isResting = false;

@@ -19,8 +19,8 @@ public sealed class Joins(Dictionary<string, string> targets)
     public string[]? Find(string id) => _ids.GetValueOrDefault(PresentId(id));
 }
 
-/// <summary>Follows the joins in the store, and notes the names of those who sign in by OpenID Connect. Safe for concurrent use.</summary>
-public sealed class UserDirectory(ISqlStore store, TimeProvider time, ILogger<UserDirectory> log) : SharedLoop(Interval, time, log), IUserJoins
+/// <summary>Follows the joins in the database, and notes the names of those who sign in by OpenID Connect. Safe for concurrent use.</summary>
+public sealed class UserDirectory(Database database, TimeProvider time, ILogger<UserDirectory> log) : SharedLoop(Interval, time, log), IUserJoins
 {
     public const int MaxIds = 64;
 
@@ -37,7 +37,7 @@ public sealed class UserDirectory(ISqlStore store, TimeProvider time, ILogger<Us
     public Joins Joins => _joins;
 
     /// <summary>Only another router of the same folder could change a lone router's file, so that is read again only while requests come.</summary>
-    protected override bool MayRest => !store.IsShared;
+    protected override bool MayRest => !database.IsShared;
 
     public string PresentId(string id) => _joins.PresentId(id);
 
@@ -48,7 +48,7 @@ public sealed class UserDirectory(ISqlStore store, TimeProvider time, ILogger<Us
     {
         if (!_isRead && !IsFailing)
             return new(RunRoundAsync(MaxWait, cancellationToken));
-        if (!store.IsShared && _time.GetElapsedTime(Volatile.Read(ref _readAt)) > Interval)
+        if (!database.IsShared && _time.GetElapsedTime(Volatile.Read(ref _readAt)) > Interval)
             _ = Wake();
         return default;
     }
@@ -71,63 +71,64 @@ public sealed class UserDirectory(ISqlStore store, TimeProvider time, ILogger<Us
     }
 
     /// <returns>The name of each id.</returns>
-    public async Task<Dictionary<string, string>> ReadSignInsAsync(CancellationToken cancellationToken) => (await store.SearchAsync(
+    public async Task<Dictionary<string, string>> ReadSignInsAsync(CancellationToken cancellationToken) => (await database.SearchAsync(
         sql => sql.Query($"SELECT id, name FROM user_sign_ins", row => (row.GetString(0), row.GetString(1))), cancellationToken)).ToDictionary();
 
-    public Task ForgetSignInsAsync(IReadOnlyList<string> ids, CancellationToken cancellationToken)
+    /// <summary>Their next sign-in is noted again.</summary>
+    public void ForgetSignIns(IReadOnlyList<string> ids)
     {
         foreach (var id in ids)
             _seen.TryRemove(id, out _);
-        return store.RunAsync(sql => sql.Query($"DELETE FROM user_sign_ins WHERE id IN ({ids})", _ => 0), cancellationToken);
     }
 
     /// <summary>Returns when this router obeys it. Joining them again changes nothing.</summary>
     /// <exception cref="ApiException">400: there would be too many joins.</exception>
     public async Task JoinAsync(string id, string into, CancellationToken cancellationToken)
     {
-        await store.RunAsync(sql =>
+        await database.WriteAsync(sql =>
         {
-            sql.InTransaction(() =>
-            {
-                // The update makes routers take turns, so two joins cannot make a cycle.
-                sql.Run($"UPDATE user_lock SET turn = turn + 1");
-                var joins = new Joins(Read(sql));
-                var (from, to) = (joins.PresentId(id), joins.PresentId(into));
-                if (from == to)
-                    return;
-                if (joins.Targets.Count >= MaxJoins || (joins.Find(from)?.Length ?? 1) + (joins.Find(to)?.Length ?? 1) > MaxIds)
-                    throw ApiErrors.Invalid(null, $"At most {MaxIds} users can become one, and a mesh has at most {MaxJoins} joins.", "too_many_joins");
-                sql.Run($"UPDATE user_joins SET target = {to} WHERE target = {from}");
-                sql.Run($"INSERT INTO user_joins VALUES ({from}, {to})");
-            });
-            return true;
+            var joins = Join(sql, id, into);
+            if (joins.Targets.Count > MaxJoins || joins.Find(into)?.Length > MaxIds)
+                throw ApiErrors.Invalid(null, $"At most {MaxIds} users can become one, and a mesh has at most {MaxJoins} joins.", "too_many_joins");
         }, cancellationToken);
         await RefreshAsync(cancellationToken);
+    }
+
+    /// <summary>Routers take turns, so two joins cannot make a cycle.</summary>
+    /// <returns>The joins afterwards.</returns>
+    public static Joins Join(Sql sql, string id, string into)
+    {
+        sql.Lock(Tables.Joins.Name);
+        var joins = new Joins(Read(sql));
+        var (from, to) = (joins.PresentId(id), joins.PresentId(into));
+        if (from != to)
+            sql.Run($"UPDATE user_joins SET target = {to} WHERE target = {from}; INSERT INTO user_joins VALUES ({from}, {to})");
+        return new(Read(sql));
     }
 
     protected override async Task RoundAsync(CancellationToken cancellationToken)
     {
         Volatile.Write(ref _readAt, _time.GetTimestamp());
-        var names = _unwritten.ToArray();
-        // Most meshes never need the file.
-        var targets = names is [] && store is SqliteFile { Exists: false } ? [] : await store.RunAsync(sql => Exchange(sql, names), cancellationToken);
-        foreach (var written in names)
-            _unwritten.TryRemove(written);
+        // The joins come first, since they can be read on a full disk.
+        var targets = await database.ReadAsync(Read, cancellationToken);
         if (targets.Count != _joins.Targets.Count || targets.Except(_joins.Targets).Any())
             _joins = new(targets);
         _isRead = true;
+        if (_unwritten.ToArray() is not [_, ..] names || database.Fault is not null)
+            return;
+        await database.WriteAsync(sql => Write(sql, names), cancellationToken);
+        foreach (var written in names)
+            _unwritten.TryRemove(written);
     }
 
-    private Dictionary<string, string> Exchange(Sql sql, KeyValuePair<string, string>[] names)
+    private void Write(Sql sql, KeyValuePair<string, string>[] names)
     {
         foreach (var (id, name) in names)
             sql.Run($"""
                 INSERT INTO user_sign_ins VALUES ({id}, {name}, {_time.GetUtcNow().UtcTicks})
                 ON CONFLICT (id) DO UPDATE SET name = excluded.name, seen = excluded.seen
                 """);
-        if (names.Length > 0)
-            sql.Run($"DELETE FROM user_sign_ins WHERE seen <= (SELECT seen FROM user_sign_ins ORDER BY seen DESC LIMIT 1 OFFSET {MaxSignIns})");
-        return Read(sql);
+        sql.Run($"DELETE FROM user_sign_ins WHERE seen <= (SELECT seen FROM user_sign_ins ORDER BY seen DESC LIMIT 1 OFFSET {MaxSignIns})");
     }
 
     private static Dictionary<string, string> Read(Sql sql) =>

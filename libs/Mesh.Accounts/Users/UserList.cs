@@ -3,7 +3,6 @@ using Mesh.Accounts.Keys;
 using Mesh.Contracts.Requests;
 using Mesh.Governance.Http;
 using Mesh.Platform.Keys;
-using Mesh.Store;
 
 namespace Mesh.Accounts.Users;
 
@@ -14,7 +13,7 @@ public sealed record UserView(
     [property: Description("Empty: all were revoked, and only data is left.")] IReadOnlyList<CredentialView> Credentials, long? TokensPerDay);
 
 /// <summary>All users: those who have a credential, and those who have left data.</summary>
-public sealed class UserList(UserDirectory directory, UserResolver budgets, ApiKeys keys, IMeshNode node, IEnumerable<IUserData> stores)
+public sealed class UserList(UserDirectory directory, UserResolver budgets, ApiKeys keys, IMeshNode node, UserData data)
 {
     private const int MaxNamed = 5;
 
@@ -24,8 +23,7 @@ public sealed class UserList(UserDirectory directory, UserResolver budgets, ApiK
         var (joins, signIns) = (directory.Joins, await directory.ReadSignInsAsync(cancellationToken));
         var credentials = CredentialsOf(signIns).ToLookup(one => joins.PresentId(one.Id), one => one.View);
         HashSet<string> ids = [.. credentials.Select(same => same.Key)];
-        foreach (var store in stores)
-            ids.UnionWith((await store.ListOwnersAsync(cancellationToken)).Where(UserIds.IsId).Select(joins.PresentId));
+        ids.UnionWith((await data.ListOwnersAsync(cancellationToken)).Where(UserIds.IsId).Select(joins.PresentId));
         ids.ExceptWith(LocalTokens.Services.Select(Caller.IdOfService));
         return [.. ids.Select(id => new UserView(id, NameOf(id), joins.Find(id) ?? [id], [.. credentials[id]], budgets.BudgetOf(id)))
             .OrderBy(user => user.Name, StringComparer.OrdinalIgnoreCase).ThenBy(user => user.Id, StringComparer.Ordinal)];

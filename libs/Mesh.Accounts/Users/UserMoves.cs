@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Mesh.Contracts.Timing;
-using Mesh.Store;
 
 namespace Mesh.Accounts.Users;
 
@@ -11,12 +10,6 @@ public sealed partial class UserMoves(IServiceProvider provider, IHostApplicatio
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5), RetryInterval = TimeSpan.FromSeconds(10);
 
     private readonly ConcurrentDictionary<(string, string), bool> _begun = [];
-
-    public async Task MoveAsync(string from, string to, CancellationToken cancellationToken)
-    {
-        foreach (var data in provider.GetServices<IUserData>())
-            await data.MoveAsync(from, to, cancellationToken);
-    }
 
     /// <summary>
     /// Moves once more in the background, when this router first sees a joined credential.
@@ -34,7 +27,7 @@ public sealed partial class UserMoves(IServiceProvider provider, IHostApplicatio
         try
         {
             using var deadline = new Deadline(Timeout, time, lifetime.ApplicationStopping);
-            await MoveAsync(from, to, deadline.Token);
+            await provider.GetRequiredService<UserData>().MoveAsync(from, to, deadline.Token);
         }
         catch (Exception fault) when (!lifetime.ApplicationStopping.IsCancellationRequested)
         {

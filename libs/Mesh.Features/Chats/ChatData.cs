@@ -12,8 +12,6 @@ public sealed class ChatData(ChatStore store) : IUserData
 
     public string Name => "chats";
 
-    public async Task<IReadOnlyCollection<string>> ListOwnersAsync(CancellationToken cancellationToken) => await store.ListOwnersAsync(cancellationToken);
-
     public async IAsyncEnumerable<JsonElement> ExportAsync(IReadOnlyList<string> ids, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         foreach (var owner in ids)

@@ -10,8 +10,8 @@ public sealed class AnswerData(OwnAnswers own, AnswerStore store) : IUserData, I
 {
     public string Name => "answers";
 
-    public async Task<IReadOnlyCollection<string>> ListOwnersAsync(CancellationToken cancellationToken) =>
-        [.. own.ListOwners().Union(await store.ListOwnersAsync(cancellationToken))];
+    public Task<IReadOnlyCollection<string>> ListOwnersAsync(CancellationToken cancellationToken) =>
+        Task.FromResult<IReadOnlyCollection<string>>([.. own.ListOwners()]);
 
     public async IAsyncEnumerable<JsonElement> ExportAsync(IReadOnlyList<string> ids, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
@@ -31,7 +31,7 @@ public sealed class AnswerData(OwnAnswers own, AnswerStore store) : IUserData, I
         foreach (var answer in local)
             own.Drop(answer);
         await own.FlushAsync(cancellationToken);
-        return (await store.DeleteAllAsync(ids, cancellationToken)).Union(local.Select(answer => answer.Id)).Count();
+        return local.Select(answer => answer.Id).Except((await store.ListAsync(ids, cancellationToken)).Select(stored => stored.Id)).Count();
     }
 
     /// <inheritdoc cref="DeleteAsync"/>

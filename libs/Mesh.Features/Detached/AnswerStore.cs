@@ -17,46 +17,54 @@ public sealed record AnswerBatch(string Id, string Owner, DateTimeOffset Began, 
 }
 
 /// <summary>The events and claims of all routers' detached answers. Safe for concurrent use. Calls throw <see cref="StateStoreException"/>.</summary>
-public sealed class AnswerStore(ISqlStore store, AnswerLimits limits, TimeProvider time)
+public sealed class AnswerStore(Database database, AnswerLimits limits, TimeProvider time)
 {
-    /// <summary>It is not under <c>nodes</c>, so no backup has it.</summary>
-    public static readonly SqlTables Tables = new("answers/answers.db", "answers", AnswerSchema.Tables, AnswerSchema.Completions);
-
     private const int BatchesAtOnce = 32;
 
-    public bool IsShared => store.IsShared;
-
-    /// <summary>A router that has never had such an answer makes no file for them.</summary>
-    private bool IsEmpty => store is SqliteFile { Exists: false };
+    public bool IsShared => database.IsShared;
 
     private long Now => time.GetUtcNow().UtcTicks;
 
     /// <summary>Stores the batches, and renews their claims.</summary>
     /// <returns>For each, the end that its router must obey: it was cancelled, deleted or given up. Null: there is none.</returns>
-    public Task<AnswerEnd?[]> WriteAsync(IReadOnlyList<AnswerBatch> batches, CancellationToken cancellationToken) => store.RunAsync(sql =>
+    public Task<AnswerEnd?[]> WriteAsync(IReadOnlyList<AnswerBatch> batches, CancellationToken cancellationToken) => database.WriteAsync(sql =>
     {
-        AnswerEnd?[] orders = [];
-        sql.InTransaction(() => orders = [.. batches.Select(batch => Write(sql, batch))]);
+        AnswerEnd?[] orders = [.. batches.Select(batch => Write(sql, batch))];
         foreach (var owner in batches.Where(batch => batch.Page.End is not null).Select(batch => batch.Owner).Distinct())
             Evict(sql, $"owner = {owner}", limits.MaxUserBytes, limits.MaxUserAnswers);
         return orders;
     }, cancellationToken);
 
     /// <summary>Null: these owners have none with this id.</summary>
-    public Task<AnswerState?> FindAsync(string id, IReadOnlyList<string> owners, CancellationToken cancellationToken) =>
-        UseAsync(sql => Find(sql, id, owners), null, cancellationToken);
+    public async Task<AnswerState?> FindAsync(string id, IReadOnlyList<string> owners, CancellationToken cancellationToken)
+    {
+        var (now, expiry) = (Now, Now - limits.ClaimLifetime.Ticks);
+        var (state, claimed) = await database.ReadAsync(Read, cancellationToken);
+        if (state is not { End: null } || claimed >= expiry)
+            return state;
+        // An expired claim is written down, so that the answer stays failed if its router comes back.
+        await RunAsync($"{Ending(id, AnswerEnd.Lost)} AND claimed < {expiry}", cancellationToken);
+        return (await database.ReadAsync(Read, cancellationToken)).State;
+
+        (AnswerState? State, long Claimed) Read(Sql sql) => sql.Query(
+            $"""
+            SELECT status, error, events, claimed, in_memory FROM answers
+            WHERE id = {id} AND owner IN ({owners}) AND claimed >= {now - limits.Retention.Ticks}
+            """,
+            row => (new AnswerState(id, row.GetInt32(2), EndOf(row), row.GetBoolean(4)), row.GetInt64(3))).FirstOrDefault();
+    }
 
     /// <summary>The next events from number <paramref name="start"/> on. Null as in <see cref="FindAsync"/>.</summary>
-    public Task<EventPage?> ReadAsync(string id, IReadOnlyList<string> owners, int start, CancellationToken cancellationToken) => UseAsync<EventPage?>(sql =>
+    public async Task<EventPage?> ReadAsync(string id, IReadOnlyList<string> owners, int start, CancellationToken cancellationToken)
     {
-        if (Find(sql, id, owners) is not { } state)
+        if (await FindAsync(id, owners, cancellationToken) is not { } state)
             return null;
-        var batches = sql.Query(
+        var batches = await database.ReadAsync(sql => sql.Query(
             $"SELECT start, events FROM answer_batches WHERE answer = {id} AND stop > {start} ORDER BY start LIMIT {BatchesAtOnce}",
-            row => (Start: row.GetInt32(0), Events: row.GetString(1)));
+            row => (Start: row.GetInt32(0), Events: row.GetString(1))), cancellationToken);
         byte[][] events = [.. batches.SelectMany(batch => EventText.Unpack(batch.Events).Skip(start - batch.Start))];
         return new(events, (long)start + events.Length >= state.Events ? state.End : null);
-    }, null, cancellationToken);
+    }
 
     /// <summary>Its router finds that with its next batch.</summary>
     public Task AskToCancelAsync(string id, CancellationToken cancellationToken) =>
@@ -68,34 +76,24 @@ public sealed class AnswerStore(ISqlStore store, AnswerLimits limits, TimeProvid
     public Task DeleteAsync(string id, CancellationToken cancellationToken) => RunAsync($"DELETE FROM answers WHERE id = {id}", cancellationToken);
 
     /// <param name="ids">Their own, or those of their completions.</param>
-    public Task DeleteAsync(IReadOnlyList<string> owners, IEnumerable<string> ids, CancellationToken cancellationToken) => UseAsync(sql =>
+    public Task DeleteAsync(IReadOnlyList<string> owners, IEnumerable<string> ids, CancellationToken cancellationToken) => database.WriteAsync(sql =>
     {
         foreach (var some in ids.Chunk(500))
             sql.Run($"DELETE FROM answers WHERE owner IN ({owners}) AND (id IN ({some}) OR completion IN ({some}))");
-        return true;
-    }, true, cancellationToken);
-
-    /// <returns>The ids of what was deleted.</returns>
-    public Task<List<string>> DeleteAllAsync(IReadOnlyList<string> owners, CancellationToken cancellationToken) =>
-        UseAsync(sql => sql.Query($"DELETE FROM answers WHERE owner IN ({owners}) RETURNING id", row => row.GetString(0)), [], cancellationToken);
-
-    public Task<List<string>> ListOwnersAsync(CancellationToken cancellationToken) =>
-        UseAsync(sql => sql.Query($"SELECT DISTINCT owner FROM answers", row => row.GetString(0)), [], cancellationToken);
+    }, cancellationToken);
 
     /// <summary>The oldest first.</summary>
-    public Task<List<(string Id, DateTimeOffset Began)>> ListAsync(IReadOnlyList<string> owners, CancellationToken cancellationToken) => UseAsync(
-        sql => sql.Query(
+    public Task<List<(string Id, DateTimeOffset Began)>> ListAsync(IReadOnlyList<string> owners, CancellationToken cancellationToken) =>
+        database.ReadAsync(sql => sql.Query(
             $"SELECT id, began FROM answers WHERE owner IN ({owners}) ORDER BY began, id",
-            row => (row.GetString(0), new DateTimeOffset(row.GetInt64(1), TimeSpan.Zero))),
-        [], cancellationToken);
+            row => (row.GetString(0), new DateTimeOffset(row.GetInt64(1), TimeSpan.Zero))), cancellationToken);
 
     /// <summary>Deletes what has expired, and the oldest answers of a store that is too large.</summary>
-    public Task SweepAsync(CancellationToken cancellationToken) => UseAsync(sql =>
+    public Task SweepAsync(CancellationToken cancellationToken) => database.WriteAsync(sql =>
     {
         sql.Run($"DELETE FROM answers WHERE claimed < {Now - limits.Retention.Ticks}");
         Evict(sql, $"1 = 1", limits.MaxStoreBytes, limits.MaxStoreAnswers);
-        return true;
-    }, true, cancellationToken);
+    }, cancellationToken);
 
     private static FormattableString Ending(string id, AnswerEnd end) =>
         $"UPDATE answers SET status = {end.Status}, error = {ErrorOf(end)} WHERE id = {id} AND status = {AnswerEnd.Running}";
@@ -130,24 +128,6 @@ public sealed class AnswerStore(ISqlStore store, AnswerLimits limits, TimeProvid
         return isCancelAsked ? AnswerEnd.Cancelled : null;
     }
 
-    /// <summary>An expired claim is written down, so that the answer stays failed if its router comes back.</summary>
-    private AnswerState? Find(Sql sql, string id, IReadOnlyList<string> owners)
-    {
-        var (now, expiry) = (Now, Now - limits.ClaimLifetime.Ticks);
-        var (state, claimed) = Read();
-        if (state is not { End: null } || claimed >= expiry)
-            return state;
-        sql.Run($"{Ending(id, AnswerEnd.Lost)} AND claimed < {expiry}");
-        return Read().State;
-
-        (AnswerState? State, long Claimed) Read() => sql.Query(
-            $"""
-            SELECT status, error, events, claimed, in_memory FROM answers
-            WHERE id = {id} AND owner IN ({owners}) AND claimed >= {now - limits.Retention.Ticks}
-            """,
-            row => (new AnswerState(id, row.GetInt32(2), EndOf(row), row.GetBoolean(4)), row.GetInt64(3))).FirstOrDefault();
-    }
-
     /// <summary>Keeps the newest that fit, and all that run.</summary>
     private void Evict(Sql sql, FormattableString among, long maxBytes, int maxCount) => sql.Run($"""
         DELETE FROM answers WHERE id IN (
@@ -157,9 +137,5 @@ public sealed class AnswerStore(ISqlStore store, AnswerLimits limits, TimeProvid
             WHERE (total > {maxBytes} OR place > {maxCount}) AND (status <> {AnswerEnd.Running} OR claimed < {Now - limits.ClaimLifetime.Ticks}))
         """);
 
-    private Task<T> UseAsync<T>(Func<Sql, T> use, T ifEmpty, CancellationToken cancellationToken) =>
-        IsEmpty ? Task.FromResult(ifEmpty) : store.RunAsync(use, cancellationToken);
-
-    private Task<int> RunAsync(FormattableString text, CancellationToken cancellationToken) =>
-        UseAsync(sql => sql.Query(text, _ => 0).Count, 0, cancellationToken);
+    private Task<int> RunAsync(FormattableString text, CancellationToken cancellationToken) => database.WriteAsync(sql => sql.Run(text), cancellationToken);
 }

@@ -4,12 +4,17 @@ using Mesh.Store;
 
 namespace Mesh.Features.Labels;
 
+/// <param name="Completion">Whose answers they are; null: a quarantine.</param>
+/// <param name="Keys">Of the values.</param>
+/// <param name="Reason">Of a quarantine.</param>
+public sealed record LabelRecord(string? Completion, IReadOnlyList<string> Keys, Label Label, string? Reason);
+
 /// <summary>What is known of a value.</summary>
 /// <param name="Reason">Why it is quarantined; null: it is not.</param>
 public readonly record struct KnownLabel(Label Label, string? Reason = null);
 
 /// <summary>
-/// Remembers the labels of answers by hashes, never their texts, and which values are quarantined. Bounded; kept over a restart where the router has a data folder.
+/// Remembers the labels of answers by hashes, never their texts, and which values are quarantined. Bounded, and kept in the journal.
 /// Calls may come at the same time.
 /// </summary>
 public sealed class AnswerLabels : IValueQuarantine, IKnownLabels
@@ -30,32 +35,19 @@ public sealed class AnswerLabels : IValueQuarantine, IKnownLabels
     private readonly BoundedMap<IReadOnlyList<string>> _answers = new(MaxAnswers);
     private readonly BoundedMap<Label> _labels = new(MaxAnswers);
     private readonly BoundedMap<string> _quarantined = new(MaxQuarantined);
-    private readonly LabelJournal _journal;
-    private readonly SharedJournal? _shared;
+    private readonly SharedJournal _shared;
 
-    /// <summary>The keys of all routers' answers. Only with <see cref="_shared"/>.</summary>
+    /// <summary>The keys of all routers' answers.</summary>
     private readonly BoundedMap<bool> _heard = new(MaxAnswers);
 
-    /// <param name="shared">Takes the place of the file, whose records are moved there.</param>
-    public AnswerLabels(LabelJournal journal, SharedJournal? shared = null)
+    public AnswerLabels(SharedJournal shared)
     {
-        (_journal, _shared) = (journal, shared);
-        var records = journal.Read();
-        foreach (var record in records)
-            Apply(record);
-        if (shared is null)
-            return;
+        _shared = shared;
         shared.Follow<LabelRecord>(Labelled, Apply);
         shared.Follow<LabelRecord>(Blocked, Apply);
-        LabelRecord[] moved =
-        [
-            .. records.Where(record => record.Label != Label.Quarantined).TakeLast(MaxAnswers),
-            .. records.Where(record => record.Label == Label.Quarantined)
-                .DistinctBy(record => (record.Completion, string.Concat(record.Keys))).TakeLast(MaxQuarantined),
-        ];
-        foreach (var (i, record) in moved.Index())
-            Share(record, i == moved.Length - 1 ? journal.Delete : null);
     }
+
+    public static JournalTopic TopicOf(LabelRecord record) => record.Label == Label.Quarantined ? Blocked : Labelled;
 
     /// <summary>What an answer is remembered by: its hash, for a short one together with that of what it answers.</summary>
     /// <param name="before">The last value before it that is no answer; null: there is none.</param>
@@ -85,8 +77,7 @@ public sealed class AnswerLabels : IValueQuarantine, IKnownLabels
         var keys = texts.Where(text => text.Length > 0).Select(text => RequestPart.Of(PartSource.Answer, text)).Select(one => KeyOf(one.Hash, one.Length, before));
         lock (_gate)
             Record(new(completion, [.. keys.Union(_answers.Values.GetValueOrDefault(completion) ?? [])], Label.External, null));
-        if (_shared is not null)
-            await _shared.SettleAsync(cancellationToken);
+        await _shared.SettleAsync(cancellationToken);
     }
 
     /// <summary>Of a value; null: nothing is known of it.</summary>
@@ -97,12 +88,10 @@ public sealed class AnswerLabels : IValueQuarantine, IKnownLabels
     }
 
     /// <summary>Of an answer that <see cref="Find"/> does not know. While the database is down, it may be another router's external one.</summary>
-    public Label OfUnknown(string key) => _shared is { IsCurrent: false } && !HasHeard(key) ? Label.External : Label.Derived;
+    public Label OfUnknown(string key) => !_shared.IsCurrent && !HasHeard(key) ? Label.External : Label.Derived;
 
     public async ValueTask<bool> CatchUpAsync(IReadOnlyList<RequestPart> parts, CancellationToken cancellationToken)
     {
-        if (_shared is null)
-            return true;
         var (before, isKnown) = (default(string), true);
         foreach (var part in parts)
             if (part.Source != PartSource.Answer)
@@ -117,7 +106,7 @@ public sealed class AnswerLabels : IValueQuarantine, IKnownLabels
         Of(completion) is not null || await CatchUpAsync(cancellationToken);
 
     /// <summary>Fetches all that other routers have told. False: the database is down.</summary>
-    public ValueTask<bool> CatchUpAsync(CancellationToken cancellationToken) => _shared?.CatchUpAsync(cancellationToken) ?? new(true);
+    public ValueTask<bool> CatchUpAsync(CancellationToken cancellationToken) => _shared.CatchUpAsync(cancellationToken);
 
     /// <summary>The worst of a completion's answers; null: it is not remembered.</summary>
     public KnownLabel? Of(string completion)
@@ -139,14 +128,8 @@ public sealed class AnswerLabels : IValueQuarantine, IKnownLabels
     private void Record(LabelRecord record)
     {
         Apply(record);
-        if (_shared is not null)
-            Share(record);
-        else
-            _journal.Append(record, () => _quarantined.Values.Select(q => new LabelRecord(null, [q.Key], Label.Quarantined, q.Value)));
+        _shared.Add(TopicOf(record), record, isUrgent: record.Label > Label.Derived);
     }
-
-    private void Share(LabelRecord record, Action? onWritten = null) =>
-        _shared!.Add(record.Label == Label.Quarantined ? Blocked : Labelled, record, isUrgent: record.Label > Label.Derived, onWritten);
 
     private bool HasHeard(string key)
     {
@@ -159,7 +142,7 @@ public sealed class AnswerLabels : IValueQuarantine, IKnownLabels
         using var scope = _gate.EnterScope();
         if (record.Completion is { } completion)
             _answers.Set(completion, record.Keys);
-        foreach (var key in _shared is null ? [] : record.Keys)
+        foreach (var key in record.Keys)
             _heard.Set(key, true);
         foreach (var key in record.Keys)
             if (record.Label == Label.Quarantined)

@@ -8,7 +8,7 @@ using Mesh.Store;
 namespace Mesh.Features.Labels;
 
 /// <summary>Joins the labels of a request's parts, refuses what is quarantined, and has the answer labelled and remembered.</summary>
-public sealed class LabelStage(AnswerLabels answers, OverrideService overrides, IMeshNode node, TimeProvider time, SharedJournal? shared = null)
+public sealed class LabelStage(AnswerLabels answers, OverrideService overrides, IMeshNode node, TimeProvider time, SharedJournal shared)
     : IInferenceStage
 {
     /// <exception cref="QuarantinedException">A part is quarantined, and the request names no override that allows it.</exception>
@@ -23,7 +23,7 @@ public sealed class LabelStage(AnswerLabels answers, OverrideService overrides, 
             if (run.Plan.Settings.Kind == RequestKind.User)
                 run.AddObserver(new Remembering(answers, new(run.Plan.Settings), label, before));
         }
-        await next(shared is null ? context : context with { Sink = new SettlingSink(sink, shared) });
+        await next(context with { Sink = new SettlingSink(sink, shared) });
     }
 
     /// <returns>With the label, the last value of the request that is no answer.</returns>
@@ -93,7 +93,7 @@ public sealed class LabelStage(AnswerLabels answers, OverrideService overrides, 
         throw new QuarantinedException(hash, $"The request contains the blocked text {hash}. {reason} {way}");
     }
 
-    /// <summary>The next turn may come at once through another router, which must find an external or private answer's marks.</summary>
+    /// <summary>The next turn may come after a restart or through another router, and must find an external or private answer's marks.</summary>
     private sealed class SettlingSink(IAnswerSink sink, SharedJournal shared) : IAnswerSink
     {
         public ValueTask WriteAsync(AnswerEvent next, CancellationToken cancellationToken) =>

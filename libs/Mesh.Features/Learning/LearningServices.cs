@@ -7,8 +7,6 @@ using Mesh.Features.Learning.Teaching;
 using Mesh.Governance.Http.Pooling;
 using Mesh.Pools;
 using Mesh.Store;
-using Microsoft.Extensions.DependencyInjection.Extensions;
-using Microsoft.Extensions.Options;
 
 namespace Mesh.Features.Learning;
 
@@ -18,13 +16,10 @@ public static class LearningServices
     public static void AddLearning(this IServiceCollection services)
     {
         services.AddOptions<LearningOptions>().BindConfiguration(LearningOptions.Section).ValidateDataAnnotations().ValidateOnStart();
-        services.TryAddKeyedSingleton<IStateStore>(IStateStore.Learning, (provider, _) =>
-            DaprState.ForFeedback(provider, $"learning-{provider.GetRequiredService<IOptions<LearningOptions>>().Value.Member}."));
-        services.AddSingleton<FeedbackStore>().AddSingleton<IRatingFile>(provider => provider.GetRequiredService<FeedbackStore>());
-        services.TryAddSingleton<IFeedbackStore>(provider => provider.GetRequiredService<FeedbackStore>());
+        services.AddSingleton<RatingStore>().AddSingleton<IRatingLines>(provider => provider.GetRequiredService<RatingStore>());
         services.AddSingleton<TrainingSet>().AddSingleton<DecisionLog>().AddSingleton<Regressions>().AddSingleton<IRatings, RatedVotes>();
         services.AddSingleton<Learners>().AddSingleton<Advisor>().AddSingleton<Trainer>().AddSingleton<LearningReports>();
-        services.AddSingleton<IUserData, RatingData>().AddSingleton<IUserData, TrainingData>().AddSingleton<IAnswerData, RatingData>();
+        services.AddSingleton<IUserData, TrainingData>().AddSingleton<IAnswerData, RatingData>();
         services.AddOptions<SharingOptions>().BindConfiguration(SharingOptions.Section).ValidateDataAnnotations().ValidateOnStart();
         services.AddSingleton<PoolArtifacts>().AddSingleton<IContributor, Contributor>();
         services.AddHostedService(provider => provider.GetRequiredService<DecisionLog>());

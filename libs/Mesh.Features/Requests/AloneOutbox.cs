@@ -8,11 +8,11 @@ using Mesh.Platform.Files;
 namespace Mesh.Features.Requests;
 
 /// <inheritdoc cref="IAloneRecords"/>
-/// <param name="folder">Of the records. A file in it has the number of the last one that the home needs no more.</param>
-public sealed class AloneOutbox(IRequestStore store, string folder) : IAloneRecords
+/// <param name="folder">A file in it has the number of the last record that the home needs no more.</param>
+public sealed class AloneOutbox(RequestStore store, string folder) : IAloneRecords
 {
     private readonly string _path = Path.Combine(folder, "handed-over");
-    private long _added = Directory.Exists(folder) ? 1 : 0, _sent;
+    private long _added = 1, _sent;
     private long? _through;
 
     public event Action? Added;
@@ -31,9 +31,9 @@ public sealed class AloneOutbox(IRequestStore store, string folder) : IAloneReco
         var added = Interlocked.Read(ref _added);
         _through ??= long.TryParse(BestEffort.Try(() => File.ReadAllText(_path)), CultureInfo.InvariantCulture, out var kept) ? kept : 0;
         // A database that was replaced has begun its numbers anew.
-        if (_through > await store.UseAsync(table => table.ReadLast(), cancellationToken))
+        if (_through > await store.ReadAsync(table => table.ReadLast(), cancellationToken))
             _through = 0;
-        while (await store.UseAsync(table => table.Read(new(After: _through), RequestOrder.Stored, AloneRecords.MaxCount, 0, cancellationToken),
+        while (await store.ReadAsync(table => table.Read(new(After: _through), RequestOrder.Stored, AloneRecords.MaxCount, 0),
             cancellationToken) is [.., var last] page)
         {
             if (page.FindAll(record => record.Alone) is { Count: > 0 } alone)

@@ -4,7 +4,7 @@ using Mesh.Features.Requests.Storage;
 namespace Mesh.Features.Requests;
 
 /// <summary>The records of this router, or of all that share its database. Safe for concurrent use.</summary>
-public sealed class RequestLog(IRequestStore store)
+public sealed class RequestLog(RequestStore store)
 {
     private const int MaxTakenOver = 1024;
 
@@ -29,43 +29,46 @@ public sealed class RequestLog(IRequestStore store)
                 if (_takenOver.Count > MaxTakenOver)
                     _takenOver.Dequeue();
             }
-        var added = await store.UseAsync(table =>
+        // The machine sends them no more, so they are written first.
+        await store.WriteAsync(table =>
         {
-            var unknown = records.Where(record => !table.Read(new(Owner: owner, Id: record.Id), RequestOrder.Newest, 100, 0, cancellationToken)
+            var unknown = records.Where(record => !table.Read(new(Owner: owner, Id: record.Id), RequestOrder.Newest, 100, 0)
                 .Exists(known => known.Alone && known.Seconds == record.Seconds)).ToList();
             foreach (var record in unknown.Where(record => record.DoorId is not null))
                 table.DeleteTakenOver(owner, record.DoorId!);
-            return unknown;
+            table.Add(unknown.Select(record => new StoredRequest(owner, record)));
+            table.Trim();
         }, cancellationToken);
-        foreach (var record in added)
-            store.Add(new(owner, record));
-        // The machine sends them no more, so they are written first.
-        await store.UseAsync(table => true, cancellationToken);
     }
 
     /// <summary>Everybody's that arrived in this time, both ends included, with background work. The oldest first.</summary>
     public Task<List<RequestRecord>> ReadAsync(DateTimeOffset since, DateTimeOffset until, CancellationToken cancellationToken) =>
-        store.UseAsync(table => table.Read(new(since, until), RequestOrder.Oldest, int.MaxValue, 0, cancellationToken), cancellationToken);
+        store.ReadAsync(table => table.Read(new(since, until), RequestOrder.Oldest, int.MaxValue, 0), cancellationToken);
+
+    /// <summary>The arrival of the record at this place, counted from the filter's start or end.</summary>
+    /// <returns>Null: there are fewer.</returns>
+    public Task<DateTimeOffset?> FindArrivalAsync(RequestFilter filter, int place, bool fromEnd, CancellationToken cancellationToken) =>
+        store.ReadAsync(table => table.FindArrival(filter, place, fromEnd), cancellationToken);
 
     /// <summary>The newest with this <see cref="RequestFilter.Id"/>.</summary>
-    public Task<RequestRecord?> FindAsync(string id, CancellationToken cancellationToken) => store.UseAsync(
-        table => id is "" ? null : table.Read(new(Id: id), RequestOrder.Newest, 1, 0, cancellationToken).FirstOrDefault(), cancellationToken);
+    public Task<RequestRecord?> FindAsync(string id, CancellationToken cancellationToken) => store.ReadAsync(
+        table => id is "" ? null : table.Read(new(Id: id), RequestOrder.Newest, 1, 0).FirstOrDefault(), cancellationToken);
 
     /// <summary>One page, and the days of the filter's owner and key.</summary>
     public Task<RequestList> ListAsync(RequestFilter filter, RequestOrder order, long limit, int offset, CancellationToken cancellationToken) =>
-        store.UseAsync(table => new RequestList(
-            table.Read(filter, order, limit, offset, cancellationToken), table.Count(filter), table.ReadDays(filter.Owner, filter.Key)),
+        store.ReadAsync(table => new RequestList(
+            table.Read(filter, order, limit, offset), table.Count(filter), table.ReadDays(filter.Owner, filter.Key)),
             cancellationToken);
 
     /// <summary>Of users' answers that ended at <paramref name="since"/> or later. A lone router has none from before its start.</summary>
     /// <returns>With a later time where the older ones have had to make room.</returns>
     public Task<(DateTimeOffset From, List<TokenCounts> Counts)> ReadCountsAsync(
         DateTimeOffset since, CancellationToken cancellationToken) =>
-        store.UseAsync(table =>
+        store.ReadAsync(table =>
         {
             var (own, added) = store.Observed;
-            var from = table.Count(own) < added && table.Read(own, RequestOrder.Oldest, 1, 0, cancellationToken) is [var oldest]
+            var from = table.Count(own) < added && table.Read(own, RequestOrder.Oldest, 1, 0) is [var oldest]
                 && oldest.At > since ? oldest.At : since;
-            return (from, table.ReadCounts(own, from, cancellationToken));
+            return (from, table.ReadCounts(own, from));
         }, cancellationToken);
 }

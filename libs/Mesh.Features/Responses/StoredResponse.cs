@@ -1,6 +1,5 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Mesh.Store;
 
 namespace Mesh.Features.Responses;
 
@@ -29,27 +28,3 @@ public sealed record StoredResponse(string? Owner, IReadOnlyList<string> Before,
 /// <param name="Index">Among the images of that item.</param>
 /// <param name="Length">The bytes of its JSON string.</param>
 public sealed record StoredImage(int Item, int Index, int Length);
-
-/// <summary>Keeps responses for <c>Mesh:Router:ResponseTtl</c>, and their images while the <see cref="ImageQuota"/> allows.</summary>
-public interface IResponseStore
-{
-    /// <summary>Null when there is none, or no longer.</summary>
-    /// <exception cref="StateStoreException">The store does not answer.</exception>
-    Task<StoredResponse?> LoadAsync(string id, CancellationToken cancellationToken);
-
-    /// <inheritdoc cref="LoadAsync"/>
-    Task<byte[]?> LoadImageAsync(string id, StoredImage image, CancellationToken cancellationToken);
-
-    /// <summary>False once they were evicted. The images of a response go together.</summary>
-    /// <param name="images">All of the response, at least one.</param>
-    /// <exception cref="StateStoreException">The store does not answer.</exception>
-    Task<bool> HasImagesAsync(string id, IReadOnlyList<StoredImage> images, CancellationToken cancellationToken);
-
-    /// <param name="images">The content of each of <see cref="StoredResponse.Images"/>.</param>
-    /// <exception cref="StateStoreException">Nothing was stored.</exception>
-    Task SaveAsync(string id, StoredResponse response, IReadOnlyList<ReadOnlyMemory<byte>> images, CancellationToken cancellationToken);
-
-    /// <summary>With its images.</summary>
-    /// <exception cref="StateStoreException">The store does not answer.</exception>
-    Task DeleteAsync(string id, CancellationToken cancellationToken);
-}

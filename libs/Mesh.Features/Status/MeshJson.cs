@@ -217,6 +217,9 @@ public sealed record MeshStatus(
 
     [Description("The entries of /mesh/experts.")]
     public int ReplicasKnown { get; init; }
+
+    [Description("Why the router cannot store data, such as a full disk. Null while it can.")]
+    public string? StorageFault { get; init; }
 }
 
 /// <summary>A family of experts with its settings.</summary>

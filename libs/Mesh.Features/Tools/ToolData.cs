@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Mesh.Features.Tools.Calls;
 using Mesh.Mcp;
 using Mesh.Store;
@@ -12,25 +11,21 @@ public sealed class ToolData : IUserData
 
     private readonly CallStore _calls;
     private readonly IToolServers _servers;
-    private readonly SharedJournal? _shared;
+    private readonly SharedJournal _shared;
 
-    public ToolData(CallStore calls, IToolServers servers, SharedJournal? shared = null)
+    public ToolData(CallStore calls, IToolServers servers, SharedJournal shared)
     {
         (_calls, _servers, _shared) = (calls, servers, shared);
-        shared?.Follow<string[]>(Deleted, ids => _ = servers.EndSessionsAsync(ids, CancellationToken.None));
+        shared.Follow<string[]>(Deleted, ids => _ = servers.EndSessionsAsync(ids, CancellationToken.None));
     }
 
     public string Name => "tool_calls";
 
-    public Task<IReadOnlyCollection<string>> ListOwnersAsync(CancellationToken cancellationToken) => _calls.ListOwnersAsync(cancellationToken);
-
-    public IAsyncEnumerable<JsonElement> ExportAsync(IReadOnlyList<string> ids, CancellationToken cancellationToken) =>
-        _calls.ExportAsync(ids, cancellationToken);
-
     public async Task<int> DeleteAsync(IReadOnlyList<string> ids, CancellationToken cancellationToken)
     {
-        _shared?.Add(Deleted, ids, isUrgent: true);
+        _shared.Add(Deleted, ids, isUrgent: true);
         await _servers.EndSessionsAsync(ids, cancellationToken);
-        return await _calls.DeleteAsync(ids, cancellationToken);
+        _calls.ForgetUnstored(ids);
+        return 0;
     }
 }

@@ -19,6 +19,9 @@ public sealed record Caller(string Id, bool IsUntrustedMachine = false)
     /// <summary>The names under which releases before data format 21 stored this user's data.</summary>
     public IReadOnlyList<string> OldNames { get; init; } = [];
 
+    /// <summary>All that <see cref="OwnerOf"/> gives for this user's data.</summary>
+    public IReadOnlyList<string> Owners => [.. Ids, .. OldNames.Select(name => OwnerOf(name, null))];
+
     /// <summary>Responses and ratings store the id as this and <see cref="Fingerprint"/>. Both are null for the local user.</summary>
     public string? Name => Id == UserIds.Local ? null : NameOf(Id);
 
@@ -52,6 +55,9 @@ public sealed record Caller(string Id, bool IsUntrustedMachine = false)
     /// <returns>Null: only a name was stored.</returns>
     public static string? IdOf(string? name, string? fingerprint) =>
         string.IsNullOrEmpty(name) ? UserIds.Local : fingerprint is null ? null : $"{name}:{fingerprint}";
+
+    /// <summary>What a table's column of owners has. Where only a name was stored, it is no id.</summary>
+    public static string OwnerOf(string? name, string? fingerprint) => IdOf(name, fingerprint) ?? $"{name}:?";
 
     public static string IdOfMachine(string name, string key) => UserIds.Of(NameOfMachine(name), key);
 

@@ -1,9 +1,11 @@
 using System.Text.RegularExpressions;
 using Mesh.Features.Detached;
+using Mesh.Store;
 using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Playwright;
 using Router.Api.Tests.Detached;
+using Router.Api.Tests.State;
 using static Microsoft.Playwright.Assertions;
 
 namespace Router.Api.Tests.Console;
@@ -33,7 +35,7 @@ public sealed class CatchUpTests(Browser browser) : ConsoleTest(browser)
         }
         Assert.Equal(4, Loop.Requests.Count);
         await NoAnswerIsLeftAsync();
-        Assert.False(File.Exists(Path.Combine(Data, AnswerStore.Tables.File)));
+        Assert.Equal(0, await Router.Store.CountAsync("answers"));
     }
 
     [SkippableFact]
@@ -179,9 +181,10 @@ public sealed class CatchUpTests(Browser browser) : ConsoleTest(browser)
         await BeginAsync(page);
         // The copy is the file as a loss of power leaves it: the answer runs, and nobody renews its claim.
         await first.Services.GetRequiredService<OwnAnswers>().FlushAsync(default);
-        Directory.CreateDirectory($"{data.Path}/next/answers");
-        var copy = $"{data.Path}/next/{AnswerStore.Tables.File}";
-        await AnswerStore.Tables.Open(first.Services).RunAsync(sql => sql.Query($"VACUUM INTO {copy}", _ => 0), default);
+        Directory.CreateDirectory($"{data.Path}/next/nodes");
+        var copy = $"{data.Path}/next/{SqliteDatabase.FileName}";
+        using (var file = new Sql(SqliteDatabase.Connect(Path.Combine(first.Store.Data, SqliteDatabase.FileName))))
+            file.Run($"VACUUM INTO {copy}");
         network.Cut(isSilent: false);
         await first.DisposeAsync();
         await Expect(page.Locator("#failure")).ToContainTextAsync("cannot be reached");

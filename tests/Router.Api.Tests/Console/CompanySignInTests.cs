@@ -7,6 +7,7 @@ using Microsoft.Playwright;
 using Router.Api.Features.SignIn;
 using Router.Api.Tests.Features.Learning;
 using Router.Api.Tests.Features.SignIn;
+using Router.Api.Tests.State;
 using static Microsoft.Playwright.Assertions;
 
 namespace Router.Api.Tests.Console;
@@ -14,7 +15,7 @@ namespace Router.Api.Tests.Console;
 [Trait("Suite", "Full")]
 public sealed class CompanySignInTests(Browser browser, TestProvider provider) : ConsoleTest(browser), IClassFixture<TestProvider>
 {
-    private readonly MemoryLearningStore _store = new();
+    private readonly TestStore _store = new();
     private readonly RunningClock _clock = new();
     private readonly List<RouterHost> _routers = [];
 
@@ -22,6 +23,7 @@ public sealed class CompanySignInTests(Browser browser, TestProvider provider) :
     {
         foreach (var router in _routers)
             await router.DisposeAsync();
+        _store.Dispose();
         await base.DisposeAsync();
     }
 
@@ -39,7 +41,7 @@ public sealed class CompanySignInTests(Browser browser, TestProvider provider) :
         var session = await SessionAsync(page);
         Assert.Equal(await AccessTokenTests.AskAsync(router, await provider.TokenAsync("ann")), await AccessTokenTests.AskAsync(router, session));
         Assert.DoesNotContain(await page.Context.CookiesAsync(), cookie => cookie.Name.Contains("AspNetCore"));
-        Assert.DoesNotMatch($"{session[^64..]}|eyJ.*\\.eyJ", string.Concat(_store.Values));
+        Assert.DoesNotMatch($"{session[^64..]}|eyJ.*\\.eyJ", _store.Text);
 
         await Button(page, "Settings").ClickAsync();
         await Expect(page.Locator("#account")).ToContainTextAsync("ann@example.org Signed in as a user.");
@@ -115,11 +117,11 @@ public sealed class CompanySignInTests(Browser browser, TestProvider provider) :
         var restarted = await StartAsync();
         Assert.StartsWith("200", await AccessTokenTests.AskAsync(restarted, session));
 
-        _store.Before = (_, _) => throw new StateStoreException("Down.");
+        _store.IsAway = true;
         _clock.Ahead += ConsoleSessions.Recheck;
         Assert.StartsWith("200", await AccessTokenTests.AskAsync(restarted, session));
         Assert.StartsWith("503", await AccessTokenTests.AskAsync(two, session));
-        _store.Before = null;
+        _store.IsAway = false;
         await Button(page, "Settings").ClickAsync();
         await Button(page, "Sign out").ClickAsync();
         await Expect(Company(page)).ToBeVisibleAsync();

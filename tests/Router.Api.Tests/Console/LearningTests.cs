@@ -1,6 +1,7 @@
 using Mesh.Store;
 using Microsoft.Playwright;
 using Router.Api.Tests.Features.Learning;
+using Router.Api.Tests.State;
 using static Microsoft.Playwright.Assertions;
 
 namespace Router.Api.Tests.Console;
@@ -9,13 +10,12 @@ namespace Router.Api.Tests.Console;
 [Trait("Suite", "Full")]
 public sealed class LearningTests(Browser browser) : ConsoleTest(browser)
 {
-    private readonly MemoryLearningStore _store = new();
     private LearningRouter? _learning;
 
     [SkippableFact]
     public async Task A_thumb_says_what_became_of_it_and_is_taken_back_by_a_second_press()
     {
-        _learning = await LearningRouter.StartAsync(_store);
+        _learning = await LearningRouter.StartAsync();
         var page = await OpenAsync(address: _learning.Host.Address);
         await Button(page, "Settings").ClickAsync();
         await page.GetByLabel("Max tokens").FillAsync("4");
@@ -30,9 +30,9 @@ public sealed class LearningTests(Browser browser) : ConsoleTest(browser)
         await Expect(outcome).ToHaveTextAsync("Rating removed.");
         await Expect(up).ToHaveAttributeAsync("aria-pressed", "false");
         Assert.Empty(await _learning.ExportAsync());
-        Assert.Empty(await File.ReadAllLinesAsync(_learning.FeedbackFile));
+        Assert.Empty(await _learning.Client.GetStringAsync("/mesh/feedback"));
 
-        _store.Before = (_, _) => throw new StateStoreException("The store is away.");
+        await _learning.Host.Store.ChangeAsync("DROP TABLE training_examples");
         await up.ClickAsync();
         await Expect(outcome).ToContainTextAsync("not used for learning: the state store is unavailable");
     }
@@ -42,7 +42,7 @@ public sealed class LearningTests(Browser browser) : ConsoleTest(browser)
     [InlineData(1366, ColorScheme.Dark)]
     public async Task The_page_shows_what_feedback_changed_and_takes_it_back(int width, ColorScheme scheme)
     {
-        _learning = await LearningRouter.StartAsync(_store);
+        _learning = await LearningRouter.StartAsync();
         var byGate = (await _learning.SelectAsync())[0].Expert;
         var liked = byGate == "gamma" ? "beta" : "gamma";
         await _learning.RateAsync((await _learning.AskAsync()).Id, "down");

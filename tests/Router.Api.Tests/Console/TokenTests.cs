@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Microsoft.Playwright;
+using Router.Api.Tests.State;
 using static Microsoft.Playwright.Assertions;
 
 namespace Router.Api.Tests.Console;
@@ -85,7 +86,7 @@ public sealed class TokenTests(Browser browser) : ConsoleTest(browser)
         await AskAsync(page, "Hi");
         await Button(page, "Good answer").ClickAsync();
         await page.Locator("[aria-label='Good answer'][aria-pressed=true]").WaitForAsync();
-        var line = JsonDocument.Parse(Assert.Single(await File.ReadAllLinesAsync(Path.Combine(Data, "feedback.jsonl")))).RootElement;
+        var line = JsonDocument.Parse(Assert.Single(await Router.Store.TextsAsync("SELECT line FROM ratings"))).RootElement;
         Assert.Equal("up", line.GetProperty("vote").GetString());
         Assert.Equal("Hi", line.GetProperty("prompt").GetString());
         Assert.Equal("Hello there, dear friend.", line.GetProperty("answer").GetString());

@@ -8,7 +8,7 @@ using Router.Api.Tests.State;
 
 namespace Router.Api.Tests.Detached;
 
-public abstract class AnswerStoreContract
+public abstract class AnswerStoreContract(PostgresServer? server) : DatabaseTest(server)
 {
     private static readonly AnswerLimits Limits = new() { MaxUserBytes = 250, MaxStoreAnswers = 3 };
     private static readonly string[] Ann = ["ann:0", "ann:1"];
@@ -41,7 +41,7 @@ public abstract class AnswerStoreContract
         await store.AskToCancelAsync("a", default);
         Assert.Equal(["b"], await store.DeleteAllAsync(["ben:1"], default));
         Assert.Equal<IEnumerable<AnswerEnd?>>([AnswerEnd.Cancelled, AnswerEnd.Cancelled], await store.WriteAsync([Batch("a", 1, 2), Batch("b", 1, 2, owner: "ben:1")], default));
-        Assert.Equal(["ann:1"], await store.ListOwnersAsync(default));
+        Assert.Equal(["ann:1"], await (await OpenAsync()).OwnersAsync("answers"));
     }
 
     [SkippableFact]
@@ -72,11 +72,8 @@ public abstract class AnswerStoreContract
         _time.Advance(Limits.Retention);
         Assert.Null(await store.FindAsync("c", Ann, default));
         await store.SweepAsync(default);
-        Assert.Equal(0, await (await OpenAsync()).RunAsync(sql => sql.Number($"SELECT COUNT(*) FROM answer_batches"), default));
+        Assert.Equal(0, await (await OpenAsync()).CountAsync("answer_batches"));
     }
-
-    /// <summary>The same tables at each call.</summary>
-    private protected abstract Task<ISqlStore> OpenAsync();
 
     private static byte[][] Events(int start, int stop) =>
         [.. Enumerable.Range(start, stop - start).Select(i => Encoding.UTF8.GetBytes($"event: e\ndata: \"größer 😀 {i}\"\n\n"))];
@@ -87,40 +84,7 @@ public abstract class AnswerStoreContract
         new(id, owner, _time.GetUtcNow(), start == 0, start, new(Events(start, stop), end), 100);
 }
 
-public sealed class AnswerFileTests : AnswerStoreContract, IDisposable
-{
-    private readonly TemporaryFolder _folder = new();
-
-    public void Dispose() => _folder.Dispose();
-
-    [Fact]
-    public async Task An_answer_of_format_31_is_read_and_is_found_by_its_completion()
-    {
-        var (completion, now) = ($"chatcmpl-{new string('x', 29)}", TimeProvider.System.GetUtcNow().UtcTicks);
-        var text = $$"""data: {"id":"{{completion}}","object":"chat.completion.chunk"}""" + "\n\n";
-        using var old = new SqliteFile(
-            Path.Combine(_folder.Path, AnswerStore.Tables.File), AnswerStore.Tables with { Migrations = [AnswerSchema.Tables] }, NullLogger<SqliteFile>.Instance);
-        await old.RunAsync(sql => sql.Query($"""
-            INSERT INTO answers VALUES ('a', 'ann:1', 'ended', 'null', FALSE, {now}, {now}, 1, 9);
-            INSERT INTO answer_batches VALUES ('a', 0, 1, {text})
-            """, _ => 0), default);
-        var store = new AnswerStore(await OpenAsync(), new(), TimeProvider.System);
-        await store.DeleteAsync(["ben:1"], [completion], default);
-        Assert.Equal(text, Encoding.UTF8.GetString((await store.ReadAsync("a", ["ann:1"], 0, default))!.Events.Single()));
-        await store.DeleteAsync(["ann:1"], [completion], default);
-        Assert.Empty(await store.ListOwnersAsync(default));
-    }
-
-    private protected override Task<ISqlStore> OpenAsync() =>
-        Task.FromResult<ISqlStore>(new SqliteFile(Path.Combine(_folder.Path, AnswerStore.Tables.File), AnswerStore.Tables, NullLogger<SqliteFile>.Instance));
-}
+public sealed class AnswerFileTests() : AnswerStoreContract(null);
 
 [Collection(nameof(PostgresServer)), Trait("Suite", "Full")]
-public sealed class SharedAnswerStoreTests(PostgresServer server) : AnswerStoreContract, IDisposable
-{
-    private SharedDatabase? _database;
-
-    public void Dispose() => _database?.Dispose();
-
-    private protected override async Task<ISqlStore> OpenAsync() => new SharedSql(_database ??= (await server.CreateAsync()).Connect());
-}
+public sealed class SharedAnswerStoreTests(PostgresServer server) : AnswerStoreContract(server);

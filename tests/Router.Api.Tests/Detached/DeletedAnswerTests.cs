@@ -3,6 +3,7 @@ using Mesh.Features.Requests.Observing;
 using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Router.Api.Tests.Features.Memory;
+using Router.Api.Tests.State;
 using static Router.Api.Tests.Detached.AnswerCalls;
 
 namespace Router.Api.Tests.Detached;
@@ -43,7 +44,7 @@ public sealed class DeletedAnswerTests : IDisposable
         Assert.Equal("unknown_answer", await client.PostAsJsonAsync("/mesh/feedback", new { completion_id = id, correction = "It is so." }).CodeAsync(400));
         var export = await client.GetStringAsync("/mesh/users/local/export");
         Assert.DoesNotContain(path.Split('/')[^1], export);
-        Assert.Contains(otherId, Assert.Single(await File.ReadAllLinesAsync(Path.Combine(_data.Path, "feedback.jsonl"))));
+        Assert.Contains(otherId, Assert.Single(await router.Store.TextsAsync("SELECT line FROM ratings")));
         Assert.Equal([otherId], router.Services.GetRequiredService<UnsureAnswers>().Read().Select(answer => answer.Id));
         Assert.Equal(_loop.Answer, ChatTextOf(await client.OpenAsync(other).EventsAsync()));
     }
@@ -65,7 +66,7 @@ public sealed class DeletedAnswerTests : IDisposable
         Assert.Equal(_loop.Answer, ChatTextOf(await client.OpenAsync(path).EventsAsync()));
         Assert.Contains(id, (await client.GetAsync("/mesh/users/local/export").JsonAsync())["answers"]!.ToJsonString());
         await client.GetAsync(oldest).CodeAsync(404);
-        Assert.False(File.Exists(Path.Combine(_data.Path, AnswerStore.Tables.File)));
+        Assert.Equal(0, await router.Store.CountAsync("answers"));
         (await client.DeleteAsync(path)).EnsureSuccessStatusCode();
         await client.GetAsync(path).CodeAsync(404);
     }

@@ -10,6 +10,7 @@ using Microsoft.Extensions.Hosting;
 using Router.Api.Tests.Doors;
 using Router.Api.Tests.Features.Memory;
 using Router.Api.Tests.Features.Requests;
+using Router.Api.Tests.State;
 using static Router.Api.Tests.Detached.AnswerCalls;
 
 namespace Router.Api.Tests.Detached;
@@ -97,7 +98,7 @@ public sealed class DetachedResponseTests : IDisposable
         Assert.Equal("context_length_exceeded", await router.Client.PostInBackgroundAsync(string.Join(' ', Enumerable.Range(0, 1000))).CodeAsync(400));
         await router.Client.PostAsJsonAsync(Responses, new { model = "none", input = "Hi", background = true }).CodeAsync(404);
         await router.Client.PostAsJsonAsync(MemoryCalls.Chat, new { messages = new[] { MemoryCalls.Turn("user", "Hi") }, mesh = new { detach = true } }).CodeAsync(400);
-        Assert.Empty(await router.Services.GetRequiredService<AnswerStore>().ListOwnersAsync(default));
+        Assert.Empty(await router.Store.OwnersAsync("answers"));
     }
 
     [Fact]

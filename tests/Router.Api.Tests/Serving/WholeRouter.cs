@@ -1,12 +1,10 @@
 using System.Text.Json;
-using Mesh.Features.Responses;
 using Mesh.Governance.Http;
 using Mesh.Testing;
 using Mesh.Testing.Governance;
 using Mesh.Workers.Actors;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
-using Router.Api.Tests.Protocols.OpenAI.Responses;
 using Router.Api.Tests.Workers;
 
 namespace Router.Api.Tests.Serving;
@@ -30,7 +28,7 @@ internal sealed class WholeRouter(WorkerHost worker, WebApplication router, Temp
         var worker = await WorkerHost.StartAsync(null, settings);
         var router = await TestRouter.StartAsync(
             [RunningClock.Setting, .. settings],
-            builder => builder.Services.AddSingleton<IActorCalls>(new LocalSidecar(worker)).AddSingleton<IResponseStore, MemoryResponses>(), configure);
+            builder => builder.Services.AddSingleton<IActorCalls>(new LocalSidecar(worker)), configure);
         return new(worker, router, data);
     }
 

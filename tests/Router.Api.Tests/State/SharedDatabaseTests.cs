@@ -42,10 +42,10 @@ public sealed class SharedDatabaseTests(PostgresServer server)
         var (database, log) = (await server.CreateAsync(), new FakeLogger<SharedDatabase>());
         await database.CloseAsync();
         using var shared = database.Connect(log);
-        await shared.StartAsync(default);
-        await Eventually.HoldsAsync(() => log.Collector.Count > 0);
+        await Assert.ThrowsAsync<StateStoreException>(shared.OpenAsync);
+        Assert.Contains(shared.Fault!, log.LatestRecord.Message);
         await database.OpenAsync();
-        await Eventually.HoldsAsync(async () => await database.CountAsync("pg_tables WHERE tablename = 'requests'") == 1);
+        Assert.Equal((0, null), (await shared.CountAsync("requests"), shared.Fault));
     }
 
     [SkippableFact]

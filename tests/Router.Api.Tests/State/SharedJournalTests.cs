@@ -44,8 +44,8 @@ public sealed class SharedJournalTests(PostgresServer server)
         using var shared = database.Connect();
         using var writer = new JournalWriter(shared, TimeProvider.System, NullLogger<JournalWriter>.Instance);
         for (var i = 0; i < JournalWriter.MaxUnwritten; i++)
-            writer.Add(new("all", int.MaxValue), "1", isUrgent: false, null);
-        writer.Add(Few, "1", isUrgent: true, null);
+            writer.Add(new("all", int.MaxValue), "1", isUrgent: false);
+        writer.Add(Few, "1", isUrgent: true);
         await writer.StartAsync(default);
         Assert.True(await writer.RunRoundAsync(Limit, default));
         Assert.Equal(JournalWriter.MaxUnwritten / 2 + 1, await database.CountAsync("router_journal"));

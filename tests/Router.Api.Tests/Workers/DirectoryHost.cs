@@ -7,6 +7,7 @@ using Mesh.Pools.Experts;
 using Mesh.Pools.Memory;
 using Mesh.Pools.Replicas;
 using Mesh.Pools.Table;
+using Mesh.Store;
 using Mesh.Store.Settings;
 using Mesh.Testing;
 using Mesh.Testing.Governance;
@@ -15,6 +16,7 @@ using Mesh.Workers.Actors;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Router.Api.Tests.State;
 
 namespace Router.Api.Tests.Workers;
 
@@ -58,6 +60,7 @@ internal sealed class DirectoryHost : ILogger<ReplicaTable>, IAsyncDisposable
         host.Node.Configuration = configuration;
         if (runner is not null)
             builder.Services.AddSingleton(runner);
+        builder.Services.AddSingleton<IStateStore, MemoryState>();
         builder.AddExperts();
         builder.Services.PostConfigure<RegistryOptions>(options =>
         {

@@ -3,23 +3,19 @@ using System.Text.Json;
 using Mesh.Accounts.Keys;
 using Mesh.Features.Responses;
 using Mesh.Store;
-using Microsoft.Extensions.DependencyInjection.Extensions;
 
 namespace Router.Api.Protocols.OpenAI.Responses;
 
 /// <summary>A user's stored responses.</summary>
-internal sealed class ResponseData(IResponseStore store, ResponseHistory history, ResponseList list, IRecordedAnswers records, ApiKeys keys) : IUserData
+internal sealed class ResponseData(ResponseStore store, ResponseHistory history, ApiKeys keys) : IUserData
 {
-    private const int PageSize = 200;
-
     public string Name => "responses";
-
-    public async Task<IReadOnlyCollection<string>> ListOwnersAsync(CancellationToken cancellationToken) => await list.ReadOwnersAsync(cancellationToken);
 
     public async IAsyncEnumerable<JsonElement> ExportAsync(IReadOnlyList<string> ids, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var owner = new ResponseOwner(keys.CallerOf(ids));
-        foreach (var id in await ListAsync(ids, cancellationToken))
+        var former = await store.ListFormerAsync(owner.Caller.Owners, cancellationToken);
+        foreach (var id in former.Concat(await store.ListAsync(owner.Caller.Owners, cancellationToken)))
             if (await history.FindAsync(id, owner, cancellationToken) is { } stored)
                 yield return await WithImagesAsync(id, stored, cancellationToken);
     }
@@ -27,24 +23,13 @@ internal sealed class ResponseData(IResponseStore store, ResponseHistory history
     public async Task<int> DeleteAsync(IReadOnlyList<string> ids, CancellationToken cancellationToken)
     {
         var (owner, count) = (keys.CallerOf(ids), 0);
-        foreach (var page in (await ListAsync(ids, cancellationToken)).Chunk(PageSize))
-        {
-            foreach (var id in page)
-                if (await store.LoadAsync(id, cancellationToken) is { } stored && owner.Owns(stored.Owner, stored.KeyFingerprint))
-                {
-                    await store.DeleteAsync(id, cancellationToken);
-                    count++;
-                }
-            await list.RemoveAsync(page, cancellationToken);
-        }
+        foreach (var id in await store.ListFormerAsync(owner.Owners, cancellationToken))
+            if (await store.Former.LoadAsync(id, cancellationToken) is { } stored && owner.Owns(stored.Owner, stored.KeyFingerprint))
+            {
+                await store.Former.DeleteAsync(id, cancellationToken);
+                count++;
+            }
         return count;
-    }
-
-    /// <summary>The request records also know those that were stored before there was a list, or that a killed router did not note.</summary>
-    private async Task<List<string>> ListAsync(IReadOnlyList<string> ids, CancellationToken cancellationToken)
-    {
-        var recorded = await records.ReadIdsAsync(ids, cancellationToken).Where(ItemIds.IsResponse).ToListAsync(cancellationToken);
-        return [.. (await list.ReadAsync(ids, cancellationToken)).Union(recorded)];
     }
 
     private async Task<JsonElement> WithImagesAsync(string id, StoredResponse stored, CancellationToken cancellationToken)
@@ -74,9 +59,6 @@ internal static class ResponseServices
 {
     public static void AddStoredResponses(this IServiceCollection services)
     {
-        services.TryAddSingleton<IResponseStore, DaprResponseStore>();
-        services.AddSingleton(provider => ActivatorUtilities.CreateInstance<ResponseList>(provider, SqlTables.Users.Open(provider)));
-        services.AddHostedService(provider => provider.GetRequiredService<ResponseList>());
-        services.AddSingleton<ResponseHistory>().AddSingleton<IUserData, ResponseData>();
+        services.AddSingleton<ResponseStore>().AddSingleton<ResponseHistory>().AddSingleton<IUserData, ResponseData>();
     }
 }

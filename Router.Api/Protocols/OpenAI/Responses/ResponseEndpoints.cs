@@ -21,8 +21,8 @@ internal static class ResponseEndpoints
     }
 
     private static async Task CreateAsync(
-        HttpContext context, SettingsReader reader, Responder responder, ResponseHistory history, IResponseStore store, DetachedResponses detached,
-        AnswerBuffers buffers, TimeProvider time, ILogger<ResponsesFormat> log)
+        HttpContext context, SettingsReader reader, Responder responder, ResponseHistory history, ResponseStore store, DetachedResponses detached,
+        AnswerBuffers buffers, TimeProvider time)
     {
         var request = await IgnoredFields.ReadAsync(context, body => ResponseRequest.Read(body, reader, new(context)));
         var owner = ResponseOwner.Of(context);
@@ -52,7 +52,7 @@ internal static class ResponseEndpoints
 
         Task AnswerAsync(RequestOrigin origin, IReplyChannel channel)
         {
-            var format = new ResponsesFormat(request, input, past.Responses, hosted, owner, store, new(origin.ReserveBytes), time, log)
+            var format = new ResponsesFormat(request, input, past.Responses, hosted, owner, store, new(origin.ReserveBytes), time)
             {
                 Detached = (channel as DetachedChannel)?.Answer,
             };

@@ -6,7 +6,7 @@ using Mesh.Store;
 namespace Router.Api.Protocols.OpenAI.Responses;
 
 /// <summary>What a request goes on from: the responses before it, and the single items it names.</summary>
-internal sealed class ResponseHistory(IResponseStore store)
+internal sealed class ResponseHistory(ResponseStore store)
 {
     private const int MaxBefore = 128, MaxReferences = 128, AtOnce = 8;
     private const long MaxCharacters = 4 << 20;

@@ -19,8 +19,7 @@ internal static class ResponseImages
     private const int MaxImages = 1024;
 
     /// <summary>Those that are stored apart from their items.</summary>
-    /// <exception cref="StateStoreException">They are too many or too large.</exception>
-    /// <exception cref="ApiException">One of an earlier response cannot be read now.</exception>
+    /// <exception cref="ApiException">They are too many or too large, or one of an earlier response cannot be read now.</exception>
     /// <exception cref="ImageException">One of an earlier response was evicted just now.</exception>
     public static async Task<List<(StoredImage Place, ReadOnlyMemory<byte> Json)>> CollectAsync(
         IReadOnlyList<ConversationItem> input, ImageAllowance allowance, CancellationToken cancellationToken)
@@ -40,14 +39,15 @@ internal static class ResponseImages
                 if (!json.IsEmpty)
                     images.Add((new(item, index, json.Length), json));
                 if ((bytes += json.Length) > RequestLimits.ImageBytes || images.Count > MaxImages)
-                    throw new StateStoreException($"At most {MaxImages} images with {RequestLimits.ImageBytes >> 20} MiB can be stored with a response.");
+                    throw ApiErrors.Invalid("input",
+                        $"At most {MaxImages} images with {RequestLimits.ImageBytes >> 20} MiB can be stored with a response. Send 'store': false.");
             }
         return images;
     }
 
     /// <summary>An item of a stored response, whose images are read when a model needs them.</summary>
     /// <param name="item">Its index in <see cref="StoredResponse.Input"/> and the output behind that.</param>
-    public static ConversationItem Attach(ConversationItem read, IResponseStore store, string id, StoredResponse response, int item)
+    public static ConversationItem Attach(ConversationItem read, ResponseStore store, string id, StoredResponse response, int item)
     {
         if (read.Images.Count == 0)
             return read;
@@ -63,7 +63,7 @@ internal static class ResponseImages
 
     /// <returns>Null: it was deleted or evicted just now.</returns>
     /// <exception cref="ApiException">503: the store does not answer.</exception>
-    public static async Task<byte[]?> LoadAsync(IResponseStore store, string id, StoredImage image, CancellationToken cancellationToken)
+    public static async Task<byte[]?> LoadAsync(ResponseStore store, string id, StoredImage image, CancellationToken cancellationToken)
     {
         try
         {

@@ -21,16 +21,15 @@ namespace Router.Api.Protocols.OpenAI.Responses;
 /// <summary>One response, whole or as events, kept in the store before its end is told.</summary>
 /// <param name="input">The items that were sent for it.</param>
 /// <param name="before">The responses it goes on from.</param>
-internal sealed partial class ResponsesFormat(
+internal sealed class ResponsesFormat(
     ResponseRequest request, IReadOnlyList<ConversationItem> input, IReadOnlyList<string> before, HostedItems hosted, ResponseOwner owner,
-    IResponseStore store, ImageAllowance allowance, TimeProvider time, ILogger<ResponsesFormat> log) : AnswerFormat
+    ResponseStore store, ImageAllowance allowance, TimeProvider time) : AnswerFormat
 {
     private (string Id, long Created) _head;
     private ItemIds _ids = null!;
     private ResponseOutput _output = null!;
     private ItemEvents? _events;
     private IReadOnlyList<JsonElement> _input = [];
-    private bool _isStored = request.Store;
     private long? _endedAt;
 
     /// <summary>Codex knows a prompt that is too long only by the event <c>response.failed</c>.</summary>
@@ -121,10 +120,10 @@ internal sealed partial class ResponsesFormat(
             };
             await store.SaveAsync(_head.Id, response, images.ConvertAll(image => image.Json), cancellationToken);
         }
-        catch (Exception e) when (e is StateStoreException or ApiException or ImageException)
+        catch (Exception e) when (e is StateStoreException or ImageException)
         {
-            LogNotStored(e, _head.Id);
-            _isStored = false;   // the answer is there and is sent; that it was not kept is told in it
+            throw new ApiException(ErrorKind.Unavailable, $"The response cannot be stored. {e.Message} With 'store': false, it need not be.",
+                code: "state_unavailable") { RetryAfter = TimeSpan.FromSeconds(5) };
         }
     }
 
@@ -172,7 +171,7 @@ internal sealed partial class ResponsesFormat(
     }
 
     private void Write(Utf8JsonWriter json, Completion? completion, bool isOver) =>
-        ResponseJson.Write(json, _head, completion, this, request, _output, isOver, _isStored, isOver ? _endedAt : null, null);
+        ResponseJson.Write(json, _head, completion, this, request, _output, isOver, request.Store, isOver ? _endedAt : null, null);
 
     private static JsonElement ToElement(Action<Utf8JsonWriter> write)
     {
@@ -182,7 +181,4 @@ internal sealed partial class ResponsesFormat(
         using var document = JsonDocument.Parse(bytes.WrittenMemory);
         return document.RootElement.Clone();
     }
-
-    [LoggerMessage(LogLevel.Warning, "Failed to store response {Id}")]
-    private partial void LogNotStored(Exception e, string id);
 }

@@ -41,7 +41,7 @@ internal static class StoredResponseEndpoints
             await context.SendJsonAsync(stored.Response.WriteTo);
     }
 
-    private static async Task DeleteAsync(HttpContext context, string id, ResponseHistory history, IResponseStore store, DetachedResponses detached)
+    private static async Task DeleteAsync(HttpContext context, string id, ResponseHistory history, ResponseStore store, DetachedResponses detached)
     {
         var stored = await history.FindAsync(id, ResponseOwner.Of(context), context.RequestAborted);
         var hadEvents = (stored is null || DetachedResponses.Made(stored)) && await detached.TryDeleteAsync(context, id);
@@ -65,7 +65,7 @@ internal static class StoredResponseEndpoints
         });
     }
 
-    private static async Task ListAsync(HttpContext context, string id, ResponseHistory history, IResponseStore store)
+    private static async Task ListAsync(HttpContext context, string id, ResponseHistory history, ResponseStore store)
     {
         var query = context.Request.Query;
         var limit = DefaultLimit;

@@ -33,7 +33,7 @@ public readonly record struct Standing(long Spent, long Others = 0, long Running
 /// <summary>Null matches all.</summary>
 public sealed record UsageFilter(DateOnly From, DateOnly To, string? User = null, string? Key = null, string? Model = null);
 
-/// <summary>The queries on <see cref="SharedSchema.Usage"/>, for SQLite and PostgreSQL alike.</summary>
+/// <summary>The queries on the tables of usage.</summary>
 public sealed class UsageTable(Sql sql)
 {
     public const int MaxDays = 400, MaxRows = 200_000;
@@ -57,8 +57,7 @@ public sealed class UsageTable(Sql sql)
         Dictionary<string, Standing> standings = [];
         sql.InTransaction(() =>
         {
-            // The update makes routers take turns.
-            sql.Run($"UPDATE usage_lock SET turn = turn + 1");
+            sql.Lock(Tables.Usage.Name);
             sql.Run($"DELETE FROM usage_reservations WHERE router = {router} OR expires <= {now.UtcTicks}");
             if (batch is not null && sql.Number($"SELECT MAX(batch) FROM usage_writers WHERE router = {router}") < batch.Number)
                 Add(router, batch, now);
@@ -104,26 +103,12 @@ public sealed class UsageTable(Sql sql)
             .ThenBy(row => row.Model, StringComparer.Ordinal).ThenBy(row => row.User, StringComparer.Ordinal)];
     }
 
-    public List<string> ReadOwners() => sql.Query($"SELECT DISTINCT owner FROM usage_counters", row => row.GetString(0));
-
-    /// <returns>How many counters there were.</returns>
-    public int Delete(string user) => sql.Query($"DELETE FROM usage_counters WHERE owner = {user} RETURNING 1", _ => 0).Count;
-
-    public void Move(string from, string to) => sql.InTransaction(() =>
-    {
-        sql.Run($"UPDATE usage_lock SET turn = turn + 1");
-        Add(sql.Query(
-            $"DELETE FROM usage_counters WHERE owner = {from} RETURNING day, key_name, model, requests, prompt, completion",
-            row => (new Counter(row.GetInt32(0), to, row.GetString(1), row.GetString(2)), new Counts(row.GetInt64(3), row.GetInt64(4), row.GetInt64(5))))
-            .ToDictionary());
-    });
-
     /// <summary>Deletes whole days, the oldest first. Today stays, since budgets depend on it.</summary>
     public void Trim(DateTimeOffset now, int maxRows = MaxRows)
     {
+        sql.Lock(Tables.Usage.Name);
         var beyond = sql.Number($"SELECT CAST(MAX(day) AS BIGINT) FROM (SELECT day FROM usage_counters ORDER BY day DESC LIMIT 1 OFFSET {maxRows}) AS oldest");
         sql.Run($"DELETE FROM usage_counters WHERE day <= {Math.Clamp(beyond, DayOf(now) - MaxDays, DayOf(now) - 1)}");
-        sql.Run($"DELETE FROM usage_writers WHERE expires <= {now.UtcTicks}");
     }
 
     private void Add(string router, UsageBatch batch, DateTimeOffset now)
@@ -132,18 +117,15 @@ public sealed class UsageTable(Sql sql)
             INSERT INTO usage_writers VALUES ({router}, {batch.Number}, {(now + WriterLifetime).UtcTicks})
             ON CONFLICT (router) DO UPDATE SET batch = excluded.batch, expires = excluded.expires
             """);
-        Add(batch.Counts);
-    }
-
-    private void Add(Dictionary<Counter, Counts> counts)
-    {
-        foreach (var some in counts.Chunk(RowsPerInsert))
-            sql.Run($"""
-                INSERT INTO usage_counters VALUES {some.Select(one => RowOf(one.Key, one.Value))}
-                ON CONFLICT (day, owner, key_name, model) DO UPDATE SET requests = usage_counters.requests + excluded.requests,
-                    prompt = usage_counters.prompt + excluded.prompt, completion = usage_counters.completion + excluded.completion
-                """);
-
-        static FormattableString RowOf(Counter of, Counts add) => $"({of.Day}, {of.User}, {of.Key}, {of.Model}, {add.Requests}, {add.Prompt}, {add.Completion})";
+        Tables.Usage.Insert(sql, batch.Counts.Select(one => new Row
+        {
+            ["day"] = one.Key.Day,
+            ["owner"] = one.Key.User,
+            ["key_name"] = one.Key.Key,
+            ["model"] = one.Key.Model,
+            ["requests"] = one.Value.Requests,
+            ["prompt"] = one.Value.Prompt,
+            ["completion"] = one.Value.Completion,
+        }));
     }
 }

@@ -6,31 +6,23 @@ namespace Mesh.Features.Chats.Storage;
 public delegate Task ForgetAnswers(string owner, IReadOnlySet<string> answers, CancellationToken cancellationToken);
 
 /// <summary>The chats of the users who sync. Safe for concurrent use. Calls throw <see cref="StateStoreException"/> if the store fails.</summary>
-public sealed class ChatStore(ISqlStore store, ChatLimits limits, ForgetAnswers forget) : IDisposable
+public sealed class ChatStore(Database database, ChatLimits limits, ForgetAnswers forget) : IDisposable
 {
-    public static readonly SqlTables Tables = new(RouterFiles.Chats, "chats", ChatSchema.First);
-
     /// <summary>A browser that is further behind gets the list first, and reads the messages later.</summary>
     private const int MaxChatsWithMessages = 200;
 
     private static readonly TimeSpan TurnTimeout = TimeSpan.FromSeconds(20);
 
-    /// <summary>Syncing leaves most of the database's connections to others. SQLite would let a second writer sleep and try again.</summary>
-    private readonly SemaphoreSlim _turns = new(store.IsShared ? 3 : 1);
+    /// <summary>Syncing leaves most of the database's connections to others.</summary>
+    private readonly SemaphoreSlim _turns = new(3);
 
-    public bool IsShared => store.IsShared;
-
-    /// <summary>Only turning sync on creates the file.</summary>
-    private bool IsEmpty => store is SqliteFile { Exists: false };
+    public bool IsShared => database.IsShared;
 
     public async Task<ChatStatus> ReadStatusAsync(string owner, CancellationToken cancellationToken) =>
         StatusOf((await ReadUsersAsync([owner], cancellationToken)).SingleOrDefault());
 
     public async Task<List<ChatUser>> ReadUsersAsync(IEnumerable<string> owners, CancellationToken cancellationToken) =>
-        IsEmpty ? [] : await RunAsync((_, users) => users.Read(owners), cancellationToken);
-
-    public async Task<List<string>> ListOwnersAsync(CancellationToken cancellationToken) =>
-        IsEmpty ? [] : await RunAsync((_, users) => users.ListOwners(), cancellationToken);
+        await RunAsync((_, users) => users.Read(owners), cancellationToken, writes: false);
 
     public async Task TurnOnAsync(string owner, CancellationToken cancellationToken)
     {
@@ -62,7 +54,7 @@ public sealed class ChatStore(ISqlStore store, ChatLimits limits, ForgetAnswers 
     /// <summary>Removes the rows of a user who has turned sync off.</summary>
     public async Task FinishDeletionAsync(string owner, CancellationToken cancellationToken)
     {
-        for (var hasMore = !IsEmpty; hasMore;)
+        for (var hasMore = true; hasMore;)
             hasMore = await DeleteAsync(owner, isForgotten => RunAsync((sql, users) => users.Lock(owner, user =>
             {
                 if (user is not { Epoch: null })
@@ -99,7 +91,7 @@ public sealed class ChatStore(ISqlStore store, ChatLimits limits, ForgetAnswers 
                 : rows.ReadPage(changed.Where(chat => !chat.Deleted).Select(chat => (chat, after)));
             var chats = read.Concat(changed).Concat(rows.Find(writes.Select(write => write.Id))).DistinctBy(chat => chat.Id);
             return new(StatusOf(user), Reset: false, [.. chats], refused);
-        }, cancellationToken), cancellationToken);
+        }, cancellationToken, writes: writes.Count > 0), cancellationToken);
 
     /// <summary>In the given order, as many as fill a page. Those that the user does not have are left out.</summary>
     public Task<List<StoredChat>> ReadAsync(string owner, IReadOnlyList<(string Id, long After)> wanted, CancellationToken cancellationToken) =>
@@ -107,7 +99,7 @@ public sealed class ChatStore(ISqlStore store, ChatLimits limits, ForgetAnswers 
         [
             .. rows.ReadPage(wanted.DistinctBy(one => one.Id).Join(
                 rows.Find(wanted.Select(one => one.Id)).Where(chat => !chat.Deleted), one => one.Id, chat => chat.Id, (one, chat) => (chat, one.After))),
-        ], cancellationToken);
+        ], cancellationToken, writes: false);
 
     /// <summary>An image comes before its message, so whoever gets the message finds it. One of a deleted chat is dropped.</summary>
     /// <returns>Whether sync is on in that epoch, and why there is no room.</returns>
@@ -126,7 +118,7 @@ public sealed class ChatStore(ISqlStore store, ChatLimits limits, ForgetAnswers 
 
     /// <returns>Null while the user does not sync.</returns>
     public Task<T?> ReadAsync<T>(string owner, Func<ChatRows, T?> read, CancellationToken cancellationToken) where T : class =>
-        WithUserAsync(owner, null, (_, _, rows) => read(rows), cancellationToken);
+        WithUserAsync(owner, null, (_, _, rows) => read(rows), cancellationToken, writes: false);
 
     /// <summary>If the first user syncs, the second does so afterwards. The limits do not hold here, because a join must lose nothing.</summary>
     public async Task MoveAsync(string from, string to, CancellationToken cancellationToken)
@@ -134,26 +126,11 @@ public sealed class ChatStore(ISqlStore store, ChatLimits limits, ForgetAnswers 
         while (from != to && (await ReadStatusAsync(from, cancellationToken)).Sync)
         {
             await TurnOnAsync(to, cancellationToken);
-            // Two moves lock in the same order.
-            string[] owners = [.. new[] { from, to }.Order(StringComparer.Ordinal)];
-            await RunAsync((sql, users) => users.Lock(owners[0], first => users.Lock(owners[1], second =>
-            {
-                if (first?.Epoch is null || second?.Epoch is null)
-                    return false;
-                var target = first.Owner == to ? first : second;
-                new ChatRows(sql, from).MoveTo(to, target.Change + 1);
-                users.Advance(target);
-                users.Remove(from);
-                return true;
-            })), cancellationToken);
+            await RunAsync((_, users) => users.Move(from, to), cancellationToken);
         }
     }
 
-    public void Dispose()
-    {
-        _turns.Dispose();
-        (store as IDisposable)?.Dispose();
-    }
+    public void Dispose() => _turns.Dispose();
 
     private ChatStatus StatusOf(ChatUser? user) =>
         user?.Epoch is null ? new(false, null, "", 0, limits.UserBytes) : new(true, user.Epoch, user.Cursor, user.Bytes, limits.UserBytes);
@@ -175,23 +152,18 @@ public sealed class ChatStore(ISqlStore store, ChatLimits limits, ForgetAnswers 
     }
 
     /// <param name="otherwise">The result while the user does not sync.</param>
-    private async Task<T> WithUserAsync<T>(string owner, T otherwise, Func<ChatUsers, ChatUser, ChatRows, T> work, CancellationToken cancellationToken) =>
-        IsEmpty ? otherwise
-        : await RunAsync((sql, users) => users.Lock(owner, user => user?.Epoch is null ? otherwise : work(users, user, new(sql, owner))), cancellationToken);
+    private Task<T> WithUserAsync<T>(
+        string owner, T otherwise, Func<ChatUsers, ChatUser, ChatRows, T> work, CancellationToken cancellationToken, bool writes = true) => RunAsync(
+        (sql, users) => users.Lock(owner, user => user?.Epoch is null ? otherwise : work(users, user, new(sql, owner))), cancellationToken, writes);
 
-    private async Task<T> RunAsync<T>(Func<Sql, ChatUsers, T> run, CancellationToken cancellationToken)
+    private async Task<T> RunAsync<T>(Func<Sql, ChatUsers, T> run, CancellationToken cancellationToken, bool writes = true)
     {
         if (!await _turns.WaitAsync(TurnTimeout, cancellationToken))
             throw new StateStoreException("The store of chats is too busy.");
         try
         {
-            return await store.RunAsync(sql =>
-            {
-                // A commit is the deletion of the journal, and by default that may not outlast a loss of power.
-                if (!store.IsShared)
-                    sql.Run($"PRAGMA synchronous = EXTRA");
-                return run(sql, new(sql, store.IsShared, limits));
-            }, cancellationToken);
+            T Run(Sql sql) => run(sql, new(sql, limits));
+            return await (writes ? database.WriteAsync(Run, cancellationToken) : database.ReadAsync(Run, cancellationToken));
         }
         finally
         {

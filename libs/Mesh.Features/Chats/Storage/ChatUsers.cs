@@ -12,7 +12,7 @@ public sealed record ChatUser(string Owner, string? Epoch, long Change, string S
 }
 
 /// <summary>The users who sync, and the numbers of their changes.</summary>
-public sealed class ChatUsers(Sql sql, bool isShared, ChatLimits limits)
+public sealed class ChatUsers(Sql sql, ChatLimits limits)
 {
     public List<ChatUser> Read(IEnumerable<string> owners) => [.. owners.Chunk(500).SelectMany(some => Select($"owner IN ({some})"))];
 
@@ -25,7 +25,7 @@ public sealed class ChatUsers(Sql sql, bool isShared, ChatLimits limits)
     public T Lock<T>(string owner, Func<ChatUser?, T> work)
     {
         var result = default(T)!;
-        sql.InTransaction(() => result = work((isShared ? Select($"owner = {owner} FOR UPDATE") : Select($"owner = {owner}")).SingleOrDefault()));
+        sql.InTransaction(() => result = work((!sql.IsSqlite ? Select($"owner = {owner} FOR UPDATE") : Select($"owner = {owner}")).SingleOrDefault()));
         return result;
     }
 
@@ -36,6 +36,23 @@ public sealed class ChatUsers(Sql sql, bool isShared, ChatLimits limits)
         if (sql.Query($"INSERT INTO chat_users VALUES ({owner}, {NewStamp()}, 0, {stamp}, 0) ON CONFLICT DO NOTHING RETURNING 1", _ => 0) is [_])
             sql.Run($"INSERT INTO chat_stamps VALUES ({owner}, 0, {stamp})");
     });
+
+    /// <summary>Gives all chats of one user to another. Two moves lock in the same order.</summary>
+    /// <returns>False: one of them does not sync.</returns>
+    public bool Move(string from, string to)
+    {
+        string[] owners = [.. new[] { from, to }.Order(StringComparer.Ordinal)];
+        return Lock(owners[0], first => Lock(owners[1], second =>
+        {
+            if (first?.Epoch is null || second?.Epoch is null)
+                return false;
+            var target = first.Owner == to ? first : second;
+            new ChatRows(sql, from).MoveTo(to, target.Change + 1);
+            Advance(target);
+            Remove(from);
+            return true;
+        }));
+    }
 
     public void TurnOff(string owner) => sql.Run($"UPDATE chat_users SET epoch = NULL WHERE owner = {owner}");
 

@@ -11,6 +11,7 @@ using Mesh.Features.Learning.Teaching;
 using Mesh.Learning;
 using Mesh.Learning.Choices;
 using Mesh.Learning.Questions;
+using Mesh.Platform.Keys;
 using Mesh.Sampling;
 using Mesh.Serving.Answers;
 using Mesh.Serving.Planning;
@@ -44,7 +45,7 @@ public sealed class Advisor(Learners learners, Regressions regressions, Decision
             if (!guidance.IsNeutral)
                 run.AmendRouting(guidance.AddTo);
             if (settings.Kind == RequestKind.User)
-                run.AddObserver(new Observer(this, guidance), guidance.Basis);
+                run.AddObserver(new Observer(this, run.Plan.Request.Caller ?? UserIds.Local, guidance), guidance.Basis);
         }
     }
 
@@ -77,11 +78,11 @@ public sealed class Advisor(Learners learners, Regressions regressions, Decision
     }
 
     /// <summary>The answer has ended, or its reader has left.</summary>
-    private void End(string answer, Guidance guidance)
+    private void End(string answer, string owner, Guidance guidance)
     {
         if (guidance.Decide() is not { } decision)
             return;
-        decisions.Add(answer, decision);
+        decisions.Add(answer, owner, decision);
         Interlocked.Increment(ref _answers);
         if (decision.Lead() != decision.GateLead())
             Interlocked.Increment(ref _changed);
@@ -102,11 +103,11 @@ public sealed class Advisor(Learners learners, Regressions regressions, Decision
         ? random
         : new(BinaryPrimitives.ReadInt32LittleEndian(SHA256.HashData([.. MemoryMarshal.AsBytes(prompt.AsSpan()), .. Encoding.UTF8.GetBytes($"{sampling.Seed}/{expert.Expert}")])));
 
-    private sealed class Observer(Advisor advisor, Guidance guidance) : IAnswerObserver
+    private sealed class Observer(Advisor advisor, string owner, Guidance guidance) : IAnswerObserver
     {
         /// <summary>Feedback names a completion, and is taken to mean its first answer.</summary>
         public IChoiceObserver? Observe(Completion completion, CompletionChoice choice) => choice.Index == 0 ? guidance : null;
 
-        public void OnEnd(Completion completion, Ending ending, TimeSpan held) => advisor.End(completion.Id, guidance);
+        public void OnEnd(Completion completion, Ending ending, TimeSpan held) => advisor.End(completion.Id, owner, guidance);
     }
 }

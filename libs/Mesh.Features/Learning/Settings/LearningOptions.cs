@@ -13,12 +13,12 @@ public sealed class LearningOptions
     [EnumDataType(typeof(LearningMethod))]
     public LearningMethod Method { get; set; } = LearningMethod.Regression;
 
-    /// <summary>Routers with the same name and state store share ratings, and are one member in phase 3.</summary>
+    /// <summary>Routers with the same name and database share ratings, and are one member in phase 3.</summary>
     [Required, RegularExpression("^[a-z0-9][a-z0-9-]{0,62}$", ErrorMessage = "Member must be 1 to 63 of a-z, 0-9 and '-'.")]
     public string Member { get; set; } = "local";
 
     /// <summary>How long an answer can be rated.</summary>
-    /// <remarks>Its routing decision, about 2 KB, stays in the state store for that time.</remarks>
+    /// <remarks>Its routing decision, about 2 KB, stays in the database for that time.</remarks>
     [TimeRange("00:01:00", "90.00:00:00")]
     public TimeSpan FeedbackWindow { get; set; } = TimeSpan.FromDays(1);
 

@@ -1,4 +1,5 @@
-using System.Threading.Channels;
+using System.Collections.Concurrent;
+using System.Text.Json;
 using Mesh.Features.Learning.Settings;
 using Mesh.Learning.Choices;
 using Mesh.Serving.Answers;
@@ -11,36 +12,36 @@ namespace Mesh.Features.Learning.Storage;
 /// The decisions of recent answers, for feedback that comes later, also to another router or after a restart. They are written behind the answer, which does not wait:
 /// what a dying router has not written yet, feedback can teach nothing about.
 /// </summary>
-public sealed partial class DecisionLog(
-    [FromKeyedServices(IStateStore.Learning)] IStateStore store, IOptions<LearningOptions> options, TimeProvider time, ILogger<DecisionLog> log)
-    : BackgroundService
+public sealed class DecisionLog(Database database, FormerState former, IOptions<LearningOptions> options, TimeProvider time, ILogger<DecisionLog> log)
+    : SharedLoop(TimeSpan.FromSeconds(1), time, log)
 {
-    private const int MaxInMemory = 2048, MaxInOneWrite = 128;
+    private const int MaxInMemory = 2048;
 
-    /// <summary>Answers that end within this time are one write.</summary>
-    private static readonly TimeSpan Gathering = TimeSpan.FromMilliseconds(100);
+    /// <summary>Another router has written its decision after this time.</summary>
+    private static readonly TimeSpan WriteDelay = TimeSpan.FromMilliseconds(500), FlushTimeout = TimeSpan.FromSeconds(20);
 
-    private static readonly TimeSpan LastWrite = TimeSpan.FromSeconds(2);
-
+    private readonly TimeProvider _time = time;
     private readonly BoundedMap<(Decision Decision, DateTimeOffset At)> _recent = new(MaxInMemory);
-    private readonly Channel<KeyValuePair<string, Decision>> _unwritten =
-        Channel.CreateBounded<KeyValuePair<string, Decision>>(new BoundedChannelOptions(MaxInMemory) { FullMode = BoundedChannelFullMode.DropOldest });
-    private readonly List<KeyValuePair<string, Decision>> _writing = [];
+    private readonly ConcurrentQueue<(string Answer, string Owner, Decision Decision, DateTimeOffset At)> _unwritten = new();
     private (long Number, int Decisions) _hour;
-    private bool _isFailing;
 
-    public void Add(string answer, Decision decision)
+    protected override bool FlushesAtStop => true;
+
+    protected override bool MayRest => true;
+
+    public void Add(string answer, string owner, Decision decision)
     {
-        var now = time.GetUtcNow();
+        var now = _time.GetUtcNow();
         var hour = now.UtcTicks / TimeSpan.TicksPerHour;
         lock (_recent)
         {
             _recent.Set(answer, (decision, now));
             _hour = (hour, _hour.Number == hour ? _hour.Decisions + 1 : 1);
-            if (_hour.Decisions > options.Value.DecisionsPerHour)
+            if (_hour.Decisions > options.Value.DecisionsPerHour || _unwritten.Count >= MaxInMemory)
                 return;
         }
-        _unwritten.Writer.TryWrite(new(KeyOf(answer), decision));
+        _unwritten.Enqueue((answer, owner, decision, now));
+        _ = Wake();
     }
 
     /// <summary>Null: no router of this member gave such an answer within <see cref="LearningOptions.FeedbackWindow"/>.</summary>
@@ -49,71 +50,40 @@ public sealed partial class DecisionLog(
     {
         if (!AnswerPlan.IsId(answer))
             return null;
-        if (await LookAsync(answer, cancellationToken) is { } known)
-            return known;
-        // A program's check comes at once, and the router that answered may not have written it yet.
-        await Task.Delay(5 * Gathering, time, cancellationToken);
-        return await LookAsync(answer, cancellationToken);
-    }
-
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
-    {
-        while (await _unwritten.Reader.WaitToReadAsync(stoppingToken))
-        {
-            do
-            {
-                await Task.Delay(_isFailing ? 10 * Gathering : Gathering, time, stoppingToken);
-                await WriteAsync(stoppingToken);
-            }
-            while (_isFailing);
-        }
-    }
-
-    public override async Task StopAsync(CancellationToken cancellationToken)
-    {
-        await base.StopAsync(cancellationToken);
-        // A sidecar that has gone before its router must not hold up the stop.
-        using var deadline = new CancellationTokenSource(LastWrite, time);
-        await WriteAsync(deadline.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-    }
-
-    private async Task<Decision?> LookAsync(string answer, CancellationToken cancellationToken)
-    {
         lock (_recent)
             if (_recent.Values.TryGetValue(answer, out var recent))
-                return time.GetUtcNow() - recent.At <= options.Value.FeedbackWindow ? recent.Decision : null;
-        return (await store.ReadAsync<Decision>(KeyOf(answer), cancellationToken)).Value;
+                return _time.GetUtcNow() - recent.At <= options.Value.FeedbackWindow ? recent.Decision : null;
+        if ((await ReadAsync(answer, cancellationToken)
+            ?? await former.ReadAsync<Decision>($"learning-{options.Value.Member}.decision-{answer}", cancellationToken)) is { } known)
+            return known;
+        // A program's check comes at once, and the router that answered may not have written it yet.
+        await Task.Delay(WriteDelay, _time, cancellationToken);
+        return await ReadAsync(answer, cancellationToken);
     }
 
-    private async Task WriteAsync(CancellationToken cancellationToken)
+    /// <summary>Writes what waits, unless the database is down.</summary>
+    public Task FlushAsync(CancellationToken cancellationToken) =>
+        _unwritten.IsEmpty || IsFailing ? Task.CompletedTask : RunRoundAsync(FlushTimeout, cancellationToken);
+
+    protected override async Task RoundAsync(CancellationToken cancellationToken)
     {
-        try
+        if (_unwritten.ToArray() is not [_, ..] all)
+            return;
+        var rows = Array.ConvertAll(all, one => new Row
         {
-            while (Take())
-            {
-                await store.PutAsync(_writing, options.Value.FeedbackWindow, cancellationToken);
-                _writing.Clear();
-                _isFailing = false;
-            }
-        }
-        catch (StateStoreException fault)
-        {
-            if (!_isFailing)
-                LogUnwritten(fault.Message);
-            _isFailing = true;
-        }
+            ["id"] = IdOf(one.Answer),
+            ["owner"] = one.Owner,
+            ["expires"] = (one.At + options.Value.FeedbackWindow).UtcTicks,
+            ["body"] = JsonSerializer.Serialize(one.Decision, Database.Json),
+        });
+        await database.WriteAsync(sql => Tables.Decisions.Insert(sql, rows), cancellationToken);
+        for (var i = 0; i < all.Length; i++)
+            _unwritten.TryDequeue(out _);
     }
 
-    /// <summary>What a write that failed has left is part of the next.</summary>
-    private bool Take()
-    {
-        while (_writing.Count < MaxInOneWrite && _unwritten.Reader.TryRead(out var decision))
-            _writing.Add(decision);
-        return _writing.Count > 0;
-    }
+    private Task<Decision?> ReadAsync(string answer, CancellationToken cancellationToken) => database.ReadAsync(sql => sql.Query(
+        $"SELECT body FROM decisions WHERE id = {IdOf(answer)} AND expires > {_time.GetUtcNow().UtcTicks}",
+        row => JsonSerializer.Deserialize<Decision>(row.GetString(0), Database.Json)).SingleOrDefault(), cancellationToken);
 
-    private static string KeyOf(string answer) => "decision-" + answer;
-
-    [LoggerMessage(LogLevel.Warning, "Failed to store the latest answers, so only this router can learn from their ratings: {Reason}")]
-    private partial void LogUnwritten(string reason);
+    private string IdOf(string answer) => $"{options.Value.Member} {answer}";
 }

@@ -57,7 +57,7 @@ public sealed partial class Trainer(
     /// <exception cref="StateStoreException">The store or a learner does not answer.</exception>
     public async Task<int> ForgetAsync(Func<Lesson, bool> isMeant, CancellationToken cancellationToken)
     {
-        await examples.RefreshAsync(whole: true, cancellationToken);
+        await examples.RefreshAsync(cancellationToken);
         var lessons = examples.Lessons.Where(isMeant).ToList();
         foreach (var method in lessons.GroupBy(lesson => lesson.Decision.Method))
             if (learners.Remote(method.Key) is { } learner)

@@ -14,8 +14,6 @@ public sealed partial class TrainingFollower(
     TimeProvider time, ILogger<TrainingFollower> log)
     : BackgroundService
 {
-    private static readonly TimeSpan WholeInterval = TimeSpan.FromMinutes(10);
-
     /// <summary>A sidecar takes its time to start; only a failure that lasts is worth a line.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
 
@@ -29,7 +27,7 @@ public sealed partial class TrainingFollower(
 
     private async Task RefreshAsync(CancellationToken stoppingToken)
     {
-        var (whole, worked) = (time.GetTimestamp(), time.GetTimestamp());
+        var worked = time.GetTimestamp();
         await Backoff.UntilAsync(ReadAsync, options.Value.RefreshInterval, time, stoppingToken);
         while (true)
         {
@@ -46,10 +44,8 @@ public sealed partial class TrainingFollower(
         {
             try
             {
-                var isWhole = time.GetElapsedTime(whole) >= WholeInterval;
-                await examples.RefreshAsync(isWhole, stoppingToken);
+                await examples.RefreshAsync(stoppingToken);
                 worked = time.GetTimestamp();
-                whole = isWhole ? worked : whole;
             }
             catch (StateStoreException fault)
             {

@@ -26,14 +26,14 @@ public sealed class KeptMemories
     private readonly MemoryFollower _follower;
     private readonly MemoryFinder _finder;
     private readonly MemoryTable _table;
-    private readonly SharedJournal? _shared;
+    private readonly SharedJournal _shared;
     private readonly Lock _gate = new();
     private readonly BoundedMap<string[]> _ids = new(MaxRecorded);
 
-    public KeptMemories(MemoryFollower follower, MemoryFinder finder, MemoryTable table, SharedJournal? shared = null)
+    public KeptMemories(MemoryFollower follower, MemoryFinder finder, MemoryTable table, SharedJournal shared)
     {
         (_follower, _finder, _table, _shared) = (follower, finder, table, shared);
-        shared?.Follow<Dictionary<string, string[]>>(Topic, Apply);
+        shared.Follow<Dictionary<string, string[]>>(Topic, Apply);
     }
 
     /// <summary>The last questions, and the earlier ones that have memories, in their order. They get none if the store cannot confirm them.</summary>
@@ -78,7 +78,7 @@ public sealed class KeptMemories
                 changed[key] = ids;
         Apply(changed);
         if (isShared && changed.Count > 0)
-            _shared?.Add(Topic, changed, isUrgent: false);
+            _shared.Add(Topic, changed, isUrgent: false);
     }
 
     private void Apply(Dictionary<string, string[]> placed)

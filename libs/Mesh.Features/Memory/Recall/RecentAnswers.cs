@@ -19,16 +19,16 @@ public sealed class RecentAnswers : IAnswerData
 
     private static readonly JournalTopic Topic = new("private", MaxAnswers), Deletions = new("forgotten", 1024);
 
-    private readonly SharedJournal? _shared;
+    private readonly SharedJournal _shared;
     private readonly Lock _gate = new();
     private readonly BoundedMap<RecentAnswer> _answers = new(MaxAnswers);
     private readonly RecalledQuestions _recalled;
 
-    public RecentAnswers(RecalledQuestions recalled, SharedJournal? shared = null)
+    public RecentAnswers(RecalledQuestions recalled, SharedJournal shared)
     {
         (_recalled, _shared) = (recalled, shared);
-        shared?.Follow<Mark>(Topic, mark => Apply(mark, null));
-        shared?.Follow<Deletion>(Deletions, Apply);
+        shared.Follow<Mark>(Topic, mark => Apply(mark, null));
+        shared.Follow<Deletion>(Deletions, Apply);
     }
 
     /// <param name="used">Each has memories.</param>
@@ -36,11 +36,12 @@ public sealed class RecentAnswers : IAnswerData
     public void Add(Caller caller, string id, AskedQuestion? question, bool isPrivate, Placement[] used, bool mayHaveMemories)
     {
         var standalone = question?.Standalone is { Typed.Length: <= MemoryLimits.MaxQuestion, Text.Length: <= MemoryLimits.MaxQuestion } fits ? fits : null;
-        var mark = new Mark(id, caller.Id, isPrivate, Array.Find(used, one => one.Question == question)?.Memories[0].Id,
-            [.. used.Select(one => new Recalled(ValueHash.Of(one.Question.Text), one.Memories.All(memory => memory.UntrustedMachines)))]);
+        var mark = new Mark(id, caller.Id, isPrivate, Array.Find(used, one => one.Question == question)?.Memories[0].Id);
+        foreach (var one in used)
+            _recalled.Set(caller.Id, ValueHash.Of(one.Question.Text), one.Memories.All(memory => memory.UntrustedMachines));
         Apply(mark, standalone);
         if (isPrivate || mayHaveMemories)
-            _shared?.Add(Topic, mark, isUrgent: isPrivate);
+            _shared.Add(Topic, mark, isUrgent: isPrivate);
     }
 
     /// <summary>Another caller's answer is as unknown as one that was never given.</summary>
@@ -68,7 +69,7 @@ public sealed class RecentAnswers : IAnswerData
         foreach (var deletion in answers.Chunk(100).Select(some => new Deletion(owners, some)))
         {
             Apply(deletion);
-            _shared?.Add(Deletions, deletion, isUrgent: false);
+            _shared.Add(Deletions, deletion, isUrgent: false);
         }
         return Task.CompletedTask;
     }
@@ -88,12 +89,13 @@ public sealed class RecentAnswers : IAnswerData
         {
             // This router's own marks come back without their question.
             _answers.Set(mark.Id, new(mark.Owner, question ?? _answers.Values.GetValueOrDefault(mark.Id)?.Question, mark.IsPrivate, mark.Used));
-            foreach (var (hash, isAllowed) in mark.Questions)
-                _recalled.Set(mark.Owner, hash, isAllowed);
+            foreach (var (hash, isAllowed) in mark.Questions ?? [])
+                _recalled.Set(mark.Owner, hash, isAllowed, isNew: false);
         }
     }
 
-    private sealed record Mark(string Id, string Owner, bool IsPrivate, string? Used, Recalled[] Questions);
+    /// <param name="Questions">Only before format 48.</param>
+    private sealed record Mark(string Id, string Owner, bool IsPrivate, string? Used, Recalled[]? Questions = null);
 
     private sealed record Deletion(IReadOnlyList<string> Owners, string[] Answers);
 

@@ -6,20 +6,19 @@ using Mesh.Store;
 
 namespace Mesh.Features.Memory.Storage;
 
-public sealed class MemoryData(MemoryPages pages, MemoryTable table, MemoryWriter writer, MemorySearch search) : IUserData
+public sealed class MemoryData(MemoryStore store, MemoryTable table, MemoryWriter writer, MemorySearch search) : IUserData
 {
+    private const int MovedAtOnce = 2000;
+
     public string Name => "memories";
 
-    public async Task<IReadOnlyCollection<string>> ListOwnersAsync(CancellationToken cancellationToken)
-    {
-        await pages.RefreshAsync(cancellationToken);
-        return table.Usage().Keys;
-    }
+    /// <summary>Memories from before format 48 are in the table only once they have been moved.</summary>
+    public Task FlushAsync(CancellationToken cancellationToken) => store.RefreshAsync(cancellationToken);
 
     /// <summary>With the fields that <c>mesh remember import</c> takes.</summary>
     public async IAsyncEnumerable<JsonElement> ExportAsync(IReadOnlyList<string> ids, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        await pages.RefreshAsync(cancellationToken);
+        await store.RefreshAsync(cancellationToken);
         foreach (var memory in ids.SelectMany(table.OwnedBy))
             yield return JsonSerializer.SerializeToElement(new
             {
@@ -36,16 +35,15 @@ public sealed class MemoryData(MemoryPages pages, MemoryTable table, MemoryWrite
 
     public async Task MoveAsync(string from, string to, CancellationToken cancellationToken)
     {
-        await pages.RefreshAsync(cancellationToken);
         while (table.Usage().ContainsKey(from))
-            await pages.ChangeAsync(_ => PlanMove(from, to), cancellationToken);
+            await store.ChangeAsync(_ => PlanMove(from, to), cancellationToken);
     }
 
     /// <summary>Of two corrections of one question, the newer stays, as for one user. One that was offered for sharing always stays.</summary>
-    private MemoryChange? PlanMove(string from, string to)
+    private RowChange<StoredMemory>? PlanMove(string from, string to)
     {
-        var (moved, removed, bytes) = (new List<StoredMemory>(), new HashSet<string>(), 0);
-        foreach (var memory in table.OwnedBy(from).TakeWhile(memory => (bytes += memory.StoredBytes) <= MemoryPages.MaxChangeBytes))
+        var (moved, removed) = (new List<StoredMemory>(), new HashSet<string>());
+        foreach (var memory in table.OwnedBy(from).Take(MovedAtOnce))
         {
             var same = search.Replaces(to, memory.Question, memory.Correction).Select(table.Find).OfType<StoredMemory>()
                 .ToLookup(other => string.CompareOrdinal(other.Id, memory.Id) > 0);
@@ -53,6 +51,6 @@ public sealed class MemoryData(MemoryPages pages, MemoryTable table, MemoryWrite
             if (memory.IsOffered || !same[true].Any())
                 moved.Add(memory with { Owner = to });
         }
-        return removed.Count == 0 ? null : new([.. moved], removed, []);
+        return removed.Count == 0 ? null : new(moved, removed);
     }
 }

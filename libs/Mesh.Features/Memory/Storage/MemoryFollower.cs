@@ -7,7 +7,7 @@ using Mesh.Store;
 namespace Mesh.Features.Memory.Storage;
 
 /// <summary>Decides when the table is refreshed: before each question of a caller who has memories, and by a poll that finds a caller's first one.</summary>
-public sealed partial class MemoryFollower(MemoryPages pages, MemoryTable table, NodeSleep sleep, TimeProvider time, ILogger<MemoryFollower> log) : BackgroundService
+public sealed partial class MemoryFollower(MemoryStore store, MemoryTable table, NodeSleep sleep, TimeProvider time, ILogger<MemoryFollower> log) : BackgroundService
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(2), RefreshTimeout = TimeSpan.FromSeconds(5);
 
@@ -25,12 +25,12 @@ public sealed partial class MemoryFollower(MemoryPages pages, MemoryTable table,
     private int _isFailing;
 
     /// <summary>False: the store has never answered, so anybody may have memories that the table lacks.</summary>
-    public bool IsLoaded => pages.IsLoaded;
+    public bool IsLoaded => store.IsLoaded;
 
     /// <summary>Whether the caller may have memories, and the store confirms that the table is current.</summary>
     public async ValueTask<bool> ConfirmAsync(Caller caller, CancellationToken cancellationToken)
     {
-        var isLoaded = pages.IsLoaded;
+        var isLoaded = store.IsLoaded;
         var timeout = isLoaded ? RefreshTimeout : LoadTimeout - time.GetElapsedTime(_started);
         if (_isStalled || timeout <= TimeSpan.Zero || (isLoaded && !table.MayHaveAnyFor(caller)))
             return false;
@@ -42,8 +42,8 @@ public sealed partial class MemoryFollower(MemoryPages pages, MemoryTable table,
             await Backoff.UntilAsync(
                 async () => await TryRefreshAsync(deadline.Token) || time.GetElapsedTime(_started) >= StartTimeout,
                 MaxStartPause, time, deadline.Token);
-            _isStalled = !pages.IsLoaded;
-            return pages.IsLoaded && table.MayHaveAnyFor(caller);
+            _isStalled = !store.IsLoaded;
+            return store.IsLoaded && table.MayHaveAnyFor(caller);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
@@ -67,7 +67,7 @@ public sealed partial class MemoryFollower(MemoryPages pages, MemoryTable table,
     {
         try
         {
-            await pages.RefreshAsync(cancellationToken);
+            await store.RefreshAsync(cancellationToken);
             (_isStalled, _isFailing) = (false, 0);
             return true;
         }
@@ -80,7 +80,7 @@ public sealed partial class MemoryFollower(MemoryPages pages, MemoryTable table,
 
     private void OnFailure(string reason)
     {
-        var matters = pages.IsLoaded ? table.Usage().Count > 0 : time.GetElapsedTime(_started) >= StartTimeout;
+        var matters = store.IsLoaded ? table.Usage().Count > 0 : time.GetElapsedTime(_started) >= StartTimeout;
         if (matters && Interlocked.Exchange(ref _isFailing, 1) == 0)
             LogUnavailable(reason);
     }

@@ -78,7 +78,7 @@ public sealed class MemoryTable(MemorySearch search, IMeshNode node)
         }
     }
 
-    /// <summary>Takes the new content of a page.</summary>
+    /// <summary>Takes the new state of some memories.</summary>
     public void Replace(StoredMemory[] before, StoredMemory[] after)
     {
         var kept = after.Select(memory => (memory.Id, memory.Owner)).ToHashSet();

@@ -28,7 +28,7 @@ public sealed class SharedRunning(SharedDatabase database, RunningRequests own, 
     /// <exception cref="StateStoreException">The database is down.</exception>
     public async Task<RunningList[]> ReadAsync(CancellationToken cancellationToken) =>
     [
-        .. (await database.SearchAsync(() => database.ReadNotesAsync(ListTopic, cancellationToken), cancellationToken))
+        .. (await database.ReadNotesAsync(ListTopic, cancellationToken))
             .Select(json => JsonSerializer.Deserialize(json, RecordJson.Default.RunningList)!),
     ];
 

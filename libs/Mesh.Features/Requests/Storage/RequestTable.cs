@@ -7,10 +7,8 @@ namespace Mesh.Features.Requests.Storage;
 
 /// <summary>The records, and what each caller has used on each day. Its SQL runs on SQLite and PostgreSQL. For one thread.</summary>
 /// <param name="maxRecords">Of users. Background work has a tenth of that for itself, so it pushes no user's record out.</param>
-public sealed class RequestTable(Sql sql, int maxRecords, TimeProvider time) : IDisposable
+public sealed class RequestTable(Sql sql, int maxRecords, TimeProvider time)
 {
-    public static readonly TimeSpan MaxAge = TimeSpan.FromDays(30);
-
     public const int MaxRecords = 20_000;
 
     /// <summary>Checking the size reads a whole index, so it waits for this much new JSON.</summary>
@@ -45,22 +43,14 @@ public sealed class RequestTable(Sql sql, int maxRecords, TimeProvider time) : I
         sql.Run($"UPDATE request_counter SET number = {Math.Max(last, totals?.Through ?? 0)}");
     });
 
-    public (List<StoredRequest> Requests, StoredDays Totals) ReadAll() => (
-        sql.Query($"SELECT owner, record, counts FROM requests ORDER BY number",
-            row => new StoredRequest(row.GetString(0), RecordOf(row), row.IsDBNull(2) ? null : CountsOf(row.GetString(2)))),
-        new(ReadLast(), sql.Query($"SELECT day, key_name, door, requests, prompt, cached, completion, owner FROM request_days",
-            row => new OwnedDay(row.GetString(7), UseOf(row)))));
-
     public bool Has(StoredRequest request) => Count(new(request.Record.At, request.Record.At, Owner: request.Owner, Id: request.Record.Id)) > 0;
 
-    /// <summary>Deletes what is too old or too much.</summary>
+    /// <summary>Deletes what is too much, and the old days.</summary>
     public void Trim()
     {
-        var now = time.GetUtcNow();
-        sql.Run($"DELETE FROM requests WHERE arrived < {(now - MaxAge).UtcTicks}");
-        sql.Run($"DELETE FROM request_days WHERE day <= {DayOf(now).DayNumber - MaxDays}");
         if (Untrimmed < TrimBytes)
             return;
+        sql.Run($"DELETE FROM request_days WHERE day <= {DayOf(time.GetUtcNow()).DayNumber - MaxDays}");
         foreach (var (isBackground, max) in new[] { (false, maxRecords), (true, maxRecords / 10) })
             sql.Run($"""
                 DELETE FROM requests WHERE background = {isBackground} AND number <= (SELECT MAX(number) FROM (
@@ -77,7 +67,7 @@ public sealed class RequestTable(Sql sql, int maxRecords, TimeProvider time) : I
 
     public int Count(RequestFilter filter) => (int)sql.Number($"SELECT COUNT(*) FROM requests WHERE {filter.Where}");
 
-    public List<RequestRecord> Read(RequestFilter filter, RequestOrder order, long limit, int offset, CancellationToken cancellationToken)
+    public List<RequestRecord> Read(RequestFilter filter, RequestOrder order, long limit, int offset)
     {
         FormattableString columns = order switch
         {
@@ -88,27 +78,22 @@ public sealed class RequestTable(Sql sql, int maxRecords, TimeProvider time) : I
         };
         return sql.Query(
             $"SELECT owner, record FROM requests WHERE {filter.Where} ORDER BY {columns} LIMIT {limit} OFFSET {offset}",
-            RecordOf, cancellationToken);
+            RecordOf);
     }
 
-    public List<TokenCounts> ReadCounts(RequestFilter filter, DateTimeOffset endedSince, CancellationToken cancellationToken) => sql.Query(
+    public DateTimeOffset? FindArrival(RequestFilter filter, int place, bool fromEnd) => sql.Query<DateTimeOffset?>(
+        $"SELECT arrived FROM requests WHERE {filter.Where} ORDER BY arrived {Sql.Raw(fromEnd ? "DESC" : "ASC")} LIMIT 1 OFFSET {place - 1}",
+        row => new DateTimeOffset(row.GetInt64(0), TimeSpan.Zero)).SingleOrDefault();
+
+    public List<TokenCounts> ReadCounts(RequestFilter filter, DateTimeOffset endedSince) => sql.Query(
         $"SELECT counts FROM requests WHERE {filter.Where} AND ended >= {endedSince.UtcTicks} ORDER BY number",
-        row => CountsOf(row.GetString(0)), cancellationToken);
+        row => CountsOf(row.GetString(0)));
 
     /// <summary>The newest first. Without an owner, a key that was made anew under its name has one row.</summary>
     public List<DayUse> ReadDays(string? owner, string? key) => sql.Query($"""
         SELECT day, key_name, door, SUM(requests), SUM(prompt), SUM(cached), SUM(completion) FROM request_days
         WHERE {new RequestFilter(Owner: owner, Key: key).Where} GROUP BY day, key_name, door ORDER BY day DESC, key_name NULLS FIRST, door
         """, UseOf);
-
-    public List<string> ReadOwners() => sql.Query($"SELECT owner FROM requests UNION SELECT owner FROM request_days", row => row.GetString(0));
-
-    /// <returns>How many records there were.</returns>
-    public int Delete(string owner)
-    {
-        sql.Run($"DELETE FROM request_days WHERE owner = {owner}");
-        return sql.Query($"DELETE FROM requests WHERE owner = {owner} RETURNING 1", _ => 0).Count;
-    }
 
     /// <summary>Deletes the home's record with this <see cref="RequestRecord.DoorId"/>, and takes it out of its day.</summary>
     public void DeleteTakenOver(string owner, string doorId) => sql.InTransaction(() =>
@@ -118,16 +103,6 @@ public sealed class RequestTable(Sql sql, int maxRecords, TimeProvider time) : I
             $"DELETE FROM requests WHERE owner = {owner} AND background = {false} AND record LIKE {pattern} RETURNING owner, record",
             row => new OwnedDay(owner, UseOf(RecordOf(row), -1))));
     });
-
-    public void Move(string from, string to) => sql.InTransaction(() =>
-    {
-        sql.Run($"UPDATE requests SET owner = {to} WHERE owner = {from}");
-        AddDays(sql.Query(
-            $"DELETE FROM request_days WHERE owner = {from} RETURNING day, key_name, door, requests, prompt, cached, completion",
-            row => new OwnedDay(to, UseOf(row))));
-    });
-
-    public void Dispose() => sql.Dispose();
 
     private static RequestRecord RecordOf(DbDataReader row) =>
         JsonSerializer.Deserialize(row.GetString(1), StoredJson.Default.RequestRecord)! with { Owner = row.GetString(0) };
@@ -175,19 +150,18 @@ public sealed class RequestTable(Sql sql, int maxRecords, TimeProvider time) : I
     }
 
     /// <summary>PostgreSQL changes a row only once in a statement, so each day is summed first.</summary>
-    private void AddDays(List<OwnedDay> days)
-    {
-        var sums = days.GroupBy(day => (day.Use.Day, day.Owner), day => day.Use, (key, uses) => (FormattableString)$"""
-            ({key.Day.DayNumber}, {key.Owner}, {uses.First().Key}, {uses.First().Door}, {uses.Sum(use => use.Requests)},
-                {uses.Sum(use => use.PromptTokens)}, {uses.Sum(use => use.CachedTokens)}, {uses.Sum(use => use.CompletionTokens)})
-            """);
-        foreach (var rows in sums.Chunk(MaxRows))
-            sql.Run($"""
-                INSERT INTO request_days AS kept (day, owner, key_name, door, requests, prompt, cached, completion) VALUES {rows}
-                ON CONFLICT (day, owner) DO UPDATE SET requests = kept.requests + excluded.requests, prompt = kept.prompt + excluded.prompt,
-                    cached = kept.cached + excluded.cached, completion = kept.completion + excluded.completion
-                """);
-    }
+    private void AddDays(List<OwnedDay> days) => Tables.RequestDays.Insert(sql, days.GroupBy(day => (day.Use.Day, day.Owner), day => day.Use,
+        (key, uses) => new Row
+        {
+            ["day"] = key.Day.DayNumber,
+            ["owner"] = key.Owner,
+            ["key_name"] = uses.First().Key,
+            ["door"] = uses.First().Door,
+            ["requests"] = uses.Sum(use => use.Requests),
+            ["prompt"] = uses.Sum(use => use.PromptTokens),
+            ["cached"] = uses.Sum(use => use.CachedTokens),
+            ["completion"] = uses.Sum(use => use.CompletionTokens),
+        }));
 
     private DateOnly DayOf(DateTimeOffset moment) => DateOnly.FromDateTime(TimeZoneInfo.ConvertTime(moment, time.LocalTimeZone).DateTime);
 }

@@ -1,5 +1,3 @@
-using System.Runtime.CompilerServices;
-using System.Text.Json;
 using Mesh.Contracts.Labels;
 using Mesh.Contracts.Requests;
 using Mesh.Platform.Keys;
@@ -12,11 +10,8 @@ namespace Mesh.Features.Tools.Calls;
 /// Keeps a call from running twice, across routers and restarts. A call is marked before it runs. An approval needs its call's row,
 /// so a row that is gone can only refuse a call. Safe for concurrent use. Calls throw <see cref="StateStoreException"/>.
 /// </summary>
-public sealed class CallStore(ISqlStore store, TimeProvider time) : IDisposable
+public sealed class CallStore(Database database, TimeProvider time)
 {
-    /// <summary>A backup and a restore run <see cref="CallSchema.ForgetApprovals"/> on it.</summary>
-    public static readonly SqlTables Tables = new(RouterFiles.Calls, "tool calls", CallSchema.Tables);
-
     public static readonly TimeSpan WaitingLife = TimeSpan.FromDays(7), ResultLife = TimeSpan.FromDays(1);
 
     /// <summary>An SDK gives up on a request after 10 minutes, and tries twice more.</summary>
@@ -34,15 +29,13 @@ public sealed class CallStore(ISqlStore store, TimeProvider time) : IDisposable
 
     private long Now => time.GetUtcNow().UtcTicks;
 
-    private bool IsEmpty => store is SqliteFile { Exists: false };
-
     public Task AddWaitingAsync(Caller caller, HostedCall call, string serverId, CancellationToken cancellationToken) =>
         AddAsync(caller, call.Id, DigestOf(call, serverId), WaitingLife, cancellationToken);
 
     /// <param name="request">A hash of what was asked.</param>
     public Task MarkAsync(Caller caller, string request, CancellationToken cancellationToken) => AddAsync(caller, request, "", RequestLife, cancellationToken);
 
-    public async Task<bool> IsMarkedAsync(Caller caller, string request, CancellationToken cancellationToken) => !IsEmpty && await store.RunAsync(
+    public async Task<bool> IsMarkedAsync(Caller caller, string request, CancellationToken cancellationToken) => await database.ReadAsync(
         sql => sql.Number($"SELECT COUNT(*) FROM tool_calls WHERE owner IN ({caller.Ids}) AND id = {request} AND expires > {Now}") > 0, cancellationToken);
 
     /// <summary>Takes the one right to run an approved call. Where another request has it, this waits for that one's result.</summary>
@@ -55,11 +48,11 @@ public sealed class CallStore(ISqlStore store, TimeProvider time) : IDisposable
         while (true)
         {
             FormattableString row = $"owner IN ({caller.Ids}) AND id = {call.Id} AND digest IN ({digests}) AND expires > {Now}";
-            if (!IsEmpty && await store.RunAsync(sql => sql.Query(
+            if (await database.WriteAsync(sql => sql.Query(
                 $"UPDATE tool_calls SET began = {Now}, expires = {Now + ResultLife.Ticks} WHERE {row} AND began IS NULL RETURNING 1", _ => 0),
                 cancellationToken) is [_, ..])
                 return null;
-            var found = IsEmpty ? [] : await store.RunAsync(sql => sql.Query($"SELECT began, failed, output FROM tool_calls WHERE {row}",
+            var found = await database.ReadAsync(sql => sql.Query($"SELECT began, failed, output FROM tool_calls WHERE {row}",
                 one => (Began: one.GetInt64(0), Result: one.IsDBNull(2) ? null : new ToolResult(one.GetString(2), one.GetBoolean(1)))), cancellationToken);
             if (found is not [var (began, result), ..])
                 throw ApiErrors.Invalid(null, $"The call of {call.Name} was not run now, because it does not wait for your approval with these arguments. "
@@ -78,44 +71,21 @@ public sealed class CallStore(ISqlStore store, TimeProvider time) : IDisposable
         if (!mayStore)
             _unstored.Add(caller.Id, call.Id, result);
         var stored = mayStore ? result : NotStored;
-        return store.RunAsync(sql => sql.Query(
-            $"UPDATE tool_calls SET failed = {stored.IsError}, output = {stored.Text} WHERE owner IN ({caller.Ids}) AND id = {call.Id}", _ => 0),
+        return database.WriteAsync(sql => sql.Run(
+            $"UPDATE tool_calls SET failed = {stored.IsError}, output = {stored.Text} WHERE owner IN ({caller.Ids}) AND id = {call.Id}"),
             CancellationToken.None);
     }
 
-    public async Task<IReadOnlyCollection<string>> ListOwnersAsync(CancellationToken cancellationToken) => IsEmpty ? []
-        : await store.SearchAsync(sql => sql.Query($"SELECT DISTINCT owner FROM tool_calls", row => row.GetString(0)), cancellationToken);
-
-    public async IAsyncEnumerable<JsonElement> ExportAsync(IReadOnlyList<string> ids, [EnumeratorCancellation] CancellationToken cancellationToken)
-    {
-        for (var after = ""; !IsEmpty && await store.SearchAsync(sql => sql.Query(
-            $"SELECT id, output FROM tool_calls WHERE owner IN ({ids}) AND output IS NOT NULL AND id > {after} ORDER BY id LIMIT 100",
-            row => new { id = row.GetString(0), output = row.GetString(1) }), cancellationToken) is [.., var last] page; after = last.id)
-            foreach (var row in page)
-                yield return JsonSerializer.SerializeToElement(row);
-    }
-
-    public async Task<int> DeleteAsync(IReadOnlyList<string> ids, CancellationToken cancellationToken)
-    {
-        _unstored.Remove(ids);
-        return IsEmpty ? 0
-            : await store.RunAsync(sql => sql.Query($"DELETE FROM tool_calls WHERE owner IN ({ids}) RETURNING 1", _ => 0).Count, cancellationToken);
-    }
-
-    public void Dispose() => (store as IDisposable)?.Dispose();
+    public void ForgetUnstored(IReadOnlyList<string> ids) => _unstored.Remove(ids);
 
     private static string DigestOf(HostedCall call, string? serverId) =>
         ValueHash.Of($"{call.Name}{(serverId is null ? "" : $"@{serverId}")}\n{call.Arguments}");
 
-    private Task<int> AddAsync(Caller caller, string id, string digest, TimeSpan life, CancellationToken cancellationToken) => store.RunAsync(sql =>
-    {
-        sql.InTransaction(() => sql.Run($"""
-            DELETE FROM tool_calls WHERE expires <= {Now};
+    private Task<int> AddAsync(Caller caller, string id, string digest, TimeSpan life, CancellationToken cancellationToken) =>
+        database.WriteAsync(sql => sql.Run($"""
             DELETE FROM tool_calls WHERE owner = {caller.Id} AND id IN (
                 SELECT id FROM tool_calls WHERE owner = {caller.Id} ORDER BY expires DESC LIMIT {MaxPerUser} OFFSET {MaxPerUser});
             INSERT INTO tool_calls VALUES ({caller.Id}, {id}, {digest}, NULL, FALSE, NULL, {Now + life.Ticks})
                 ON CONFLICT (owner, id) DO UPDATE SET expires = excluded.expires
-            """));
-        return 0;
-    }, cancellationToken);
+            """), cancellationToken);
 }

@@ -1,6 +1,7 @@
 using System.Text;
 using Mesh.Governance.Configurations;
 using Mesh.Governance.Http;
+using Mesh.Governance.Http.Hosting;
 using Mesh.Mcp.Connections;
 using Mesh.Mcp.Setup;
 using Mesh.Platform.Files;
@@ -13,8 +14,8 @@ namespace Mesh.Features.Tools.Servers;
 /// first started with that format, so the servers of that start are noted once. Among several routers, the first one's note holds for all.
 /// </summary>
 public sealed partial class FirstServers(
-    LiveSetup setup, SqlFolder data, IMeshNode node, TimeProvider time, ILogger<FirstServers> log,
-    [FromKeyedServices(IStateStore.Access)] IStateStore? shared = null) : SharedLoop(TimeSpan.FromSeconds(2), time, log)
+    LiveSetup setup, IConfiguration settings, IStateStore shared, IMeshNode node, TimeProvider time, ILogger<FirstServers> log)
+    : SharedLoop(TimeSpan.FromSeconds(2), time, log)
 {
     /// <summary>In the data folder, where a backup takes it.</summary>
     public const string FileName = "nodes/first-tool-servers";
@@ -38,7 +39,7 @@ public sealed partial class FirstServers(
             throw new StateStoreException($"{SetupFile.Name} is damaged.");
         // A server that a command of this format has added cannot have had such a grant.
         string[] present = [.. servers.Where(server => server.Value.Salt is null).Select(server => $"{server.Key}@{server.Value.Id}")];
-        _noted = shared is not null ? await ShareAsync(shared, present, cancellationToken) : ReadOrNote(present);
+        _noted = SharedDatabase.IsSet(settings) ? await ShareAsync(shared, present, cancellationToken) : ReadOrNote(present);
         try
         {
             file.TieAllowedTools();
@@ -60,7 +61,7 @@ public sealed partial class FirstServers(
     /// <summary>A mesh that has never had tools gets no file.</summary>
     private string[] ReadOrNote(string[] present)
     {
-        var file = Path.Combine(data.Path, FileName);
+        var file = Path.Combine(GovernanceOptions.DataFolder(settings), FileName);
         if (File.Exists(file))
             return File.ReadAllLines(file);
         if (present is not [] || ToolGrants.In(node.Configuration).Any(grant => grant.ServerId is null))

@@ -5,6 +5,7 @@ using Mesh.Store;
 using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Playwright;
+using Router.Api.Tests.State;
 using static Microsoft.Playwright.Assertions;
 
 namespace Router.Api.Tests.Console.Sync;
@@ -20,7 +21,9 @@ public abstract class SyncTest(Browser browser) : ConsoleTest(browser)
     internal RouterHost Host => _host!;
     internal ChatLimits Limits { get; set; } = new();
     internal IUserData Chats => Host.Services.GetServices<IUserData>().Single(data => data.Name == "chats");
-    protected string ChatFile => Path.Combine(Data, "keyed", RouterFiles.Chats);
+    protected string ChatFile => Path.Combine(Data, "keyed", SqliteDatabase.FileName);
+
+    protected Task<List<string>> SyncingAsync() => Host.Store.OwnersAsync("chat_users");
 
     private string KeyFile => Path.Combine(Data, "keys");
 
@@ -78,7 +81,7 @@ public abstract class SyncTest(Browser browser) : ConsoleTest(browser)
     /// <summary>Waits until the mesh has just these questions, of all users.</summary>
     protected Task StoredAsync(params string[] questions) => Eventually.AnswersAsync(async () =>
     {
-        var chats = await Chats.ExportAsync([.. await Chats.ListOwnersAsync(default)], default).Where(item => item.TryGetProperty("messages", out _)).ToListAsync();
+        var chats = await Chats.ExportAsync(await SyncingAsync(), default)!.Where(item => item.TryGetProperty("messages", out _)).ToListAsync();
         var messages = chats.SelectMany(chat => chat.GetProperty("messages").EnumerateArray()).ToLookup(message => TextOf(message, "role") == "user");
         return messages[true].Select(message => TextOf(message, "content")).Order().SequenceEqual(questions.Order())
             && messages[false].Count(message => message.TryGetProperty("finish", out _)) == questions.Length;

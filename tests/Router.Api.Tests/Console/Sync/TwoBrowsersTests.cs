@@ -3,6 +3,7 @@ using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Playwright;
 using Router.Api.Tests.Detached;
+using Router.Api.Tests.State;
 using static Microsoft.Playwright.Assertions;
 
 namespace Router.Api.Tests.Console.Sync;
@@ -21,7 +22,7 @@ public sealed class TwoBrowsersTests(Browser browser) : SyncTest(browser)
         await Button(desk, "Turn on sync").ClickAsync();
         await Expect(desk.GetByRole(AriaRole.Dialog)).ToContainTextAsync("Everybody who signs in as “ann”");
         await CheckAsync(desk, "the question about sync");
-        Assert.False(File.Exists(ChatFile));
+        Assert.Empty(await SyncingAsync());
         await Button(desk, "Turn on").ClickAsync();
 
         await Button(phone, "Chats").ClickAsync();
@@ -135,7 +136,7 @@ public sealed class TwoBrowsersTests(Browser browser) : SyncTest(browser)
         await Expect(Question(desk)).ToHaveValueAsync("Three");
         await Loop.AbandonedAsync();
         var answers = Host.Services.GetServices<IUserData>().Single(data => data.Name == "answers");
-        await Eventually.AnswersAsync(async () => (await answers.ListOwnersAsync(default)).Count == 0, "the mesh has no answer");
+        await Eventually.AnswersAsync(async () => (await answers.ListOwnersAsync(default)).Count + await Host.Store.CountAsync("answers") == 0, "the mesh has no answer");
         Loop.Before = null;
         Assert.Equal(1, (await AskAsync(desk, "Three")).GetProperty("messages").GetArrayLength());
         foreach (var page in new[] { desk, other })
@@ -149,7 +150,7 @@ public sealed class TwoBrowsersTests(Browser browser) : SyncTest(browser)
         await CutAsync(laptop);
         var goOn = Loop.Hold();
         await SendAsync(desk, "Two");
-        await Eventually.AnswersAsync(async () => (await Chats.ExportAsync([.. await Chats.ListOwnersAsync(default)], default).FirstAsync())
+        await Eventually.AnswersAsync(async () => (await Chats.ExportAsync(await SyncingAsync(), default)!.FirstAsync())
             .GetProperty("messages").GetArrayLength() == 4, "the mesh has the running answer");
         await laptop.GetByLabel("Delete One").ClickAsync();
         await MendAsync(laptop);
@@ -199,7 +200,7 @@ public sealed class TwoBrowsersTests(Browser browser) : SyncTest(browser)
     {
         var (_, laptop) = await TwoAsync();
         await CutAsync(laptop);
-        await Chats.DeleteAsync([.. await Chats.ListOwnersAsync(default)], default);
+        await Chats.DeleteAsync(await SyncingAsync(), default);
         var phone = await BrowserAsync();
         await TurnOnAsync(phone);
         await MendAsync(laptop);
@@ -237,7 +238,7 @@ public sealed class TwoBrowsersTests(Browser browser) : SyncTest(browser)
         await Button(laptop, "Turn off sync").ClickAsync();
         await Button(laptop, "Turn off and delete").ClickAsync();
         await StateAsync(desk, "Only in this browser");
-        Assert.Empty(await Chats.ListOwnersAsync(default));
+        Assert.Empty(await SyncingAsync());
         await Expect(Titles(laptop)).ToHaveTextAsync(["Old 7"]);
         await Button(laptop, "Export all").ClickAsync();
         await Expect(laptop.Locator("#chats-told")).ToHaveTextAsync("Exported 260 chats.");

@@ -64,7 +64,6 @@ public sealed class ChatRouteTests(LimitedRouter router) : IClassFixture<Limited
         own.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
         await waiting.WaitAsync(TimeSpan.FromSeconds(40));
         Assert.Equal(200, (await waiting).Status);
-        Assert.False(File.Exists(Path.Combine(data.Path, "nodes", "chats.db")));
     }
 
     internal static async Task<Task<Reply>> BeginWaitAsync(RouterHost host, string key, string cursor)

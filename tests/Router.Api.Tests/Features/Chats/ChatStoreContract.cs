@@ -8,7 +8,7 @@ using Router.Api.Tests.State;
 
 namespace Router.Api.Tests.Features.Chats;
 
-public abstract class ChatStoreContract
+public abstract class ChatStoreContract(PostgresServer? server) : DatabaseTest(server)
 {
     private const string Ann = "ann:1", Bob = "bob:2";
 
@@ -22,7 +22,7 @@ public abstract class ChatStoreContract
         _store = new(await OpenAsync(), new(), ForgetAsync);
         Assert.True((await SendAsync(Ann, Chat("a", "1"))).Reset);
         Assert.False((await _store.AddImageAsync(Ann, "none", "a", 0, "i", [1], default)).IsOn);
-        Assert.Empty(await _store.ListOwnersAsync(default));
+        Assert.Empty(await (await OpenAsync()).OwnersAsync("chat_users"));
     }
 
     [SkippableFact]
@@ -140,7 +140,7 @@ public abstract class ChatStoreContract
 
         Assert.Null(await _store.TurnOffAsync(Ann, "0-old", default));
         Assert.Equal(3, await data.DeleteAsync([Ann], default));
-        Assert.Equal([Bob], await data.ListOwnersAsync(default));
+        Assert.Equal([Bob], await (await OpenAsync()).OwnersAsync("chat_users"));
         await _store.TurnOnAsync(Ann, default);
         Assert.True((await _store.ExchangeAsync(Ann, before.Status.Epoch, null, [Chat("a", "1")], default)).Reset);
         Assert.Empty(await data.ExportAsync([Ann], default).ToListAsync());
@@ -158,7 +158,7 @@ public abstract class ChatStoreContract
         await data.MoveAsync(Bob, Ann, default);
         var changes = await _store.ExchangeAsync(Ann, before.Epoch, before.Cursor, [], default);
         Assert.Equal(["3", "4", "5"], changes.Chats.SelectMany(chat => chat.Messages!).Select(TextOf).Order());
-        Assert.Equal([Ann], await data.ListOwnersAsync(default));
+        Assert.Equal([Ann], await (await OpenAsync()).OwnersAsync("chat_users"));
 
         await data.MoveAsync(Ann, "new:3", default);
         Assert.Equal(["1", "2", "3"], await TextsAsync("new:3", "both"));
@@ -194,9 +194,6 @@ public abstract class ChatStoreContract
         }
     }
 
-    /// <summary>Each call is another router's way to the same tables.</summary>
-    private protected abstract Task<ISqlStore> OpenAsync();
-
     private static NewMessage Message(string key, string? text = null, bool isWhole = true) =>
         JsonSerializer.Serialize(new { key, content = text ?? key }) switch { var json => new(key, isWhole, json, json.Length) };
 
@@ -228,37 +225,18 @@ public abstract class ChatStoreContract
         (await _store.ReadAsync(owner, [(id, 0)], default)).SelectMany(chat => chat.Messages!).Select(TextOf);
 }
 
-public sealed class ChatFileTests : ChatStoreContract, IDisposable
-{
-    private readonly TemporaryFolder _folder = new();
-
-    public void Dispose() => _folder.Dispose();
-
-    private protected override Task<ISqlStore> OpenAsync() =>
-        Task.FromResult<ISqlStore>(new SqliteFile(Path.Combine(_folder.Path, RouterFiles.Chats), ChatStore.Tables, NullLogger<SqliteFile>.Instance));
-}
+public sealed class ChatFileTests() : ChatStoreContract(null);
 
 [Collection(nameof(PostgresServer)), Trait("Suite", "Full")]
-public sealed class SharedChatTests(PostgresServer server) : ChatStoreContract, IDisposable
+public sealed class SharedChatTests(PostgresServer server) : ChatStoreContract(server)
 {
-    private TestDatabase? _tables;
-    private SharedDatabase? _database;
-
     [SkippableFact]
     public async Task A_browser_that_waits_at_one_router_hears_of_a_change_at_another()
     {
-        using var data = new TemporaryFolder();
-        await OpenAsync();
-        string[] settings = [$"--Mesh:Database={_tables!.ConnectionString}", $"--Mesh:Data={data.Path}"];
-        await using var one = await RouterHost.StartAsync(settings: settings);
-        await using var other = await RouterHost.StartAsync(settings: settings);
+        await using RouterHost one = await StartRouterAsync(), other = await StartRouterAsync();
         var waiting = await ChatRouteTests.BeginWaitAsync(one, "", "");
         using var turnedOn = await other.Client.PutAsync("/mesh/chats", JsonContent.Create(new { sync = true }));
         await waiting.WaitAsync(TimeSpan.FromSeconds(40));
         Assert.True((await waiting).Json.GetProperty("sync").GetBoolean());
     }
-
-    public void Dispose() => _database?.Dispose();
-
-    private protected override async Task<ISqlStore> OpenAsync() => new SharedSql(_database ??= (_tables = await server.CreateAsync()).Connect());
 }

@@ -1,21 +1,20 @@
 using Mesh.Contracts.Labels;
 using Mesh.Features.Labels;
-using Mesh.Testing;
-using Microsoft.Extensions.Configuration;
+using Mesh.Store;
 using Microsoft.Extensions.Logging.Abstractions;
+using Router.Api.Tests.State;
 
 namespace Router.Api.Tests.Features.Labels;
 
 public sealed class AnswerLabelsTests : IDisposable
 {
-    private readonly TemporaryFolder _data = new();
-
-    private string File => Path.Combine(_data.Path, "labels.jsonl");
+    private readonly TestStore _store = new();
 
     [Fact]
     public void The_oldest_answers_are_forgotten_and_quarantines_stay()
     {
-        var labels = Open(null);
+        using var writer = new JournalWriter(_store, TimeProvider.System, NullLogger<JournalWriter>.Instance);
+        var labels = new AnswerLabels(new(_store, writer, TimeProvider.System, NullLogger<SharedJournal>.Instance));
         Assert.True(labels.Quarantine(Key(-1), "It is a trap."));
         for (var i = 0; i <= AnswerLabels.MaxAnswers; i++)
             labels.Remember($"chatcmpl-{i}", [Key(i)], new(Label.External));
@@ -25,28 +24,26 @@ public sealed class AnswerLabelsTests : IDisposable
         Assert.Equal(new KnownLabel(Label.Quarantined, "It is a trap."), labels.Find(Key(-1)));
     }
 
-    /// <summary>A full file is put aside, and the next one begins with what is quarantined; a line that a crash cut off is passed over.</summary>
-    [Fact]
-    public void The_file_has_an_end_and_nothing_that_counts_is_lost_with_it()
+    [Fact, Trait("Suite", "Full")]
+    public async Task The_journal_has_an_end_and_many_answers_push_out_no_quarantine()
     {
-        Open(_data.Path).Quarantine(Key(-1), "It is a trap.");
-        for (var round = 0; round < 3; round++)
-        {
-            const int Full = AnswerLabels.MaxAnswers + AnswerLabels.MaxQuarantined;
-            var lines = Enumerable.Range(0, Full).Select(i => $$"""{"completion":"chatcmpl-{{round}}-{{i}}","keys":["{{Key(i)}}"],"label":"external"}""");
-            System.IO.File.AppendAllLines(File, lines.Append("{\"comple"));
-            Open(_data.Path).Remember($"chatcmpl-{round}", [Key(-2)], new(Label.External));
-            Assert.InRange(System.IO.File.ReadAllLines(File).Length, 2, 3);
-        }
-        var labels = Open(_data.Path);
-        Assert.Equal(Label.Quarantined, labels.Find(Key(-1))?.Label);
-        Assert.Equal(Label.External, labels.Of("chatcmpl-2")?.Label);
+        using var writer = new JournalWriter(_store, TimeProvider.System, NullLogger<JournalWriter>.Instance);
+        var labels = new AnswerLabels(new(_store, writer, TimeProvider.System, NullLogger<SharedJournal>.Instance));
+        labels.Quarantine(Key(-1), "It is a trap.");
+        for (var i = 0; i < AnswerLabels.MaxAnswers + 600; i++)
+            labels.Remember($"chatcmpl-{i}", [Key(i)], new(Label.External));
+        await writer.StartAsync(default);
+        await writer.RunRoundAsync(TimeSpan.FromMinutes(2), default);
+
+        using var journal = new SharedJournal(_store, writer, TimeProvider.System, NullLogger<SharedJournal>.Instance);
+        var next = new AnswerLabels(journal);
+        await journal.StartAsync(default);
+        Assert.True(await next.CatchUpAsync(default(CancellationToken)));
+        Assert.Equal((Label.Quarantined, Label.External), (next.Find(Key(-1))?.Label, next.Of("chatcmpl-9000")?.Label));
+        Assert.InRange(await _store.CountAsync("router_journal"), AnswerLabels.MaxAnswers, AnswerLabels.MaxAnswers + 258);
     }
 
-    public void Dispose() => _data.Dispose();
+    public void Dispose() => _store.Dispose();
 
     private static string Key(int value) => $"{value:x64}";
-
-    private static AnswerLabels Open(string? data) =>
-        new(new(new ConfigurationBuilder().AddInMemoryCollection([new("Mesh:Data", data)]).Build(), NullLogger<LabelJournal>.Instance));
 }

@@ -1,6 +1,7 @@
 using Mesh.Governance.Configurations;
 using Mesh.Learning;
 using Router.Api.Tests.Features.Governance;
+using Router.Api.Tests.State;
 
 namespace Router.Api.Tests.Features.Learning;
 
@@ -32,7 +33,7 @@ public sealed class AdvisorTests
     [Fact]
     public async Task A_lesson_has_the_choice_and_its_chance_and_no_text()
     {
-        var store = new MemoryLearningStore();
+        using var store = new TestStore();
         await using var router = await LearningRouter.StartAsync(store);
         await router.PreferAsync("beta", rounds: 1);
         var (id, weights) = await router.AskAsync("What is 17 + 25, Rumpelstiltskin?");
@@ -45,7 +46,7 @@ public sealed class AdvisorTests
         Assert.All(parts, part => Assert.Equal(parts[0].Gate, part.Gate, 3));
         Assert.All(parts, part => Assert.Equal(weights.Single(w => w.Expert == part.Expert).Weight, Math.Exp(part.Bonus) / parts.Sum(p => Math.Exp(p.Bonus)), 3));
         Assert.Equal(lesson.Decision.Chance(), lesson.Chance);
-        Assert.DoesNotContain(store.Values.Values, json => json.Contains("Rumpelstiltskin"));
+        Assert.DoesNotContain("Rumpelstiltskin", store.Text);
     }
 
     [Fact]

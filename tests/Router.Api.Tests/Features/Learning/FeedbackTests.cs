@@ -20,7 +20,8 @@ public sealed class FeedbackTests : IDisposable
                 Assert.Equal(204, (int)response.StatusCode);
             }));
         }
-        var lines = await File.ReadAllLinesAsync(Path.Combine(_data, "feedback.jsonl"));
+        await using var next = await RouterHost.StartAsync(settings: $"--Mesh:Data={_data}");
+        var lines = (await next.Client.GetStringAsync("/mesh/feedback")).Split('\n', StringSplitOptions.RemoveEmptyEntries);
         Assert.Equal(40, lines.Length);
         Assert.All(lines, l => System.Text.Json.JsonDocument.Parse(l));
     }
@@ -35,6 +36,6 @@ public sealed class FeedbackTests : IDisposable
     {
         await using var router = await RouterHost.StartAsync(settings: $"--Mesh:Data={_data}");
         Assert.Equal(parameter, (await RouterHost.ErrorAsync(await router.PostAsync("/mesh/feedback", body), 400)).GetProperty("param").GetString());
-        Assert.False(File.Exists(Path.Combine(_data, "feedback.jsonl")));
+        Assert.Empty(await router.Client.GetStringAsync("/mesh/feedback"));
     }
 }

@@ -5,6 +5,7 @@ using Mesh.Store;
 using Mesh.Testing;
 using Mesh.Tool.Learning;
 using Mesh.Tool.Tests.Governance;
+using Router.Api.Tests.State;
 
 namespace Router.Api.Tests.Features.Learning;
 
@@ -111,7 +112,7 @@ public sealed class LearnVerbTests : IDisposable
     [Fact]
     public async Task Wrong_arguments_and_what_does_not_answer_are_told_apart()
     {
-        var store = new MemoryLearningStore();
+        using var store = new TestStore();
         await using var router = await LearningRouter.StartAsync(store);
         var tool = Tool(router);
         foreach (var (words, arguments) in ((string, string[])[])[
@@ -124,7 +125,7 @@ public sealed class LearnVerbTests : IDisposable
         }
         Assert.Contains("There is no learning at", (await tool.RunAsync("learn", "status", "--url", $"{router.Host.Address}elsewhere")).Error);
 
-        store.Before = (_, _) => throw new StateStoreException("The store is away.");
+        store.IsAway = true;
         var away = await tool.RunAsync("learn", "export");
         Assert.Equal(ExitCode.Unreachable, away.Code);
         Assert.Contains("Learning does not answer", away.Error);

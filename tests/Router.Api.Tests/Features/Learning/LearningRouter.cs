@@ -15,9 +15,7 @@ internal sealed class LearningRouter(RouterHost host, TemporaryFolder data) : IA
 
     public RouterHost Host => host;
     public HttpClient Client => host.Client;
-    public string FeedbackFile => Path.Combine(data.Path, "feedback.jsonl");
-
-    public static Task<LearningRouter> StartAsync(MemoryLearningStore? store = null, Action<WebApplicationBuilder>? configure = null, params string[] settings)
+    public static Task<LearningRouter> StartAsync(Database? store = null, Action<WebApplicationBuilder>? configure = null, params string[] settings)
     {
         var experts = new ScriptedWorkers();
         foreach (var name in (string[])["alpha", "beta", "gamma", "delta"])
@@ -26,12 +24,13 @@ internal sealed class LearningRouter(RouterHost host, TemporaryFolder data) : IA
     }
 
     public static async Task<LearningRouter> StartOverAsync(
-        ScriptedWorkers experts, MemoryLearningStore? store = null, Action<WebApplicationBuilder>? configure = null, params string[] settings)
+        ScriptedWorkers experts, Database? store = null, Action<WebApplicationBuilder>? configure = null, params string[] settings)
     {
         var data = new TemporaryFolder();
         var host = await RouterHost.StartToysAsync(experts, builder =>
         {
-            builder.Services.AddKeyedSingleton<IStateStore>(IStateStore.Learning, store ?? new());
+            if (store is not null)
+                builder.Services.AddSingleton(store);
             configure?.Invoke(builder);
         }, [$"--Mesh:Data={data.Path}", "--Mesh:Learning:RefreshInterval=00:00:00.100", "--Mesh:Ensemble:MinimumDeadline=00:01:00", .. settings]);
         return new(host, data);

@@ -7,6 +7,7 @@ using Mesh.Learning.Evaluation;
 using Mesh.Learning.Questions;
 using Mesh.Learning.Regression;
 using Mesh.Testing;
+using Router.Api.Tests.State;
 
 namespace Router.Api.Tests.Features.Learning;
 
@@ -18,8 +19,9 @@ public sealed class SixthFormatTests
     [Fact]
     public async Task Ratings_of_format_3_give_the_bonuses_that_their_release_gave_also_where_the_question_has_a_state()
     {
-        using var book = new TrainingSet(await ReleasedAsync(), TimeProvider.System);
-        await book.RefreshAsync(whole: true, default);
+        using var store = new TestStore();
+        using var book = TrainingSetTests.Open(store, dapr: await ReleasedAsync());
+        await book.RefreshAsync(default);
         Assert.Equal(9, book.Lessons.Count);
         var model = RegressionModel.Of(book.Lessons);
         var bonuses = book.Lessons.Select(lesson => lesson.Decision).Where(decision => decision.Parts.Count > 1).SelectMany(decision =>
@@ -32,21 +34,13 @@ public sealed class SixthFormatTests
     }
 
     [Fact]
-    public async Task An_old_page_is_of_format_6_while_it_holds_a_state()
+    public async Task A_stored_lesson_keeps_its_state()
     {
-        var store = await ReleasedAsync();
-        using var book = new TrainingSet(store, TimeProvider.System);
-        await book.RefreshAsync(whole: true, default);
-        var old = book.Lessons[0];
-        var key = $"lessons-{TrainingPage.NumberOf(old.Answer)}";
-        var added = old with { Person = "ann", Decision = old.Decision with { Question = old.Decision.Question with { State = State } } };
-        var before = JsonNode.Parse(store.Values[key]);
-
-        await book.AddAsync(added, isDue: false, default);
-        Assert.Equal((6, 10), ((int)JsonNode.Parse(store.Values[key])!["format"]!, book.Lessons.Count));
-        Assert.Equal(State.Values, book.Lessons.Single(added.Replaces).Decision.Question.State!.Values);
-        await book.RemoveAsync([added], default);
-        Assert.True(JsonNode.DeepEquals(before, JsonNode.Parse(store.Values[key])), store.Values[key]);
+        using var store = new TestStore();
+        using var set = TrainingSetTests.Open(store);
+        var old = TrainingSetTests.LessonOf("a");
+        await set.AddAsync(old with { Decision = old.Decision with { Question = old.Decision.Question with { State = State } } }, isDue: false, default);
+        Assert.Equal(State.Values, set.Lessons.Single().Decision.Question.State!.Values);
     }
 
     [Fact, Trait("Suite", "Full")]
@@ -77,12 +71,12 @@ public sealed class SixthFormatTests
     }
 
     /// <summary><c>format-3.json</c> holds the pages and their index from the state store in tests/released/data/format-3.tar.gz, which commit 9830ebfe wrote.</summary>
-    private static async Task<MemoryLearningStore> ReleasedAsync()
+    private static async Task<MemoryState> ReleasedAsync()
     {
-        var store = new MemoryLearningStore();
+        var store = new MemoryState();
         var path = Path.Combine(Checkout.Root, "tests", "Router.Api.Tests", "Features", "Learning", "format-3.json");
         foreach (var (key, value) in JsonNode.Parse(await File.ReadAllTextAsync(path))!.AsObject())
-            await store.TryWriteAsync(key, value!, "", default);
+            await store.TryWriteAsync($"learning-local.{key}", value!, "", default);
         return store;
     }
 }

@@ -7,6 +7,7 @@ using Mesh.Learning.Questions;
 using Mesh.Store;
 using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
+using Router.Api.Tests.State;
 
 namespace Router.Api.Tests.Features.Learning;
 
@@ -16,7 +17,7 @@ public sealed class TrainerTests
     [Fact]
     public async Task What_one_router_learned_another_has_and_so_has_one_that_starts_later()
     {
-        var store = new MemoryLearningStore();
+        using var store = new TestStore();
         await using var second = await LearningRouter.StartAsync(store);
         (string, double)[] learned;
         string unrated;
@@ -39,21 +40,25 @@ public sealed class TrainerTests
     [Fact]
     public async Task A_decision_that_the_store_did_not_take_is_written_when_it_is_back()
     {
-        var (store, refused) = (new MemoryLearningStore(), 0);
-        store.Before = (key, _) => _ = key.StartsWith("decision", StringComparison.Ordinal) && refused++ == 0 ? throw new StateStoreException("It is away.") : false;
+        using var store = new TestStore();
         await using var router = await LearningRouter.StartAsync(store);
-        var id = (await router.AskAsync()).Id;
-        await Signals.UntilAsync(() => store.Values.ContainsKey("decision-" + id));
-        Assert.Equal(2, refused);
+        await router.AskAsync();
+        var decisions = router.Host.Services.GetRequiredService<DecisionLog>();
+        await decisions.FlushAsync(default);
+        store.IsAway = true;
+        await router.AskAsync();
+        await Signals.UntilAsync(() => decisions.IsFailing);
+        store.IsAway = false;
+        await Signals.UntilAsync(async () => await store.CountAsync("decisions") == 2);
     }
 
     [Fact]
     public async Task Decisions_beyond_the_bound_stay_out_of_the_store_and_can_be_rated_at_their_router()
     {
-        var store = new MemoryLearningStore();
+        using var store = new TestStore();
         await using (var router = await LearningRouter.StartAsync(store, settings: "--Mesh:Learning:DecisionsPerHour=0"))
             Assert.Equal("yes", await router.RateAsync((await router.AskAsync()).Id, "up"));
-        Assert.DoesNotContain(store.Values.Keys, key => key.StartsWith("decision", StringComparison.Ordinal));
+        Assert.Equal(0, await store.CountAsync("decisions"));
     }
 
     [Fact]
@@ -71,27 +76,30 @@ public sealed class TrainerTests
     }
 
     [Fact]
-    public async Task Feedback_that_teaches_nothing_is_kept_in_the_file_and_the_header_says_why()
+    public async Task Feedback_that_teaches_nothing_is_kept_and_the_header_says_why()
     {
-        var store = new MemoryLearningStore();
+        using var store = new TestStore();
         await using var router = await LearningRouter.StartAsync(store);
         var id = (await router.AskAsync()).Id;
         Assert.Equal("unknown_answer", await router.RateAsync("a||b", "up"));
-        store.Before = (_, _) => throw new StateStoreException("It is away.");
+        await store.ChangeAsync("ALTER TABLE training_examples RENAME TO away");
         Assert.Equal("unavailable", await router.RateAsync(id, "up"));
+        await store.ChangeAsync("ALTER TABLE away RENAME TO training_examples");
+        store.IsAway = true;
         Assert.NotEmpty((await router.AskAsync()).Weights);
         await RouterHost.ErrorAsync(await router.Client.DeleteAsync("/mesh/learning/feedback"), 503);
-        store.Before = null;
+        store.IsAway = false;
         await router.Host.Node.HaltAsync("halt", default);
         Assert.Equal("halted", await router.RateAsync(id, "up"));
         Assert.Empty(await router.ExportAsync());
-        Assert.Equal(3, File.ReadAllLines(router.FeedbackFile).Length);
+        Assert.Equal(3, await store.CountAsync("ratings"));
     }
 
     [Fact]
     public async Task A_learner_that_is_away_holds_up_no_answer_and_gets_its_lessons_from_the_next_router()
     {
-        var (store, learner) = (new MemoryLearningStore(), new Remote { IsAway = true });
+        using var store = new TestStore();
+        var learner = new Remote { IsAway = true };
         string id;
         await using (var first = await StartAsync())
         {
@@ -120,8 +128,9 @@ public sealed class TrainerTests
     [Fact]
     public async Task A_learner_gets_the_lessons_of_a_flood_with_little_weight()
     {
-        var (store, learner) = (new MemoryLearningStore(), new Remote());
-        using var book = new TrainingSet(store, TimeProvider.System);
+        using var store = new TestStore();
+        var learner = new Remote();
+        using var book = TrainingSetTests.Open(store);
         foreach (var (person, i) in Enumerable.Repeat("flood", 39).Concat(["ann", "bob"]).Select((person, i) => (person, i)))
             await book.AddAsync(TrainingSetTests.LessonOf($"a{i}", person), isDue: false, default);
         var last = TrainingSetTests.LessonOf("last", "flood");

@@ -17,9 +17,9 @@ internal static class MemoryCalls
     public const string Question = "Which port does the billing service listen on?", Secret = "port 8186", Correction = $"The billing service listens on {Secret}.";
     public const string Memories = "/mesh/memories", Chat = "/v1/chat/completions";
 
-    public static Task<RouterHost> StartAsync(IStateStore store, MemoryLimits? limits = null) =>
+    public static Task<RouterHost> StartAsync(Database store, MemoryLimits? limits = null) =>
         RouterHost.StartAsync(new ScriptedLoop(), builder =>
-            builder.Services.AddKeyedSingleton(IStateStore.Memories, store).AddSingleton(limits ?? new()));
+            builder.Services.AddSingleton(store).AddSingleton(limits ?? new()));
 
     public static string LastPrompt(this RouterHost router) => ScriptedWorkers.Tokenizer.Decode(router.Loop.Requests[^1].Prompt.Span);
 

@@ -11,6 +11,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Router.Api.Tests.Doors;
 using Router.Api.Tests.Features.Audits;
 using Router.Api.Tests.Features.Governance;
+using Router.Api.Tests.State;
 using static Router.Api.Tests.Features.Memory.MemoryCalls;
 
 namespace Router.Api.Tests.Features.Memory;
@@ -44,7 +45,7 @@ public sealed class MemoryPrivacyTests
         Assert.Equal("unknown_answer", await client.PostAsJsonAsync(Feedback, correction).CodeAsync(400));
         var observed = await client.GetStringAsync("/mesh/observations");
         Assert.Contains(Question, observed);
-        Assert.DoesNotContain(Secret, observed + await client.GetStringAsync("/mesh/learning/feedback?all=true") + File.ReadAllText(Path.Combine(data.Path, "feedback.jsonl")));
+        Assert.DoesNotContain(Secret, observed + await client.GetStringAsync("/mesh/learning/feedback?all=true") + await client.GetStringAsync("/mesh/feedback?all=true"));
         await client.RememberAsync();
         await client.ForgetAsync("?all=true");
         Assert.Equal([id], await router.As(namesake.Key).ListAsync());
@@ -118,7 +119,7 @@ public sealed class MemoryPrivacyTests
             Assert.Equal(await first.Client.RememberAsync(), (await first.Client.ChatAsync()).Used);
             await first.Client.ForgetAsync("?all=true");
         }
-        Assert.DoesNotContain("billing", File.ReadAllText(Path.Combine(data.Path, "nodes", "recalled.txt")));
+        Assert.DoesNotContain("billing", TestStore.TextOf(data.Path));
 
         await using var router = await RouterHost.StartToysAsync(null, $"--Mesh:Data={data.Path}");
         foreach (var (question, answer) in new[] { (Question, Correction), ("Why is the sky blue?", "Air scatters light.") })
@@ -126,26 +127,6 @@ public sealed class MemoryPrivacyTests
         var observed = await router.Client.GetStringAsync("/mesh/observations");
         Assert.Contains("Air scatters light.", observed);
         Assert.DoesNotContain(Secret, observed);
-    }
-
-    [Fact]
-    public void The_newest_recalled_questions_outlive_a_full_file_and_a_cut_line()
-    {
-        using var data = new TemporaryFolder();
-        var (file, last) = (Path.Combine(data.Path, "nodes", "recalled.txt"), 2 * RecalledQuestions.MaxQuestions);
-        var configuration = new ConfigurationBuilder().AddInMemoryCollection([new("Mesh:Data", data.Path)]).Build();
-        var questions = Open();
-        for (var i = 0; i < last; i++)
-            questions.Set("ann", $"{i}", isAllowed: true);
-        Assert.Equal(RecalledQuestions.MaxQuestions, File.ReadAllLines(file).Length);
-        File.AppendAllText(file, "\n0a1");
-        Open().Set("ann", $"{last}", isAllowed: false);
-
-        questions = Open();
-        Assert.Equal([null, true, false, null],
-            [questions.Find("ann", "0"), questions.Find("ann", $"{last - 1}"), questions.Find("ann", $"{last}"), questions.Find("bob", $"{last}")]);
-
-        RecalledQuestions Open() => new(configuration, NullLogger<RecalledQuestions>.Instance);
     }
 
     [SkippableFact]

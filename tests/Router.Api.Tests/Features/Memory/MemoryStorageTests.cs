@@ -1,14 +1,17 @@
 using Mesh.Store;
 using Mesh.Testing;
+using Router.Api.Tests.State;
 using static Router.Api.Tests.Features.Memory.MemoryCalls;
 
 namespace Router.Api.Tests.Features.Memory;
 
-public sealed class MemoryStorageTests
+public sealed class MemoryStorageTests : IDisposable
 {
     private const string Newer = "The billing service listens on port 9000.";
 
-    private readonly FakeMemoryStore _store = new();
+    private readonly TestStore _store = new();
+
+    public void Dispose() => _store.Dispose();
 
     [Fact]
     public async Task A_new_router_has_the_memories_for_its_first_question_and_sees_changes_at_once()
@@ -31,7 +34,7 @@ public sealed class MemoryStorageTests
         await using var router = await StartAsync(_store);
         await router.Client.RememberAsync();
         Assert.True(await router.Client.ChatAsync() is { Used: not null, Warning: null });
-        _store.State.Before = (_, _) => throw new Mesh.Store.StateStoreException("It is down.");
+        _store.IsAway = true;
         Assert.True(await router.Client.ChatAsync() is { Used: null, Warning: "ignored: memories" });
         Assert.Null((await router.Client.ChatAsync("Why is the sky blue?")).Warning);
     }
@@ -45,21 +48,14 @@ public sealed class MemoryStorageTests
         await Signals.UntilAsync(async () => (await second.Client.ChatAsync()).Used == id);
     }
 
-    [Theory, InlineData(0), InlineData(1), InlineData(2)]
-    public async Task A_router_that_dies_after_any_write_leaves_the_old_memory_or_the_new_one(int writes)
+    [Fact]
+    public async Task A_memory_that_cannot_be_stored_is_refused_and_the_old_one_is_still_used()
     {
-        await using (var dying = await StartAsync(_store))
-        {
-            await dying.Client.RememberAsync();
-            var left = writes;
-            _store.State.Before = (key, isWrite) => _ = (isWrite ? --left : left) >= 0 ? 0 : throw new StateStoreException("It is down.");
-            Assert.Equal("state_unavailable", await dying.Client.PostAsJsonAsync(Memories, new { question = Question, correction = Newer }).CodeAsync(503));
-            Assert.Null((await dying.Client.ChatAsync()).Used);
-        }
-        _store.State.Before = null;
-        await using var next = await StartAsync(_store);
-        Assert.Contains(writes == 0 ? Correction : Newer, (await next.Client.ChatAsync()).Text);
-        Assert.DoesNotContain(writes == 0 ? Newer : Correction, _store.Text);
+        await using var router = await StartAsync(_store);
+        var id = await router.Client.RememberAsync();
+        _store.Before = isWrite => _ = isWrite ? throw new StateStoreException("It is full.") : 0;
+        Assert.Equal("state_unavailable", await router.Client.PostAsJsonAsync(Memories, new { question = Question, correction = Newer }).CodeAsync(503));
+        Assert.Equal(id, (await router.Client.ChatAsync()).Used);
     }
 
     [Fact]

@@ -5,7 +5,6 @@ using Mesh.Governance.Http.Hosting;
 using Mesh.Governance.Members;
 using Mesh.Ledger.Signing;
 using Mesh.Platform.Keys;
-using Mesh.Store;
 using Mesh.Testing;
 using Mesh.Testing.Governance;
 using Microsoft.AspNetCore.Builder;
@@ -34,8 +33,8 @@ public sealed class OwnedRouter : IAsyncLifetime, IDisposable
     /// <summary>The genesis was made by people, though it has the same names and its keys are in the same place.</summary>
     public bool HasOwnGenesis { get; init; }
 
-    /// <summary>What it shares with other routers.</summary>
-    internal (string Database, IStateStore Store)? Shared { get; init; }
+    /// <summary>The database that it shares with other routers.</summary>
+    internal string? Shared { get; init; }
 
     public async Task InitializeAsync()
     {
@@ -50,15 +49,10 @@ public sealed class OwnedRouter : IAsyncLifetime, IDisposable
             Policy = new() { GovernedRegistration = false, CanarySessions = HasOwnGenesis ? 30 : 6, CanarySeconds = 120 },
         };
         var node = new FakeNode { Genesis = new("dev", "", mesh), Configuration = mesh };
-        Router = await RouterHost.StartAsync(new ScriptedLoop(), Configure, $"--Mesh:Data={Data}", $"--Mesh:Database={Shared?.Database}",
+        Router = await RouterHost.StartAsync(new ScriptedLoop(), Configure, $"--Mesh:Data={Data}", $"--Mesh:Database={Shared}",
             "--Mesh:Governance:Development=true", $"--Mesh:ApiKeysFile={Keys.FilePath}", $"--Mesh:Router:AllowedOrigins:0={AllowedOrigin}");
 
-        void Configure(WebApplicationBuilder app)
-        {
-            app.Services.AddSingleton<IMeshNode>(node).AddSingleton<TimeProvider>(Date);
-            if (Shared is var (_, store))
-                app.Services.AddKeyedSingleton(IStateStore.Access, store);
-        }
+        void Configure(WebApplicationBuilder app) => app.Services.AddSingleton<IMeshNode>(node).AddSingleton<TimeProvider>(Date);
     }
 
     public string NewLink() => OwnerSecrets.Links(Data, TimeProvider.System).Add(Ada);

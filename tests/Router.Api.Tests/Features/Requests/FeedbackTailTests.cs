@@ -1,46 +1,46 @@
 using System.Text.Json;
 using Mesh.Contracts.Observations;
+using Mesh.Features.Learning.Storage;
 using Mesh.Features.Requests.Observing;
-using Mesh.Testing;
+using Mesh.Store;
+using Router.Api.Tests.State;
 
 namespace Router.Api.Tests.Features.Requests;
 
 public sealed class FeedbackTailTests : IDisposable
 {
-    private readonly TemporaryFolder _folder = new();
-
-    private string File => Path.Combine(_folder.Path, "feedback.jsonl");
+    private readonly TestStore _store = new();
 
     [Fact]
     public async Task The_newest_lines_come_first_and_no_more_than_so_many()
     {
-        Assert.Empty(await FeedbackTail.ReadAsync(File, _ => true, default));
-        await System.IO.File.WriteAllLinesAsync(File, Enumerable.Range(0, 500).Select(i => Line($"c{i}")));
-        var lines = await FeedbackTail.ReadAsync(File, _ => true, default);
+        Assert.Empty(await ReadAsync([]));
+        var lines = await ReadAsync(Enumerable.Range(0, 500).Select(i => Line($"c{i}")));
         Assert.Equal(Enumerable.Range(0, RouterObservations.MostFeedback).Select(i => $"c{499 - i}"), lines.Select(l => l.Completion));
     }
 
     [Fact]
-    public async Task What_is_no_feedback_is_read_past_and_texts_are_cut()
+    public async Task Texts_are_cut_or_left_out()
     {
         var hostile = "\u0000\u202e</script>\"}" + new string('!', 10_000);
-        await System.IO.File.WriteAllTextAsync(File, $"{Line("first", hostile)}\n\n[]\n{{\"vote\":1}}\nnoise\n{Line("second")}\n{Line("half")[..30]}");
-        var lines = await FeedbackTail.ReadAsync(File, _ => true, default);
-        Assert.Equal(["second", "first"], lines.Select(l => l.Completion));
-        Assert.Equal(hostile[..RouterObservations.MostText], lines[1].Comment);
-        Assert.All(await FeedbackTail.ReadAsync(File, _ => false, default), l => Assert.Equal((null, null, null), (l.Prompt, l.Answer, l.Comment)));
+        Assert.Equal(hostile[..RouterObservations.MostText], Assert.Single(await ReadAsync([Line("first", hostile)])).Comment);
+        Assert.All(await ReadAsync([], withTexts: false), l => Assert.Equal((null, null, null), (l.Prompt, l.Answer, l.Comment)));
     }
 
     [Fact]
-    public async Task Of_a_long_file_only_its_end_is_read()
+    public async Task Of_long_ratings_only_the_last_are_read()
     {
-        await System.IO.File.WriteAllLinesAsync(File, Enumerable.Range(0, 30).Select(i => Line($"c{i}", new string('x', 100_000))));
-        var lines = await FeedbackTail.ReadAsync(File, _ => true, default);
-        Assert.InRange(lines.Count, 5, 10);
-        Assert.Equal("c29", lines[0].Completion);
+        var lines = await ReadAsync(Enumerable.Range(0, 30).Select(i => Line($"c{i}", new string('x', 100_000))));
+        Assert.Equal((10, "c29"), (lines.Count, lines[0].Completion));
     }
 
-    public void Dispose() => _folder.Dispose();
+    public void Dispose() => _store.Dispose();
+
+    private async Task<IReadOnlyList<ObservedFeedback>> ReadAsync(IEnumerable<string> added, bool withTexts = true)
+    {
+        await _store.WriteAsync(sql => Tables.Ratings.Insert(sql, added.Select(RatingStore.RowOf)!), default);
+        return await FeedbackTail.ReadAsync(new RatingStore(_store, TimeProvider.System), _ => withTexts, default);
+    }
 
     private static string Line(string completion, string? comment = null) => JsonSerializer.Serialize(
         new { at = "2030-01-01T00:00:00Z", vote = "down", completion_id = completion, model = "mesh", prompt = "p", answer = "a", comment, key = (string?)null });

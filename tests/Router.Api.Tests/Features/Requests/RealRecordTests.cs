@@ -39,12 +39,7 @@ public sealed class RealRecordTests
 
         var answer = await mesh.AskAsync("/v1/completions", new { model = "code", prompt = Rules, ignore_eos = true, cache_prompt = false });
         Assert.Equal(MissReason.Off, (await mesh.Client.RecordsAsync()).Requests[0].CacheMiss?.Reason);
-        var stored = string.Concat(
-            Directory.GetFiles(Path.Combine(data.Path, "requests"), "requests.db*", SearchOption.AllDirectories).Select(path =>
-            {
-                using var file = new StreamReader(File.Open(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite));
-                return file.ReadToEnd();
-            }));
+        var stored = State.TestStore.TextOf(Path.Combine(data.Path, "nodes"), "mesh.db*");
         Assert.Contains(answer.GetProperty("id").GetString()!, stored);
         Assert.DoesNotContain("zebra", stored);
         Assert.DoesNotContain(answer.GetProperty("choices")[0].GetProperty("text").GetRawText()[1..^1], stored);

@@ -2,23 +2,38 @@ using System.Text.Json;
 using Mesh.Contracts.Records;
 using Mesh.Features.Requests;
 using Mesh.Features.Requests.Storage;
+using Mesh.Store;
 using Mesh.Testing;
+using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
+using Router.Api.Tests.State;
 
 namespace Router.Api.Tests.Features.Requests;
 
 /// <summary>What holds on SQLite and on PostgreSQL.</summary>
-public abstract class RequestLogContract : IDisposable
+public abstract class RequestLogContract(PostgresServer? server) : DatabaseTest(server), IAsyncLifetime
 {
-    private protected TemporaryFolder Data { get; } = new();
     private protected FakeTimeProvider Time { get; } = new();
-    private protected RequestLog Log { get; set; } = null!;
-    private protected string Folder => Path.Combine(Data.Path, "router");
+    private protected RequestLog Log { get; private set; } = null!;
+    private protected RequestStore? Store { get; private set; }
+    private protected Database Database { get; private set; } = null!;
+    private protected string Folder => Path.Combine(Data.Path, "requests", "router");
 
-    public virtual void Dispose()
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public Task DisposeAsync() => Store?.StopAsync(default) ?? Task.CompletedTask;
+
+    [SkippableFact]
+    public async Task Routers_that_write_at_once_give_each_number_once()
     {
-        Data.Dispose();
-        GC.SuppressFinalize(this);
+        await RestartAsync();
+        using var other = new RequestStore(await OpenAsync(), Time, NullLogger<RequestStore>.Instance);
+        await other.StartAsync(default);
+        for (var i = 0; i < 300; i++)
+            (i % 2 == 0 ? other : Store!).Add(new("ann", new($"{i}", Time.GetUtcNow(), "mesh")));
+        await other.FlushAsync(default);
+        Assert.Equal(Enumerable.Range(1, 300), (await AllAsync()).Select(record => (int)record.Number));
+        Assert.Equal(300, Assert.Single(await DaysAsync()).Requests);
     }
 
     [SkippableFact]
@@ -118,13 +133,16 @@ public abstract class RequestLogContract : IDisposable
         await RestartAsync();
         await AddAsync(3);
         Time.Advance(TimeSpan.FromDays(31));
+        await Tables.Requests.DeleteAsync(Database, Tables.Requests.ExpiredAt(Time.GetUtcNow())!, default);
         Assert.Empty(await AllAsync());
         await RestartAsync();
         await AddAsync(1);
         Assert.Equal(4, Assert.Single(await AllAsync()).Number);
         Assert.Equal([1, 3], (await DaysAsync()).Select(day => day.Requests));
         Time.Advance(TimeSpan.FromDays(340));
-        Assert.Single(await DaysAsync());
+        await RestartAsync();
+        await AddAsync(1);
+        Assert.Equal([1, 1], (await DaysAsync()).Select(day => day.Requests));
     }
 
     [SkippableFact, Trait("Suite", "Full")]
@@ -149,7 +167,12 @@ public abstract class RequestLogContract : IDisposable
     }
 
     /// <summary>Stops the router's store, if it runs, and starts it. Skips the test where it cannot.</summary>
-    private protected abstract Task RestartAsync();
+    private protected async Task RestartAsync()
+    {
+        await DisposeAsync();
+        Log = new(Store = new(Database = await OpenAsync(), Time, NullLogger<RequestStore>.Instance));
+        await Store.StartAsync(default);
+    }
 
     /// <summary>The code of 1a78f4b4 wrote these files, and <c>format-19.json</c> is what it read from them.</summary>
     private protected static string Format19Folder => Path.Combine(Checkout.Root, "tests/Router.Api.Tests/Features/Requests/format-19");

@@ -5,7 +5,6 @@ using Mesh.Testing.Sidecars;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Playwright;
-using Router.Api.Tests.Features.Learning;
 
 namespace Router.Api.Tests.Features.SignIn;
 
@@ -53,10 +52,11 @@ public sealed class TestProvider : IAsyncLifetime, IDisposable
     /// <summary>A router that takes this provider's sign-ins, and has no file of keys.</summary>
     /// <param name="store">Of the sessions, which routers may share.</param>
     internal Task<RouterHost> StartRouterAsync(
-        string data, IStateStore? store = null, Action<WebApplicationBuilder>? configure = null, params string[] settings) =>
+        string data, Database? store = null, Action<WebApplicationBuilder>? configure = null, params string[] settings) =>
         RouterHost.StartAsync(new ScriptedLoop(), builder =>
         {
-            builder.Services.AddKeyedSingleton(IStateStore.Access, store ?? new MemoryLearningStore());
+            if (store is not null)
+                builder.Services.AddSingleton(store);
             configure?.Invoke(builder);
         }, [$"--Mesh:Data={data}", RunningClock.Setting, .. Settings, .. settings]);
 

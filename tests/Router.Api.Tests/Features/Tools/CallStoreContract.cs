@@ -1,3 +1,4 @@
+using Mesh.Accounts.Users;
 using Mesh.Contracts.Labels;
 using Mesh.Contracts.Requests;
 using Mesh.Features.Tools.Calls;
@@ -5,12 +6,13 @@ using Mesh.Platform.Keys;
 using Mesh.Serving.Hosted;
 using Mesh.Store;
 using Mesh.Testing;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 using Router.Api.Tests.State;
 
 namespace Router.Api.Tests.Features.Tools;
 
-public abstract class CallStoreContract
+public abstract class CallStoreContract(PostgresServer? server) : DatabaseTest(server)
 {
     private const string Server = "0123456789abcdef";
     private static readonly Caller Ann = new("ann:1"), Bob = new("bob:1");
@@ -88,37 +90,23 @@ public abstract class CallStoreContract
     [SkippableFact]
     public async Task Results_are_exported_and_deleted_with_their_user()
     {
+        _time.SetUtcNow(DateTimeOffset.UtcNow);
         var store = await StoreAsync();
         await store.AddWaitingAsync(Ann, Call, Server, default);
         await store.MarkAsync(Bob, "hash", default);
         await store.EndAsync(Ann, Call, new("wrote"));
 
-        Assert.Equal("wrote", (await store.ExportAsync(Ann.Ids, default).SingleAsync()).GetProperty("output").GetString());
-        Assert.Equal(1, await store.DeleteAsync(Ann.Ids, default));
-        Assert.Equal([Bob.Id], await store.ListOwnersAsync(default));
+        await using var router = await StartRouterAsync();
+        var data = router.Services.GetRequiredService<UserData>();
+        Assert.Equal($$"""{"id":"{{Call.Id}}","output":"wrote"}""", $"{await data.ExportAsync("tool_calls", Ann.Ids, default).SingleAsync()}");
+        Assert.Equal(1, (await data.DeleteAsync(Ann.Ids, default))["tool_calls"]);
+        Assert.Equal([Bob.Id], await data.ListOwnersAsync(default));
     }
-
-    private protected abstract Task<ISqlStore> OpenAsync();
 
     private async Task<CallStore> StoreAsync() => new(await OpenAsync(), _time);
 }
 
-public sealed class CallFileTests : CallStoreContract, IDisposable
-{
-    private readonly TemporaryFolder _folder = new();
-
-    public void Dispose() => _folder.Dispose();
-
-    private protected override Task<ISqlStore> OpenAsync() =>
-        Task.FromResult<ISqlStore>(new SqliteFile(Path.Combine(_folder.Path, CallStore.Tables.File), CallStore.Tables, NullLogger<SqliteFile>.Instance));
-}
+public sealed class CallFileTests() : CallStoreContract(null);
 
 [Collection(nameof(PostgresServer)), Trait("Suite", "Full")]
-public sealed class SharedCallStoreTests(PostgresServer server) : CallStoreContract, IDisposable
-{
-    private SharedDatabase? _database;
-
-    public void Dispose() => _database?.Dispose();
-
-    private protected override async Task<ISqlStore> OpenAsync() => new SharedSql(_database ??= (await server.CreateAsync()).Connect());
-}
+public sealed class SharedCallStoreTests(PostgresServer server) : CallStoreContract(server);

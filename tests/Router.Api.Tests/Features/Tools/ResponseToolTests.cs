@@ -69,7 +69,7 @@ public sealed class ResponseToolTests(ToolMesh shared)
         Assert.Equal("wrote sonnet", done["output.0.output"]);
         Assert.Equal("wrote sonnet", again["output.0.output"]);
         Assert.Single(_mesh.Server.Calls);
-        var files = Directory.GetFiles(Path.Combine(_mesh.Data, "nodes"), "calls.db*");
+        var files = Directory.GetFiles(Path.Combine(_mesh.Data, "nodes"), "mesh.db*");
         Assert.NotEmpty(files);
         foreach (var file in files)
         {

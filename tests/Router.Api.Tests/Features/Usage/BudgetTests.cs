@@ -6,6 +6,7 @@ using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using OpenAI;
 using OpenAI.Chat;
+using Router.Api.Tests.State;
 using static Router.Api.Tests.Features.Usage.KeyCalls;
 
 namespace Router.Api.Tests.Features.Usage;
@@ -176,7 +177,7 @@ public sealed class BudgetTests(LimitedRouter router) : IClassFixture<LimitedRou
         using var next = new LimitedRouter();
         await next.InitializeAsync();
         await next.DisposeAsync();
-        foreach (var name in new[] { "api-keys", "nodes/usage.db" })
+        foreach (var name in new[] { "api-keys", "nodes/mesh.db", "nodes/mesh.db-wal" })
             File.Copy(Path.Combine(router.Data, name), Path.Combine(next.Data, name), overwrite: true);
         await next.StartAsync();
         await using var restarted = next.Host;
@@ -184,12 +185,12 @@ public sealed class BudgetTests(LimitedRouter router) : IClassFixture<LimitedRou
     }
 
     [Fact, Trait("Suite", "Full")]
-    public async Task Without_its_file_a_router_refuses_only_keys_with_a_budget_and_tells_the_limit_on_requests()
+    public async Task Without_its_database_a_router_refuses_only_keys_with_a_budget_and_tells_the_limit_on_requests()
     {
         using var own = new LimitedRouter { Settings = ["--Mesh:Router:RequestsPerMinute=2"] };
         await own.InitializeAsync();
         await using var host = own.Host;
-        await File.WriteAllTextAsync(Path.Combine(own.Data, "nodes", "usage.db"), "This is not a database, but it is long enough to be read as one.");
+        await host.Store.ChangeAsync("DROP TABLE usage_counters");
         Assert.Equal(503, (await host.CallAsync(own.Add(new(TokensPerDay: 1000)), Chat, Hi)).Status);
 
         var first = await host.CallAsync(own.Admin, Chat, Hi);

@@ -57,10 +57,10 @@ public sealed class SharedBudgetTests(PostgresServer server) : IDisposable
     public async Task A_router_that_has_never_read_the_shared_keys_takes_no_key()
     {
         await using var routers = new SharedRouters(await server.CreateAsync());
-        routers.Store.Before = (_, _) => throw new StateStoreException("The store is away.");
+        await routers.Database.CloseAsync();
         var router = await routers.StartAsync("one", Settings);
         Assert.Equal(503, (await router.CallAsync(_keys.Key, "/v1/models")).Status);
-        routers.Store.Before = null;
+        await routers.Database.OpenAsync();
         await Eventually.AnswersAsync(async () => (await router.CallAsync(_keys.Key, "/v1/models")).Status == 200, "the keys are read");
     }
 }

@@ -8,7 +8,7 @@ using Router.Api.Tests.State;
 
 namespace Router.Api.Tests.Features.Usage;
 
-public abstract class UsageStoreContract
+public abstract class UsageStoreContract(PostgresServer? server) : DatabaseTest(server)
 {
     private static readonly DateTimeOffset Now = new(2030, 1, 10, 12, 0, 0, TimeSpan.Zero);
     private static readonly UsageFilter All = new(DateOnly.MinValue, DateOnly.MaxValue);
@@ -72,34 +72,13 @@ public abstract class UsageStoreContract
         }
     });
 
-    private protected abstract Task<UsageStore> OpenAsync();
-
     private static UsageBatch Batch(long number, params int[] days) =>
         new(number, days.ToDictionary(day => new Counter(day, "ann:1", "ann", "it's"), _ => new Counts(1, 10, 20)));
 
-    private async Task UseAsync(Action<UsageTable> test) => await (await OpenAsync()).UseAsync(table =>
-    {
-        test(table);
-        return true;
-    }, default);
+    private async Task UseAsync(Action<UsageTable> test) => await (await OpenAsync()).WriteAsync(sql => test(new(sql)), default);
 }
 
-public sealed class UsageFileTests : UsageStoreContract, IDisposable
-{
-    private readonly TemporaryFolder _folder = new();
-
-    public void Dispose() => _folder.Dispose();
-
-    private protected override Task<UsageStore> OpenAsync() =>
-        Task.FromResult(new UsageStore(new SqliteFile(Path.Combine(_folder.Path, RouterFiles.Usage), UsageStore.Tables, NullLogger<SqliteFile>.Instance)));
-}
+public sealed class UsageFileTests() : UsageStoreContract(null);
 
 [Collection(nameof(PostgresServer)), Trait("Suite", "Full")]
-public sealed class SharedUsageTests(PostgresServer server) : UsageStoreContract, IDisposable
-{
-    private SharedDatabase? _database;
-
-    public void Dispose() => _database?.Dispose();
-
-    private protected override async Task<UsageStore> OpenAsync() => new(new SharedSql(_database = (await server.CreateAsync()).Connect()));
-}
+public sealed class SharedUsageTests(PostgresServer server) : UsageStoreContract(server);

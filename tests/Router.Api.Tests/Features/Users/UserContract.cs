@@ -1,7 +1,6 @@
 using System.Text.Json.Nodes;
 using Mesh.Accounts.Keys;
 using Mesh.Accounts.Users;
-using Mesh.Features.Responses;
 using Mesh.Platform.Keys;
 using Mesh.Store;
 using Mesh.Testing;
@@ -176,14 +175,30 @@ public abstract class UserContract : IDisposable
     }
 
     [SkippableFact]
-    public async Task A_stored_response_is_deleted_also_when_its_request_record_is_gone()
+    public async Task A_response_in_the_state_store_is_exported_and_deleted_also_when_its_request_record_is_gone()
     {
         var router = await StartAsync();
         var id = await UseAsync(router.As(_ann));
-        router.Services.GetRequiredService<ResponseList>().Add(id, (await router.Responses.LoadAsync(id, default))!, DateTimeOffset.MaxValue);
-        await router.Services.GetServices<IUserData>().Single(data => data.Name == "requests").DeleteAsync([IdOf("ann")], default);
-        await RunAsync(router, "delete", "ann", "--yes");
+        // As a release before format 48 has left it.
+        var dapr = (MemoryState)router.Services.GetRequiredService<IFormerStore>();
+        await dapr.TryWriteAsync($"response-{id}", (await router.Responses.LoadAsync(id, default))!, "", default);
+        await router.Database.ChangeAsync("INSERT INTO user_responses SELECT id, owner, expires FROM responses; DELETE FROM responses; DELETE FROM requests");
+        Assert.Contains(Question, $"{(await GetAsync(router.As(_admin), "/mesh/users/ann/export"))["responses"]}");
+        Assert.Contains("responses 1", (await RunAsync(router, "delete", "ann", "--yes")).Output);
         Assert.Null(await router.Responses.LoadAsync(id, default));
+    }
+
+    [SkippableFact]
+    public async Task After_a_deletion_no_table_has_a_row_of_the_user_and_no_file_their_text()
+    {
+        var router = await StartAsync();
+        await UseAsync(router.As(_ann));
+        await UseAsync(router.As(_bob), "Who is on call?");
+        Assert.Equal(ExitCode.Ok, (await RunAsync(router, "delete", "ann", "--yes")).Code);
+        foreach (var table in Tables.All.Where(table => table.Owner.Column is not null))
+            Assert.Equal(0, await router.Database.CountAsync($"{table.Name} WHERE {table.Owner.Column} = '{IdOf("ann")}'"));
+        Assert.DoesNotContain("billing", TestStore.TextOf(Folder.Path));
+        Assert.Equal(!router.Database.IsShared, TestStore.TextOf(Folder.Path).Contains("on call", StringComparison.Ordinal));
     }
 
     [SkippableFact]

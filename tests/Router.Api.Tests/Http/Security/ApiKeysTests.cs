@@ -63,9 +63,13 @@ public sealed class ApiKeysTests : IDisposable
         await using var router = await RouterHost.StartAsync(settings: [$"--Mesh:ApiKeysFile={KeysFile}", $"--Mesh:Data={_data.Path}"]);
         var client = router.As("old");
         var response = await router.AskAsync(Responses, new { model = "mesh", input = "Hi" });
-        var (id, store) = (response.GetProperty("id").GetString()!, router.Services.GetRequiredService<IResponseStore>());
+        var (id, store) = (response.GetProperty("id").GetString()!, router.Responses);
         if (isOfFormat20)
-            await store.SaveAsync(id, (await store.LoadAsync(id, default))! with { KeyFingerprint = null }, [], default);
+        {
+            var old = (await store.LoadAsync(id, default))! with { KeyFingerprint = null };
+            await store.DeleteAsync(id, default);
+            await store.SaveAsync(id, old, [], default);
+        }
 
         AddNamesake(router);
         await RouterHost.ErrorAsync(await client.GetAsync($"{Responses}/{id}"), 404);

@@ -30,7 +30,7 @@ public sealed class SearchModelsTests
     public async Task The_first_correction_suggests_a_model_and_one_that_arrives_finds_rewordings_in_any_language()
     {
         await using var model = await LlamaExpert.LoadAsync(new() { Id = ExpertId.Parse("minilm"), ModelPath = Checkout.Model(MiniLm()), Threads = 1 }, new(), NullLogger.Instance);
-        await using var router = await MemoryCalls.StartAsync(new FakeMemoryStore());
+        await using var router = await RouterHost.StartAsync();
         var ids = new List<string>();
         foreach (var (question, _, _) in Cases)
         {

@@ -5,6 +5,7 @@ using Mesh.Contracts.Requests;
 using Microsoft.Extensions.DependencyInjection;
 using Router.Api.Protocols.OpenAI.Responses;
 using Router.Api.Tests.Protocols.Reading.Images;
+using Router.Api.Tests.State;
 
 namespace Router.Api.Tests.Protocols.OpenAI.Responses;
 
@@ -36,6 +37,7 @@ public sealed class ResponseImagesTests
         await using var router = await RouterHost.StartAsync();
         var id = await CreateAsync(router, Hi);
         var old = (await router.Responses.LoadAsync(id, default))! with { Input = [JsonSerializer.SerializeToElement(Message(TestImages.Noise()))] };
+        await router.Responses.DeleteAsync(id, default);
         await router.Responses.SaveAsync(id, old, [], default);
         await AssertHistoryAsync(router, id, TestImages.Noise());
     }
@@ -47,7 +49,7 @@ public sealed class ResponseImagesTests
         var (inline, photo) = (TestImages.Noise(4), TestImages.Noise());
         var result = new { type = "function_call_output", call_id = "1", output = new[] { Part(photo) } };
         var first = await CreateAsync(router, Message(photo, inline, photo), result);
-        router.Responses.EvictImages();
+        await router.Store.ChangeAsync("DELETE FROM response_images; UPDATE responses SET image_bytes = 0");
 
         var next = await router.AskAsync("/v1/responses", new { input = "Why?", previous_response_id = first });
         await AssertHistoryAsync(router, next.GetProperty("id").GetString()!, inline);
@@ -62,7 +64,7 @@ public sealed class ResponseImagesTests
     {
         await using var router = await RouterHost.StartAsync();
         var first = await CreateAsync(router, new { type = "function_call_output", call_id = "1", output = new[] { Part(TestImages.Noise()) } });
-        router.Responses.EvictImages();
+        await router.Store.ChangeAsync("DELETE FROM response_images; UPDATE responses SET image_bytes = 0");
         Assert.Equal("images", (await router.SendAsync("/v1/responses", $"'input':'Why?','previous_response_id':'{first}'")).Ignored);
     }
 

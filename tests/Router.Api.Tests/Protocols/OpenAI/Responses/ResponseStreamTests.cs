@@ -1,6 +1,7 @@
 using System.Net.Http.Json;
 using System.Text.Json;
 using Mesh.Ensemble.TokenLoop;
+using Router.Api.Tests.State;
 
 namespace Router.Api.Tests.Protocols.OpenAI.Responses;
 
@@ -65,7 +66,7 @@ public sealed class ResponseStreamTests
         var response = events[^1].GetProperty("response");
         Assert.Equal("failed", response.GetProperty("status").GetString());
         Assert.Equal("All experts are gone.", response.GetProperty("error").GetProperty("message").GetString());
-        Assert.Equal(0, router.Responses.Count);
+        Assert.Equal(0, await router.Store.CountAsync("responses"));
     }
 
     [Fact]

@@ -1,6 +1,7 @@
 using System.Net.Http.Headers;
 using System.Text.Json;
 using Mesh.Accounts.Keys;
+using Router.Api.Tests.State;
 
 namespace Router.Api.Tests.Protocols.OpenAI.Responses;
 
@@ -73,21 +74,24 @@ public sealed class StoredResponseTests
         await using var router = await RouterHost.StartAsync();
         var response = await router.AskAsync(Path, new { model = "mesh", input = "Hi", store = false });
         Assert.False(response.GetProperty("store").GetBoolean());
-        Assert.Equal(0, router.Responses.Count);
+        Assert.Equal(0, await router.Store.CountAsync("responses"));
         await RouterHost.ErrorAsync(await router.Client.GetAsync($"{Path}/{Id(response)}"), 404);
         foreach (var odd in (string[])["resp_", "x", "resp_" + new string('a', 29) + "%7C%7C", new string('a', 500)])
             await RouterHost.ErrorAsync(await router.Client.GetAsync($"{Path}/{odd}"), 404);
     }
 
     [Fact]
-    public async Task Without_the_store_answers_go_on_and_say_that_they_are_not_kept()
+    public async Task A_response_that_cannot_be_stored_fails_unless_it_need_not_be()
     {
         await using var router = await RouterHost.StartAsync();
         var kept = await router.AskAsync(Path, new { model = "mesh", input = "Hi" });
-        router.Responses.IsAway = true;
-        var lost = await router.AskAsync(Path, new { model = "mesh", input = "Hi" });
-        Assert.Equal("completed", lost.GetProperty("status").GetString());
-        Assert.False(lost.GetProperty("store").GetBoolean());
+        router.Store.IsAway = true;
+        Assert.Contains("cannot be stored", $"{await RouterHost.ErrorAsync(await router.Client.PostAsJsonAsync(Path, new { model = "mesh", input = "Hi" }), 503)}");
+        using var streamed = await router.Client.PostAsJsonAsync(Path, new { model = "mesh", input = "Hi", stream = true });
+        var events = await streamed.Content.ReadAsStringAsync();
+        Assert.Matches("response.failed.*cannot be stored", events);
+        Assert.DoesNotContain("response.completed", events);
+        await router.AskAsync(Path, new { model = "mesh", input = "Hi", store = false });
         var asked = router.Loop.Requests.Count;
         var error = await RouterHost.ErrorAsync(await router.Client.PostAsJsonAsync(Path, new { model = "mesh", input = "More", previous_response_id = Id(kept) }), 503);
         Assert.Equal("state_unavailable", error.GetProperty("code").GetString());
