@@ -23,14 +23,8 @@ internal sealed class NodeFiles : IDisposable
         if (!IsName(name))
             throw new InvalidDataException($"Mesh:Instance is '{name}'; a node's name must be 1 to 64 letters, digits, '.', '_' or '-', starting with a letter or digit.");
         Directory.CreateDirectory(folder);
-        try
-        {
-            _lock = new(PathOf("node.lock"), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
-        }
-        catch (IOException fault)
-        {
-            throw new IOException($"{folder}: another process is already running as the node '{name}'; two could sign a fork. {fault.Message}", fault);
-        }
+        _lock = FileLock.TryTake(PathOf("node.lock"))
+            ?? throw new IOException($"{folder}: another process is already running as the node '{name}'; two could sign a fork.");
         try
         {
             Witness = new(PathOf("witness.json"));

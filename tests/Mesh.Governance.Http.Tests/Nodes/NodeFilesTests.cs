@@ -43,6 +43,13 @@ public sealed class NodeFilesTests : IDisposable
         Assert.Throws<IOException>(() => Open());
     }
 
+    [SkippableFact]
+    public async Task Two_machines_on_an_SMB_share_are_not_one_node()
+    {
+        var fault = await SmbShare.WhileLockedElsewhereAsync(() => Record.Exception(() => Open().Dispose()));
+        Assert.Contains("already running as the node 'node-1'", Assert.IsType<IOException>(fault).Message);
+    }
+
     [Fact]
     public void The_clock_goes_on_above_all_that_it_gave()
     {
