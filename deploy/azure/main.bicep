@@ -1,5 +1,6 @@
 // The mesh on Azure Container Apps. Router and worker have the platform's Dapr; it has no workflows, so governance and agent bring a Dapr of their own.
-import { ToolServers, data, hardware, headersOf, modelFiles, oidcSettings, probes, toolSettings } from 'common.bicep'
+import { ToolServers, hardware, routerUrl } from 'common.bicep'
+import { routerDatabase } from 'database.bicep'
 
 param location string = resourceGroup().location
 
@@ -35,7 +36,7 @@ param governanceApiKey string
 param agentApiKey string
 
 @secure()
-@description('A libpq string of a PostgreSQL database.')
+@description('A libpq string of a PostgreSQL database, for Dapr\'s state and the router\'s tables.')
 param postgresConnection string
 @secure()
 @description('The connection string of a Service Bus namespace, with the right to manage it.')
@@ -79,154 +80,67 @@ module stores 'stores.bicep' = {
   }
 }
 
-var routerUrl = 'https://router.${environment.properties.defaultDomain}'
-var settings = [
-  { name: 'Mesh__GateFile', value: gateFile }
-  { name: 'Mesh__OwnWorkers', value: 'true' }
-  { name: 'Mesh__Governance__Enabled', value: 'true' }
-  { name: 'Mesh__Governance__LeaseTime', value: '00:00:15' }
-  { name: 'Mesh__Governance__NodeUrls', value: 'router=${routerUrl};worker-1=http://worker-1:8080;governance=http://governance' }
-  { name: 'Mesh__Governance__Service__Probes', value: '40' }
-  { name: 'Mesh__SelfPrompt__Enabled', value: 'true' }
-]
-var one = { minReplicas: 1, maxReplicas: 1 }
-var identity = empty(pullIdentity) ? { type: 'None' } : { type: 'UserAssigned', userAssignedIdentities: { '${pullIdentity}': {} } }
-var ofGovernance = filter(union([pullIdentity], [notifyIdentity]), id => !empty(id))
-var governanceIdentity = empty(ofGovernance) ? identity : { type: 'UserAssigned', userAssignedIdentities: toObject(ofGovernance, id => id, id => {}) }
-var registries = empty(pullIdentity) ? [] : [{ server: split(registry, '/')[0], identity: pullIdentity }]
-var ofServices = {
-  'app-token': { value: appToken }
-  postgres: { value: postgresConnection }
-  servicebus: { value: serviceBusConnection }
+var domain = environment.properties.defaultDomain
+var site = {
+  location: location
+  environmentId: environment.id
+  domain: domain
+  registry: registry
+  tag: tag
+  daprVersion: daprVersion
+  identityId: pullIdentity
+  hidesIdentity: false
+  gateFile: gateFile
+  settings: [{ name: 'Mesh__Governance__NodeUrls', value: 'router=${routerUrl(domain)};worker-1=http://worker-1:8080;governance=http://governance' }]
+}
+var ofAll = { 'app-token': { value: appToken } }
+var ofServices = { ...ofAll, postgres: { value: postgresConnection }, servicebus: { value: serviceBusConnection } }
+
+module router 'router.bicep' = {
+  params: {
+    site: site
+    secrets: {
+      ...ofAll
+      'api-keys': { value: apiKeys }
+      database: { value: routerDatabase(postgresConnection) }
+      ...(empty(oidcClientSecret) ? {} : { 'oidc-client-secret': { value: oidcClientSecret } })
+    }
+    oidc: oidc
+    toolServers: toolServers
+    toolHeaders: mapValues(toolHeaders, headers => mapValues(headers, text => { value: text }))
+    toolSearch: toolSearch
+  }
+  dependsOn: [stores]
 }
 
-resource router 'Microsoft.App/containerApps@2024-03-01' = {
-  name: 'router'
-  location: location
-  identity: identity
-  dependsOn: [stores]
-  properties: {
-    environmentId: environment.id
-    workloadProfileName: 'Consumption'
-    configuration: {
-      registries: registries
-      ingress: { external: true, targetPort: 8080, transport: 'http' }
-      dapr: { enabled: true, appId: 'router', appPort: 8080, httpMaxRequestSize: 16 }
-      secrets: [
-        { name: 'api-keys', value: apiKeys }
-        { name: 'app-token', value: appToken }
-        ...(empty(oidcClientSecret) ? [] : [{ name: 'oidc-client-secret', value: oidcClientSecret }])
-        ...map(headersOf(toolHeaders), header => { name: header.secret, value: header.text })
-      ]
-    }
-    template: {
-      scale: one
-      volumes: [data, { name: 'keys', storageType: 'Secret', secrets: [{ secretRef: 'api-keys', path: 'api-keys' }] }]
-      containers: [{
-        name: 'router'
-        image: '${registry}mesh-router:${tag}'
-        resources: { cpu: json('1.0'), memory: '2Gi' }
-        probes: probes
-        env: concat(settings, oidcSettings(oidc, !empty(oidcClientSecret)), toolSettings(toolServers, toolHeaders, toolSearch), [
-          { name: 'Mesh__Instance', value: 'router' }
-          // The worker sends the list of models, their tokenizers and the gate.
-          { name: 'Mesh__Models', value: 'workers:' }
-          { name: 'Mesh__ApiKeysFile', value: '/keys/api-keys' }
-          { name: 'Mesh__Apps__governance', value: 'http://governance' }
-          { name: 'Mesh__Apps__selfprompt', value: 'http://selfprompt' }
-          { name: 'Mesh__AppsToken', secretRef: 'app-token' }
-        ])
-        volumeMounts: [
-          { volumeName: 'data', mountPath: '/data', subPath: 'router' }
-          { volumeName: 'keys', mountPath: '/keys' }
-        ]
-      }]
-    }
+module worker 'worker.bicep' = {
+  params: {
+    site: site
+    name: 'worker-1'
+    appId: 'expert-worker'
+    gpu: gpu
+    resources: hardware[gpu].resources
+    models: models
+    isPublic: true
+    secrets: ofAll
   }
-}
-
-// One replica: streams go to the worker that has the expert, and only an app can be addressed. TCP, because HTTP ingress cuts long streams.
-resource worker 'Microsoft.App/containerApps@2024-03-01' = {
-  name: 'worker-1'
-  location: location
-  identity: identity
   dependsOn: [stores]
-  properties: {
-    environmentId: environment.id
-    workloadProfileName: hardware[gpu].profile
-    configuration: {
-      registries: registries
-      ingress: {
-        external: true
-        transport: 'tcp'
-        targetPort: 8443
-        exposedPort: 8443
-        additionalPortMappings: [
-          { external: false, targetPort: 8080, exposedPort: 8080 }
-          { external: false, targetPort: 8081, exposedPort: 8081 }
-        ]
-      }
-      dapr: { enabled: true, appId: 'expert-worker', appPort: 8080, httpMaxRequestSize: 16 }
-      secrets: [{ name: 'app-token', value: appToken }]
-    }
-    template: {
-      scale: one
-      volumes: [data, modelFiles]
-      containers: [{
-        name: 'worker'
-        image: '${registry}mesh-worker${hardware[gpu].imageSuffix}:${tag}'
-        resources: hardware[gpu].resources
-        probes: probes
-        env: concat(settings, [
-          { name: 'Mesh__Instance', value: 'worker-1' }
-          { name: 'Mesh__Models', value: models }
-          { name: 'HF_HOME', value: '/models/hub' }
-          { name: 'Mesh__StreamHost', value: 'worker-1' }
-          // It is used for every token, so not on a share.
-          { name: 'Mesh__Inference__CoresFile', value: '/tmp/cores' }
-          { name: 'Mesh__Gateway__Address', value: '0.0.0.0' }
-          { name: 'Mesh__Gateway__Host', value: 'worker-1.${environment.properties.defaultDomain}' }
-          { name: 'Mesh__Gateway__Port', value: '8443' }
-          { name: 'Mesh__Apps__governance', value: 'http://governance' }
-          { name: 'Mesh__AppsToken', secretRef: 'app-token' }
-        ])
-        volumeMounts: [{ volumeName: 'data', mountPath: '/data', subPath: 'worker-1' }, { volumeName: 'models', mountPath: '/models' }]
-      }]
-    }
-  }
 }
 
 module governance 'app-with-dapr.bicep' = {
   params: {
+    site: site
     name: 'governance'
-    location: location
-    environmentId: environment.id
-    image: '${registry}mesh-governance:${tag}'
-    identity: governanceIdentity
-    registries: registries
-    daprVersion: daprVersion
-    env: concat(settings, [{ name: 'Mesh__Governance__Service__ApiKeyFile', value: '/keys/own' }, { name: 'Mesh__Notify__PublicUrl', value: routerUrl }])
-    vaultSettings: map(items(notify), one => { variable: 'Mesh__Notify__${one.key}', name: 'notify-${toLower(one.key)}', url: one.value, identity: notifyIdentity })
     secrets: { ...ofServices, own: { value: governanceApiKey } }
-    files: [{ secretRef: 'own', path: 'own' }]
+    files: { own: 'own' }
+    notify: mapValues(notify, url => { keyVaultUrl: url, identity: notifyIdentity })
   }
   dependsOn: [stores]
 }
 
 module selfprompt 'app-with-dapr.bicep' = {
-  params: {
-    name: 'selfprompt'
-    location: location
-    environmentId: environment.id
-    image: '${registry}mesh-selfprompt:${tag}'
-    identity: identity
-    registries: registries
-    daprVersion: daprVersion
-    env: concat(settings, [{ name: 'Mesh__SelfPrompt__Router', value: routerUrl }, { name: 'Mesh__SelfPrompt__ApiKeyFile', value: '/keys/own' }])
-    secrets: { ...ofServices, own: { value: agentApiKey } }
-    files: [{ secretRef: 'own', path: 'own' }]
-  }
+  params: { site: site, name: 'selfprompt', secrets: { ...ofServices, own: { value: agentApiKey } }, files: { own: 'own' } }
   dependsOn: [stores]
 }
 
-output url string = routerUrl
+output url string = routerUrl(domain)

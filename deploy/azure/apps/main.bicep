@@ -1,7 +1,6 @@
 // The third layer of `azd up`: three witnesses, the fleets `routers` and `gpu`, and the agent. It gets no secret, only their places in the vault.
 // Each app waits for the one before, so that an update replaces one witness at a time.
-import { ToolServers } from '../common.bicep'
-import { access, genesisFile, identity, image, inVault, oneAtATime } from 'site.bicep'
+import { ToolServers, hardware, routerUrl } from '../common.bicep'
 
 param location string = resourceGroup().location
 param vaultName string
@@ -29,105 +28,127 @@ param toolVaultNames object = {}
 @description('A SearXNG address, or SERVER/TOOL. Empty: no search.')
 param toolSearch string = ''
 
-var routerUrl = 'https://router.${domain}'
 var site = {
   location: location
   environmentId: resourceId('Microsoft.App/managedEnvironments', 'mesh')
-  identityId: resourceId('Microsoft.ManagedIdentity/userAssignedIdentities', identityName)
-  vaultUrl: 'https://${vaultName}${environment().suffixes.keyvaultDns}/'
-  registry: registry
+  domain: domain
+  registry: '${registry}/'
   tag: tag
+  daprVersion: daprVersion
+  identityId: resourceId('Microsoft.ManagedIdentity/userAssignedIdentities', identityName)
+  hidesIdentity: true
+  gateFile: gateFile
   settings: [
-    { name: 'Mesh__GateFile', value: gateFile }
-    { name: 'Mesh__OwnWorkers', value: 'true' }
-    { name: 'Mesh__Governance__Enabled', value: 'true' }
     { name: 'Mesh__Governance__Genesis', value: '/keys/genesis.json' }
-    { name: 'Mesh__Governance__LeaseTime', value: '00:00:15' }
     {
       name: 'Mesh__Governance__NodeUrls'
-      value: 'governance=http://governance;worker-1=http://worker-1:8080;worker-2=http://worker-2:8080;routers=${routerUrl}'
+      value: 'governance=http://governance;worker-1=http://worker-1:8080;worker-2=http://worker-2:8080;routers=${routerUrl(domain)}'
     }
-    { name: 'Mesh__Governance__Service__Probes', value: '40' }
-    { name: 'Mesh__SelfPrompt__Enabled', value: 'true' }
   ]
 }
+var vault = { url: 'https://${vaultName}${environment().suffixes.keyvaultDns}/', identity: site.identityId }
 var notified = filter(map(split(notify, ','), name => trim(name)), name => !empty(name))
-var ofServices = ['genesis', 'app-token', 'postgres', 'servicebus']
+var genesis = { 'genesis.json': 'genesis' }
+var nodeKey = { name: 'Mesh__Governance__NodeKeyFile', value: '/keys/node.key' }
+
+func inVault(vault object, name string) object => { keyVaultUrl: '${vault.url}secrets/${name}', identity: vault.identity }
+
+@description('These secrets, and the two that every app has.')
+func secretsOf(vault object, names string[]) object => toObject(['genesis', 'app-token', ...names], name => name, name => inVault(vault, name))
 
 module governance '../app-with-dapr.bicep' = {
   params: {
+    site: site
     name: 'governance'
-    location: location
-    environmentId: site.environmentId
-    image: image(site, 'mesh-governance')
-    command: oneAtATime('/app/Governance.Workflows.dll')
-    identity: identity(site)
-    identitySettings: access(site).identitySettings
-    registries: access(site).registries
-    daprVersion: daprVersion
-    env: [
-      ...site.settings
-      { name: 'Mesh__Governance__NodeKeyFile', value: '/keys/node.key' }
-      { name: 'Mesh__Governance__Service__ApiKeyFile', value: '/keys/own' }
-      { name: 'Mesh__Notify__PublicUrl', value: routerUrl }
-    ]
-    vaultSettings: map(notified, setting => {
-      variable: 'Mesh__Notify__${setting}'
-      name: 'notify-${toLower(setting)}'
-      url: inVault(site, 'notify-${toLower(setting)}').keyVaultUrl
-      identity: site.identityId
-    })
-    secrets: toObject([...ofServices, 'node-governance', 'log-key', 'api-key-governance'], name => name, name => inVault(site, name))
-    files: [
-      genesisFile
-      { secretRef: 'node-governance', path: 'node.key' }
-      { secretRef: 'log-key', path: 'log.key' }
-      { secretRef: 'api-key-governance', path: 'own' }
-    ]
+    secrets: secretsOf(vault, ['postgres', 'servicebus', 'node-governance', 'log-key', 'api-key-governance'])
+    files: { ...genesis, 'node.key': 'node-governance', 'log.key': 'log-key', own: 'api-key-governance' }
+    env: [nodeKey]
+    notify: toObject(notified, setting => setting, setting => inVault(vault, 'notify-${toLower(setting)}'))
   }
 }
 
-module worker1 'gateway.bicep' = {
-  params: { site: site, name: 'worker-1', models: models, publicHost: 'worker-1.${domain}' }
+// They list, download and inspect models, and load none. Routers find their actors by type.
+@batchSize(1)
+module gateways '../worker.bicep' = [for name in ['worker-1', 'worker-2']: {
+  params: {
+    site: site
+    name: name
+    appId: name
+    resources: { cpu: json('0.5'), memory: '1Gi' }
+    models: models
+    isPublic: name == 'worker-1'
+    secrets: secretsOf(vault, ['node-${name}'])
+    files: { ...genesis, 'node.key': 'node-${name}' }
+    env: [nodeKey, { name: 'Mesh__Worker__OnlyFleets', value: 'true' }]
+  }
   dependsOn: [governance]
+}]
+
+module routers '../router.bicep' = {
+  params: {
+    site: site
+    // One always runs: it holds the requests that wait for a worker, and counts them.
+    fleet: { minReplicas: 1, maxReplicas: 3, rules: [{ name: 'requests', http: { metadata: { concurrentRequests: '100' } } }] }
+    secrets: {
+      ...secretsOf(vault, ['fleet-routers', 'api-keys', 'database'])
+      ...(empty(oidcVaultName) ? {} : { 'oidc-client-secret': inVault(vault, oidcVaultName) })
+    }
+    files: { ...genesis, 'routers.key': 'fleet-routers' }
+    env: [{ name: 'Mesh__Fleet__KeyFile', value: '/keys/routers.key' }]
+    oidc: oidc
+    toolServers: toolServers
+    toolHeaders: mapValues(toolVaultNames, headers => mapValues(headers, name => inVault(vault, name)))
+    toolSearch: toolSearch
+  }
+  dependsOn: [gateways]
 }
 
-module worker2 'gateway.bicep' = {
-  params: { site: site, name: 'worker-2', models: models }
-  dependsOn: [worker1]
+var demand = {
+  type: 'metrics-api'
+  metadata: {
+    // The public address: the platform's scaler may not reach an internal one.
+    url: '${routerUrl(domain)}/mesh/demand'
+    valueLocation: 'fleets.gpu.peak'
+    // Half of a worker's 16 slots, so that the next one starts before requests wait.
+    targetValue: '8'
+    activationTargetValue: '0'
+    authMode: 'bearer'
+  }
+  auth: [{ triggerParameter: 'token', secretRef: 'api-key-scaler' }]
 }
 
-module routers 'routers.bicep' = {
-  params: { site: site, oidc: oidc, oidcVaultName: oidcVaultName, toolServers: toolServers, toolVaultNames: toolVaultNames, toolSearch: toolSearch }
-  dependsOn: [worker2]
-}
-
-module workers 'gpu.bicep' = {
-  params: { site: site, gpu: gpu, models: models, routerUrl: routerUrl }
+// They dial both gateways, so they need no ingress and no Dapr, and may scale to zero.
+module workers '../app.bicep' = {
+  params: {
+    site: site
+    name: 'gpu'
+    program: 'worker'
+    gpu: gpu
+    resources: hardware[gpu].resources
+    // The first request waits one polling interval before a worker is started.
+    fleet: { minReplicas: 0, maxReplicas: 3, pollingInterval: 5, cooldownPeriod: 300, rules: [{ name: 'demand', custom: demand }] }
+    secrets: secretsOf(vault, ['fleet-gpu', 'api-key-scaler'])
+    files: { ...genesis, 'gpu.key': 'fleet-gpu' }
+    env: [
+      { name: 'Mesh__Fleet__KeyFile', value: '/keys/gpu.key' }
+      { name: 'Mesh__Fleet__Gateways', value: 'worker-1:8443;worker-2:8443' }
+      { name: 'Mesh__Models', value: models }
+      { name: 'Mesh__Apps__governance', value: 'http://governance' }
+      { name: 'APP_API_TOKEN', secretRef: 'app-token' }
+    ]
+  }
   dependsOn: [routers]
 }
 
 module selfprompt '../app-with-dapr.bicep' = {
   params: {
+    site: site
     name: 'selfprompt'
-    location: location
-    environmentId: site.environmentId
-    image: image(site, 'mesh-selfprompt')
-    command: oneAtATime('/app/SelfPrompt.Agent.dll')
-    identity: identity(site)
-    identitySettings: access(site).identitySettings
-    registries: access(site).registries
-    daprVersion: daprVersion
-    env: [
-      ...site.settings
-      { name: 'Mesh__SelfPrompt__Router', value: routerUrl }
-      { name: 'Mesh__SelfPrompt__KeyFile', value: '/keys/agent.key' }
-      { name: 'Mesh__SelfPrompt__ApiKeyFile', value: '/keys/own' }
-    ]
-    secrets: toObject([...ofServices, 'agent-key', 'api-key-selfprompt'], name => name, name => inVault(site, name))
-    files: [genesisFile, { secretRef: 'agent-key', path: 'agent.key' }, { secretRef: 'api-key-selfprompt', path: 'own' }]
+    secrets: secretsOf(vault, ['postgres', 'servicebus', 'agent-key', 'api-key-selfprompt'])
+    files: { ...genesis, 'agent.key': 'agent-key', own: 'api-key-selfprompt' }
+    env: [{ name: 'Mesh__SelfPrompt__KeyFile', value: '/keys/agent.key' }]
   }
   dependsOn: [routers]
 }
 
-output MESH_URL string = routerUrl
+output MESH_URL string = routerUrl(domain)

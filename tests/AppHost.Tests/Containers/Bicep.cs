@@ -15,6 +15,11 @@ internal static partial class Bicep
     private const string Package = "azure.bicep.commandline.linux-x64", Version = "0.49.2";
     public static readonly string Folder = Path.Combine(Checkout.Root, "deploy", "azure");
     private static readonly Lazy<Task<string>> Compiler = new(FetchAsync);
+    private static readonly Lazy<Task<JsonNode[]>> UsualApps =
+        new(async () => [.. (await ResourcesAsync(new() { ["registry"] = "" }))["containerApps"]]);
+
+    /// <summary>The apps of main.bicep with its defaults.</summary>
+    public static Task<JsonNode[]> ExistingResourcesApps => UsualApps.Value;
 
     /// <summary>Fetches the compiler, or skips the test. It must have nothing to say, so a warning of a wrong property fails too.</summary>
     public static async Task RunAsync(params string[] arguments)

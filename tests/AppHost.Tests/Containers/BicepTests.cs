@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
+using Npgsql;
 
 namespace AppHost.Tests.Containers;
 
@@ -35,6 +36,37 @@ public sealed class BicepTests
         var worker = Assert.Single(app.All("properties.template.containers"));
         Assert.Equal((profile, "mesh-worker-gpu:latest"), (app.Text("properties.workloadProfileName"), worker.Text("image")));
         Assert.Equal((cores, memory), ((double)worker.At("resources.cpu")!, worker.Text("resources.memory")));
+        // That image has no `dotnet`.
+        Assert.Equal(["/replica", "/app/Expert.Worker"], worker.All("command")[^2..].Select(word => $"{word}"));
+    }
+
+    /// <summary>Otherwise the old replica keeps node.lock, and the new one never starts.</summary>
+    [SkippableFact]
+    public async Task Every_app_makes_way_for_its_successor()
+    {
+        var script = await File.ReadAllTextAsync(Path.Combine(Bicep.Folder, "one-at-a-time.sh"));
+        Assert.All(await Bicep.ExistingResourcesApps, app =>
+        {
+            var container = app.All("properties.template.containers")[0];
+            Assert.Equal(["sh", "-c", script, "sh", "/data/replicas", "/replica"], container.All("command").Take(6).Select(word => $"{word}"));
+            Assert.Contains("/replica", container.All("volumeMounts").Select(mount => mount.Text("mountPath")));
+        });
+    }
+
+    [SkippableTheory]
+    [InlineData("host=db user=ann password=a;b\"c= dbname=mesh sslmode=verify-full", "db||ann|a;b\"c=|mesh|VerifyFull")]
+    [InlineData(@" host = db  port=6432 password='it\'s  1+1 \\ 100%20=' pool_max_conns=4 user=o'neil dbname=''",
+        @"db|6432|o'neil|it's  1+1 \ 100%20=||")]
+    [InlineData("postgresql://ann%40lab:p%2Fw+:d@db:6432/mesh?sslmode=require&connect_timeout=9", "db|6432|ann@lab|p/w+:d|mesh|Require")]
+    [InlineData("postgres://db?user=ann", "db||ann|||")]
+    public async Task The_router_gets_Daprs_database_in_the_form_that_it_reads(string libpq, string expected)
+    {
+        var resources = await Bicep.ResourcesAsync(new() { ["postgresConnection"] = libpq });
+        var router = resources["containerApps"].Single(app => app.Text("name") == "router");
+        var secret = router.All("properties.configuration.secrets").Single(one => one.Text("name") == "database");
+        var read = new NpgsqlConnectionStringBuilder(secret.Text("value"));
+        string[] fields = ["Host", "Port", "Username", "Password", "Database", "SSL Mode"];
+        Assert.Equal(expected, string.Join('|', fields.Select(field => read.ShouldSerialize(field) ? read[field] : "")));
     }
 
     [SkippableFact]

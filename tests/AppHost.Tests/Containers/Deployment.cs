@@ -38,19 +38,14 @@ internal static partial class Deployment
         })];
     }
 
-    /// <summary>Bicep is read as text: each resource or module begins a line.</summary>
-    public static IReadOnlyList<Deployed> Azure()
+    /// <summary>An app that brings its own Dapr gives it the app's name.</summary>
+    public static async Task<IReadOnlyList<Deployed>> AzureAsync() => [.. (await Bicep.ExistingResourcesApps).Select(app =>
     {
-        var parts = File.ReadAllText(Path.Combine(Folder, "azure", "main.bicep")).ReplaceLineEndings("\n").Split("\n\n");
-        var common = Named().Matches(parts.Single(p => p.Contains("var settings = ["))).ToArray();
-        return [.. parts.Where(p => p.Contains("concat(settings")).Select(part =>
-        {
-            var name = AppName().Match(part).Groups[1].Value;
-            var all = common.Concat(Named().Matches(part)).Select(m => (m.Groups["name"].Value, m.Groups["value"].Value));
-            // The module that both services with workflows share names them.
-            return Of(name, Image().Match(part).Groups[1].Value, AppId().Match(part) is { Success: true } id ? id.Groups[1].Value : name, part.StartsWith("module") ? all.Append(("Mesh__Instance", name)) : all);
-        })];
-    }
+        var container = app.All("properties.template.containers")[0];
+        var appId = app.At("properties.configuration.dapr.appId") ?? app["name"];
+        var settings = container.All("env").Select(one => (one.Text("name"), one.Text("value")));
+        return Of(app.Text("name"), container.Text("image").Split(':')[0], $"{appId}", settings);
+    })];
 
     public static IEnumerable<object> Yaml(string path) => Yaml(path, isTyped: false);
 
@@ -76,18 +71,6 @@ internal static partial class Deployment
     }
 
     private static string FlagOf(List<object> command, string flag) => (string)command[command.IndexOf(flag) + 1];
-
-    [GeneratedRegex(@"\{ name: '(?<name>Mesh__\w+)', (value|secretRef): (?<value>.+?) \}")]
-    private static partial Regex Named();
-
-    [GeneratedRegex(@"\n +name: '([\w-]+)'")]
-    private static partial Regex AppName();
-
-    [GeneratedRegex(@"image: '\$\{registry\}([\w-]+)[:$]")]
-    private static partial Regex Image();
-
-    [GeneratedRegex(@"appId: '([\w-]+)'")]
-    private static partial Regex AppId();
 
     [GeneratedRegex("<ContainerEnvironmentVariable Include=\"([^\"]+)\" Value=\"([^\"]*)\"")]
     private static partial Regex ImageVariable();

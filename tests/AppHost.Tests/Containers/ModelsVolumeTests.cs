@@ -19,7 +19,7 @@ public sealed class ModelsVolumeTests
     public void In_Kubernetes() =>
         Assert.Equal(["worker-1", "worker-2"], Workloads.Pods().Where(pod => pod.Template.ToJsonString().Contains("\"claimName\":\"models\"")).Select(pod => pod.Name).Order());
 
-    [Fact]
-    public void In_Azure() => Assert.Contains("mesh-worker", Assert.Single(
-        File.ReadAllText(Path.Combine(Checkout.Root, "deploy", "azure", "main.bicep")).ReplaceLineEndings("\n").Split("\n\n"), part => part.Contains("volumeName: 'models'")));
+    [SkippableFact, Trait("Suite", "Full")]
+    public async Task In_Azure() => Assert.Equal(
+        "worker-1", Assert.Single(await Bicep.ExistingResourcesApps, app => app.ToJsonString().Contains("\"volumeName\":\"models\"")).Text("name"));
 }

@@ -3,7 +3,7 @@ using Mesh.Testing.Npm;
 
 namespace AppHost.Tests.Containers;
 
-/// <summary>deploy/azure/apps/one-at-a-time.sh, with programs that write down when they start and stop.</summary>
+/// <summary>deploy/azure/one-at-a-time.sh, with programs that write down when they start and stop.</summary>
 [Trait("Suite", "Full")]
 public sealed class OneAtATimeTests
 {
@@ -38,7 +38,7 @@ public sealed class OneAtATimeTests
     {
         Skip.IfNot(OperatingSystem.IsLinux(), "The script is for Linux containers.");
         using var folder = new TemporaryFolder();
-        var (_, output) = await Programs.RunAsync("sh", ["-c", Replicas + steps, Path.Combine(Bicep.Folder, "apps", "one-at-a-time.sh")], folder.Path);
+        var (_, output) = await Programs.RunAsync("sh", ["-c", Replicas + steps, Path.Combine(Bicep.Folder, "one-at-a-time.sh")], folder.Path);
         return [.. output.Split('\n', StringSplitOptions.RemoveEmptyEntries).Where(line => !line.Contains("takes over"))];
     }
 }

@@ -53,9 +53,10 @@ public sealed class SameProcessesTests : IAsyncLifetime
     public void Kubernetes_does() => Check(Deployment.Kubernetes(), ["Governance__Development", "GateFile"], ["Governance__Service__ApiKeyFile", "SelfPrompt__ApiKeyFile"]);
 
     /// <summary>As Kubernetes, and one worker: there an app id belongs to one app.</summary>
-    [Fact]
-    public void Azure_does() => Check(Deployment.Azure(), ["Governance__Development"],
-        ["Governance__Service__ApiKeyFile", "SelfPrompt__ApiKeyFile", "Gateway__Address", "Gateway__Host", "AppsToken", "Notify__PublicUrl"], "worker-2");
+    [SkippableFact, Trait("Suite", "Full")]
+    public async Task Azure_does() => Check(await Deployment.AzureAsync(), ["Governance__Development"],
+        ["Governance__Service__ApiKeyFile", "SelfPrompt__ApiKeyFile", "Gateway__Address", "Gateway__Host", "AppsToken",
+            "Notify__PublicUrl", "Database"], "worker-2");
 
     private void Check(IReadOnlyList<Deployed> deployed, string[] lacks, string[] has, string? without = null)
     {
@@ -70,12 +71,12 @@ public sealed class SameProcessesTests : IAsyncLifetime
             // Containers are reached by name and by people elsewhere, so that they need names, addresses and keys.
             Assert.Empty(process.Settings.Keys.Except(told.Keys).Except(["Mesh__ApiKeysFile", "Mesh__StreamHost", "Mesh__StreamAddress", "Mesh__Apps__governance", "Mesh__Apps__selfprompt", "Mesh__Governance__LeaseTime", .. has.Select(Full)])
                 .Except(["Mesh__Governance__NodeUrls", "Mesh__Apps__router"]));
-            Assert.Equal(process.Name == "router", process.Settings["Mesh__Models"].Trim('\'') == "workers:");
+            Assert.Equal(process.Name == "router", process.Settings["Mesh__Models"] == "workers:");
             foreach (var (name, value) in told.Where(s => s.Value is "true" or "false" || int.TryParse(s.Value as string, out _)))
                 if (process.Settings.TryGetValue(name, out var other))
-                    Assert.Equal((name, value), (name, other.Trim('\'')));
+                    Assert.Equal((name, value), (name, other));
             if (told.ContainsKey("Mesh__Governance__NodeUrls"))
-                Assert.Equal(deployed.Select(d => d.Name).Where(n => n != "selfprompt").Order(), process.Settings["Mesh__Governance__NodeUrls"].Trim('\'').Split(';').Select(n => n.Split('=')[0]).Order());
+                Assert.Equal(deployed.Select(d => d.Name).Where(n => n != "selfprompt").Order(), process.Settings["Mesh__Governance__NodeUrls"].Split(';').Select(n => n.Split('=')[0]).Order());
         });
     }
 
