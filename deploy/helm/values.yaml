@@ -96,7 +96,7 @@ dapr:
   version: 1.16.19
 
 store:
-  # Of all claims but the shared models'. Empty: the cluster's default.
+  # Of all claims but the shared models'. Empty: the cluster's default. It must give disks: SQLite does not work on SMB or NFS.
   storageClass: ""
   # The disks of worker-1 and worker-2. Without sharedModels, each holds all models. Kubernetes cannot change this later.
   workerSize: 32Gi
