@@ -1,5 +1,8 @@
 using System.IO.Compression;
+using Mesh.Contracts.Experts;
+using Mesh.Governance.Http.Nodes;
 using Mesh.Hosting.Starting;
+using Mesh.Platform.Catalog;
 using Mesh.Platform.Files;
 using Mesh.Platform.Paths;
 
@@ -119,9 +122,30 @@ public sealed class Backup(string data, RouterDatabases router, Func<string, str
         foreach (var name in databases)
             BackupArchive.Add(zip, $"{StateFile.Folder}/{name}", work.PathOf(name));
 
-        var paths = StateFile.ReadExperts(state).Specs.SelectMany(ModelFinder.PathsOf).Concat(models.SelectMany(StartModels.PathsOf));
+        var pulled = StateFile.ReadExperts(state).Specs;
+        AddAdapters(zip, pulled, models, cancellationToken);
+        var paths = pulled.SelectMany(ModelFinder.PathsOf).Concat(models.SelectMany(StartModels.PathsOf));
         BackupArchive.Add(zip, new(
             time.GetUtcNow(), settings, [.. given.Keys.Order()], models, ModelFinder.FingerprintsOf(paths), ModelFinder.RootsOf(data)));
+    }
+
+    /// <summary>No download brings an adapter back: the mesh knows each only by its path.</summary>
+    private void AddAdapters(ZipArchive zip, IEnumerable<ExpertSpec> pulled, StartEntry[] models, CancellationToken cancellationToken)
+    {
+        var (voted, own) = (StoppedNodes.ConfigurationOf(data, "router"), Path.Combine(data, "models"));
+        ExpertSpec[] specs = [.. pulled, .. voted?.Routing.Experts.Admitted ?? [], .. voted?.Canary?.Routing.Experts.Admitted ?? []];
+        // An open proposal may name one of these.
+        var waiting = Directory.Exists(own) ? Directory.EnumerateFiles(own, "*", ModelFinder.Search).Where(ModelFiles.IsAdapter) : [];
+        foreach (var path in specs.SelectMany(spec => spec.Adapters, (_, adapter) => adapter.Path)
+            .Concat(models.SelectMany(StartModels.AdaptersOf)).Concat(waiting).Distinct())
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            // A request can name any file as an adapter, and a restore lets workers read what it brings. So the file itself must say so.
+            if ((File.Exists(path) ? path : RestoredAdapters.Find(data, path)) is { } file && ModelFiles.IsAdapter(file))
+                BackupArchive.Add(zip, RestoredAdapters.NameOf(path), file);
+            else
+                warn($"The backup lacks {path}, which cannot be read or is no LoRA adapter.");
+        }
     }
 
     /// <summary>Removes the settings that a restore takes care of, and includes their files.</summary>

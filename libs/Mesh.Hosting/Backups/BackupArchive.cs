@@ -28,7 +28,7 @@ public static class BackupArchive
     private const int MaxFiles = 100_000, MaxManifestBytes = 64 << 20;
     private const string ManifestName = "manifest.json";
 
-    /// <summary>The files and folders that are copied as they are. Whatever is not listed stays out, such as weights and caches.</summary>
+    /// <summary>The files and folders that are copied as they are. Base weights and caches are not among them.</summary>
     public static readonly string[] Copied =
     [
         "nodes", "governance", "api-keys", "server-keys", "allowed-files", "selfprompt", "self-prompt", "readers", "gate.json",

@@ -7,11 +7,12 @@ using Mesh.Platform.Paths;
 namespace Mesh.Hosting.Backups;
 
 /// <summary>Finds the files of a backup's models on this computer. The old paths may be those of another operating system.</summary>
+/// <param name="prepared">The folder that becomes the data folder.</param>
 /// <param name="folders">Searched by file name.</param>
-internal sealed class ModelFinder(Manifest manifest, string data, string[] folders, Func<string, string?> variable)
+internal sealed class ModelFinder(Manifest manifest, string data, string prepared, string[] folders, Func<string, string?> variable)
 {
     private const int SampleBytes = 256 << 10, Samples = 16, MaxEntries = 100_000;
-    private static readonly EnumerationOptions Search = new() { RecurseSubdirectories = true, MaxRecursionDepth = 4 };
+    public static readonly EnumerationOptions Search = new() { RecurseSubdirectories = true, MaxRecursionDepth = 4 };
 
     private readonly Dictionary<string, string> _located = [];
 
@@ -58,6 +59,8 @@ internal sealed class ModelFinder(Manifest manifest, string data, string[] folde
                 Notes.Add($"The mesh downloads {path}, unless this computer has it.");
             return _located[path] = path;
         }
+        if (RestoredAdapters.Find(prepared, path) is not null)
+            return _located[path] = Path.GetFullPath(RestoredAdapters.NameOf(path), data);
         var found = Counterparts(path).FirstOrDefault(other => IsSame(path, other))
             ?? Nearby[NameOf(path)].Concat(Fetched).FirstOrDefault(other => IsSame(path, other));
         var place = _located[path] = found ?? FreePlace(NameOf(path));

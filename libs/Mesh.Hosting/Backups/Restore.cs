@@ -42,14 +42,15 @@ public sealed class Restore(string data, string[] folders, RouterDatabases route
 
         var (number, now) = (Path.Combine(prepared, "governance", HomeNumber.FileName), time.GetUtcNow());
         HomeNumber.Read(number).Next(now > manifest.Created ? now : manifest.Created).Write(number);
-        var finder = new ModelFinder(manifest, data, folders, variable);
+        var finder = new ModelFinder(manifest, data, prepared, folders, variable);
         if (StartModels.Restore(manifest.Models, prepared, finder) is { Length: > 0 } models)
             manifest.Settings[LastStart.Models] = models;
         RestoredFolder.WriteSettings(prepared, manifest.Settings);
         MovePulledModels(prepared, finder);
-        // Their paths are signed, so only a vote can change them.
+        // Their paths are signed, so only a vote can change them. Workers find the copy of an adapter by its old path.
         foreach (var spec in StoppedNodes.ConfigurationOf(prepared, "router")?.Routing.Experts.Admitted ?? [])
-            finder.Notes.AddRange(ModelFinder.PathsOf(spec).Where(path => ModelFinder.IsFile(path) && !File.Exists(path)).Select(path =>
+            finder.Notes.AddRange(ModelFinder.PathsOf(spec)
+                .Where(path => ModelFinder.IsFile(path) && !File.Exists(path) && RestoredAdapters.Find(prepared, path) is null).Select(path =>
                 $"Missing: {path}. A vote chose that path. Put the file there, or run `mesh propose admit-expert {spec.Id} --model FILE`."));
 
         cancellationToken.ThrowIfCancellationRequested();

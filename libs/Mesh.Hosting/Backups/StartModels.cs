@@ -31,6 +31,9 @@ internal static class StartModels
 
     public static IEnumerable<string> PathsOf(StartEntry entry) => ExpertsOf(entry.Catalogue).SelectMany(PlacesOf).Select(node => (string)node!);
 
+    public static IEnumerable<string> AdaptersOf(StartEntry entry) =>
+        ExpertsOf(entry.Catalogue).SelectMany(AdapterPlacesOf).Select(node => (string)node!);
+
     /// <param name="prepared">The folder that becomes the data folder.</param>
     /// <returns>As <c>Mesh:Models</c>, with paths relative to the data folder.</returns>
     public static string Restore(StartEntry[] entries, string prepared, ModelFinder finder)
@@ -105,9 +108,13 @@ internal static class StartModels
 
     /// <summary>The values that name weights.</summary>
     private static IEnumerable<JsonNode> PlacesOf(JsonNode? expert) =>
-        new[] { Field(expert, "path"), Field(expert, "draft"), Field(expert, "projector") }
-            .Concat((Field(expert, "adapters") as JsonArray ?? []).Select(adapter => Field(adapter, "path")))
-            .OfType<JsonNode>().Where(node => node.GetValueKind() == JsonValueKind.String);
+        Texts([Field(expert, "path"), Field(expert, "draft"), Field(expert, "projector")]).Concat(AdapterPlacesOf(expert));
+
+    private static IEnumerable<JsonNode> AdapterPlacesOf(JsonNode? expert) =>
+        Texts((Field(expert, "adapters") as JsonArray ?? []).Select(adapter => Field(adapter, "path")));
+
+    private static IEnumerable<JsonNode> Texts(IEnumerable<JsonNode?> nodes) =>
+        nodes.OfType<JsonNode>().Where(node => node.GetValueKind() == JsonValueKind.String);
 
     private static JsonNode? Field(JsonNode? node, string name) =>
         (node as JsonObject)?.FirstOrDefault(field => field.Key.Equals(name, StringComparison.OrdinalIgnoreCase)).Value;

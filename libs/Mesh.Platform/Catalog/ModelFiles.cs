@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Text;
 using System.Text.RegularExpressions;
+using Mesh.Platform.Files;
 
 namespace Mesh.Platform.Catalog;
 
@@ -38,6 +39,10 @@ public static partial class ModelFiles
         return TextOf(header, "general.type\b\0\0\0"u8) is "adapter" or "imatrix" or "mmproj"
             || ArchitectureOf(header) is "clip" or "eagle3" or "dflash" or HeadFiles.Architecture;
     }
+
+    /// <summary>Whether the file can be read, and says that it is a LoRA adapter.</summary>
+    public static bool IsAdapter(string path) =>
+        TextOf(HeaderOf(new(Links.RealPath(path)), stackalloc byte[HeaderBytes]), "general.type\b\0\0\0"u8) is "adapter";
 
     /// <summary>Whether an architecture only embeds, such as <c>nomic-bert</c>. <c>pangu-embedded</c> is a chat model.</summary>
     public static bool IsEncoder(string architecture) => architecture.Contains("bert", StringComparison.Ordinal)

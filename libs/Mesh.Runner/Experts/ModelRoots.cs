@@ -24,23 +24,28 @@ public sealed class ModelRoots(IReadOnlyList<string> roots, IReadOnlyList<string
     /// <summary>What the data folder's owner has named since.</summary>
     private AllowedFiles? Allowed { get; init; }
 
+    private string? Data { get; init; }
+
     /// <summary>For a machine whose list of models changes.</summary>
     public static ModelRoots Of(Func<IReadOnlyList<ExpertSpec>> models) => new([]) { Named = models };
 
     public static ModelRoots From(IConfiguration configuration, string baseDirectory)
     {
+        var data = configuration[PathSettings.Data] is { Length: > 0 } given ? Path.GetFullPath(given, baseDirectory) : null;
         if (configuration["Mesh:ModelRoots"] is { Length: > 0 } named)
-            return new([.. named.Split(';', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).Select(r => Path.GetFullPath(r, baseDirectory))]);
+            return new([.. named.Split(';', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
+                .Select(root => Path.GetFullPath(root, baseDirectory))])
+            { Data = data };
         if (configuration["Mesh:Models"] is not { Length: > 0 } models)
             return new([]);
         var specs = ModelCatalog.ReadAgain(models, baseDirectory).Experts;
         // People's own files need a place that an update of the mesh leaves alone.
-        var data = configuration[PathSettings.Data] is { Length: > 0 } given ? Path.GetFullPath(given, baseDirectory) : null;
         string[] own = data is null ? [] : [Path.Combine(data, "models")];
         return new([.. ModelCatalog.Roots(specs), .. own], [.. specs.SelectMany(FileStamp.FilesOf)])
         {
             Named = () => ModelCatalog.ReadAgain(models, baseDirectory).Experts,
             Allowed = data is null ? null : new(data),
+            Data = data,
         };
     }
 
@@ -77,7 +82,18 @@ public sealed class ModelRoots(IReadOnlyList<string> roots, IReadOnlyList<string
 
     /// <summary>One file, with every link followed.</summary>
     /// <exception cref="ExpertRefusedException">The path is relative or outside the roots, or there is no such file.</exception>
-    public string Resolve(string path) => Resolve(path, path);
+    public string Resolve(string path)
+    {
+        try
+        {
+            return Resolve(path, path);
+        }
+        // A restore cannot rewrite the path that a vote has signed.
+        catch (ExpertRefusedException) when (Data is not null && RestoredAdapters.Find(Data, path) is { } copy)
+        {
+            return RealPath(copy);
+        }
+    }
 
     /// <inheritdoc cref="Resolve(string)"/>
     /// <param name="model">The file that it was found for. Whoever has allowed a model has allowed its projector, also one that came later.</param>

@@ -128,7 +128,7 @@ public sealed class RestoreTests(RestoreTests.Saved saved) : IClassFixture<Resto
         const string Old = @"C:\Users\ann\.mesh\models\big\a.gguf";
         var here = Put(Data, "models/big/a.gguf", "weights");
         var manifest = new Manifest(default, [], [], [], new() { [Old] = ModelFinder.FingerprintsOf([here])[here] }, [@"C:\Users\ann\.mesh"]);
-        Assert.Equal(here, new ModelFinder(manifest, Data, [], _ => null).Locate(Old));
+        Assert.Equal(here, new ModelFinder(manifest, Data, Data, [], _ => null).Locate(Old));
     }
 
     [Fact]

@@ -29,7 +29,7 @@ internal static class BackupVerb
             var backup = new Backup(folder, Databases, terminal.Variable, terminal.SayPlain, terminal.Clock);
             backup.Check();
             backup.Write(path, await Passphrase.ReadAsync(terminal, isNew: true, cancellationToken), cancellationToken);
-            terminal.Print($"Saved the mesh of {folder} in {path} ({Sizes.Of(new FileInfo(path).Length)}). The models' weights are not in it.");
+            terminal.Print($"Saved the mesh of {folder} in {path} ({Sizes.Of(new FileInfo(path).Length)}). It has no base weights.");
             return ExitCode.Ok;
         });
         return verb;
