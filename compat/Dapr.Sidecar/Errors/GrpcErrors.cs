@@ -1,3 +1,4 @@
+using Dapr.Sidecar.Storage;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
 
@@ -15,6 +16,10 @@ internal sealed class GrpcErrors : Interceptor
         catch (DaprError fault)
         {
             throw new RpcException(new(Code(fault), fault.Message));
+        }
+        catch (DiskFullException fault)
+        {
+            throw new RpcException(new(StatusCode.Internal, fault.Message));
         }
     }
 

@@ -30,7 +30,8 @@ internal sealed class Broker(MessageStore store, IReadOnlyList<Component> compon
     {
         var topics = subscriptions.Where(s => Find(s.PubSub) is { } c && c.IsFor(app.AppId) && TopicScopes.MaySubscribe(c, app.AppId, s.Topic))
             .Select(s => (s.PubSub, s.Topic)).ToHashSet();
-        await store.SetSubscribersAsync(app.AppId, topics);
+        // On a full disk the app must still get its events. The stored list only serves the next start, until the app is up.
+        await store.SetSubscribersAsync(app.AppId, topics).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         foreach (var key in _subscribers.Keys.Union(topics))
             _subscribers.AddOrUpdate(key, _ => topics.Contains(key) ? [app.AppId] : [],
                 (_, apps) => topics.Contains(key) ? [.. apps.Union([app.AppId])] : [.. apps.Where(a => a != app.AppId)]);

@@ -21,7 +21,12 @@ internal static class DataFormat
         if (File.Exists(FileIn(folder)) && IsNewest(folder))
             return;
         var part = FileIn(folder) + ".part";
-        File.WriteAllText(part, Newest);
+        // After a power cut, an empty file would read as an unknown format.
+        using (var file = File.Create(part))
+        {
+            file.Write(System.Text.Encoding.ASCII.GetBytes(Newest));
+            file.Flush(flushToDisk: true);
+        }
         File.Move(part, FileIn(folder), overwrite: true);
     }
 

@@ -1,44 +1,51 @@
 using System.Collections.Concurrent;
 using System.Threading.Channels;
 using Microsoft.Data.Sqlite;
+using SQLitePCL;
 
 namespace Dapr.Sidecar.Storage;
 
+internal sealed class DiskFullException(Exception? inner = null) : IOException("The disk is full, so nothing was stored.", inner);
+
 /// <summary>
-/// One SQLite file in WAL mode. A write that meets no other runs where it is; the rest queue for a thread that takes all of them into one transaction, so that
-/// many small writes share one; a write that throws is rolled back alone. Reads use connections of their own and never wait for the writer. An acknowledged write outlives kill -9 of
-/// the process; only a power cut may take the last moments, which is fair for a developer's machine. No write waits for a disk: <see cref="Checkpointer"/> does.
+/// One SQLite file in WAL mode. An acknowledged write outlives a power cut. Writes queue for a thread that takes all of them into one
+/// transaction, so that they share one wait for the disk; a write that throws is rolled back alone.
+/// Reads use connections of their own and never wait for the writer.
 /// </summary>
 internal sealed class Database : IAsyncDisposable
 {
-    private const int GroupLimit = 512;
-    private readonly string _connectionString;
+    private const int GroupLimit = 512, PauseMilliseconds = 1000;
+    private readonly string _connectionString, _pragmas;
+    private readonly bool _waitsForRoom;
     private readonly SqliteConnection _writer;
     private readonly ConcurrentBag<SqliteConnection> _readers = [];
     private readonly Channel<Write> _queue = Channel.CreateBounded<Write>(new BoundedChannelOptions(4096) { SingleReader = true, AllowSynchronousContinuations = true });
-    private readonly Lock _writing = new();
-    private readonly Checkpointer _checkpointer;
+    private readonly TaskCompletionSource _closed = new();
     private readonly Task _running;
-    private bool _closed;
+    private volatile bool _isFull;
 
-    private readonly string _pragmas;
-
-    private Database(string path, bool durable)
+    private Database(string path, bool durable, bool waitsForRoom = false)
     {
+        _waitsForRoom = waitsForRoom;
         _connectionString = new SqliteConnectionStringBuilder { DataSource = path, Pooling = false }.ToString();
-        _pragmas = $"PRAGMA journal_mode=WAL; PRAGMA synchronous={(durable ? "NORMAL" : "OFF")}; PRAGMA busy_timeout=5000; PRAGMA wal_autocheckpoint=0;"
+        _pragmas = $"PRAGMA journal_mode=WAL; PRAGMA synchronous={(durable ? "FULL" : "OFF")};"
+            + " PRAGMA busy_timeout=50;"   // how long emptying the log waits for a reader; the driver repeats other statements itself
+            + " PRAGMA fullfsync=ON;"   // on macOS, a plain fsync leaves the data in the drive's cache
             + " PRAGMA secure_delete=ON;";   // otherwise deleted values stay readable in free pages
         _writer = Open();
-        _checkpointer = new(Open());
         // A thread of its own: SQLite blocks, and on two cores the pool has but two threads to spare.
         _running = Task.Factory.StartNew(WriteLoop, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
     }
 
+    /// <summary>Whether the last transaction met a full disk.</summary>
+    public bool IsFull => _isFull;
+
     /// <summary>Opens or makes the file.</summary>
-    public static Database OpenFile(string path)
+    /// <param name="waitsForRoom">On a full disk, writes do not fail. They run again, in their order, until there is room.</param>
+    public static Database OpenFile(string path, bool waitsForRoom = false)
     {
         Directory.CreateDirectory(Path.GetDirectoryName(Path.GetFullPath(path))!);
-        return new(path, durable: true);
+        return new(path, durable: true, waitsForRoom);
     }
 
     /// <summary>Starts empty and is never synced: what it holds ends with the process. Readers of SQLite's own memory mode would wait for the writer.</summary>
@@ -52,11 +59,10 @@ internal sealed class Database : IAsyncDisposable
 
     /// <summary>Runs <paramref name="write"/> in a transaction; completes when it is durable. It has its place in the order of commits when this returns.</summary>
     /// <param name="committed">Told right after the commit, one at a time and in the order of commits: it must be quick.</param>
+    /// <exception cref="DiskFullException">Nothing of it was written.</exception>
     public async Task<T> WriteAsync<T>(Func<SqliteConnection, T> write, Action<T>? committed, CancellationToken cancellationToken)
     {
         var pending = new Write<T>(write, committed);
-        if (TryRunHere(pending))
-            return await pending.Task;
         await _queue.Writer.WriteAsync(pending, cancellationToken);
         // From here on it happens; giving up the wait would only hide whether it did.
         return await pending.Task;
@@ -86,11 +92,9 @@ internal sealed class Database : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        lock (_writing)
-            _closed = true;
+        _closed.TrySetResult();
         _queue.Writer.TryComplete();
         await _running;
-        _checkpointer.Dispose();
         _writer.Dispose();
         foreach (var reader in _readers)
             reader.Dispose();
@@ -104,43 +108,64 @@ internal sealed class Database : IAsyncDisposable
         return connection;
     }
 
-    /// <summary>Two changes of thread take longer than a small transaction, and much longer on a busy machine.</summary>
-    private bool TryRunHere(Write write)
-    {
-        if (!_writing.TryEnter())
-            return false;
-        try
-        {
-            if (_closed || _queue.Reader.Count > 0)
-                return false; // others were here before
-            Run([write]);
-            return true;
-        }
-        finally
-        {
-            _writing.Exit();
-        }
-    }
+    /// <summary>The log's index grows in a file of its own, and SQLite has another code for that.</summary>
+    private static bool IsOfFullDisk(Exception fault) =>
+        fault is SqliteException { SqliteExtendedErrorCode: raw.SQLITE_FULL or (raw.SQLITE_IOERR | 19 << 8) };   // IOERR_SHMSIZE
+
+    private static long Soon() => Environment.TickCount64 + PauseMilliseconds;
 
     private void WriteLoop()
     {
         var group = new List<Write>();
-        while (_queue.Reader.WaitToReadAsync().AsTask().GetAwaiter().GetResult())
-            lock (_writing)
+        long? due = Soon();   // a killed process may have left a log
+        var more = _queue.Reader.WaitToReadAsync().AsTask();
+        while (true)
+            if (due - Environment.TickCount64 is { } left && (left <= 0 || !more.Wait((int)left)))
+                due = TryEmptyLog() ? null : Soon();
+            else if (more.GetAwaiter().GetResult())
             {
-                group.Clear();
                 while (group.Count < GroupLimit && _queue.Reader.TryRead(out var write))
                     group.Add(write);
                 Run(group);
+                group.Clear();
+                due ??= Soon();
+                more = _queue.Reader.WaitToReadAsync().AsTask();
             }
+            else
+                return;
+    }
+
+    /// <summary>The log holds the earlier versions of each page, and so what was deleted since.</summary>
+    /// <returns>False: a reader such as a backup still needs it, or the file cannot take it.</returns>
+    private bool TryEmptyLog()
+    {
+        try
+        {
+            return _writer.Query("PRAGMA wal_checkpoint(TRUNCATE)", row => row.GetBoolean(0)) is [false];
+        }
+        catch (SqliteException)
+        {
+            return false;
+        }
     }
 
     private void Run(List<Write> group)
     {
+        Exception? fault;
+        while ((_isFull = (fault = Commit(group)) is DiskFullException) && _waitsForRoom && !_closed.Task.Wait(PauseMilliseconds))
+            TryEmptyLog();   // that may free the room
+        foreach (var write in group)
+            if (fault is null)
+                write.Acknowledge();
+            else
+                write.Fail(fault);
+    }
+
+    /// <returns>Why nothing was written, or null.</returns>
+    private Exception? Commit(List<Write> group)
+    {
         try
         {
-            if (_checkpointer.IsLogTooLong)
-                _checkpointer.Restart(_writer);
             _writer.Execute("BEGIN IMMEDIATE");
             if (group is [var single])
                 _writer.Execute(single.TryRun(_writer) ? "COMMIT" : "ROLLBACK");
@@ -150,6 +175,7 @@ internal sealed class Database : IAsyncDisposable
                     RunOne(write);
                 _writer.Execute("COMMIT");
             }
+            return null;
         }
         catch (SqliteException fault)
         {
@@ -161,13 +187,8 @@ internal sealed class Database : IAsyncDisposable
             {
                 // It was rolled back already.
             }
-            foreach (var write in group)
-                write.Fail(fault);
-            return;
+            return IsOfFullDisk(fault) ? new DiskFullException(fault) : fault;
         }
-        foreach (var write in group)
-            write.Acknowledge();
-        _checkpointer.OnWritten();
     }
 
     private void RunOne(Write write)
@@ -197,10 +218,11 @@ internal sealed class Database : IAsyncDisposable
         {
             try
             {
-                _result = write(connection);
+                (_result, _fault) = (write(connection), null);
                 return true;
             }
-            catch (Exception fault)
+            // A full disk can end the whole transaction, so it fails the whole group.
+            catch (Exception fault) when (!IsOfFullDisk(fault))
             {
                 _fault = fault;
                 return false;

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Dapr.Sidecar.Errors;
 using Dapr.Sidecar.Hosting;
+using Dapr.Sidecar.Storage;
 
 namespace Dapr.Sidecar.Actors.Reminders;
 
@@ -87,7 +88,14 @@ internal sealed partial class ActorReminders(ReminderStore store, ActorTable tab
                 await LongDelay.WaitAsync(wait, time, stop);
             await TickAsync(reminder, stop);
             var next = reminder.After(time.GetUtcNow());
-            reminder = await store.TickedAsync(reminder, next, stop) ? next : null;
+            try
+            {
+                reminder = await store.TickedAsync(reminder, next, stop) ? next : null;
+            }
+            catch (DiskFullException)
+            {
+                reminder = next;   // a tick that is not noted only comes again after a restart
+            }
         }
     }
 

@@ -29,7 +29,14 @@ internal sealed partial class WorkflowStore : IAsyncDisposable
     public WorkflowStore(SidecarOptions options, IHostApplicationLifetime lifetime, ILogger<WorkflowStore> logger)
     {
         (_lifetime, _logger) = (lifetime, logger);
-        _database = Database.OpenFile(Path.Combine(options.StateDirectory, "workflows.db"));
+        _database = Database.OpenFile(Path.Combine(options.StateDirectory, "workflows.db"), waitsForRoom: true);
+    }
+
+    /// <summary>Refuses a new change while earlier ones wait for room. The engine cannot take back one that it has begun.</summary>
+    public void CheckRoom()
+    {
+        if (_database.IsFull)
+            throw new DiskFullException();
     }
 
     public ValueTask DisposeAsync() => _database.DisposeAsync();
@@ -38,7 +45,7 @@ internal sealed partial class WorkflowStore : IAsyncDisposable
 
     /// <summary>
     /// One transaction. It takes its place in the order of commits before this returns, so a caller that holds an instance's gate may let go before it is done.
-    /// A write that fails leaves memory ahead of the disk: the process ends, and the next one starts from the disk.
+    /// A write that fails leaves memory ahead of the disk: the process ends, and the next one starts from the disk. On a full disk it waits.
     /// </summary>
     public Task CommitAsync(Action<SqliteConnection> write)
     {
