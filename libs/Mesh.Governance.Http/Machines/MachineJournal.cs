@@ -107,8 +107,8 @@ internal sealed class MachineJournal
         {
             (_length, _isUnsaved) = (0, true);
             // The file may list a machine that is revoked now, and even a full disk lets it be deleted.
-            if (_isMarked && File.Exists(_path))
-                File.Delete(_path);
+            if (_isMarked)
+                DurableFile.Delete(_path);
             throw;
         }
     }

@@ -35,9 +35,9 @@ public static class ServedModels
     public static void Keep(string folder, string models, ExampleQuestions? examples = null)
     {
         if (examples is not { Count: > 0 })
-            File.Delete(ExamplesIn(folder));
+            DurableFile.Delete(ExamplesIn(folder));
         if (models == None)
-            File.Delete(PathIn(folder));
+            DurableFile.Delete(PathIn(folder));
         else
             DurableFile.Write(PathIn(folder), Encoding.UTF8.GetBytes(GivenPath.Here.ResolveAll(models)));
         if (examples is { Count: > 0 })

@@ -50,11 +50,13 @@ public sealed class SigningKey : IDisposable
     /// <exception cref="IOException">There is such a file already, or it cannot be written.</exception>
     public void Save(string path)
     {
-        Directory.CreateDirectory(Path.GetDirectoryName(Path.GetFullPath(path))!);
+        var folder = Path.GetDirectoryName(Path.GetFullPath(path))!;
+        DurableFile.MakeFolder(folder);
         using var stream = OwnerOnly.CreateFile(path);
         byte[] typed = [(byte)KeyKind.Note, .. _key.Export(KeyBlobFormat.RawPrivateKey)];
         stream.Write(Encoding.UTF8.GetBytes($"{Prefix}{Name}+{Verifier.Hash}+{Convert.ToBase64String(typed)}\n"));
         stream.Flush(flushToDisk: true);
+        DurableFile.FlushFolder(folder);
     }
 
     /// <summary>64 bytes.</summary>

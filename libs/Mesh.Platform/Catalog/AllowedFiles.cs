@@ -13,13 +13,9 @@ public sealed class AllowedFiles(string data)
     private readonly string _folder = Path.Combine(data, "allowed-files");
 
     public void Allow(ExpertSpec spec) => DurableFile.Write(
-        Path.Combine(Directory.CreateDirectory(_folder).FullName, NameOf(spec.Id)), Encoding.UTF8.GetBytes(string.Join('\0', FileStamp.FilesOf(spec))));
+        Path.Combine(_folder, NameOf(spec.Id)), Encoding.UTF8.GetBytes(string.Join('\0', FileStamp.FilesOf(spec))));
 
-    public void Forget(ExpertId id)
-    {
-        if (Directory.Exists(_folder))
-            File.Delete(Path.Combine(_folder, NameOf(id)));
-    }
+    public void Forget(ExpertId id) => DurableFile.Delete(Path.Combine(_folder, NameOf(id)));
 
     /// <param name="path">As it was named. Like a file of <c>Mesh:Models</c>, it may be a link.</param>
     public bool Has(string path) => Directory.Exists(_folder) && Directory.EnumerateFiles(_folder, "*.paths").Any(list => Read(list).Contains(path));

@@ -13,7 +13,7 @@ public static partial class DurableFile
     public static void Write(string path, ReadOnlySpan<byte> content)
     {
         var folder = Path.GetDirectoryName(Path.GetFullPath(path))!;
-        Directory.CreateDirectory(folder);
+        MakeFolder(folder);
         File.Delete(path + Unfinished);   // of a crash; whose mode it has is not known
         using (var stream = OwnerOnly.CreateFile(path + Unfinished))
         {
@@ -22,6 +22,15 @@ public static partial class DurableFile
         }
         File.Move(path + Unfinished, path, overwrite: true);
         FlushFolder(folder);
+    }
+
+    /// <summary>Removes the file, if there is one. A power cut does not bring it back.</summary>
+    public static void Delete(string path)
+    {
+        if (!File.Exists(path))
+            return;
+        File.Delete(path);
+        FlushFolder(Path.GetDirectoryName(Path.GetFullPath(path))!);
     }
 
     /// <summary>Makes the names in a folder durable: a renamed file is there after a power cut only then.</summary>
@@ -34,6 +43,16 @@ public static partial class DurableFile
         if (handle.IsInvalid)
             throw new IOException($"{folder}: cannot be opened ({Marshal.GetLastPInvokeErrorMessage()}).");
         RandomAccess.FlushToDisk(handle);
+    }
+
+    /// <summary>A new folder's own name must be on disk too, or its files are lost with it.</summary>
+    public static void MakeFolder(string folder)
+    {
+        if (Directory.Exists(folder) || Path.GetDirectoryName(folder) is not { } parent)
+            return;
+        MakeFolder(parent);
+        Directory.CreateDirectory(folder);
+        FlushFolder(parent);
     }
 
     /// <summary>The framework opens no folders.</summary>

@@ -169,7 +169,7 @@ public sealed class ApiKeyFile(string path)
 
     private FileStream Lock()
     {
-        Directory.CreateDirectory(Path.GetDirectoryName(RealPath)!);
+        DurableFile.MakeFolder(Path.GetDirectoryName(RealPath)!);
         return new(RealPath + ".lock", FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None, 1, FileOptions.DeleteOnClose);
     }
 
@@ -179,13 +179,6 @@ public sealed class ApiKeyFile(string path)
         // A larger file could not be read again, and then no key would work.
         if (bytes.Length > TextFile.MostBytes)
             throw new IOException($"{FilePath} would be larger than {TextFile.MostBytes >> 20} MiB. Revoke some keys first.");
-        var next = real + ".new";
-        File.Delete(next);
-        using (var stream = OwnerOnly.CreateFile(next))
-        {
-            stream.Write(bytes);
-            stream.Flush(flushToDisk: true);
-        }
-        File.Move(next, real, overwrite: true);
+        DurableFile.Write(real, bytes);
     }
 }

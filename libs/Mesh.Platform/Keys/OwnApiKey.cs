@@ -1,3 +1,4 @@
+using System.Text;
 using Mesh.Platform.Files;
 
 namespace Mesh.Platform.Keys;
@@ -33,7 +34,7 @@ public sealed class OwnApiKey(string name, string file, string? keysFile, ApiKey
             if (Path.Exists(file) && ApiKeyFile.HashOf(Read()) is var hash && keys.List().Any(k => k.Hash == hash))
                 return Read();
             keys.Revoke(name);
-            Write(keys.Add(name, role));
+            DurableFile.Write(file, Encoding.UTF8.GetBytes(keys.Add(name, role) + Environment.NewLine));
             made = true;
             return Read();
         }
@@ -43,13 +44,5 @@ public sealed class OwnApiKey(string name, string file, string? keysFile, ApiKey
     {
         var key = TextFile.Read(file).Trim();
         return key.Length is > 0 and <= MostCharacters && key.All(c => char.IsBetween(c, '!', '~')) ? key : throw new InvalidDataException($"{file} holds no API key: one line is expected.");
-    }
-
-    private void Write(string key)
-    {
-        Directory.CreateDirectory(Path.GetDirectoryName(file)!);
-        File.Delete(file);
-        using var writer = new StreamWriter(OwnerOnly.CreateFile(file));
-        writer.WriteLine(key);
     }
 }

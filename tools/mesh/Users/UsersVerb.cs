@@ -85,6 +85,7 @@ internal static class UsersVerb
                 output.Flush(flushToDisk: true);
             }
             File.Move(unfinished, path);
+            DurableFile.FlushFolder(Path.GetDirectoryName(Path.GetFullPath(path))!);
         }
         catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
         {
