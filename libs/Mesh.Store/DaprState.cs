@@ -13,7 +13,7 @@ public sealed class DaprState(DaprClient dapr, string store, TimeSpan timeout, T
     private static readonly StateOptions FirstWrite = new() { Concurrency = ConcurrencyMode.FirstWrite, Consistency = ConsistencyMode.Strong };
 
     private readonly SidecarDeadline _deadline = new(timeout, time, fault => isPrivate
-        ? new StateStoreException($"The state store '{store}' is unavailable.")
+        ? new StateStoreException($"The state store '{store}' is unavailable{(IsFull(fault) ? ", because its disk is full" : "")}.")
         : new StateStoreException($"The state store '{store}' is unavailable: {fault.GetBaseException().Message}", fault));
 
     public Task<(T? Value, string Tag)> ReadAsync<T>(string key, CancellationToken cancellationToken) where T : class =>
@@ -40,6 +40,8 @@ public sealed class DaprState(DaprClient dapr, string store, TimeSpan timeout, T
 
     public Task DeleteAsync(string key, CancellationToken cancellationToken) =>
         _deadline.RunAsync(token => dapr.DeleteStateAsync(store, key, Strong, null, token), cancellationToken);
+
+    private static bool IsFull(Exception fault) => fault.GetBaseException().Message.Contains("disk is full", StringComparison.Ordinal);
 
     private static Dictionary<string, string> Expiry(TimeSpan life) =>
         new() { ["ttlInSeconds"] = ((long)life.TotalSeconds).ToString(CultureInfo.InvariantCulture) };

@@ -149,10 +149,9 @@ public class SqliteDatabase : Database
     {
         if (!File.Exists(_path))
         {
+            DurableFile.MakeFolder(Path.GetDirectoryName(Path.GetFullPath(_path))!);
             // SQLite gives its other files the permissions of this one.
-            var folder = Directory.CreateDirectory(Path.GetDirectoryName(_path)!);
             BestEffort.Try(() => OwnerOnly.CreateFile(_path))?.Dispose();
-            DurableFile.FlushFolder(folder.Parent!.FullName);
         }
         var writer = Connect(_path);
         try

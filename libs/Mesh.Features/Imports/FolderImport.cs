@@ -66,9 +66,8 @@ public sealed partial class FolderImport(string data, bool isShared, TimeProvide
                 source.Import(sql);
         });
         // The first goes last, so what a crash leaves has the same mark.
-        foreach (var file in source.Files.Reverse().Prepend($"{source.Files[0]}-shm").Where(File.Exists))
-            File.Delete(file);
-        DurableFile.FlushFolder(Path.GetDirectoryName(source.Files[0])!);
+        foreach (var file in source.Files.Reverse().Prepend($"{source.Files[0]}-shm"))
+            DurableFile.Delete(file);
         LogMoved(name);
     }
 

@@ -9,7 +9,7 @@ using Mesh.Platform.Paths;
 namespace Mesh.Hosting.Backups;
 
 /// <summary>Writes one backup of a data folder, whether or not its mesh runs.</summary>
-public sealed class Backup(string data, RouterDatabases router, Func<string, string?> variable, Action<string> warn, TimeProvider time)
+public sealed class Backup(string data, RouterDatabase router, Func<string, string?> variable, Action<string> warn, TimeProvider time)
 {
     /// <summary>Settings that name a file, and its place in the restored folder.</summary>
     private static readonly (string Setting, string Name)[] NamedFiles =
@@ -61,15 +61,24 @@ public sealed class Backup(string data, RouterDatabases router, Func<string, str
         }
     }
 
-    /// <summary>A router may be writing it, so a plain copy could be torn.</summary>
-    private void CopyTables(string name, WorkFolder work)
+    /// <summary>A router may be writing them, so a plain copy could be torn.</summary>
+    private void CopyDatabases(WorkFolder work, bool isShared)
     {
-        _files.Remove($"{name}-journal");
-        if (!_files.Remove(name, out var file))
-            return;
-        var copy = work.PathOf($"router-{Path.GetFileName(name)}");
-        StateFile.Copy(file, copy);
-        _files[name] = copy;
+        foreach (var name in _files.Keys.Where(name => name.StartsWith("nodes/", StringComparison.Ordinal) && name.Contains(".db-")).ToList())
+            _files.Remove(name);
+        // No router has moved these into its database yet.
+        foreach (var name in new[] { "nodes/users.db", "nodes/chats.db", "nodes/usage.db", StateFile.FormerCalls }.Where(_files.ContainsKey))
+            StateFile.Copy(_files[name], _files[name] = work.PathOf(Path.GetFileName(name)));
+        StateFile.ForgetApprovals(work.PathOf(Path.GetFileName(StateFile.FormerCalls)));
+
+        var copy = work.PathOf(Path.GetFileName(router.File));
+        if (_files.TryGetValue(router.File, out var file))
+            router.CopyFile(file, copy);
+        else if (isShared && variable("Mesh__Database") is { Length: > 0 } server)
+            router.CopyServer(server, copy);
+        else if (isShared)
+            warn("The backup lacks chats, memories and all else in the mesh's PostgreSQL database. To include them, give this command Mesh__Database.");
+        _files[router.File] = copy;
     }
 
     private void Pack(ZipArchive zip, WorkFolder work, CancellationToken cancellationToken)
@@ -83,26 +92,7 @@ public sealed class Backup(string data, RouterDatabases router, Func<string, str
         var settings = TakeSettings(given);
         var models = given.Remove(LastStart.Models, out var named) ? StartModels.Read(named, _files, warn) : [];
 
-        CopyTables(router.Users, work);
-        CopyTables(router.Chats, work);
-        try
-        {
-            CopyTables(router.Usage, work);
-        }
-        catch (IOException fault)
-        {
-            warn($"The backup lacks the keys' usage. {fault.Message}");
-        }
-        try
-        {
-            CopyTables(router.Calls, work);
-            if (_files.TryGetValue(router.Calls, out var calls))
-                StateFile.ForgetApprovals(calls, router);
-        }
-        catch (IOException fault)
-        {
-            warn($"The backup lacks the list of requests that have just run a tool. {fault.Message}");
-        }
+        CopyDatabases(work, given.ContainsKey("Mesh:Database"));
 
         // Files come before the store. Then no witness has signed more than the copied ledger holds.
         foreach (var (name, path) in _files)

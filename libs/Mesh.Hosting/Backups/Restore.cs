@@ -12,7 +12,7 @@ namespace Mesh.Hosting.Backups;
 
 /// <summary>Makes a data folder the new home of a backup's mesh.</summary>
 /// <param name="folders">Where models are looked for.</param>
-public sealed class Restore(string data, string[] folders, RouterDatabases router, Func<string, string?> variable, TimeProvider time)
+public sealed class Restore(string data, string[] folders, Func<string, string?> variable, TimeProvider time)
 {
     /// <exception cref="ToolException">The folder is in use.</exception>
     public void Check()
@@ -38,7 +38,7 @@ public sealed class Restore(string data, string[] folders, RouterDatabases route
         var prepared = work.PathOf("mesh");
         var manifest = BackupArchive.Extract(zip, prepared, cancellationToken);
         // A backup of release 1.1.0 has the calls that were waiting.
-        StateFile.ForgetApprovals(Path.Combine(prepared, router.Calls), router);
+        StateFile.ForgetApprovals(Path.Combine(prepared, StateFile.FormerCalls));
 
         var (number, now) = (Path.Combine(prepared, "governance", HomeNumber.FileName), time.GetUtcNow());
         HomeNumber.Read(number).Next(now > manifest.Created ? now : manifest.Created).Write(number);

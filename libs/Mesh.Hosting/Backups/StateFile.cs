@@ -9,6 +9,9 @@ internal static class StateFile
 {
     public const string Folder = "dapr", State = "state.db";
 
+    /// <summary>The router's file of tool calls before format 48.</summary>
+    public const string FormerCalls = "nodes/calls.db";
+
     private const string ExpertsKey = "router||experts", LedgerKey = "governance||ledger/head";
 
     /// <summary>The ledger comes last: a workflow that is behind it repeats its steps, but one that is ahead would skip them.</summary>
@@ -21,8 +24,8 @@ internal static class StateFile
         return true;
     }));
 
-    /// <summary>For a copy of the router's file of tool calls. One that cannot be changed is deleted, so no call waits in either case.</summary>
-    public static void ForgetApprovals(string path, RouterDatabases router)
+    /// <summary>For a copy of <see cref="FormerCalls"/>. One that cannot be changed is deleted, so no call waits in either case.</summary>
+    public static void ForgetApprovals(string path)
     {
         if (!File.Exists(path))
             return;
@@ -30,7 +33,7 @@ internal static class StateFile
         {
             Use(path, connection =>
             {
-                using var command = new SqliteCommand($"{router.ForgetApprovals}; VACUUM", connection);
+                using var command = new SqliteCommand("DELETE FROM tool_calls WHERE digest <> ''; VACUUM", connection);
                 return command.ExecuteNonQuery();
             });
         }

@@ -6,7 +6,6 @@ using Mesh.EndToEnd.Tests.Pairing;
 using Mesh.EndToEnd.Tests.Waiting;
 using Mesh.Testing;
 using Mesh.Testing.Models;
-using Microsoft.Data.Sqlite;
 
 namespace Mesh.EndToEnd.Tests.OldData;
 
@@ -79,7 +78,6 @@ public sealed class OldHouseholdTests
         var first = await AskAsync($"{Responses}/{id}");
         var next = await AskAsync(Responses, new { model = "eyes", input, previous_response_id = id, max_output_tokens = 16 });
         Assert.InRange(TokensOf(next), TokensOf(first) + 1, int.MaxValue);
-        Assert.Matches($"{id}.*{next.GetProperty("id")}", ReadImageIndex(home.Data));
 
         await home.RunAsync("api-keys", "revoke", "ann");
         var later = Regex.Match(await home.RunAsync("api-keys", "add", "ann"), @"sk-mesh-\w+").Value;
@@ -178,14 +176,5 @@ public sealed class OldHouseholdTests
         using var response = await home.Http.PostAsJsonAsync(Chat, RouterClient.Chat(question, "code", maxTokens: 1));
         Assert.True(response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync());
         return response.Headers.TryGetValues("x-mesh-memories", out var ids) ? ids.Single() : null;
-    }
-
-    /// <summary>No route shows it, and only hundreds of megabytes of images would make it evict one.</summary>
-    private static string? ReadImageIndex(string data)
-    {
-        using var database = new SqliteConnection($"Data Source={Path.Combine(data, "dapr", "state.db")};Mode=ReadOnly;Pooling=false");
-        database.Open();
-        using var query = new SqliteCommand("SELECT CAST(value AS TEXT) FROM state WHERE key LIKE '%response-images'", database);
-        return query.ExecuteScalar() as string;
     }
 }

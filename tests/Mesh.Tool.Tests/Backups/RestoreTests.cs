@@ -13,7 +13,7 @@ using Mesh.Tool.Backups;
 using Mesh.Tool.Tests.Governance;
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.Configuration;
-using CallSchema = global::Mesh.Store.CallSchema;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Mesh.Tool.Tests.Backups;
 
@@ -61,6 +61,13 @@ public sealed class RestoreTests(RestoreTests.Saved saved) : IClassFixture<Resto
         chats.Open();
         using var read = new SqliteCommand("SELECT title FROM chats", chats);
         Assert.Equal("Pancakes", read.ExecuteScalar());
+    }
+
+    [Fact]
+    public async Task The_database_of_a_running_router_comes_back_as_one_file()
+    {
+        await RestoreAsync(Secret);
+        Assert.Contains("In the yard", File.ReadAllText(Assert.Single(Directory.GetFiles(Path.Combine(Data, "nodes"), "mesh.db*"))));
     }
 
     [Fact]
@@ -260,11 +267,13 @@ public sealed class RestoreTests(RestoreTests.Saved saved) : IClassFixture<Resto
             rename.ExecuteNonQuery();
             using var calls = new SqliteConnection($"Data Source={Path.Combine(Data, Calls)};Pooling=false");
             calls.Open();
-            using var wait = new SqliteCommand($"""
-                {CallSchema.Tables}; INSERT INTO tool_calls VALUES
+            using var wait = new SqliteCommand("""
+                CREATE TABLE tool_calls (owner, id, digest, began, failed, output, expires); INSERT INTO tool_calls VALUES
                 ('ann', 'waiting', 'a', NULL, FALSE, NULL, 1), ('ann', 'done', 'b', 1, FALSE, 'Paid', 1), ('ann', 'request', '', NULL, FALSE, NULL, 1)
                 """, calls);
             wait.ExecuteNonQuery();
+            using var router = new Store.SqliteDatabase(Path.Combine(Data, Store.SqliteDatabase.FileName), null, NullLogger<Store.SqliteDatabase>.Instance);
+            await router.WriteAsync(sql => sql.Run($"INSERT INTO memories VALUES ('m', 'ann', 'In the yard')"), default);
             var ran = await new CommandLine("", Data).RunAsync([Secret, Secret], ["backup", Backup]);
             Assert.True(ran.Code == ExitCode.Ok, ran.Error);
             Assert.DoesNotContain("harbour", ran.Error + ran.Output);

@@ -39,7 +39,7 @@ public abstract class AnswerStoreContract(PostgresServer? server) : DatabaseTest
         var store = await StoreAsync();
         Assert.Equal<IEnumerable<AnswerEnd?>>([null, null], await store.WriteAsync([Batch("a", 0, 1), Batch("b", 0, 1, owner: "ben:1")], default));
         await store.AskToCancelAsync("a", default);
-        Assert.Equal(["b"], await store.DeleteAllAsync(["ben:1"], default));
+        await store.DeleteAsync(["ben:1"], ["a", "b"], default);
         Assert.Equal<IEnumerable<AnswerEnd?>>([AnswerEnd.Cancelled, AnswerEnd.Cancelled], await store.WriteAsync([Batch("a", 1, 2), Batch("b", 1, 2, owner: "ben:1")], default));
         Assert.Equal(["ann:1"], await (await OpenAsync()).OwnersAsync("answers"));
     }

@@ -1,9 +1,10 @@
 using System.Text.Json.Nodes;
 using Mesh.Accounts.Keys;
+using Mesh.Accounts.Users;
 using Mesh.Contracts.Experts;
 using Mesh.Features.Detached;
+using Mesh.Features.Requests.Running;
 using Mesh.Platform.Keys;
-using Mesh.Store;
 using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -148,10 +149,11 @@ public sealed class DetachedResponseTests : IDisposable
             await router.Client.PostAsync($"{path}/cancel", null).CodeAsync(404);
             await router.Client.DeleteAsync(path).CodeAsync(404);
         }
-        var data = router.Services.GetServices<IUserData>().Single(one => one.Name == "answers");
+        var data = router.Services.GetRequiredService<UserData>();
         string[] ids = [Assert.Single(await data.ListOwnersAsync(default))];
-        Assert.Equal(3, (await data.ExportAsync(ids, default).ToListAsync()).DistinctBy(part => part.GetProperty("id").GetString()).Count());
-        Assert.Equal(3, await data.DeleteAsync(ids, default));
+        Assert.Equal(3, (await data.ExportAsync("answers", ids, default).ToListAsync()).DistinctBy(part => part.GetProperty("id").GetString()).Count());
+        await router.Services.GetRequiredService<UserRequests>().EndAsync(ids, default);
+        Assert.Equal(3, (await data.DeleteAsync(ids, default))["answers"]);
         await Signals.UntilAsync(async () => (await router.Client.RunningAsync()).Requests.Count == 0, "nothing runs");
         Assert.Empty(await data.ListOwnersAsync(default));
     }

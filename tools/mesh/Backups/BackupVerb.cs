@@ -9,8 +9,7 @@ namespace Mesh.Tool.Backups;
 /// <summary><c>mesh backup</c>.</summary>
 internal static class BackupVerb
 {
-    public static RouterDatabases Databases =>
-        new(RouterFiles.Users, RouterFiles.Chats, RouterFiles.Usage, RouterFiles.Calls, CallSchema.ForgetApprovals);
+    private static readonly RouterDatabase Database = new(SqliteDatabase.FileName, DatabaseBackup.OfFile, DatabaseBackup.OfServer);
 
     public static Command Create(Terminal terminal)
     {
@@ -26,7 +25,7 @@ internal static class BackupVerb
             if (!Directory.Exists(Path.GetDirectoryName(path)))
                 throw ToolException.Usage($"The folder {Path.GetDirectoryName(path)} does not exist.");
             var folder = MeshOptions.RunningDataOf(terminal.Variable, arguments.GetValue(data));
-            var backup = new Backup(folder, Databases, terminal.Variable, terminal.SayPlain, terminal.Clock);
+            var backup = new Backup(folder, Database, terminal.Variable, terminal.SayPlain, terminal.Clock);
             backup.Check();
             backup.Write(path, await Passphrase.ReadAsync(terminal, isNew: true, cancellationToken), cancellationToken);
             terminal.Print($"Saved the mesh of {folder} in {path} ({Sizes.Of(new FileInfo(path).Length)}). It has no base weights.");

@@ -25,7 +25,7 @@ internal static class RestoreVerb
             var usual = FolderOf(terminal.Variable("Mesh__Data")) ?? Installation.DataOf(Installation.Root);
             var folder = FolderOf(arguments.GetValue(data)) ?? usual;
             string[] folders = [.. searched.Select(Path.GetFullPath), Path.Combine(folder, "models"), Path.GetDirectoryName(path)!];
-            var restore = new Restore(folder, folders, BackupVerb.Databases, terminal.Variable, terminal.Clock);
+            var restore = new Restore(folder, folders, terminal.Variable, terminal.Clock);
             restore.Check();
 
             await using var input = File.OpenRead(path);

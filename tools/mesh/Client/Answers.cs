@@ -140,7 +140,7 @@ internal sealed record ModelAnswer(
 internal sealed record ProjectorAnswer(string? Type = null);
 
 /// <param name="TokenizerFingerprint">Of the pool of <c>mesh</c>.</param>
-internal sealed record RouterStatusAnswer(string? TokenizerFingerprint = null, RouterGovernanceAnswer? Governance = null);
+internal sealed record RouterStatusAnswer(string? TokenizerFingerprint = null, RouterGovernanceAnswer? Governance = null, string? StorageFault = null);
 
 internal sealed record RouterGovernanceAnswer(string? Lease = null, bool Halted = false, bool Enabled = true);
 

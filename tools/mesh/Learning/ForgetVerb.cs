@@ -29,7 +29,7 @@ internal static class ForgetVerb
             }
             var (forgotten, json) = await client.ForgetAsync(choice, cancellationToken);
             terminal.Print(mesh.IsJson(arguments) ? json
-                : $"Forgotten: {LearningView.Count(forgotten.Lessons, "rating")}, and {LearningView.Count(forgotten.Lines, "line")} of this router's feedback.jsonl.");
+                : $"Forgotten: {LearningView.Count(forgotten.Lessons, "rating")}, and {LearningView.Count(forgotten.Lines, "line")} of the stored feedback.");
             return ExitCode.Ok;
         });
         return command;

@@ -12,7 +12,7 @@ internal static class WhyVerb
     public static Command Create(Terminal terminal)
     {
         var id = new Argument<string?>("id") { Description = "A number from `mesh requests`, or an answer's id.", Arity = ArgumentArity.ZeroOrOne };
-        var since = Since("The period to explain, such as 2h or 7d. Default: 24h.");
+        var since = Since("The period to explain, such as 2h or 7d. Default: 24h, or the last 1,000 requests.");
         var command = new Verb("why", "Say why requests were slow, and what would help.", "mesh why --since 2h") { id, since };
         var mesh = new MeshOptions(command, terminal);
         command.Does(terminal, async (arguments, cancellationToken) =>

@@ -95,6 +95,7 @@ export async function refresh() {
     const available = status.experts_ready + status.experts_unloaded;
     say(status.experts_known === 1 && available === 1 ? "1 model" : `${available} of ${count(status.experts_known, "model")}${loaded}`,
       `${replicas}K = ${status.ensemble.k}, ${status.ensemble.gate} gate, ${status.ensemble.mix} mix`, status.status);
+    if (status.storage_fault) say(status.storage_fault, "", "away");
   } catch (error) {
     say(error.message, "", "away");
     return;

@@ -169,9 +169,9 @@ public sealed class AuditTests
         await mesh.AskAsync(1);
         var (evidence, data) = (await mesh.EvidenceAsync(), mesh.Services.GetServices<IUserData>().Single(one => one.Name == "audits"));
         Assert.Equal([UserIds.Local], await data.ListOwnersAsync(default));
-        Assert.Empty(await data.ExportAsync(["bob:1"], default).ToListAsync());
+        Assert.Empty(await data.ExportAsync(["bob:1"], default)!.ToListAsync());
         Assert.Equal(0, await data.DeleteAsync(["bob:1"], default));
-        Assert.Equal("code", Assert.Single(await data.ExportAsync([UserIds.Local], default).ToListAsync()).GetProperty("expert").GetString());
+        Assert.Equal("code", Assert.Single(await data.ExportAsync([UserIds.Local], default)!.ToListAsync()).GetProperty("expert").GetString());
 
         Assert.Equal(1, await data.DeleteAsync([UserIds.Local], default));
 

@@ -40,7 +40,7 @@ public sealed class LearnVerbTests : IDisposable
         Assert.Matches($"│ {byGate} +│ {liked} +│ 1 +│", status);
         Assert.Equal(13, JsonSerializer.Deserialize((await tool.RunAsync("learn", "status", "--json")).Output, LearningJson.Default.LearningStatus)!.Lessons);
 
-        Assert.Equal(File.ReadAllLines(router.FeedbackFile), (await tool.RunAsync("learn", "export", "--texts")).Output.ReplaceLineEndings("\n").Split('\n')[..^1]);
+        Assert.Equal(await router.StoredLinesAsync(), (await tool.RunAsync("learn", "export", "--texts")).Output.ReplaceLineEndings("\n").Split('\n')[..^1]);
 
         var judged = await tool.RunAsync("learn", "evaluate", "--without-since", "2020-01-01T02:00+02:00");
         Assert.Matches("│ the mesh as it answered +│ 0 % +│ 0 to 79 % +│ 1 +│ 1.00 +│", judged.Output);

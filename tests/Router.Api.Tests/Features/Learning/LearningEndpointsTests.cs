@@ -1,6 +1,7 @@
 using System.Net.Http.Json;
 using Mesh.Learning.Evaluation;
 using Mesh.Platform.Keys;
+using Mesh.Testing;
 
 namespace Router.Api.Tests.Features.Learning;
 
@@ -20,7 +21,7 @@ public sealed class LearningEndpointsTests
         await router.PreferAsync("beta", rounds: 2);
         Assert.NotEqual(before, await router.SelectAsync());
         Assert.Equal(Enumerable.Repeat("bob", 8), (await router.ExportAsync()).Select(l => l.Person));
-        Assert.Equal(File.ReadAllLines(router.FeedbackFile)[4..], (await router.Client.GetStringAsync("/mesh/feedback")).Split('\n')[..^1]);
+        Assert.Equal((await router.StoredLinesAsync())[4..], (await router.Client.GetStringAsync("/mesh/feedback")).Split('\n')[..^1]);
         Assert.True(await router.StatusAsync() is { Lessons: 12, People: 2, Yours: 8 });
         foreach (var query in (string[])["?person=ann", "?all=true"])
         {
@@ -32,7 +33,7 @@ public sealed class LearningEndpointsTests
 
         Assert.Equal(new(8, 8), await router.ForgetAsync());
         Assert.Equal(before, await router.SelectAsync());
-        Assert.All(File.ReadAllLines(router.FeedbackFile), line => Assert.Contains("\"ann\"", line));
+        Assert.All(await router.StoredLinesAsync(), line => Assert.Contains("\"ann\"", line));
 
         Use(keys.Key);
         await router.RateAsync((await router.AskAsync()).Id, "up");
@@ -49,13 +50,14 @@ public sealed class LearningEndpointsTests
     [Fact]
     public async Task A_file_of_format_1_with_a_line_that_a_crash_cut_off_goes_on_and_can_be_forgotten_from()
     {
-        await using var router = await LearningRouter.StartAsync();
+        using var data = new TemporaryFolder();
         const string Old = """{"at":"2026-03-01T10:00:00+00:00","vote":"up","completion_id":"c1","model":null,"prompt":"Köln","answer":null,"comment":null,"key":"ann"}""";
-        await File.WriteAllTextAsync(router.FeedbackFile, Old + "\n" + Old[..40]);
+        data.Write("feedback.jsonl", Old + "\n" + Old[..40]);
+        await using var router = await LearningRouter.StartAsync(settings: $"--Mesh:Data={data.Path}");
         await router.RateAsync("c2", "down");
         await router.RateAsync("c3", "down");
-        Assert.Equal(new(0, 2), await router.ForgetAsync("?completion_id=c3"));
-        var lines = await File.ReadAllLinesAsync(router.FeedbackFile);
+        Assert.Equal(new(0, 1), await router.ForgetAsync("?completion_id=c3"));
+        var lines = await router.StoredLinesAsync();
         Assert.Equal((2, Old), (lines.Length, lines[0]));
         Assert.Contains("\"c2\"", lines[1]);
     }

@@ -5,6 +5,7 @@ using Mesh.Store;
 using Mesh.Testing;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
+using Router.Api.Tests.State;
 
 namespace Router.Api.Tests.Features.Learning;
 
@@ -15,6 +16,8 @@ internal sealed class LearningRouter(RouterHost host, TemporaryFolder data) : IA
 
     public RouterHost Host => host;
     public HttpClient Client => host.Client;
+
+    public string Data => data.Path;
     public static Task<LearningRouter> StartAsync(Database? store = null, Action<WebApplicationBuilder>? configure = null, params string[] settings)
     {
         var experts = new ScriptedWorkers();
@@ -66,6 +69,8 @@ internal sealed class LearningRouter(RouterHost host, TemporaryFolder data) : IA
             foreach (var expert in (string[])["alpha", "beta", "gamma", "delta"])
                 Assert.Equal("yes", await RateAsync((await AskAsync($"What is {round} + 25?", expert)).Id, expert == liked ? "up" : "down"));
     }
+
+    public async Task<string[]> StoredLinesAsync() => [.. await host.Database.TextsAsync("SELECT line FROM ratings ORDER BY number")];
 
     public async Task<LearningStatus> StatusAsync() => (await Client.GetFromJsonAsync("/mesh/learning", LearningJson.Default.LearningStatus))!;
 

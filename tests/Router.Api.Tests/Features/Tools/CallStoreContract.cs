@@ -68,8 +68,8 @@ public abstract class CallStoreContract(PostgresServer? server) : DatabaseTest(s
     public async Task A_call_that_waits_in_format_39_can_be_approved_only_for_a_server_of_that_time()
     {
         var (store, digest) = (await StoreAsync(), ValueHash.Of("files__write\n{}"));
-        await (await OpenAsync()).RunAsync(sql => sql.Query(
-            $"INSERT INTO tool_calls VALUES ({Ann.Id}, {Call.Id}, {digest}, NULL, FALSE, NULL, {long.MaxValue})", _ => 0), default);
+        await (await OpenAsync()).WriteAsync(sql => sql.Run(
+            $"INSERT INTO tool_calls VALUES ({Ann.Id}, {Call.Id}, {digest}, NULL, FALSE, NULL, {long.MaxValue})"), default);
 
         await Assert.ThrowsAsync<ApiException>(() => store.ClaimAsync(Ann, Call, [Server], default));
         Assert.Null(await store.ClaimAsync(Ann, Call, [Server, null], default));

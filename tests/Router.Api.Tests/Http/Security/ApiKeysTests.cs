@@ -87,8 +87,8 @@ public sealed class ApiKeysTests : IDisposable
     public async Task A_new_key_neither_reads_nor_deletes_the_ratings_of_an_old_one_with_its_name()
     {
         Mount("old");
-        await using var router = await LearningRouter.StartAsync(settings: $"--Mesh:ApiKeysFile={KeysFile}");
-        File.WriteAllText(router.FeedbackFile, """{"at":"2026-01-01T00:00:00Z","completion_id":"of-format-20","key":"ann"}""" + "\n");
+        _data.Write("feedback.jsonl", """{"at":"2026-01-01T00:00:00Z","completion_id":"of-format-20","key":"ann"}""" + "\n");
+        await using var router = await LearningRouter.StartAsync(settings: [$"--Mesh:ApiKeysFile={KeysFile}", $"--Mesh:Data={_data.Path}"]);
         var client = router.Host.As("old");
         await router.RateAsync((await router.AskAsync()).Id, "up");
 

@@ -21,6 +21,8 @@ internal static class StatusVerb
                 terminal.Out.Write(StatusView.Of(
                     client.Read(raw, AnswerJson.Default.StatusAnswer), client.Read(open, AnswerJson.Default.ProposalsAnswer).Proposals,
                     await RouterPools.ListOrNoneAsync(client, cancellationToken), terminal.Clock.GetUtcNow()));
+            if ((await RouterAsync(client, cancellationToken))?.StorageFault is { } fault)
+                terminal.SayPlain(fault);
             return ExitCode.Ok;
         });
         return command;
@@ -35,17 +37,17 @@ internal static class StatusVerb
         }
         catch (ToolException away) when (away.Reason == "governance_unavailable")
         {
-            if (await RouterAsync(client, cancellationToken) is not { } router)
+            if (await RouterAsync(client, cancellationToken) is not { Governance: { } router })
                 throw;
             throw new ToolException(away.Code, $"{away.Message} The router is {(router.Halted ? "halted" : "not halted")}.") { Reason = away.Reason };
         }
     }
 
-    private static async Task<RouterGovernanceAnswer?> RouterAsync(GovernanceClient client, CancellationToken cancellationToken)
+    private static async Task<RouterStatusAnswer?> RouterAsync(GovernanceClient client, CancellationToken cancellationToken)
     {
         try
         {
-            return (await client.GetAsync("mesh/status", AnswerJson.Default.RouterStatusAnswer, cancellationToken)).Governance;
+            return await client.GetAsync("mesh/status", AnswerJson.Default.RouterStatusAnswer, cancellationToken);
         }
         catch (ToolException)
         {

@@ -5,11 +5,11 @@ using Mesh.Governance.Http.Pooling;
 using Mesh.Learning;
 using Mesh.Learning.Pooling;
 using Mesh.Learning.Regression;
-using Mesh.Store;
 using Mesh.Testing;
 using Mesh.Testing.Learning;
 using Microsoft.Extensions.DependencyInjection;
 using Router.Api.Tests.Features.Governance;
+using Router.Api.Tests.State;
 
 namespace Router.Api.Tests.Features.Learning.Sharing;
 
@@ -33,7 +33,7 @@ public sealed class SharingTests
         Assert.NotEqual(never, await WithAsync(3, new() { Pool = all }));
         Assert.Equal(never, await WithAsync(3, new() { Pool = all, Expelled = ["shop"] }));
         Assert.Equal(alone, await WithAsync(2, new() { Pool = all }));
-        Assert.Equal([all + ".bin"], Directory.GetFiles(Path.Combine(Path.GetDirectoryName(router.FeedbackFile)!, "pools")).Select(Path.GetFileName));
+        Assert.Equal([all + ".bin"], Directory.GetFiles(Path.Combine(router.Data, "pools")).Select(Path.GetFileName));
         Assert.Equal(alone, await WithAsync(3, null));
 
         async Task<(string, double)[]> WithAsync(int phase, LearningSettings? learning)
@@ -92,7 +92,8 @@ public sealed class SharingTests
     [Fact]
     public async Task It_gives_nothing_before_it_has_read_its_feedback()
     {
-        await using var router = await LearningRouter.StartAsync(new() { Before = (_, _) => throw new StateStoreException("Away.") });
+        using var store = new TestStore { IsAway = true };
+        await using var router = await LearningRouter.StartAsync(store);
         Assert.Equal(503, Assert.Throws<NodeRefusedException>(() => router.Host.Services.GetRequiredService<IContributor>().Contribute(null)).Status);
     }
 

@@ -3,9 +3,8 @@ using Mesh.Features.Responses;
 using Mesh.Store.Settings;
 using Mesh.Testing;
 using Microsoft.Extensions.Options;
-using Router.Api.Tests.State;
 
-namespace Router.Api.Tests.Features.Responses;
+namespace Router.Api.Tests.State;
 
 /// <summary>The letter of an id is its user. A user has room for three images, and the store for five.</summary>
 public abstract class ResponseStoreContract(PostgresServer? server) : DatabaseTest(server)
