@@ -44,7 +44,7 @@ public sealed record InvitedKey(string Name, [property: Description("It cannot b
 public sealed record KeyView(
     string Name, string Role, [property: Description("A vote has revoked this name.")] bool Revoked,
     [property: Description("Null: all.")] IReadOnlyList<string>? Models, long? TokensPerDay, DateTime? Expires, bool Expired,
-    [property: Description("It is in the state store of several routers, and not in their file.")] bool Shared,
+    [property: Description("It is in the database of several routers, and not in their file.")] bool Shared,
     [property: Description("Its `user` in GET /mesh/usage.")] string User);
 
 public sealed record KeyList(

@@ -7,7 +7,7 @@ namespace Mesh.Accounts.Keys;
 /// <remarks>A name or a limit that is not valid throws <see cref="ArgumentException"/>.</remarks>
 public interface IKeyStore
 {
-    /// <returns>With each key, whether it is in the state store instead of the file.</returns>
+    /// <returns>With each key, whether it is in the database instead of the file.</returns>
     Task<List<(ApiKey Key, bool IsShared)>> ListAsync(CancellationToken cancellationToken);
 
     /// <returns>The new key.</returns>
@@ -50,7 +50,7 @@ public sealed class FileKeyStore(ApiKeys keys) : IKeyStore
     }
 }
 
-/// <summary>Several routers each have a copy of the file, so they only read it. Changes go to the state store.</summary>
+/// <summary>Several routers each have a copy of the file, so they only read it. Changes go to the database.</summary>
 public sealed class SharedKeyStore(ApiKeyFile file, SharedKeys shared) : IKeyStore
 {
     private const int MaxRevoked = 10_000;

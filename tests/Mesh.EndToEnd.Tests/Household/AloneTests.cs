@@ -74,6 +74,9 @@ public sealed class AloneTests(HomeAndLaptop house) : IClassFixture<HomeAndLapto
         await house.KillHomeAsync();
         Assert.Matches(Alone, await Laptop.ChatAsync("Sums:1.5"));
 
+        var first = await Laptop.AskAsync("/v1/responses", new { model = "adder", input = "What is 17 + 25?", temperature = 0 });
+        var id = JsonElement.Parse(first.Split(' ', 3)[2]).GetProperty("id");
+
         await house.RestartLaptopAsync();
         foreach (var name in (string[])["Sums:1.5", "adder", "mesh", "sam"])
             Assert.Matches(Alone, await Laptop.ChatAsync(name));
@@ -82,8 +85,6 @@ public sealed class AloneTests(HomeAndLaptop house) : IClassFixture<HomeAndLapto
             Assert.StartsWith("200 alone", await Laptop.ChatAsync("adder", path));
             Assert.Matches("^503 alone .*It has: Sums:1.5", await Laptop.ChatAsync("larger", path));
         }
-        var first = await Laptop.AskAsync("/v1/responses", new { model = "adder", input = "What is 17 + 25?", temperature = 0 });
-        var id = JsonElement.Parse(first.Split(' ', 3)[2]).GetProperty("id");
         Assert.StartsWith("200 alone", await Laptop.AskAsync("/v1/responses", new { model = "adder", input = "What is 1 + 2?", previous_response_id = id }));
         Assert.StartsWith("200 alone", await Laptop.AskAsync("/v1/embeddings", new { model = "mesh", input = "two" }));
         Assert.StartsWith("200 alone", await Laptop.AskAsync("/completion", new { prompt = "2+3=", n_predict = 2 }));

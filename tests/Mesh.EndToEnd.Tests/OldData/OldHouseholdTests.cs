@@ -45,6 +45,22 @@ public sealed class OldHouseholdTests
         Assert.DoesNotContain("lost", await home.RunAsync("ledger", "verify"));
     }
 
+    [SkippableFact]
+    public async Task Starts_that_are_killed_while_they_move_the_files_lose_nothing()
+    {
+        await using var old = await OldHousehold.UnpackAsync(39);
+        var home = old.Computer("home");
+        foreach (var (name, exists) in new[] { ("nodes/mesh.db", true), ("nodes/users.db", false), ("nodes/chats.db", false), ("feedback.jsonl", false) })
+        {
+            await using var mesh = old.Serve(home, Catalogue);
+            // A poll would be slower than the whole move.
+            Assert.True(SpinWait.SpinUntil(() => File.Exists(Path.Combine(home.Data, name)) == exists, Running.Limit), mesh.Said);
+        }
+        await old.ServeAsync(home, Catalogue);
+        await Eventually.AnswersAsync(async () => await LessonsAsync(home) >= 2, "the ratings are read", Running.Limit);
+        await old.AnswersAsReleasedAsync(home, _ => true);
+    }
+
     [SkippableTheory, InlineData(20), InlineData(39)]
     public async Task Voters_a_tuned_model_a_sign_in_and_a_phones_key_are_used(int format)
     {

@@ -34,7 +34,7 @@ public sealed class LearningTests(Browser browser) : ConsoleTest(browser)
 
         await _learning.Host.Store.ChangeAsync("DROP TABLE training_examples");
         await up.ClickAsync();
-        await Expect(outcome).ToContainTextAsync("not used for learning: the state store is unavailable");
+        await Expect(outcome).ToContainTextAsync("not used for learning: the database is unavailable");
     }
 
     [SkippableTheory]

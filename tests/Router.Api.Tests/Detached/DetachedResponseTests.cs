@@ -238,8 +238,8 @@ public sealed class DetachedResponseTests : IDisposable
     [Fact]
     public async Task Without_its_store_a_router_refuses_a_background_response_and_still_serves_a_chat_again()
     {
-        _data.Write("answers", "A file is in the folder's place.");
         await using var router = await StartAsync();
+        await router.Store.ChangeAsync("DROP TABLE answers");
         var goOn = _loop.Hold();
         Assert.Equal("state_unavailable", await router.Client.PostInBackgroundAsync().CodeAsync(503));
         var chat = router.Client.OpenAsync(MemoryCalls.Chat, Chat());

@@ -22,7 +22,8 @@ public sealed class SqliteDatabaseTests
     {
         using var store = new TestStore();
         await store.ChangeAsync("INSERT INTO memories VALUES ('a', 'ann', 'PLUM-4711')");
-        await store.SearchAsync(sql => sql.Query($"SELECT id FROM memories", _ => store.ChangeAsync("DELETE FROM memories").GetAwaiter().GetResult()), default);
+        await store.SearchAsync(sql => sql.Query(
+            $"SELECT id FROM memories", _ => store.ChangeAsync("DELETE FROM memories WHERE id = 'a'").GetAwaiter().GetResult()), default);
         Assert.True(store.IsInNeedOfCare);
         await store.MaintainAsync(isThorough: false, default);
         Assert.DoesNotContain("PLUM", store.Text);

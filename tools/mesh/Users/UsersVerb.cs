@@ -11,7 +11,7 @@ namespace Mesh.Tool.Users;
 /// <summary><c>mesh users</c>: who has keys, machines and data, for an admin.</summary>
 internal static class UsersVerb
 {
-    /// <summary>A user can have many thousands of stored responses, and each is one call of the state store.</summary>
+    /// <summary>A user can have gigabytes of chats, and a deletion rewrites the database's file.</summary>
     private static readonly TimeSpan MoreTime = TimeSpan.FromMinutes(10);
 
     public static Command Create(Terminal terminal) => new("users", "List and join users, and export or delete their data.")

@@ -10,7 +10,7 @@ const outcomes = new Map([
   ["yes", "Saved for learning."],
   ["unknown_answer", "Saved, but not used for learning: the router no longer has this answer."],
   ["halted", "Saved, but not used for learning: the mesh is halted."],
-  ["unavailable", "Saved, but not used for learning: the state store is unavailable."],
+  ["unavailable", "Saved, but not used for learning: the database is unavailable."],
 ]);
 
 const pressed = new Set();   // for each answer that has a thumb, the function that shows its thumbs

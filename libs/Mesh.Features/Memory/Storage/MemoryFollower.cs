@@ -7,11 +7,12 @@ using Mesh.Store;
 namespace Mesh.Features.Memory.Storage;
 
 /// <summary>Decides when the table is refreshed: before each question of a caller who has memories, and by a poll that finds a caller's first one.</summary>
-public sealed partial class MemoryFollower(MemoryStore store, MemoryTable table, NodeSleep sleep, TimeProvider time, ILogger<MemoryFollower> log) : BackgroundService
+public sealed partial class MemoryFollower(
+    MemoryStore store, MemoryTable table, Database database, NodeSleep sleep, TimeProvider time, ILogger<MemoryFollower> log) : BackgroundService
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(2), RefreshTimeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>For so long after the router's start, questions wait for the sidecar.</summary>
+    /// <summary>For so long after the first start, questions wait for the sidecar, which may have memories from before format 48.</summary>
     private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(30), MaxStartPause = TimeSpan.FromMilliseconds(100);
 
     /// <summary>For so long they wait for the first load, if the store answers.</summary>
@@ -40,7 +41,7 @@ public sealed partial class MemoryFollower(MemoryStore store, MemoryTable table,
             if (isLoaded)
                 return await TryRefreshAsync(deadline.Token);
             await Backoff.UntilAsync(
-                async () => await TryRefreshAsync(deadline.Token) || time.GetElapsedTime(_started) >= StartTimeout,
+                async () => await TryRefreshAsync(deadline.Token) || database.Fault is not null || time.GetElapsedTime(_started) >= StartTimeout,
                 MaxStartPause, time, deadline.Token);
             _isStalled = !store.IsLoaded;
             return store.IsLoaded && table.MayHaveAnyFor(caller);
