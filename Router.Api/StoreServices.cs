@@ -32,7 +32,8 @@ internal static class StoreServices
             provider.GetRequiredService<DaprClient>(), provider.GetRequiredService<IOptions<RegistryOptions>>().Value.StateStore,
             TimeSpan.FromSeconds(15), provider.GetRequiredService<TimeProvider>(), isPrivate: true));
         services.AddSingleton(provider => ActivatorUtilities.CreateInstance<FormerState>(provider,
-            provider.GetRequiredService<IOptions<LearningOptions>>().Value.Member, provider.GetRequiredService<IOptions<RouterOptions>>().Value.ResponseTtl));
+            provider.GetRequiredService<IOptions<LearningOptions>>().Value.Member,
+            provider.GetRequiredService<IOptions<RouterOptions>>().Value.ResponseTtl));
         services.AddLoop<FormerState>().AddSingleton<IStateStore, SqlState>().AddLoop<JournalWriter>();
         services.AddSingleton<SharedJournal>().AddHostedService(provider =>
         {

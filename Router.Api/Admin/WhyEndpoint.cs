@@ -91,6 +91,6 @@ internal sealed class WhyEndpoint(RequestLog log, LayoutViews layout, TimeProvid
         };
 
         Task<DateTimeOffset?> EdgeAsync(RequestFilter filter, int place, bool fromEnd) =>
-            log.FindArrivalAsync(filter with { WithBackground = false }, place, fromEnd, cancellationToken);
+            log.FindArrivalAsync(filter, place, fromEnd, cancellationToken);
     }
 }

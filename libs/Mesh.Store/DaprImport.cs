@@ -19,12 +19,14 @@ internal sealed class DaprImport(IFormerStore dapr, Database database, TimeProvi
         foreach (var key in Entries)
             if (await ReadAsync(key) is { } value)
                 await database.WriteAsync(sql => sql.Run(
-                    $"INSERT INTO entries VALUES ({key}, 'moved', {long.MaxValue}, {value.ToJsonString()}) ON CONFLICT DO NOTHING"), CancellationToken.None);
+                    $"INSERT INTO entries VALUES ({key}, 'moved', {long.MaxValue}, {value.ToJsonString()}) ON CONFLICT DO NOTHING"),
+                    CancellationToken.None);
     }
 
     private static IEnumerable<JsonNode> ItemsOf(JsonNode? list) => list?.AsArray().OfType<JsonNode>() ?? [];
 
-    private static Row RowOf(string id, string owner, JsonNode body) => new() { ["id"] = id, ["owner"] = owner, ["body"] = body.ToJsonString(Database.Json) };
+    private static Row RowOf(string id, string owner, JsonNode body) =>
+        new() { ["id"] = id, ["owner"] = owner, ["body"] = body.ToJsonString(Database.Json) };
 
     /// <summary>A write of the head committed a change, which its pages may not have got yet.</summary>
     private async Task MoveMemoriesAsync()

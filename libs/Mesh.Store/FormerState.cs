@@ -35,7 +35,8 @@ public sealed class FormerState(Database database, string member, TimeSpan respo
 
     /// <summary>False: all that Dapr had has expired.</summary>
     public async ValueTask<bool> MayHaveAnyAsync(CancellationToken cancellationToken) => dapr is not null
-        && await ReadMovedAtAsync(cancellationToken) is var at && (at == 0 || time.GetUtcNow().UtcTicks - at < Math.Max(MinWindow.Ticks, responseTtl.Ticks));
+        && await ReadMovedAtAsync(cancellationToken) is var at
+        && (at == 0 || time.GetUtcNow().UtcTicks - at < Math.Max(MinWindow.Ticks, responseTtl.Ticks));
 
     public async Task<T?> ReadAsync<T>(string key, CancellationToken cancellationToken) where T : class =>
         await MayHaveAnyAsync(cancellationToken) ? (await dapr!.ReadAsync<T>(key, cancellationToken)).Value : null;

@@ -27,7 +27,8 @@ public sealed class SqlState(Database database, FormerState former, TimeProvider
     }
 
     /// <summary>Dapr cannot list these, so they were not moved.</summary>
-    private static bool IsSession(string key) => key.StartsWith("sign-in-", StringComparison.Ordinal) || key.StartsWith("owner-session-", StringComparison.Ordinal);
+    private static bool IsSession(string key) =>
+        key.StartsWith("sign-in-", StringComparison.Ordinal) || key.StartsWith("owner-session-", StringComparison.Ordinal);
 
     private static bool Write<T>(Sql sql, string key, T value, long expires, FormattableString condition) => sql.Run($"""
         INSERT INTO entries VALUES ({key}, {Guid.NewGuid().ToString("n")}, {expires}, {JsonSerializer.Serialize(value, Database.Json)})

@@ -139,8 +139,10 @@ public class SqliteDatabase : Database
     private T Write<T>(Func<Sql, T> write, CancellationToken cancellationToken)
     {
         var result = write(new(_writer ??= OpenWriter(), cancellationToken));
-        // The deletion is committed either way. A reader or a full disk only puts this off.
-        if (_logHasDeleted && (_logHasDeleted = raw.sqlite3_wal_checkpoint_v2(_writer.Handle, "main", raw.SQLITE_CHECKPOINT_TRUNCATE, out _, out _) != raw.SQLITE_OK))
+        if (_logHasDeleted)
+            _logHasDeleted = raw.sqlite3_wal_checkpoint_v2(_writer.Handle, "main", raw.SQLITE_CHECKPOINT_TRUNCATE, out _, out _) != raw.SQLITE_OK;
+        // The deletion is committed either way. A reader or a full disk only puts off the emptying of the log.
+        if (_logHasDeleted)
             AskForCare();
         return result;
     }

@@ -26,7 +26,10 @@ public static class Tables
         TrainingExamples = new("training_examples", "id", Owner.User("training_examples"), Expiry.ByWriter, InBackup.Yes) { IsCached = true },
         Decisions = new("decisions", "id", Owner.User(), Expiry.At, InBackup.Yes),
         Imports = new("imports", "name", Owner.Nobody, Expiry.Never, InBackup.Yes),
-        ToolCalls = new("tool_calls", "owner, id", Owner.User("tool_calls") with { Export = "id, output" }, Expiry.At, new(OnlyRetries)) { HasText = true };
+        ToolCalls = new("tool_calls", "owner, id", Owner.User("tool_calls") with { Export = "id, output" }, Expiry.At, new(OnlyRetries))
+        {
+            HasText = true,
+        };
 
     /// <summary>
     /// A call that waits may run after the backup, and without its row it cannot run again. The hashes of requests only refuse retries.

@@ -266,7 +266,8 @@ public sealed class SharedStateTests(PostgresServer server)
         Assert.Null(router.Services.GetService<SharedDatabase>());
         // These also serve a lone router.
         Assert.Equal(
-            ["Budgets", "ChatWatch", "DecisionLog", "FirstServers", "Housekeeping", "JournalWriter", "OwnAnswers", "RequestStore", "SharedJournal", "UserDirectory"],
+            ["Budgets", "ChatWatch", "DecisionLog", "FirstServers", "Housekeeping", "JournalWriter", "OwnAnswers",
+                "RequestStore", "SharedJournal", "UserDirectory"],
             router.Services.GetServices<IHostedService>().OfType<SharedLoop>().Select(loop => loop.GetType().Name).Order());
     }
 

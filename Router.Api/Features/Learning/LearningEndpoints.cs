@@ -65,7 +65,8 @@ internal static class LearningEndpoints
         try
         {
             var lessons = await trainer.ForgetAsync(choice.Holds, context.RequestAborted);
-            return TypedResults.Json(new Forgotten(lessons, await ratings.RemoveAsync(choice.Where, context.RequestAborted)), LearningJson.Default.Forgotten);
+            return TypedResults.Json(
+                new Forgotten(lessons, await ratings.RemoveAsync(choice.Where, context.RequestAborted)), LearningJson.Default.Forgotten);
         }
         catch (StateStoreException fault)
         {

@@ -72,7 +72,8 @@ public sealed class UserData(Database database, ApiKeys keys, IEnumerable<IUserD
             """, row => row.GetString(0));
     }
 
-    private async IAsyncEnumerable<JsonElement> ExportAsync(Table table, IReadOnlyList<string> ids, [EnumeratorCancellation] CancellationToken cancellationToken)
+    private async IAsyncEnumerable<JsonElement> ExportAsync(
+        Table table, IReadOnlyList<string> ids, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var (key, shown) = (Sql.Raw(table.Key), Sql.Raw(table.Owner.Export ?? "*"));
         var all = await database.SearchAsync(

@@ -137,5 +137,6 @@ public sealed class AnswerStore(Database database, AnswerLimits limits, TimeProv
             WHERE (total > {maxBytes} OR place > {maxCount}) AND (status <> {AnswerEnd.Running} OR claimed < {Now - limits.ClaimLifetime.Ticks}))
         """);
 
-    private Task<int> RunAsync(FormattableString text, CancellationToken cancellationToken) => database.WriteAsync(sql => sql.Run(text), cancellationToken);
+    private Task<int> RunAsync(FormattableString text, CancellationToken cancellationToken) =>
+        database.WriteAsync(sql => sql.Run(text), cancellationToken);
 }

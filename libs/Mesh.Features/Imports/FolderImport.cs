@@ -42,8 +42,22 @@ public sealed partial class FolderImport(string data, bool isShared, TimeProvide
         TableImport.Run(from, to);
     }, IsDatabase: true);
 
+    private static bool IsOfToday(string path) => Path.GetFileName(path) == Path.GetFileName(SqliteDatabase.FileName);
+
     /// <summary>Only today's file can be open in a router that runs.</summary>
-    private static SqliteConnection Connect(string path) => SqliteDatabase.Connect(path, locks: Path.GetFileName(path) == Path.GetFileName(SqliteDatabase.FileName));
+    private static SqliteConnection Connect(string path) => SqliteDatabase.Connect(path, locks: IsOfToday(path));
+
+    /// <summary>Takes in what a killed router has left in a log, so that one file has it all. Doing it again changes no byte.</summary>
+    private static void Prepare(string path)
+    {
+        using var from = new Sql(Connect(path));
+        from.Run($"PRAGMA locking_mode = EXCLUSIVE; SELECT COUNT(*) FROM sqlite_schema; PRAGMA journal_mode = DELETE");
+        if (!IsOfToday(path))
+            return;
+        Migrations.Apply(from, Migrations.Count);
+        if (Migrations.ReadVersion(from) > Migrations.Count)
+            throw new IOException("A newer release has written it. Upgrade this router.");
+    }
 
     private static string HashOf(string path)
     {
@@ -53,10 +67,8 @@ public sealed partial class FolderImport(string data, bool isShared, TimeProvide
 
     private void Move(Sql sql, Source source)
     {
-        // This takes in what a killed router has left in a log, so that one file has it all.
         if (source.IsDatabase)
-            using (var from = new Sql(Connect(source.Files[0])))
-                from.Run($"PRAGMA locking_mode = EXCLUSIVE; SELECT COUNT(*) FROM sqlite_schema; PRAGMA journal_mode = DELETE");
+            Prepare(source.Files[0]);
         var name = Path.GetRelativePath(data, source.Files[0]).Replace('\\', '/');
         var mark = $"{name} {HashOf(source.Files[0])}";
         sql.InTransaction(() =>
@@ -87,7 +99,8 @@ public sealed partial class FolderImport(string data, bool isShared, TimeProvide
         return all.Where(source => source.Files is [var first, ..] && File.Exists(first));
     }
 
-    private Source OfLines(string name, Func<Sql, IEnumerable<string>, int> import) => new([PathOf(name)], sql =>
+    /// <summary>A crash could leave a half-written copy beside it.</summary>
+    private Source OfLines(string name, Func<Sql, IEnumerable<string>, int> import) => new([PathOf(name), PathOf($"{name}.new")], sql =>
     {
         if (import(sql, File.ReadLines(PathOf(name)).Where(line => line.Length > 0)) is > 0 and var count)
             LogUnreadable(count, name);

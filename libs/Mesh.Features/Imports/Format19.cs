@@ -20,7 +20,9 @@ internal static class Format19
     public static void Import(Sql sql, string folder, TimeProvider time)
     {
         var files = FilesIn(folder).Select(path => new FileInfo(path)).ToLookup(file => file.Extension);
-        var totals = files[".json"].SingleOrDefault() is { Length: <= MaxDaysBytes } days ? Parse(File.ReadAllText(days.FullName), StoredJson.Default.StoredDays) : null;
+        var totals = files[".json"].SingleOrDefault() is { Length: <= MaxDaysBytes } days
+            ? Parse(File.ReadAllText(days.FullName), StoredJson.Default.StoredDays)
+            : null;
         // Release 1.1.0 emptied the totals once it had moved the records, and then deleted these.
         if (totals is { Through: 0, Days: null } && File.Exists(Path.Combine(folder, "requests.db")))
             return;

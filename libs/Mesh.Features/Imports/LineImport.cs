@@ -28,14 +28,25 @@ internal static class LineImport
     }));
 
     public static int Recalled(Sql sql, IEnumerable<string> lines) => Insert(sql, Tables.Journal, lines.Select(line =>
-        line is [.. var key, '+' or '-'] && ValueHash.IsHash(key) ? SharedJournal.RowOf(RecalledQuestions.Topic, new RecalledQuestion(key, line[^1] == '+')) : null));
+        line is [.. var key, '+' or '-'] && ValueHash.IsHash(key)
+            ? SharedJournal.RowOf(RecalledQuestions.Topic, new RecalledQuestion(key, line[^1] == '+'))
+            : null));
 
     private static int Insert(Sql sql, Table table, IEnumerable<Row?> rows)
     {
         var unread = 0;
         sql.Lock(table.Name);
-        table.Insert(sql, rows.Where(row => row is not null || ++unread < 0)!);
+        table.Insert(sql, Readable());
         return unread;
+
+        IEnumerable<Row> Readable()
+        {
+            foreach (var row in rows)
+                if (row is null)
+                    unread++;
+                else
+                    yield return row;
+        }
     }
 
     /// <summary>The file left out what is null.</summary>

@@ -45,7 +45,7 @@ public sealed class RequestLog(RequestStore store)
     public Task<List<RequestRecord>> ReadAsync(DateTimeOffset since, DateTimeOffset until, CancellationToken cancellationToken) =>
         store.ReadAsync(table => table.Read(new(since, until), RequestOrder.Oldest, int.MaxValue, 0), cancellationToken);
 
-    /// <summary>The arrival of the record at this place, counted from the filter's start or end.</summary>
+    /// <summary>The arrival of the user's record at this place, counted from the filter's start or end.</summary>
     /// <returns>Null: there are fewer.</returns>
     public Task<DateTimeOffset?> FindArrivalAsync(RequestFilter filter, int place, bool fromEnd, CancellationToken cancellationToken) =>
         store.ReadAsync(table => table.FindArrival(filter, place, fromEnd), cancellationToken);

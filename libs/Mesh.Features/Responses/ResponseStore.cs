@@ -26,7 +26,8 @@ public sealed class ResponseStore(Database database, FormerState formerState, IO
 
     /// <inheritdoc cref="LoadAsync"/>
     public async Task<byte[]?> LoadImageAsync(string id, StoredImage image, CancellationToken cancellationToken) =>
-        await ReadBytesAsync($"SELECT body FROM response_images WHERE response = {id} AND item = {image.Item} AND place = {image.Index}", cancellationToken)
+        await ReadBytesAsync(
+            $"SELECT body FROM response_images WHERE response = {id} AND item = {image.Item} AND place = {image.Index}", cancellationToken)
         ?? await Former.LoadImageAsync(id, image, cancellationToken);
 
     /// <summary>False once they were evicted. The images of a response go together.</summary>

@@ -32,7 +32,8 @@ public sealed class KilledRouterTests
             using var on = await home.Http.PutAsJsonAsync("/mesh/chats", new { sync = true });
             var (epoch, last) = ((string)(await on.Content.ReadFromJsonAsync<JsonNode>())!["epoch"]!, _writes + random.Next(10, 150));
             Task[] writers = [.. Enumerable.Range(0, Writers).Select(_ => WriteAsync(home.Http, epoch, new(random.Next())))];
-            await Eventually.HoldsAsync(() => Volatile.Read(ref _writes) >= last || Array.Exists(writers, writer => writer.IsCompleted), "they write", Running.Limit);
+            await Eventually.HoldsAsync(
+                () => Volatile.Read(ref _writes) >= last || Array.Exists(writers, writer => writer.IsCompleted), "they write", Running.Limit);
             await mesh.DisposeAsync();
             await Task.WhenAll(writers);
         }
@@ -66,7 +67,8 @@ public sealed class KilledRouterTests
         }
 
         async Task<string?> PostAsync(string path, object body) =>
-            await Check(await client.PostAsJsonAsync(path, body)).Content.ReadAsStringAsync() is [_, ..] json ? (string?)JsonNode.Parse(json)!["id"] : null;
+            await Check(await client.PostAsJsonAsync(path, body)).Content.ReadAsStringAsync() is [_, ..] json
+                ? (string?)JsonNode.Parse(json)!["id"] : null;
 
         // The kill may reach the model's process first.
         static HttpResponseMessage Check(HttpResponseMessage response)

@@ -272,7 +272,8 @@ public sealed class RestoreTests(RestoreTests.Saved saved) : IClassFixture<Resto
                 ('ann', 'waiting', 'a', NULL, FALSE, NULL, 1), ('ann', 'done', 'b', 1, FALSE, 'Paid', 1), ('ann', 'request', '', NULL, FALSE, NULL, 1)
                 """, calls);
             wait.ExecuteNonQuery();
-            using var router = new Store.SqliteDatabase(Path.Combine(Data, Store.SqliteDatabase.FileName), null, NullLogger<Store.SqliteDatabase>.Instance);
+            using var router = new Store.SqliteDatabase(
+                Path.Combine(Data, Store.SqliteDatabase.FileName), null, NullLogger<Store.SqliteDatabase>.Instance);
             await router.WriteAsync(sql => sql.Run($"INSERT INTO memories VALUES ('m', 'ann', 'In the yard')"), default);
             var ran = await new CommandLine("", Data).RunAsync([Secret, Secret], ["backup", Backup]);
             Assert.True(ran.Code == ExitCode.Ok, ran.Error);

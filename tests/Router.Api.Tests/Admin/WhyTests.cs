@@ -33,6 +33,20 @@ public sealed class WhyTests
         }));
 
     [Fact]
+    public async Task Without_a_period_a_report_covers_the_last_thousand_requests_and_says_since_when()
+    {
+        await using var router = await RouterHost.StartAsync();
+        var first = router.Clock.GetUtcNow().AddHours(-1);
+        for (var i = 0; i < 1300; i++)
+            router.Services.GetRequiredService<RequestLog>().Add(new("ann", new($"id-{i}", first.AddSeconds(i), "mesh") { Background = i >= 1200 }));
+        var (usual, whole) = (await AskAsync(""), await AskAsync($"?since={first.UtcDateTime:O}"));
+        Assert.Equal((1000, first.AddSeconds(200), 1200), (usual.Requests, usual.Since, whole.Requests));
+        Assert.Equal("id-3", (await AskAsync("?id=id-3")).Request!.Id);
+
+        async Task<WaitReport> AskAsync(string query) => (await router.Client.GetFromJsonAsync($"/mesh/why{query}", RecordJson.Default.WaitReport))!;
+    }
+
+    [Fact]
     public async Task An_admin_hears_of_all_requests_and_a_user_only_of_their_own()
     {
         using var keys = new TemporaryKeys();

@@ -26,7 +26,8 @@ public abstract class DatabaseContract(PostgresServer? server) : DatabaseTest(se
             Assert.False(table.HasText && table.Owner == Owner.Nobody, $"{table.Name} has text that no deletion reaches.");
             Assert.False(columns.Contains("expires") && table.Expiry == Expiry.Never, $"{table.Name} expires, and does not say so.");
             if (!database.IsShared)
-                Assert.Equal(table.Owner.IsInherited, await database.CountAsync($"pragma_foreign_key_list('{table.Name}') WHERE on_delete = 'CASCADE'") > 0);
+                Assert.Equal(table.Owner.IsInherited,
+                    await database.CountAsync($"pragma_foreign_key_list('{table.Name}') WHERE on_delete = 'CASCADE'") > 0);
         }
     }
 
@@ -34,7 +35,8 @@ public abstract class DatabaseContract(PostgresServer? server) : DatabaseTest(se
     public async Task A_write_is_whole_or_nothing()
     {
         var database = await OpenAsync();
-        await Assert.ThrowsAsync<StateStoreException>(() => database.ChangeAsync("INSERT INTO imports VALUES ('a', 1); INSERT INTO imports VALUES ('a', 2)"));
+        await Assert.ThrowsAsync<StateStoreException>(
+            () => database.ChangeAsync("INSERT INTO imports VALUES ('a', 1); INSERT INTO imports VALUES ('a', 2)"));
         Assert.Equal(0, await database.CountAsync("imports WHERE name = 'a'"));
         await database.ChangeAsync("INSERT INTO imports VALUES ('a', 1)");
         Assert.Equal((1, null), (await (await OpenAsync()).CountAsync("imports WHERE name = 'a'"), database.Fault));

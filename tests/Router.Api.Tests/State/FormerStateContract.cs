@@ -41,7 +41,8 @@ public abstract class FormerStateContract : StateStoreTest
         var (dapr, time) = (Open(), new TestClock(DateTimeOffset.UtcNow));
         await FillAsync(dapr);
         using var store = new TestStore();
-        using FormerState former = new(store, "local", TimeSpan.FromDays(100), time, (IFormerStore)dapr), other = new(store, "local", default, time, (IFormerStore)dapr);
+        using FormerState former = new(store, "local", TimeSpan.FromDays(100), time, (IFormerStore)dapr),
+            other = new(store, "local", default, time, (IFormerStore)dapr);
         await Task.WhenAll(former.WaitForMoveAsync(default).AsTask(), other.WaitForMoveAsync(default).AsTask());
         await AssertMovedAsync(store, dapr);
 
@@ -111,7 +112,8 @@ public sealed class FormerStateInMemoryTests() : FormerStateContract(null, null)
 public sealed class FormerStateOnTheEmbeddedSidecarTests() : FormerStateContract(new EmbeddedProcesses { ApiToken = "token" }, null);
 
 [Trait("Suite", "Full")]
-public sealed class FormerStateOnDaprdTests() : FormerStateContract(DaprPrograms.Missing is null ? new DaprdProcesses { ApiToken = "token" } : null, DaprPrograms.Missing);
+public sealed class FormerStateOnDaprdTests()
+    : FormerStateContract(DaprPrograms.Missing is null ? new DaprdProcesses { ApiToken = "token" } : null, DaprPrograms.Missing);
 
 [Trait("Suite", "Full")]
 public sealed class FormerStateOnRedisTests() : FormerStateContract(null, DaprPrograms.Missing ?? StoreServer.MissingFor(StoreServer.Redis))

@@ -40,7 +40,8 @@ public sealed class SqliteDatabaseTests
             for (var i = 0; i < 4000; i++)
             {
                 var owner = random.Next(4) == 0 ? "PLUM" : "pear";
-                sql.Run($"INSERT INTO memories VALUES ({$"{random.Next()} {i}"}, {owner}, {string.Concat(Enumerable.Repeat(owner, random.Next(5, 200)))})");
+                var (id, text) = ($"{random.Next()} {i}", string.Concat(Enumerable.Repeat(owner, random.Next(5, 200))));
+                sql.Run($"INSERT INTO memories VALUES ({id}, {owner}, {text})");
                 if (random.Next(3) == 0)
                     sql.Run($"DELETE FROM memories WHERE rowid = {random.Next(i)}");
             }
@@ -65,10 +66,12 @@ public sealed class SqliteDatabaseTests
         await router.Store.ChangeAsync("PRAGMA max_page_count = 1");
 
         var large = new string('x', 60_000);
+        var memories = Enumerable.Range(0, 9).Select(i => new { question = $"Who is in room {i}?", correction = large[..4000] });
         foreach (var (path, body) in new (string, object)[]
         {
-            ("/mesh/feedback", new { completion_id = stored, vote = "up", answer = large }), ("/v1/responses", new { model = "mesh", input = "Hi", instructions = large[..9000] }),
-            (MemoryCalls.Memories, new { memories = Enumerable.Range(0, 9).Select(i => new { question = $"Who is in room {i}?", correction = large[..4000] }) }),
+            ("/mesh/feedback", new { completion_id = stored, vote = "up", answer = large }),
+            ("/v1/responses", new { model = "mesh", input = "Hi", instructions = large[..9000] }),
+            (MemoryCalls.Memories, new { memories }),
         })
             Assert.Contains("is full", $"{await RouterHost.ErrorAsync(await client.PostAsJsonAsync(path, body), 503)}");
         Assert.Equal(memory, (await client.ChatAsync()).Used);

@@ -45,7 +45,8 @@ public sealed class TrainingSet(Database database, FormerState former, IOptions<
     public Task RemoveAsync(IReadOnlyList<Lesson> lessons, CancellationToken cancellationToken) =>
         ChangeAsync(_ => new([], [.. lessons.Select(IdOf)]), cancellationToken);
 
-    protected override (string Id, string Owner) KeyOf(StoredExample row) => (IdOf(row.Lesson), Caller.OwnerOf(row.Lesson.Person, row.Lesson.KeyFingerprint));
+    protected override (string Id, string Owner) KeyOf(StoredExample row) =>
+        (IdOf(row.Lesson), Caller.OwnerOf(row.Lesson.Person, row.Lesson.KeyFingerprint));
 
     protected override void OnChanged(StoredExample[] before, StoredExample[] after)
     {

@@ -29,7 +29,8 @@ public sealed class MemoryWriter(
     public async Task<StoredMemory?> OfferAsync(string owner, string id, CancellationToken cancellationToken)
     {
         RefuseIfHalted();
-        await store.ChangeAsync(_ => Find(owner, id) is { IsOffered: false } memory ? new([memory with { IsOffered = true }], [id]) : null, cancellationToken);
+        await store.ChangeAsync(
+            _ => Find(owner, id) is { IsOffered: false } memory ? new([memory with { IsOffered = true }], [id]) : null, cancellationToken);
         return Find(owner, id);
     }
 

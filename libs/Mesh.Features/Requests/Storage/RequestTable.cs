@@ -81,9 +81,11 @@ public sealed class RequestTable(Sql sql, int maxRecords, TimeProvider time)
             RecordOf);
     }
 
-    public DateTimeOffset? FindArrival(RequestFilter filter, int place, bool fromEnd) => sql.Query<DateTimeOffset?>(
-        $"SELECT arrived FROM requests WHERE {filter.Where} ORDER BY arrived {Sql.Raw(fromEnd ? "DESC" : "ASC")} LIMIT 1 OFFSET {place - 1}",
-        row => new DateTimeOffset(row.GetInt64(0), TimeSpan.Zero)).SingleOrDefault();
+    /// <summary>Among users' records. With the filter's own condition for that, SQLite would sort them all.</summary>
+    public DateTimeOffset? FindArrival(RequestFilter filter, int place, bool fromEnd) => sql.Query<DateTimeOffset?>($"""
+        SELECT arrived FROM requests WHERE {filter.Where} AND NOT background
+        ORDER BY arrived {Sql.Raw(fromEnd ? "DESC" : "ASC")} LIMIT 1 OFFSET {place - 1}
+        """, row => new DateTimeOffset(row.GetInt64(0), TimeSpan.Zero)).SingleOrDefault();
 
     public List<TokenCounts> ReadCounts(RequestFilter filter, DateTimeOffset endedSince) => sql.Query(
         $"SELECT counts FROM requests WHERE {filter.Where} AND ended >= {endedSince.UtcTicks} ORDER BY number",

@@ -136,7 +136,8 @@ public sealed class TwoBrowsersTests(Browser browser) : SyncTest(browser)
         await Expect(Question(desk)).ToHaveValueAsync("Three");
         await Loop.AbandonedAsync();
         var answers = Host.Services.GetServices<IUserData>().Single(data => data.Name == "answers");
-        await Eventually.AnswersAsync(async () => (await answers.ListOwnersAsync(default)).Count + await Host.Store.CountAsync("answers") == 0, "the mesh has no answer");
+        await Eventually.AnswersAsync(
+            async () => (await answers.ListOwnersAsync(default)).Count + await Host.Store.CountAsync("answers") == 0, "the mesh has no answer");
         Loop.Before = null;
         Assert.Equal(1, (await AskAsync(desk, "Three")).GetProperty("messages").GetArrayLength());
         foreach (var page in new[] { desk, other })

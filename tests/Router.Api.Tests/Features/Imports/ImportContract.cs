@@ -22,7 +22,8 @@ public abstract class ImportContract(PostgresServer? server) : DatabaseTest(serv
             || ' ' || (SELECT COUNT(*) FROM router_journal) || ' ' || (SELECT COUNT(*) FROM answer_batches)
         """;
 
-    private static readonly string[] Moved = ["nodes/users.db", "nodes/usage.db", "nodes/chats.db", "answers/answers.db", "labels.jsonl", "feedback.jsonl"];
+    private static readonly string[] Moved =
+        ["nodes/users.db", "nodes/usage.db", "nodes/chats.db", "answers/answers.db", "labels.jsonl", "feedback.jsonl"];
 
     [SkippableFact]
     public async Task Release_1_1_0_is_moved_whole_and_once_also_if_the_router_died_before_deleting_its_files()
@@ -152,12 +153,22 @@ public sealed class SharedImportTests(PostgresServer server) : ImportContract(se
             await using (var router = await StartRouterAsync())
             {
                 var export = (await router.Client.GetFromJsonAsync<JsonNode>(Export))!;
-                Assert.All(["chats", "memories", "ratings", "responses", "requests", "training_examples"], kind => Assert.Equal(2, export[kind]!.AsArray().Count));
+                Assert.All(["chats", "memories", "ratings", "responses", "requests", "training_examples"],
+                    kind => Assert.Equal(2, export[kind]!.AsArray().Count));
                 Assert.Equal([1, 2], export["requests"]!.AsArray().Select(record => (int)record!["number"]!));
                 Assert.Equal(2, (int)export["usage"]!.AsArray().Single()!["requests"]!);
             }
             DatabaseBackup.OfServer(Postgres!.ConnectionString, PathOf(SqliteDatabase.FileName));
         }
+    }
+
+    [SkippableFact]
+    public async Task The_file_of_a_newer_release_stays_and_is_named()
+    {
+        using (var lone = new TestStore(Data.Path))
+            await lone.ChangeAsync("INSERT INTO mesh_migrations VALUES (99)");
+        Assert.Matches("mesh.db.*newer release", (await Assert.ThrowsAsync<StateStoreException>(OpenAsync)).Message);
+        Assert.True(File.Exists(PathOf(SqliteDatabase.FileName)));
     }
 
     private static async Task UseAsync(RouterHost router, string name)

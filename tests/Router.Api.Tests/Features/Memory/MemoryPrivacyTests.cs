@@ -45,7 +45,8 @@ public sealed class MemoryPrivacyTests
         Assert.Equal("unknown_answer", await client.PostAsJsonAsync(Feedback, correction).CodeAsync(400));
         var observed = await client.GetStringAsync("/mesh/observations");
         Assert.Contains(Question, observed);
-        Assert.DoesNotContain(Secret, observed + await client.GetStringAsync("/mesh/learning/feedback?all=true") + await client.GetStringAsync("/mesh/feedback?all=true"));
+        Assert.DoesNotContain(Secret, observed + await client.GetStringAsync("/mesh/learning/feedback?all=true")
+            + await client.GetStringAsync("/mesh/feedback?all=true"));
         await client.RememberAsync();
         await client.ForgetAsync("?all=true");
         Assert.Equal([id], await router.As(namesake.Key).ListAsync());

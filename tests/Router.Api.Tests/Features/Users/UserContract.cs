@@ -182,7 +182,8 @@ public abstract class UserContract : IDisposable
         // As a release before format 48 has left it.
         var dapr = (MemoryState)router.Services.GetRequiredService<IFormerStore>();
         await dapr.TryWriteAsync($"response-{id}", (await router.Responses.LoadAsync(id, default))!, "", default);
-        await router.Database.ChangeAsync("INSERT INTO user_responses SELECT id, owner, expires FROM responses; DELETE FROM responses; DELETE FROM requests");
+        await router.Database.ChangeAsync(
+            "INSERT INTO user_responses SELECT id, owner, expires FROM responses; DELETE FROM responses; DELETE FROM requests");
         Assert.Contains(Question, $"{(await GetAsync(router.As(_admin), "/mesh/users/ann/export"))["responses"]}");
         Assert.Contains("responses 1", (await RunAsync(router, "delete", "ann", "--yes")).Output);
         Assert.Null(await router.Responses.LoadAsync(id, default));
