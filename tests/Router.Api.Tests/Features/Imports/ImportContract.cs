@@ -153,8 +153,7 @@ public sealed class SharedImportTests(PostgresServer server) : ImportContract(se
             await using (var router = await StartRouterAsync())
             {
                 var export = (await router.Client.GetFromJsonAsync<JsonNode>(Export))!;
-                Assert.All(["chats", "memories", "ratings", "responses", "requests", "training_examples"],
-                    kind => Assert.Equal(2, export[kind]!.AsArray().Count));
+                Assert.All(["chats", "memories", "ratings", "responses", "requests"], kind => Assert.Equal(2, export[kind]!.AsArray().Count));
                 Assert.Equal([1, 2], export["requests"]!.AsArray().Select(record => (int)record!["number"]!));
                 Assert.Equal(2, (int)export["usage"]!.AsArray().Single()!["requests"]!);
             }

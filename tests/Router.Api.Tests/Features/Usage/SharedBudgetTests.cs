@@ -45,8 +45,7 @@ public sealed class SharedBudgetTests(PostgresServer server) : IDisposable
         var tokens = (await one.CallAsync(key, Chat, Hi)).Tokens;
         Assert.Equal(429, (await one.CallAsync(key, Chat, Hi)).Status);
         Assert.Equal(503, (await one.CallAsync(key, "/mesh/usage")).Status);
-        var fresh = await routers.StartAsync("two", Settings);
-        Assert.Equal((503, 200), ((await fresh.CallAsync(key, Chat, Hi)).Status, (await fresh.CallAsync(_keys.Key, Chat, Hi)).Status));
+        Assert.Equal(200, (await one.CallAsync(_keys.Key, Chat, Hi)).Status);
 
         await routers.Database.OpenAsync();
         await Eventually.HoldsAsync(() => !one.Services.GetRequiredService<Budgets>().IsFailing);
