@@ -35,7 +35,8 @@ public class SqliteDatabase : Database
         {
             foreach (var write in _writes.GetConsumingEnumerable())
                 write.RunSynchronously();
-        }) { IsBackground = true, Name = "database" }.UnsafeStart();
+        })
+        { IsBackground = true, Name = "database" }.UnsafeStart();
     }
 
     public override bool IsShared => false;
