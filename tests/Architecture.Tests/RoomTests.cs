@@ -57,7 +57,7 @@ public sealed class RoomTests
     };
 
     /// <summary>The features that others are built on, and those that are built on others.</summary>
-    private static readonly string[] LowerFeatures = ["Apps"], UpperFeatures = ["Status", "Embeddings"];
+    private static readonly string[] LowerFeatures = ["Apps"], UpperFeatures = ["Status", "Embeddings", "Imports"];
 
     public static TheoryData<string> LibraryNames => [.. Libraries.Keys];
 
