@@ -18,7 +18,7 @@ public interface IFormerStore
 public sealed class FormerState(Database database, string member, TimeSpan responseTtl, TimeProvider time, IFormerStore? dapr = null) : BackgroundService
 {
     /// <summary>No decision and no session lives longer.</summary>
-    private static readonly TimeSpan MinWindow = TimeSpan.FromDays(90), RetryInterval = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan MinWindow = TimeSpan.FromDays(90), Pause = TimeSpan.FromSeconds(4);
 
     private readonly Lock _gate = new();
     private Task? _moving;
@@ -53,12 +53,14 @@ public sealed class FormerState(Database database, string member, TimeSpan respo
         while (dapr is not null)
             try
             {
+                // Whoever needs the data does not wait for this, so it leaves the processor to the start.
+                await Task.Delay(Pause, time, stoppingToken);
                 await MoveAsync(dapr).WaitAsync(stoppingToken);
                 return;
             }
             catch (StateStoreException)
             {
-                await Task.Delay(RetryInterval, time, stoppingToken);
+                // The sidecar or the database is not up yet.
             }
     }
 

@@ -6,11 +6,12 @@ namespace Mesh.Store;
 public sealed class Housekeeping(Database database, IDatabaseImport import, TimeProvider time, ILogger<Housekeeping> log)
     : SharedLoop(TimeSpan.FromSeconds(2), time, log), IHealthCheck
 {
-    private static readonly TimeSpan SweepInterval = TimeSpan.FromMinutes(10);
+    /// <summary>The first sweep leaves the processor to the start.</summary>
+    private static readonly TimeSpan FirstSweep = TimeSpan.FromSeconds(30), SweepInterval = TimeSpan.FromMinutes(10);
 
     private readonly TimeProvider _time = time;
     private ITimer? _timer;
-    private bool _isSweepDue = true;
+    private bool _isSweepDue;
 
     protected override bool MayRest => !database.IsInNeedOfCare;
 
@@ -24,7 +25,7 @@ public sealed class Housekeeping(Database database, IDatabaseImport import, Time
         {
             Volatile.Write(ref _isSweepDue, true);
             _ = Wake();
-        }, null, SweepInterval, SweepInterval);
+        }, null, FirstSweep, SweepInterval);
         await base.StartAsync(cancellationToken);
     }
 

@@ -58,6 +58,7 @@ public abstract class DatabaseContract(PostgresServer? server) : DatabaseTest(se
         Assert.Equal((null, ""), await states[1].ReadAsync<string>("session", default));
         using var housekeeping = new Housekeeping(first, new NoImport(), time, NullLogger<Housekeeping>.Instance);
         await housekeeping.StartAsync(default);
+        time.Advance(TimeSpan.FromMinutes(1));
         Assert.True(await housekeeping.RunRoundAsync(TimeSpan.FromMinutes(2), default));
         Assert.Equal(["list"], await first.TextsAsync("SELECT name FROM entries"));
     }
