@@ -49,11 +49,7 @@ public abstract partial class Database(IDatabaseImport? import, ILogger log) : I
     public Task<T> ReadAsync<T>(Func<Sql, T> read, CancellationToken cancellationToken) => UseAsync(read, Access.Read, cancellationToken);
 
     /// <summary>For a long query. Few run at once, so that they leave connections for what answers need.</summary>
-    public async Task<T> SearchAsync<T>(Func<Sql, T> search, CancellationToken cancellationToken)
-    {
-        using (await TakeAsync(_searches, CallTimeout, cancellationToken))
-            return await UseAsync(search, Access.Search, cancellationToken);
-    }
+    public Task<T> SearchAsync<T>(Func<Sql, T> search, CancellationToken cancellationToken) => UseAsync(search, Access.Search, cancellationToken);
 
     /// <summary>One transaction.</summary>
     public Task<T> WriteAsync<T>(Func<Sql, T> write, CancellationToken cancellationToken) => UseAsync(sql =>
@@ -64,11 +60,8 @@ public abstract partial class Database(IDatabaseImport? import, ILogger log) : I
     }, Access.Write, cancellationToken);
 
     /// <inheritdoc cref="WriteAsync{T}"/>
-    public Task WriteAsync(Action<Sql> write, CancellationToken cancellationToken) => WriteAsync(sql =>
-    {
-        write(sql);
-        return true;
-    }, cancellationToken);
+    public Task WriteAsync(Action<Sql> write, CancellationToken cancellationToken) =>
+        UseAsync(sql => sql.InTransaction(() => write(sql)), Access.Write, cancellationToken);
 
     /// <summary>Runs a deletion, and then removes every trace of it from the router's files, also if the router dies in between.</summary>
     public virtual Task EraseAsync(Func<Task> delete, CancellationToken cancellationToken) => delete();
@@ -86,7 +79,6 @@ public abstract partial class Database(IDatabaseImport? import, ILogger log) : I
                 });
                 if (import is { IsDue: true })
                     import.Run(sql);
-                return true;
             }, Access.Maintain, CancellationToken.None);
     }
 
@@ -95,7 +87,7 @@ public abstract partial class Database(IDatabaseImport? import, ILogger log) : I
     public virtual Task MaintainAsync(bool isThorough, CancellationToken cancellationToken) => _failure is null ? Task.CompletedTask : UseAsync(sql =>
     {
         sql.Run($"INSERT INTO entries VALUES ({$"probe-{Guid.NewGuid()}"}, 'probe', 0, {new string(' ', ProbeBytes)})");
-        return sql.Run($"DELETE FROM entries WHERE tag = 'probe'");
+        sql.Run($"DELETE FROM entries WHERE tag = 'probe'");
     }, Access.Maintain, cancellationToken);
 
     public void Dispose()
@@ -110,7 +102,7 @@ public abstract partial class Database(IDatabaseImport? import, ILogger log) : I
     protected abstract void Dispose(bool isDisposing);
 
     /// <summary>Lends a connection. The work blocks, so it must not hold up the thread pool for long.</summary>
-    protected abstract Task<T> RunAsync<T>(Func<Sql, T> work, Access access, CancellationToken cancellationToken);
+    protected abstract Task RunAsync(Action<Sql> work, Access access, CancellationToken cancellationToken);
 
     /// <returns>A sentence for users, and whether the disk is full.</returns>
     protected abstract (string Message, bool IsFull) Describe(Exception fault);
@@ -120,7 +112,15 @@ public abstract partial class Database(IDatabaseImport? import, ILogger log) : I
     /// <summary>The next call migrates again.</summary>
     protected void Close() => _opening = null;
 
+    /// <summary>Only this much is generic, because each type of result is compiled anew while the router starts.</summary>
     protected async Task<T> UseAsync<T>(Func<Sql, T> work, Access access, CancellationToken cancellationToken)
+    {
+        var result = default(T)!;
+        await UseAsync(sql => { result = work(sql); }, access, cancellationToken);
+        return result;
+    }
+
+    protected async Task UseAsync(Action<Sql> work, Access access, CancellationToken cancellationToken)
     {
         if (_opening is not { IsCompletedSuccessfully: true })
             try
@@ -131,17 +131,17 @@ public abstract partial class Database(IDatabaseImport? import, ILogger log) : I
             {
                 throw new StateStoreException("The router's database is still being opened.");
             }
-        return await GuardAsync(work, access, cancellationToken);
+        using var turn = access == Access.Search ? await TakeAsync(_searches, CallTimeout, cancellationToken) : default;
+        await GuardAsync(work, access, cancellationToken);
     }
 
-    private async Task<T> GuardAsync<T>(Func<Sql, T> work, Access access, CancellationToken cancellationToken)
+    private async Task GuardAsync(Action<Sql> work, Access access, CancellationToken cancellationToken)
     {
         try
         {
-            var result = await RunAsync(work, access, cancellationToken);
+            await RunAsync(work, access, cancellationToken);
             if (_failure is { } known && access >= known.EndedBy && Interlocked.CompareExchange(ref _failure, null, known) == known)
                 LogBack(log);
-            return result;
         }
         catch (Exception fault) when (fault is DbException or TimeoutException or SocketException or IOException or UnauthorizedAccessException)
         {
@@ -159,9 +159,9 @@ public abstract partial class Database(IDatabaseImport? import, ILogger log) : I
     [LoggerMessage(LogLevel.Information, "The router's database is available again.")]
     private static partial void LogBack(ILogger log);
 
-    protected readonly struct Turn(SemaphoreSlim turns) : IDisposable
+    protected readonly struct Turn(SemaphoreSlim? turns) : IDisposable
     {
-        public void Dispose() => turns.Release();
+        public void Dispose() => turns?.Release();
     }
 
     private sealed record Failure(string Message, Access EndedBy);

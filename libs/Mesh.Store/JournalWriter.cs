@@ -22,13 +22,14 @@ public sealed class JournalWriter(Database database, TimeProvider time, ILogger<
 
     protected override bool MayRest => true;
 
-    public void Add(JournalTopic topic, string json, bool isUrgent)
+    /// <param name="entry">It is serialized later, so it must not change.</param>
+    public void Add(JournalTopic topic, object entry, bool isUrgent)
     {
         lock (_unwritten)
         {
             if (_unwritten.Count >= (isUrgent ? MaxUnwritten : MaxUnwritten / 2))
                 return;
-            _unwritten.Enqueue(new(topic, json, isUrgent));
+            _unwritten.Enqueue(new(topic, entry, isUrgent));
             _urgent += isUrgent ? 1 : 0;
         }
         _ = Wake();
@@ -54,7 +55,7 @@ public sealed class JournalWriter(Database database, TimeProvider time, ILogger<
     private void Write(Sql sql, Entry[] batch)
     {
         sql.Lock(Tables.Journal.Name);
-        Tables.Journal.Insert(sql, batch.Select(entry => new Row { ["topic"] = entry.Topic.Name, ["entry"] = entry.Json }));
+        Tables.Journal.Insert(sql, batch.Select(entry => SharedJournal.RowOf(entry.Topic, entry.Value)));
         // The first write trims too, since a router may not live long.
         foreach (var (topic, count) in batch.CountBy(entry => entry.Topic))
             if (!_written.TryGetValue(topic, out var before) || (before + count) / TrimEntries > before / TrimEntries)
@@ -64,5 +65,5 @@ public sealed class JournalWriter(Database database, TimeProvider time, ILogger<
                     """);
     }
 
-    private sealed record Entry(JournalTopic Topic, string Json, bool IsUrgent);
+    private sealed record Entry(JournalTopic Topic, object Value, bool IsUrgent);
 }

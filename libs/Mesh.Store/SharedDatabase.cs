@@ -45,7 +45,7 @@ public sealed class SharedDatabase(string connectionString, TimeProvider time, I
     protected override void Dispose(bool isDisposing) => _source.Dispose();
 
     /// <summary>The work gets its own thread, or a database that hangs would stall answers.</summary>
-    protected override async Task<T> RunAsync<T>(Func<Sql, T> work, Access access, CancellationToken cancellationToken)
+    protected override async Task RunAsync(Action<Sql> work, Access access, CancellationToken cancellationToken)
     {
         var timeout = access is Access.Read or Access.Write ? CallTimeout : LongTimeout;
         // An import takes as long as its data needs. Each of its commands has the timeout.
@@ -53,10 +53,10 @@ public sealed class SharedDatabase(string connectionString, TimeProvider time, I
         try
         {
             var sql = new Sql(await _source.OpenConnectionAsync(deadline.Token), deadline.Token) { Timeout = timeout == CallTimeout ? null : timeout };
-            return await Task.Factory.StartNew(() =>
+            await Task.Factory.StartNew(() =>
             {
                 using (sql)
-                    return work(sql);
+                    work(sql);
             }, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default).WaitAsync(deadline.Token);
         }
         catch (OperationCanceledException) when (deadline.HasPassed)

@@ -41,8 +41,7 @@ public sealed class SharedJournal(Database database, JournalWriter writer, TimeP
     /// <summary>Only another router of the same folder could add to a file, so that is read only when a request needs it.</summary>
     protected override bool MayRest => !database.IsShared;
 
-    /// <summary>For an import.</summary>
-    public static Row RowOf<T>(JournalTopic topic, T entry) => new() { ["topic"] = topic.Name, ["entry"] = JsonSerializer.Serialize(entry, Json) };
+    public static Row RowOf(JournalTopic topic, object entry) => new() { ["topic"] = topic.Name, ["entry"] = JsonSerializer.Serialize(entry, Json) };
 
     /// <summary>Call it before the router starts.</summary>
     public void Follow<T>(JournalTopic topic, Action<T> apply) where T : class => _followers[topic.Name] = json =>
@@ -59,8 +58,7 @@ public sealed class SharedJournal(Database database, JournalWriter writer, TimeP
     };
 
     /// <param name="isUrgent">A router that missed it would be too lax, so <see cref="SettleAsync"/> waits for it.</param>
-    public void Add<T>(JournalTopic topic, T entry, bool isUrgent) =>
-        writer.Add(topic, JsonSerializer.Serialize(entry, Json), isUrgent);
+    public void Add(JournalTopic topic, object entry, bool isUrgent) => writer.Add(topic, entry, isUrgent);
 
     /// <summary>Waits until the urgent entries are written, unless the database is down.</summary>
     public async ValueTask SettleAsync(CancellationToken cancellationToken)

@@ -72,7 +72,11 @@ public class SqliteDatabase : Database
     {
         await base.MaintainAsync(isThorough, cancellationToken);
         // Each turn of the writer ends by emptying a log that has deleted text.
-        await UseAsync(sql => isThorough && sql.Number($"PRAGMA user_version") > 0 && Rewrite(sql), Access.Write, cancellationToken);
+        await UseAsync(sql =>
+        {
+            if (isThorough && sql.Number($"PRAGMA user_version") > 0)
+                Rewrite(sql);
+        }, Access.Write, cancellationToken);
     }
 
     protected override void Dispose(bool isDisposing)
@@ -88,19 +92,24 @@ public class SqliteDatabase : Database
         _writing.Release();
     }
 
-    protected override async Task<T> RunAsync<T>(Func<Sql, T> work, Access access, CancellationToken cancellationToken)
+    protected override async Task RunAsync(Action<Sql> work, Access access, CancellationToken cancellationToken)
     {
         if (access == Access.Search)
-            return await Task.Factory.StartNew(
-                () => Read(work, cancellationToken), cancellationToken, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        {
+            await Task.Factory.StartNew(() => Read(work, cancellationToken), cancellationToken, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+            return;
+        }
         using var turn = await TakeAsync(access == Access.Read ? _reading : _writing, WriteTimeout, cancellationToken);
         if (_isDisposed)
             throw new StateStoreException("The router is stopping.");
         if (access == Access.Read)
-            return Read(work, cancellationToken);
-        var write = new Task<T>(() => Write(work, cancellationToken), TaskCreationOptions.RunContinuationsAsynchronously);
+        {
+            Read(work, cancellationToken);
+            return;
+        }
+        var write = new Task(() => Write(work, cancellationToken), TaskCreationOptions.RunContinuationsAsynchronously);
         _writes.Add(write, CancellationToken.None);
-        return await write;
+        await write;
     }
 
     protected override (string Message, bool IsFull) Describe(Exception fault)
@@ -114,20 +123,20 @@ public class SqliteDatabase : Database
                 : $"The database {FileName} of the mesh's data folder cannot be used: {fault.Message.TrimEnd('.')}.", isFull);
     }
 
-    private bool Rewrite(Sql sql)
+    private void Rewrite(Sql sql)
     {
         sql.Run($"VACUUM; PRAGMA user_version = 0");
-        return _logHasDeleted = true;
+        _logHasDeleted = true;
     }
 
-    private T Read<T>(Func<Sql, T> read, CancellationToken cancellationToken)
+    private void Read(Action<Sql> read, CancellationToken cancellationToken)
     {
         if (!_readers.TryPop(out var reader))
             // A sort must not need the disk, which may be full.
             new Sql(reader = Connect(_path), CancellationToken.None).Run($"PRAGMA query_only = ON; PRAGMA temp_store = MEMORY");
         try
         {
-            return read(new(reader, cancellationToken) { OnlyReads = true });
+            read(new(reader, cancellationToken) { OnlyReads = true });
         }
         finally
         {
@@ -137,15 +146,14 @@ public class SqliteDatabase : Database
         }
     }
 
-    private T Write<T>(Func<Sql, T> write, CancellationToken cancellationToken)
+    private void Write(Action<Sql> write, CancellationToken cancellationToken)
     {
-        var result = write(new(_writer ??= OpenWriter(), cancellationToken));
+        write(new(_writer ??= OpenWriter(), cancellationToken));
         if (_logHasDeleted)
             _logHasDeleted = raw.sqlite3_wal_checkpoint_v2(_writer.Handle, "main", raw.SQLITE_CHECKPOINT_TRUNCATE, out _, out _) != raw.SQLITE_OK;
         // The deletion is committed either way. A reader or a full disk only puts off the emptying of the log.
         if (_logHasDeleted)
             AskForCare();
-        return result;
     }
 
     private SqliteConnection OpenWriter()

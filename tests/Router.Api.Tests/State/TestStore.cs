@@ -42,7 +42,7 @@ internal sealed class TestStore : SqliteDatabase
             return file.ReadToEnd();
         }));
 
-    protected override Task<T> RunAsync<T>(Func<Sql, T> work, Access access, CancellationToken cancellationToken)
+    protected override Task RunAsync(Action<Sql> work, Access access, CancellationToken cancellationToken)
     {
         Before?.Invoke(access >= Access.Write);
         return base.RunAsync(work, access, cancellationToken);
