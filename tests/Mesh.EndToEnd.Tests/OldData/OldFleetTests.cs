@@ -27,7 +27,11 @@ public sealed class OldFleetTests
             async () => (await home.Http.GetFromJsonAsync<JsonElement>("/mesh/learning")).GetProperty("lessons").GetInt32() >= 2
                 && (await AskAsync("ann", "/mesh/me")).Status == 200,
             "the ratings and the keys are read", Running.Limit);
-        await old.AnswersAsReleasedAsync(home, _ => true);
+        await old.AnswersAsReleasedAsync(home, path => !path.StartsWith("/mesh/usage?to=", StringComparison.Ordinal));
+        // The release showed three of these. It had left a fourth, from before the database, in the data folder.
+        Assert.Contains("""
+            "key":null,"model":"sums","requests":4,"prompt_tokens":75,"completion_tokens":39
+            """, await home.Http.GetStringAsync("/mesh/usage"));
         Assert.Equal((200, old["events"]), await AskAsync("ann", $"{old["background"]}?stream=true"));
 
         await home.AnswersAsync("sums", "^200");
