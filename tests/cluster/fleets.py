@@ -86,6 +86,8 @@ def at_zero() -> None:
     try:
         for router in resize(routers=2):
             expect(lists_models(router.url), f"{router.name} is ready, but does not list the models.")
+        # The Service gets its endpoints a moment after the pods are ready.
+        deployment.await_models()
         reply = call("/v1/chat/completions", SUM)
         expect(reply.status == 503 and reply.headers["Retry-After"], f"The request got {reply.status}: {reply.headers}{reply.text}")
         deployment.vote("propose", "rate-limit", str(50_000 + secrets.randbelow(50_000)))
