@@ -30,6 +30,8 @@ internal sealed unsafe class GpuCrashes
     {
         (_folder, _time) = (Directory.CreateDirectory(folder).FullName, time);
         var stream = new FileStream(Path.Combine(_folder, $"{Guid.NewGuid():N}.busy"), FileMode.CreateNew, FileAccess.ReadWrite, FileShare.None);
+        // A write takes the room now: a mapped page that finds the disk full ends the process.
+        RandomAccess.Write(stream.SafeFileHandle, new byte[Bytes], 0);
         // Mapped for as long as the process lives: a note costs no system call, and outlives a crash.
         _file = MemoryMappedFile.CreateFromFile(stream, null, Bytes, MemoryMappedFileAccess.ReadWrite, HandleInheritability.None, leaveOpen: false);
         byte* address = null;

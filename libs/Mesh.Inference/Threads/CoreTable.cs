@@ -45,8 +45,12 @@ internal sealed unsafe partial class CoreTable
         Directory.CreateDirectory(Path.GetDirectoryName(Path.GetFullPath(file))!);
         // It stays mapped for as long as the process lives.
         var stream = new FileStream(file, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.ReadWrite);
+        // A write takes the room now: a mapped page that finds the disk full ends the process.
+        var content = new byte[2 * Places * sizeof(long)];
+        RandomAccess.Read(stream.SafeFileHandle, content, 0);
+        RandomAccess.Write(stream.SafeFileHandle, content, 0);
         var view = MemoryMappedFile
-            .CreateFromFile(stream, null, 2 * Places * sizeof(long), MemoryMappedFileAccess.ReadWrite, HandleInheritability.None, leaveOpen: false).CreateViewAccessor();
+            .CreateFromFile(stream, null, content.Length, MemoryMappedFileAccess.ReadWrite, HandleInheritability.None, leaveOpen: false).CreateViewAccessor();
         byte* address = null;
         view.SafeMemoryMappedViewHandle.AcquirePointer(ref address);
         return (long*)address;

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Mesh.Inference.Threads;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -59,6 +60,16 @@ public sealed class ThreadChoiceTests : IDisposable
         {
             Directory.Delete(_file);
         }
+    }
+
+    /// <summary>On a full disk, the first decode would end the process at a page that has no block yet.</summary>
+    [SkippableFact]
+    public void The_file_has_its_room_on_the_disk_before_the_first_decode()
+    {
+        Skip.IfNot(OperatingSystem.IsLinux(), "The test asks GNU's stat.");
+        _ = Table;
+        using var stat = Process.Start(new ProcessStartInfo("stat", ["--format=%b", _file]) { RedirectStandardOutput = true })!;
+        Assert.Matches("^[1-9]", stat.StandardOutput.ReadToEnd());
     }
 
     private CoreTable Table => CoreTable.Open(_file, NullLogger.Instance);
