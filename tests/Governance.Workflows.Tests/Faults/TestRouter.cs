@@ -1,6 +1,8 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Mesh.Governance.Acts;
 using Mesh.Governance.Canaries;
+using Mesh.Governance.Checks;
 using Mesh.Governance.Configurations;
 using Mesh.Governance.Http;
 using Mesh.Governance.Http.Hosting;
@@ -48,6 +50,8 @@ internal sealed class TestRouter : ICanaryReport, IContributor, IAsyncDisposable
         _app.MapMeshNode();
         _app.MapGet("/mesh/status", () => Interlocked.Exchange(ref _missesStatus, false) ? Results.StatusCode(503)
             : Results.Json(new { pools = new[] { new { @default = true, family = "", phase = new { experts_online = 6 } } } }));
+        _app.MapPost($"/{CheckRequest.Path}", () =>
+            JsonSerializer.Serialize(CheckReport.Without(CheckStatus.Skipped, "It has no models."), CheckJson.Default.CheckReport) + "\n");
         _app.MapPost("/v1/chat/completions", () => Answer());
         _app.MapPost("/v1/completions", () => TypedResults.Json(new { choices = new[] { new { logprobs = new { token_logprobs = new double?[] { null, -1.5, -0.25 } } } } }));
     }

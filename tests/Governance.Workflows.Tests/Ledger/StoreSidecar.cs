@@ -41,7 +41,8 @@ internal sealed class StoreSidecar : IAsyncDisposable
         if (wire is not null)
             builder.UseGrpcChannelOptions(new GrpcChannelOptions { HttpHandler = wire, ThrowOperationCanceledOnCancellation = true });
         var client = builder.Build();
-        _clients.Add(client);
+        lock (_clients)
+            _clients.Add(client);
         return client;
     }
 
