@@ -34,7 +34,8 @@ internal static class StoreServices
         services.AddSingleton(provider => ActivatorUtilities.CreateInstance<FormerState>(provider,
             provider.GetRequiredService<IOptions<LearningOptions>>().Value.Member,
             provider.GetRequiredService<IOptions<RouterOptions>>().Value.ResponseTtl));
-        services.AddLoop<FormerState>().AddSingleton<IStateStore, SqlState>().AddLoop<JournalWriter>();
+        services.AddSingleton<SqlState>().AddSingleton<IStateStore>(provider => provider.GetRequiredService<SqlState>());
+        services.AddLoop<FormerState>().AddLoop<JournalWriter>();
         services.AddSingleton<SharedJournal>().AddHostedService(provider =>
         {
             // They follow it from its first entry.

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Dapr.Client;
 using ServiceDefaults;
 
@@ -35,14 +34,8 @@ public sealed class DaprState(DaprClient dapr, string store, TimeSpan timeout, T
         }
     }
 
-    public Task PutAsync<T>(string key, T value, TimeSpan life, CancellationToken cancellationToken) where T : class =>
-        _deadline.RunAsync(token => dapr.SaveStateAsync(store, key, value, Strong, Expiry(life), token), cancellationToken);
-
     public Task DeleteAsync(string key, CancellationToken cancellationToken) =>
         _deadline.RunAsync(token => dapr.DeleteStateAsync(store, key, Strong, null, token), cancellationToken);
 
     private static bool IsFull(Exception fault) => fault.GetBaseException().Message.Contains("disk is full", StringComparison.Ordinal);
-
-    private static Dictionary<string, string> Expiry(TimeSpan life) =>
-        new() { ["ttlInSeconds"] = ((long)life.TotalSeconds).ToString(CultureInfo.InvariantCulture) };
 }

@@ -37,7 +37,7 @@ public static class DatabaseBackup
     {
         if (!from.IsSqlite)
             from.Run($"SET TRANSACTION ISOLATION LEVEL REPEATABLE READ");
-        var version = Tables.All[0].ExistsIn(from) ? Migrations.ReadVersion(from) : 0;
+        var version = Tables.Versions.ExistsIn(from) ? Migrations.ReadVersion(from) : 0;
         if (version > Migrations.Count)
             throw new IOException("A newer release has written the router's database. Make the backup with that release's command.");
         Migrations.Apply(to, version);

@@ -8,9 +8,6 @@ public interface IStateStore
 
     /// <returns>False: the key was written after the tag was read. If the store's reply was lost, this call may be the writer.</returns>
     Task<bool> TryWriteAsync<T>(string key, T value, string tag, CancellationToken cancellationToken) where T : class;
-
-    /// <summary>Writes a value that the store forgets by itself.</summary>
-    Task PutAsync<T>(string key, T value, TimeSpan life, CancellationToken cancellationToken) where T : class;
 }
 
 public sealed class StateStoreException(string message, Exception? inner = null) : Exception(message, inner)

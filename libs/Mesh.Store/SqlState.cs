@@ -18,6 +18,7 @@ public sealed class SqlState(Database database, FormerState former, TimeProvider
     public Task<bool> TryWriteAsync<T>(string key, T value, string tag, CancellationToken cancellationToken) where T : class =>
         database.WriteAsync(sql => Write(sql, key, value, long.MaxValue, $"entries.tag = {tag} OR entries.expires <= {Now}"), cancellationToken);
 
+    /// <summary>Writes a value that expires.</summary>
     public async Task PutAsync<T>(string key, T value, TimeSpan life, CancellationToken cancellationToken) where T : class
     {
         // It would be read again once this value has expired.

@@ -4,6 +4,7 @@ namespace Mesh.Store;
 public static class Tables
 {
     public static readonly Table
+        Versions = new("mesh_migrations", "version", Owner.Nobody, Expiry.Never, InBackup.No) { StaysBehind = true },
         Requests = new("requests", "number", Owner.User("requests") with { Export = "record" }, new("arrived", TimeSpan.FromDays(30)), InBackup.No),
         RequestMachines = new("request_machines", "number, machine", Owner.OfParent, Expiry.Never, InBackup.No),
         RequestCounter = new("request_counter", "number", Owner.Nobody, Expiry.Never, InBackup.No) { StaysBehind = true },
@@ -36,10 +37,19 @@ public static class Tables
     /// </summary>
     private const string OnlyRetries = "digest = ''";
 
+    public static IReadOnlyList<Table> Chats { get; } =
+    [
+        OfChats("chats", "owner, id", "chats") with { HasText = true },
+        OfChats("chat_messages", "owner, chat, id") with { HasText = true },
+        OfChats("chat_images", "owner, chat, id") with { HasText = true },
+        OfChats("chat_stamps", "owner, change"),
+        OfChats("chat_users", "owner"),
+    ];
+
     /// <summary>A parent comes before its children.</summary>
     public static IReadOnlyList<Table> All { get; } =
     [
-        new("mesh_migrations", "version", Owner.Nobody, Expiry.Never, InBackup.No) { StaysBehind = true },
+        Versions,
         new("router_notes", "topic, router", Owner.Nobody, Expiry.ByWriter, InBackup.No) { StaysBehind = true },
         new("changes", "topic, version", Owner.Nobody, Expiry.ByWriter, InBackup.No) { StaysBehind = true },
         new("entries", "name", Owner.Nobody, Expiry.At, InBackup.Yes),
@@ -53,11 +63,7 @@ public static class Tables
         new("user_responses", "id", Owner.User(), Expiry.At, InBackup.Yes),
         Requests, RequestMachines, RequestCounter, RequestDays,
         Ratings, TrainingExamples, Decisions, Memories,
-        OfChats("chats", "owner, id", "chats") with { HasText = true },
-        OfChats("chat_messages", "owner, chat, id") with { HasText = true },
-        OfChats("chat_images", "owner, chat, id") with { HasText = true },
-        OfChats("chat_stamps", "owner, change"),
-        OfChats("chat_users", "owner"),
+        .. Chats,
         Usage,
         new("usage_reservations", "router, owner", Owner.User() with { Moves = false }, Expiry.At, InBackup.No) { StaysBehind = true },
         new("usage_writers", "router", Owner.Nobody, Expiry.At, InBackup.No) { StaysBehind = true },

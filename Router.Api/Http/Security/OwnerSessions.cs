@@ -14,7 +14,7 @@ namespace Router.Api.Http.Security;
 /// The secret comes in a header, because a browser would send a cookie to every port of localhost, and for other pages too.
 /// </summary>
 /// <param name="shared">Where several routers keep the sessions. A link works only at the router in whose folder it was made.</param>
-internal sealed class OwnerSessions(IConfiguration settings, IMeshNode node, LocalAccounts accounts, TimeProvider time, IStateStore shared)
+internal sealed class OwnerSessions(IConfiguration settings, IMeshNode node, LocalAccounts accounts, TimeProvider time, SqlState shared)
 {
     /// <summary>In a request, the session's secret. In its response, whether that was accepted.</summary>
     public const string Header = "x-mesh-owner";

@@ -11,7 +11,7 @@ namespace Mesh.Accounts.SignIn;
 /// The browsers that have signed in. The database has a hash of each secret, so every router knows it, also after a restart.
 /// The page sends the secret as it would a key. Unlike a cookie, no other page can make the browser send it. Safe for concurrent use.
 /// </summary>
-public sealed class ConsoleSessions(OidcOptions options, IStateStore store, TimeProvider time)
+public sealed class ConsoleSessions(OidcOptions options, SqlState store, TimeProvider time)
 {
     public static readonly TimeSpan Lifetime = TimeSpan.FromHours(12), Recheck = TimeSpan.FromSeconds(5);
 

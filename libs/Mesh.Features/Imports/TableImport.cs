@@ -30,7 +30,7 @@ internal static class TableImport
                 (table with { Sums = [] }).Insert(to, rows);
             else
                 table.Insert(to, table == Tables.Requests || table == Tables.RequestMachines ? rows.Select(row => Renumbered(row, offset))
-                    : table.Name.StartsWith("chat", StringComparison.Ordinal) ? rows.Select(row => SetAside(row, syncing))
+                    : Tables.Chats.Contains(table) ? rows.Select(row => SetAside(row, syncing))
                     : rows);
         }
         if (Tables.RequestCounter.ExistsIn(from))
@@ -67,7 +67,7 @@ internal static class TableImport
         foreach (var incoming in users.ListOwners().Where(owner => owner.StartsWith(Incoming, StringComparison.Ordinal)))
             if (!users.Move(incoming, incoming[Incoming.Length..]))
                 // One of the two was turning sync off, which deletes the chats.
-                foreach (var table in Tables.All.Where(table => table.Name.StartsWith("chat", StringComparison.Ordinal)))
+                foreach (var table in Tables.Chats)
                     sql.Run($"DELETE FROM {table.SqlName} WHERE owner = {incoming}");
     }
 }

@@ -77,7 +77,7 @@ public sealed class Backup(string data, RouterDatabase router, Func<string, stri
         else if (isShared && variable("Mesh__Database") is { Length: > 0 } server)
             router.CopyServer(server, copy);
         else if (isShared)
-            warn("The backup lacks chats, memories and all else in the mesh's PostgreSQL database. To include them, give this command Mesh__Database.");
+            warn("The backup lacks the data in PostgreSQL, such as chats and memories. To include it, set Mesh__Database for this command too.");
         _files[router.File] = copy;
     }
 
@@ -134,7 +134,7 @@ public sealed class Backup(string data, RouterDatabase router, Func<string, stri
             if ((File.Exists(path) ? path : RestoredAdapters.Find(data, path)) is { } file && ModelFiles.IsAdapter(file))
                 BackupArchive.Add(zip, RestoredAdapters.NameOf(path), file);
             else
-                warn($"The backup lacks {path}, which cannot be read or is no LoRA adapter.");
+                warn($"The backup lacks {path}, which cannot be read or is not a LoRA adapter.");
         }
     }
 

@@ -32,8 +32,6 @@ internal sealed class MemoryState : IStateStore, IFormerStore
         }
     }
 
-    public Task PutAsync<T>(string key, T value, TimeSpan life, CancellationToken cancellationToken) where T : class => throw new NotSupportedException();
-
     public Task DeleteAsync(string key, CancellationToken cancellationToken)
     {
         Before?.Invoke(true);

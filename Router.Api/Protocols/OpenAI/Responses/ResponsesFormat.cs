@@ -122,9 +122,8 @@ internal sealed class ResponsesFormat(
         }
         catch (Exception e) when (e is StateStoreException or ImageException)
         {
-            throw new ApiException(ErrorKind.Unavailable, $"The response cannot be stored. {e.Message} With 'store': false, it need not be.",
-                code: "state_unavailable")
-            { RetryAfter = TimeSpan.FromSeconds(5) };
+            var message = $"The response cannot be stored. {e.Message} To get an answer anyway, send 'store': false.";
+            throw new ApiException(ErrorKind.Unavailable, message, code: "state_unavailable") { RetryAfter = TimeSpan.FromSeconds(5) };
         }
     }
 
