@@ -73,7 +73,7 @@ public static class RouterApi
         services.AddLearning();
         services.AddLabs();
         services.AddFieldprint();
-        // A user's data is deleted in this order: running answers leave responses.
+        // A user's data is deleted in this order, because an answer that still runs would store a response.
         services.AddSingleton<DetachedResponses>().AddDetachedAnswers();
         services.AddStoredResponses();
         services.AddRequests();

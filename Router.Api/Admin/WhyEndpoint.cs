@@ -34,7 +34,7 @@ internal sealed class WhyQuery
 internal sealed class WhyEndpoint(RequestLog log, LayoutViews layout, TimeProvider time, IOwnMachine? machine = null) : IDisposable
 {
     /// <summary>The requests of a report whose period nobody has chosen. Its cost grows with their number.</summary>
-    private const int Usual = 1000;
+    private const int DefaultCount = 1000;
 
     private static readonly TimeSpan Period = TimeSpan.FromDays(1), Limit = TimeSpan.FromSeconds(25);
     private readonly ConcurrencyLimiter _turns = new(new() { PermitLimit = 1, QueueLimit = 16 });
@@ -78,16 +78,18 @@ internal sealed class WhyEndpoint(RequestLog log, LayoutViews layout, TimeProvid
             IsOnMachine = machine is not null,
         };
         if (query.Id is not { Length: > 0 } id)
-            return query.Since is not null ? question
-                : question with { Since = await EdgeAsync(new(since, until, Owner: RequestEndpoint.OnlyOwner(context)), Usual, fromEnd: true) ?? since };
+            return query.Since is not null ? question : question with
+            {
+                Since = await EdgeAsync(new(since, until, Owner: RequestEndpoint.OnlyOwner(context)), DefaultCount, fromEnd: true) ?? since,
+            };
         if (await log.FindAsync(id, cancellationToken) is not { } one || !isVisible(one))
             throw ApiErrors.NotFound("No request with this id is recorded. `mesh requests` lists them.", "id", "request_not_found");
         (since, until) = (one.At - Period / 2, one.At + Period / 2);
         return question with
         {
             Request = one,
-            Since = await EdgeAsync(new(since, one.At), Usual, fromEnd: true) ?? since,
-            Until = await EdgeAsync(new(one.At + TimeSpan.FromSeconds(one.TotalSeconds), until), Usual / 2, fromEnd: false) ?? until,
+            Since = await EdgeAsync(new(since, one.At), DefaultCount, fromEnd: true) ?? since,
+            Until = await EdgeAsync(new(one.At + TimeSpan.FromSeconds(one.TotalSeconds), until), DefaultCount / 2, fromEnd: false) ?? until,
         };
 
         Task<DateTimeOffset?> EdgeAsync(RequestFilter filter, int place, bool fromEnd) =>

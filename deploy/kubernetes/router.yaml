@@ -55,7 +55,7 @@ spec:
             - { name: Mesh__Apps__selfprompt, value: "http://selfprompt:8080" }
           ports: [{ name: http, containerPort: 8080 }]
           securityContext: { allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: { drop: [ALL] } }
-          startupProbe: { httpGet: { path: /alive, port: 8080 }, periodSeconds: 2, failureThreshold: 60 }
+          startupProbe: { httpGet: { path: /alive, port: 8080 }, periodSeconds: 2, failureThreshold: 1800 }
           readinessProbe: { httpGet: { path: /health, port: 8080 }, timeoutSeconds: 5 }
           livenessProbe: { httpGet: { path: /alive, port: 8080 }, timeoutSeconds: 5, failureThreshold: 6 }
           volumeMounts:

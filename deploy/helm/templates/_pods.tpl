@@ -17,10 +17,10 @@ imagePullSecrets: [{{ range . }}{ name: {{ quote . }} }, {{ end }}]
 securityContext: { allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: { drop: [ALL] } }
 {{- end }}
 
-{{/* Takes true for a fleet's replica, whose readiness is asked more often, because requests wait for it. */}}
+{{/* list: the seconds that a start may take, and true for a fleet's replica, whose readiness is asked more often, as requests wait. */}}
 {{- define "mesh.probes" -}}
-startupProbe: { httpGet: { path: /alive, port: 8080 }, periodSeconds: 2, failureThreshold: 60 }
-readinessProbe: { httpGet: { path: /health, port: 8080 }, {{ if . }}periodSeconds: 2, {{ end }}timeoutSeconds: 5 }
+startupProbe: { httpGet: { path: /alive, port: 8080 }, periodSeconds: 2, failureThreshold: {{ div (first .) 2 }} }
+readinessProbe: { httpGet: { path: /health, port: 8080 }, {{ if last . }}periodSeconds: 2, {{ end }}timeoutSeconds: 5 }
 livenessProbe: { httpGet: { path: /alive, port: 8080 }, timeoutSeconds: 5, failureThreshold: 6 }
 {{- end }}
 

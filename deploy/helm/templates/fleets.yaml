@@ -49,7 +49,7 @@ spec:
           ports: [{ name: http, containerPort: 8080 }]
           {{ include "mesh.restricted" $ }}
           resources: {{ toJson $resources }}
-          {{- include "mesh.probes" true | nindent 10 }}
+          {{- include "mesh.probes" (list 120 true) | nindent 10 }}
           volumeMounts:
             - { name: data, mountPath: /data }
             - { name: tmp, mountPath: /tmp }

@@ -39,7 +39,7 @@ spec:
           {{- if .Values.fleets }}
           resources: { requests: { cpu: 100m, memory: 256Mi } }
           {{- end }}
-          {{- include "mesh.probes" false | nindent 10 }}
+          {{- include "mesh.probes" (list 120 false) | nindent 10 }}
           volumeMounts:
             - { name: data, mountPath: /data }
             - { name: tmp, mountPath: /tmp }
@@ -93,7 +93,7 @@ spec:
             {{- end }}
           ports: [{ name: http, containerPort: 8080 }]
           {{ include "mesh.restricted" . }}
-          {{- include "mesh.probes" false | nindent 10 }}
+          {{- include "mesh.probes" (list 120 false) | nindent 10 }}
           volumeMounts:
             - { name: data, mountPath: /data }
             - { name: tmp, mountPath: /tmp }

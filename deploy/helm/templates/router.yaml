@@ -102,7 +102,8 @@ spec:
           {{- if $isFleet }}
           resources: {{ toJson .Values.routers.resources }}
           {{- end }}
-          {{- include "mesh.probes" $isFleet | nindent 10 }}
+          {{- /* A router listens only after it has moved its data folder into the database. */}}
+          {{- include "mesh.probes" (list 3600 $isFleet) | nindent 10 }}
           volumeMounts:
             - { name: data, mountPath: /data }
             - { name: tmp, mountPath: /tmp }

@@ -78,7 +78,7 @@ spec:
             {{- end }}
           ports: [{ name: http, containerPort: 8080 }, { name: stream, containerPort: 8081 }, { name: gateway, containerPort: 8443 }]
           {{ include "mesh.restricted" . }}
-          {{- include "mesh.probes" false | nindent 10 }}
+          {{- include "mesh.probes" (list 120 false) | nindent 10 }}
           volumeMounts:
             - { name: data, mountPath: /data }
             - { name: tmp, mountPath: /tmp }

@@ -67,6 +67,9 @@ public sealed class RouterStoreTests
     {
         var router = Find("Deployment", "router")["spec"]!;
         var pod = router.At("template.spec")!;
+        // A move of earlier data that the probe cuts off would begin anew, and never end.
+        var probe = pod.All("containers")[0].At("startupProbe")!;
+        Assert.InRange((int)probe["periodSeconds"]! * (int)probe["failureThreshold"]!, 3600, int.MaxValue);
         if (pod.All("containers")[0].All("env").Any(one => one.Text("name") == Database && one.Text("value") != ""))
             return;
         var claim = Find("PersistentVolumeClaim", DataOf(pod, "name").Volume.Text("persistentVolumeClaim.claimName"));
