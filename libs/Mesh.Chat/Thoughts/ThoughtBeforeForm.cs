@@ -30,6 +30,9 @@ internal sealed class ThoughtBeforeForm : ITokenConstraint
     /// <summary>Both are set at the start, as long as the text may become either.</summary>
     private JsonTokenConstraint? _mark, _answer;
 
+    /// <summary>What they are whenever they are set.</summary>
+    private readonly JsonTokenConstraint _ownMark, _ownAnswer;
+
     /// <summary>Bytes of the opening mark that are still to come.</summary>
     private int _toOpen;
 
@@ -39,10 +42,11 @@ internal sealed class ThoughtBeforeForm : ITokenConstraint
         (_tokenizer, _spelling, _form, _closing, _left) = (tokenizer, TokenSpelling.Of(tokenizer), form, start.Marks.Closing, maxTokens);
         Budget = maxTokens - Math.Max(Math.Max(Math.Min(maxTokens / 2, UsualAnswer), maxTokens / 4), form.MinBytes + _closing.Length + MaxBlanks + 2);
         var opening = _spelling.Spell(tokenizer.Thoughts!.Opening);
+        (_ownMark, _ownAnswer) = (Mark(opening), new(tokenizer, form, maxTokens, _spelling));
         if (start.IsOpen)
             _isInside = true;
         else
-            (_answer, _mark, _toOpen) = (Hold(form), opening.Length < Budget ? Mark(opening) : null, opening.Length);
+            (_answer, _mark, _toOpen) = (_ownAnswer, opening.Length < Budget ? _ownMark : null, opening.Length);
     }
 
     /// <summary>With more tokens of reasoning, the answer might not be whole. A <see cref="ThoughtLimit"/> must see to that.</summary>
@@ -66,12 +70,22 @@ internal sealed class ThoughtBeforeForm : ITokenConstraint
         else if (_mark is not null)
             AcceptAtStart(token);
         else if (IsBlank(token) && !_answer!.Allows(token))
-            (_blanks, _answer) = (_blanks - 1, Hold(_form));
+            (_blanks, _answer) = (_blanks - 1, _ownAnswer.Restart(_left));
         else
         {
             _blanks = 0;
             _answer!.Accept(token);
         }
+    }
+
+    public bool TryCopyTo(ITokenConstraint other)
+    {
+        if (other is not ThoughtBeforeForm copy)
+            return false;
+        (copy._tailLength, copy._left, copy._blanks, copy._isInside, copy._toOpen) = (_tailLength, _left, _blanks, _isInside, _toOpen);
+        (copy._mark, copy._answer) = (_mark is null ? null : copy._ownMark, _answer is null ? null : copy._ownAnswer);
+        _tail.AsSpan(0, _tailLength).CopyTo(copy._tail);
+        return _ownMark.TryCopyTo(copy._ownMark) && _ownAnswer.TryCopyTo(copy._ownAnswer);
     }
 
     private void AcceptAtStart(int token)
@@ -87,7 +101,7 @@ internal sealed class ThoughtBeforeForm : ITokenConstraint
     {
         if (Closes(token, out _))
         {
-            (_isInside, _answer, _blanks) = (false, Hold(_form), MaxBlanks);
+            (_isInside, _answer, _blanks) = (false, _ownAnswer.Restart(_left), MaxBlanks);
             return;
         }
         var length = _tailLength + _spelling.Spell(token).Length;
@@ -111,8 +125,6 @@ internal sealed class ThoughtBeforeForm : ITokenConstraint
     private bool Continues(int token) => _mark is not null && !_tokenizer.EndTokens.Contains(token) && _mark.Allows(token);
 
     private bool IsBlank(int token) => _blanks > 0 && _left > _form.MinBytes + 2 && _spelling.Spell(token) is { IsEmpty: false } piece && piece.Trim(MarkTokens.WhiteSpace).IsEmpty;
-
-    private JsonTokenConstraint Hold(Rule rule) => new(_tokenizer, rule, _left, _spelling);
 
     private JsonTokenConstraint Mark(byte[] text) => new(_tokenizer, new LiteralRule([text]), int.MaxValue, _spelling);
 }

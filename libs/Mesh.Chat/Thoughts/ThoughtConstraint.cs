@@ -6,30 +6,40 @@ namespace Mesh.Chat.Thoughts;
 /// <param name="answer">Makes the constraint for at most so many tokens.</param>
 internal sealed class ThoughtConstraint(ThoughtReader thoughts, Func<int, ITokenConstraint> answer, int maxTokens) : ITokenConstraint
 {
+    private readonly ThoughtReader _thoughts = thoughts;
     private ITokenConstraint _answer = answer(maxTokens);
     private int _left = maxTokens;
 
-    public bool Allows(int token) => thoughts.IsInside || _answer.Allows(token);
+    public bool Allows(int token) => _thoughts.IsInside || _answer.Allows(token);
 
-    public ReadOnlySpan<int> Propose() => thoughts.IsInside ? [] : _answer.Propose();
+    public ReadOnlySpan<int> Propose() => _thoughts.IsInside ? [] : _answer.Propose();
 
     public void Accept(int token)
     {
-        var (wasInside, isAnswer) = (thoughts.IsInside, true);
-        if (!thoughts.IsOver)
+        var (wasInside, isAnswer) = (_thoughts.IsInside, true);
+        if (!_thoughts.IsOver)
         {
-            isAnswer = !thoughts.Append(token).IsEmpty;
-            thoughts.Take();
+            isAnswer = !_thoughts.Append(token).IsEmpty;
+            _thoughts.Take();
         }
         _left--;
         // What an opening mark looked like until it was whole is forgotten. The token that ends the thought may begin the answer.
-        if (wasInside && !thoughts.IsInside)
+        if (wasInside && !_thoughts.IsInside)
         {
             _answer = answer(isAnswer ? _left + 1 : _left);
             if (!isAnswer)
                 return;
         }
-        if (!thoughts.IsInside)
+        if (!_thoughts.IsInside)
             _answer.Accept(token);
+    }
+
+    public bool TryCopyTo(ITokenConstraint other)
+    {
+        if (other is not ThoughtConstraint copy)
+            return false;
+        _thoughts.CopyPlaceTo(copy._thoughts);
+        copy._left = _left;
+        return _answer.TryCopyTo(copy._answer);
     }
 }

@@ -12,7 +12,8 @@ namespace Mesh.Chat.Thoughts;
 public sealed class ThoughtLimit(ITokenizer tokenizer, ThoughtStart start, int budget, ITokenConstraint? answer) : ITokenConstraint
 {
     private readonly ThoughtReader _thoughts = new(start);
-    private JsonTokenConstraint? _closing;
+    private readonly ITokenConstraint? _answer = answer;
+    private readonly JsonTokenConstraint _closing = new(tokenizer, new LiteralRule([start.Marks.Closing]), int.MaxValue, TokenSpelling.Of(tokenizer));
 
     /// <summary>What llama-server and vLLM call the budget.</summary>
     public static IReadOnlyList<string> Fields { get; } = ["reasoning_budget", "reasoning_budget_tokens", "thinking_budget_tokens", "thinking_token_budget"];
@@ -21,8 +22,7 @@ public sealed class ThoughtLimit(ITokenizer tokenizer, ThoughtStart start, int b
     public int Budget => budget;
 
     /// <summary>Set while the mark is due.</summary>
-    private JsonTokenConstraint? Closing => !_thoughts.IsInside || _thoughts.TokenCount < budget ? null
-        : _closing ??= new(tokenizer, new LiteralRule([start.Marks.Closing]), int.MaxValue, TokenSpelling.Of(tokenizer));
+    private JsonTokenConstraint? Closing => !_thoughts.IsInside || _thoughts.TokenCount < budget ? null : _closing;
 
     /// <summary>A request's budget, as Anthropic and OpenRouter name it, or in one of <see cref="Fields"/>. Null: none.</summary>
     public static int? Read(in JsonFields body)
@@ -36,17 +36,25 @@ public sealed class ThoughtLimit(ITokenizer tokenizer, ThoughtStart start, int b
         return null;
     }
 
-    public bool Allows(int token) => Closing is { } closing ? !tokenizer.EndTokens.Contains(token) && closing.Allows(token) : answer?.Allows(token) ?? true;
+    public bool Allows(int token) => Closing is { } closing ? !tokenizer.EndTokens.Contains(token) && closing.Allows(token) : _answer?.Allows(token) ?? true;
 
-    public ReadOnlySpan<int> Propose() => (Closing ?? answer) is { } next ? next.Propose() : [];
+    public ReadOnlySpan<int> Propose() => (Closing ?? _answer) is { } next ? next.Propose() : [];
 
     public void Accept(int token)
     {
         Closing?.Accept(token);
-        answer?.Accept(token);
+        _answer?.Accept(token);
         if (_thoughts.IsOver)
             return;
         _thoughts.Append(token);
         _thoughts.Take();
+    }
+
+    public bool TryCopyTo(ITokenConstraint other)
+    {
+        if (other is not ThoughtLimit copy)
+            return false;
+        _thoughts.CopyPlaceTo(copy._thoughts);
+        return _closing.TryCopyTo(copy._closing) && (_answer?.TryCopyTo(copy._answer!) ?? true);
     }
 }

@@ -74,6 +74,13 @@ public sealed class ThoughtReader(ThoughtStart start, bool keepsMarks = false)
         return Release();
     }
 
+    /// <summary>The other then parts the next tokens as this one would. The text of the thought is not copied.</summary>
+    internal void CopyPlaceTo(ThoughtReader other)
+    {
+        (other._place, other._tokens, other._begun, other.FoundNone, other._count) = (_place, _tokens, _begun, FoundNone, 0);
+        other.Hold(Held);
+    }
+
     private Span<byte> Held => _held.AsSpan(0, _count);
 
     private void FindOpening()

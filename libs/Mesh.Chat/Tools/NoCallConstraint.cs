@@ -24,6 +24,14 @@ internal sealed class NoCallConstraint(ITokenizer tokenizer, TokenSpelling spell
         _hasBegun |= !Visible(token).IsEmpty;
     }
 
+    public bool TryCopyTo(ITokenConstraint other)
+    {
+        if (other is not NoCallConstraint copy)
+            return false;
+        (copy._state, copy._hasBegun) = (_state, _hasBegun);
+        return true;
+    }
+
     private ReadOnlySpan<byte> Visible(int token) => spelling.Spell(token).TrimStart(" \t\r\n"u8);
 
     /// <returns>False: a mark ends in this token.</returns>

@@ -11,6 +11,9 @@ internal sealed class ToolTokenConstraint(TokenSpelling spelling, CallStart star
     private JsonTokenConstraint? _call;
     private int _state;
 
+    /// <summary>What <see cref="_call"/> is whenever it is set.</summary>
+    private JsonTokenConstraint Calls => field ??= calls();
+
     public bool Allows(int token)
     {
         if (_call is not null)
@@ -34,9 +37,17 @@ internal sealed class ToolTokenConstraint(TokenSpelling spelling, CallStart star
         _call.Feed(rest);
     }
 
+    public bool TryCopyTo(ITokenConstraint other)
+    {
+        if (other is not ToolTokenConstraint copy)
+            return false;
+        (copy._state, copy._call) = (_state, _call is null ? null : copy.Calls);
+        return _call?.TryCopyTo(copy.Calls) ?? true;
+    }
+
     private JsonTokenConstraint Begin(CallStart.Found mark)
     {
-        var call = calls();
+        var call = Calls.Restart(int.MaxValue);
         call.Feed(mark.Text);
         return call;
     }

@@ -14,6 +14,13 @@ public interface ITokenConstraint
 
     /// <summary><paramref name="token"/> was chosen.</summary>
     void Accept(int token);
+
+    /// <summary>
+    /// Makes <paramref name="other"/>, which was made for the same answer in the same way, equal to this one: a way back from guessed tokens.
+    /// It allocates nothing once the other has held such a state.
+    /// </summary>
+    /// <returns>False: this kind cannot be copied, and the other is of no more use.</returns>
+    bool TryCopyTo(ITokenConstraint other) => false;
 }
 
 /// <summary>A constraint that allows no token at all, not even an end token.</summary>

@@ -16,6 +16,7 @@ public sealed class JsonTokenConstraint(IVocabulary tokenizer, Rule grammar, int
     private const long MostToAllow = 1 << 18, MostToPropose = 1 << 21;
 
     private readonly JsonMachine _text = new(grammar), _trial = new(grammar);
+    private readonly Rule _grammar = grammar;
     private readonly PieceIndex _pieces = PieceIndex.Of(tokenizer);
     private readonly List<int> _proposals = [];
     private int _left = maxTokens;
@@ -36,6 +37,23 @@ public sealed class JsonTokenConstraint(IVocabulary tokenizer, Rule grammar, int
         _left--;
         _work = 0;
         Feed(Spell(token));
+    }
+
+    public bool TryCopyTo(ITokenConstraint other)
+    {
+        if (other is not JsonTokenConstraint copy)
+            return false;
+        copy._text.CopyFrom(_text);
+        (copy._left, copy._work) = (_left, _work);
+        return true;
+    }
+
+    /// <summary>Goes back to the start of a text of at most so many tokens.</summary>
+    public JsonTokenConstraint Restart(int most)
+    {
+        _text.Restart(_grammar);
+        (_left, _work) = (most, 0);
+        return this;
     }
 
     /// <summary>Bytes that came with a token from outside the grammar.</summary>

@@ -13,4 +13,12 @@ public sealed class LateEndConstraint(IVocabulary tokenizer, int least) : IToken
     public ReadOnlySpan<int> Propose() => tokenizer.Encode("\n");
 
     public void Accept(int token) => _made++;
+
+    public bool TryCopyTo(ITokenConstraint other)
+    {
+        if (other is not LateEndConstraint copy)
+            return false;
+        copy._made = _made;
+        return true;
+    }
 }
