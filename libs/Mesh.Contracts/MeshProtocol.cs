@@ -6,7 +6,7 @@ namespace Mesh.Contracts;
 public static class MeshProtocol
 {
     /// <summary>Raise it with every change on the wire that a program with this number would misread.</summary>
-    public const int Number = 1;
+    public const int Number = 2;
 
     /// <summary>Has the sender's number. A response has it if the request had.</summary>
     public const string Header = "x-mesh-protocol";

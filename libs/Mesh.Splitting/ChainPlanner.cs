@@ -66,7 +66,6 @@ internal sealed class ChainPlanner
             MemoryBytes = 0,
             ReservedTokens = 0,
             BytesPerToken = 0,
-            KeepsContinuation = false,
             MaxCredit = 0,
             ProjectorRefusal = spec.ProjectorPath is null ? null : "A model that is split over several machines reads no images.",
         };

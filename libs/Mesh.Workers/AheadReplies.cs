@@ -23,6 +23,7 @@ public sealed class AheadReplies(PendingReplies pending, FrameSender sender, ISe
     private readonly Dictionary<SessionId, Inflow> _streams = [];
     private readonly Stack<Inflow> _free = [];
     private readonly ArrayBufferWriter<byte> _asked = new(64);
+    private StepReply? _peeked;
 
     /// <summary>Takes a step that the expert foresaw.</summary>
     /// <param name="waiting">Null: the reply is filled already.</param>
@@ -75,27 +76,44 @@ public sealed class AheadReplies(PendingReplies pending, FrameSender sender, ISe
         step?.Complete();
     }
 
-    /// <summary>Must come before the session's release is sent.</summary>
-    public void Release(SessionId session)
+    /// <inheritdoc cref="Contracts.Experts.IExpertChannel.Peek"/>
+    public int Peek(SessionId session, Span<int> tokens)
+    {
+        var (count, offset) = (0, 0);
+        lock (_gate)
+            for (var replies = _streams.GetValueOrDefault(session)?.Replies; count < tokens.Length && count < replies?.Count; count++)
+            {
+                var encoded = replies.Peek(ref offset);
+                if (!StepCodec.TryRead(ref encoded, _peeked ??= new(), out _) || _peeked.NextToken is not { } token)
+                    break;
+                tokens[count] = token;
+            }
+        return count;
+    }
+
+    /// <summary>Ends the session's stream. It must come before the session's release is sent.</summary>
+    public void Revoke(SessionId session)
     {
         lock (_gate)
-            End(session);
+            End(session, isReplaced: false);
     }
 
     private void Begin(StepRequest request)
     {
-        End(request.Session);
+        End(request.Session, isReplaced: true);
         if (request.Credit == 0)
             return;
         var stream = _streams[request.Session] = _free.TryPop(out var free) ? free : new();
         stream.Begin(request);
     }
 
-    private void End(SessionId session)
+    /// <param name="isReplaced">A step follows, which stops the expert anyway.</param>
+    private void End(SessionId session, bool isReplaced)
     {
         if (!_streams.Remove(session, out var stream))
             return;
-        if (stream.Told != stream.Position)
+        // Before the first reply there is no token. Credit sent then would accept the replies of the stream before.
+        if (stream.Told != stream.Position || (!isReplaced && stream.Token is not null && stream.Position < stream.Limit))
             sender.Credit(new(session, stream.Turn, stream.Position, stream.Position));
         if (_free.Count < MaxPooled)
             _free.Push(stream);

@@ -107,9 +107,13 @@ public sealed partial class DirectExpertChannel : IExpertConnection
         return answered;
     }
 
+    public int Peek(SessionId session, Span<int> tokens) => _ahead.Peek(session, tokens);
+
+    public void Revoke(SessionId session) => _ahead.Revoke(session);
+
     public void Release(SessionId session)
     {
-        _ahead.Release(session);
+        _ahead.Revoke(session);
         _records?.Release(session);
         _sender.Release(session);
     }

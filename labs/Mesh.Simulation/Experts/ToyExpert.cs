@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
 
@@ -7,7 +8,9 @@ namespace Mesh.Simulation.Experts;
 /// An expert around a <see cref="ToyModel"/> that answers at once and keeps a cache per session as a real one does, with every rule of a step: positions,
 /// idempotence, NeedFrom, drafts, scores, continuation. A request that breaks a rule throws, so a test sees it.
 /// </summary>
-public sealed class ToyExpert(ExpertId id, ToyModel model, int contextLength = 4096, int entries = StepLimits.Entries) : IExpertChannel
+/// <param name="drafts">It is its own draft model.</param>
+public sealed class ToyExpert(ExpertId id, ToyModel model, int contextLength = 4096, int entries = StepLimits.Entries, bool drafts = false)
+    : IExpertChannel
 {
     private readonly Dictionary<SessionId, Cache> _caches = [];
     private readonly int[] _order = new int[model.VocabularySize];
@@ -24,7 +27,7 @@ public sealed class ToyExpert(ExpertId id, ToyModel model, int contextLength = 4
     public ModelCard Card { get; } = new()
     {
         Name = id.Value, ModelPath = "/toy", TokenizerFingerprint = "toy", VocabularySize = model.VocabularySize, ContextLength = contextLength,
-        Parameters = 1, MemoryBytes = 1, TokensPerSecond = 100, PromptTokensPerSecond = 1000,
+        Parameters = 1, MemoryBytes = 1, TokensPerSecond = 100, PromptTokensPerSecond = 1000, DraftCost = drafts ? 0.1f : 0,
     };
 
     public IReadOnlyList<int> HeldBy(SessionId session) => _caches[session].Tokens;
@@ -90,23 +93,27 @@ public sealed class ToyExpert(ExpertId id, ToyModel model, int contextLength = 4
         Continue(request, reply, cache);
     }
 
+    /// <summary>It begins at the first draft that it would not have chosen.</summary>
     private void Continue(StepRequest request, StepReply reply, Cache cache)
     {
-        for (var i = 0; i < request.Continuation && cache.Tokens.Count < contextLength; i++)
+        if (request.Continuation == 0)
+            return;
+        var text = cache.Tokens[..^request.Drafts];
+        while (text.Count < cache.Tokens.Count && Next(request, text) == cache.Tokens[text.Count])
+            text.Add(cache.Tokens[text.Count]);
+        while (reply.ContinuationCount < request.Continuation && text.Count < contextLength)
         {
-            var token = Next(request, cache);
-            reply.AddContinuation(token);
-            cache.Tokens.Add(token);
+            text.Add(Next(request, text));
+            reply.AddContinuation(text[^1]);
         }
-        cache.Cut(request.Position + request.TokenCount);
     }
 
-    private int Next(StepRequest request, Cache cache)
+    private int Next(StepRequest request, List<int> text)
     {
-        var logs = model.LogProbabilities(cache.Span);
+        var logs = model.LogProbabilities(CollectionsMarshal.AsSpan(text));
         if (request.DraftTemperature == 0)
             return IndexOfMax(logs);
-        var race = new TokenRace(request.DraftKey, cache.Tokens.Count);
+        var race = new TokenRace(request.DraftKey, text.Count);
         for (var token = 0; token < logs.Length; token++)
             race.Enter(token, Math.Exp(logs[token] / request.DraftTemperature));
         return race.Winner;
@@ -141,7 +148,7 @@ public sealed class ToyExpert(ExpertId id, ToyModel model, int contextLength = 4
     {
         public List<int> Tokens { get; } = [];
         public uint Turn;
-        public ReadOnlySpan<int> Span => System.Runtime.InteropServices.CollectionsMarshal.AsSpan(Tokens);
+        public ReadOnlySpan<int> Span => CollectionsMarshal.AsSpan(Tokens);
 
         public void Cut(int length)
         {

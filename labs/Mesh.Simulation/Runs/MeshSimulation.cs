@@ -158,7 +158,7 @@ internal sealed class MeshSimulation
         for (var i = Random.Next(2, 6); i > 0; i--)
         {
             var node = Nodes[Random.Next(Nodes.Length)];
-            var toy = new ToyExpert(ExpertId.Parse($"e{i}"), new(Vocabulary, Random.Next()));
+            var toy = new ToyExpert(ExpertId.Parse($"e{i}"), new(Vocabulary, Random.Next()), drafts: true);
             var plan = new FaultPlan { MeanDelay = TimeSpan.FromMilliseconds(2), Garbage = Rate(0.2), Twice = Rate(0.2), Eviction = Rate(0.2), Refusal = Rate(0.2), Bug = Rate(0.05) };
             var host = new ExpertHost(node, toy, Plan.FaultyExperts ? new FaultyExpert(toy, plan, Time, Random.Next()) : toy);
             _models[toy.Expert] = toy.Model;

@@ -23,6 +23,15 @@ public interface IExpertChannel
     /// <exception cref="OperationCanceledException">The caller gave up. The expert may or may not have done the step.</exception>
     ValueTask StepAsync(StepRequest request, StepReply reply, CancellationToken cancellationToken);
 
+    /// <summary>The tokens that a streaming expert has guessed behind the <see cref="StepReply.NextToken"/> of the session's last reply.</summary>
+    /// <returns>How many of them have arrived and fit.</returns>
+    int Peek(SessionId session, Span<int> tokens) => 0;
+
+    /// <summary>Takes the session's credit back, if it has any. Never throws, never blocks.</summary>
+    void Revoke(SessionId session)
+    {
+    }
+
     /// <summary>Tells the expert that a session has ended. Best effort, never throws, never blocks.</summary>
     void Release(SessionId session);
 }

@@ -133,13 +133,9 @@ public sealed record ModelCard
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsRecurrent { get; init; }
 
-    /// <summary>Despite its recurrent layers, it can take back the drafts and the continuation of its last step.</summary>
+    /// <summary>Despite its recurrent layers, it can take back its last step's drafts, and the tokens that it has guessed since.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool RollsBack { get; init; }
-
-    /// <summary>It keeps what it computed for a continuation. Sent back as drafts in a step without scores, those tokens cost no second decode.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public bool KeepsContinuation { get; init; }
 
     /// <summary>
     /// The most <see cref="Steps.StepRequest.Credit"/> that it takes. Above 0, its steps may also have a <see cref="Steps.StepSampling"/>.

@@ -8,6 +8,7 @@ namespace Mesh.Contracts.Steps;
 public sealed class StepRequest
 {
     private int[] _tokens = new int[64];
+    private int _accepted;
 
     public SessionId Session;
 
@@ -23,7 +24,10 @@ public sealed class StepRequest
     /// <summary>For how many of the last appended tokens the exact log-probability is wanted; 0 to the number of tokens.</summary>
     public int Scores;
 
-    /// <summary>How many tokens of its own continuation the expert shall add; 0 to <see cref="StepLimits.Drafts"/>.</summary>
+    /// <summary>
+    /// How many of the next tokens the expert shall guess; 0 to <see cref="StepLimits.Drafts"/>. The first is its own draw, which costs no decode.
+    /// Only a draft model or a head adds more.
+    /// </summary>
     public int Continuation;
 
     /// <summary>
@@ -52,12 +56,15 @@ public sealed class StepRequest
 
     /// <summary>
     /// So many tokens beyond this step the expert may compute unasked, up to <see cref="StepLimits.Credit"/>. It needs <see cref="Sampling"/>,
-    /// a <see cref="Continuation"/> of 1, no drafts, and a channel that <see cref="Experts.IExpertChannel.Streams"/>.
+    /// a <see cref="Continuation"/> of 1, and a channel that <see cref="Experts.IExpertChannel.Streams"/>. It goes on behind the last draft.
     /// </summary>
     public int Credit { get; set; }
 
     /// <summary>The runner has made this step itself, from the token that it drew. It is never on the wire.</summary>
     public bool IsAhead { get; private set; }
+
+    /// <summary>The router may still replace the tokens from this position on.</summary>
+    public int FirstUnverified => IsAhead && !Sampling.IsCertain ? _accepted : Position + TokenCount - Drafts;
 
     /// <summary>Every step of a session has the same owner. Only for an expert whose card says that it takes scopes.</summary>
     public CacheScope Scope { get; set; }
@@ -91,10 +98,11 @@ public sealed class StepRequest
     }
 
     /// <summary>Becomes the plain step that follows it, if this token is drawn.</summary>
-    public void GoAhead(int token)
+    /// <param name="accepted">See <see cref="StepCredit.Accepted"/>.</param>
+    public void GoAhead(int token, int accepted)
     {
-        (Position, _tokens[0], TokenCount) = (Position + TokenCount, token, 1);
-        (Scores, OnProgress, Sampling.Form, IsAhead) = (0, null, null, true);
+        (Position, _tokens[0], TokenCount, _accepted) = (Position + TokenCount, token, 1, accepted);
+        (Drafts, Scores, OnProgress, Sampling.Form, IsAhead) = (0, 0, null, null, true);
     }
 
     public void Append(int token)

@@ -5,7 +5,7 @@ namespace Mesh.Contracts.Steps;
 /// <summary>
 /// How the router draws the tokens that follow a step, so that the expert can foresee them. Reusable.
 /// On the wire it stands before the step: session (u64), turn, <see cref="AboutSampling"/> and the length of the rest (varints),
-/// the step's credit (varint), Mirostat's limit (f64), the settings and the form (varint length and bytes each).
+/// the step's credit and <see cref="IsCertain"/> (varints), Mirostat's limit (f64), the settings and the form (varint length and bytes each).
 /// It is no part of what an expert signs.
 /// </summary>
 public sealed class StepSampling
@@ -36,6 +36,11 @@ public sealed class StepSampling
     /// <summary>The greatest surprisal that Mirostat allows the next token, in bits.</summary>
     public double MirostatLimit { get; set; }
 
+    /// <summary>
+    /// The router draws from this expert alone, so it will take every guess. Then replies may come in bursts, and a recurrent model keeps no way back.
+    /// </summary>
+    public bool IsCertain { get; set; }
+
     /// <summary>The answer's constraint, as <c>Mesh.Chat.AnswerConstraint</c> writes it. A session sends it with its prompt, and only then.</summary>
     public byte[]? Form { get; set; }
 
@@ -47,7 +52,13 @@ public sealed class StepSampling
         return reader.Rest;
     }
 
-    internal void Clear() => (_length, MirostatLimit, Form) = (0, 0, null);
+    public void CopyFrom(StepSampling other)
+    {
+        Settings = other.Settings;
+        (MirostatLimit, IsCertain, Form) = (other.MirostatLimit, other.IsCertain, other.Form);
+    }
+
+    internal void Clear() => (_length, MirostatLimit, IsCertain, Form) = (0, 0, false, null);
 
     internal static void Write(StepRequest request, IBufferWriter<byte> target)
     {
@@ -55,13 +66,15 @@ public sealed class StepSampling
         if (sampling._length == 0)
             return;
         ReadOnlySpan<byte> form = sampling.Form;
-        var length = BytesOf(request.Credit) + sizeof(double) + BytesOf(sampling._length) + sampling._length + BytesOf(form.Length) + form.Length;
+        var length = BytesOf(request.Credit) + 1 + sizeof(double)
+            + BytesOf(sampling._length) + sampling._length + BytesOf(form.Length) + form.Length;
         var writer = new WireWriter(target.GetSpan(8 + 3 * Varint + length));
         writer.UInt64(request.Session.Value);
         writer.Varint(request.Turn);
         writer.Varint(AboutSampling);
         writer.Varint((uint)length);
         writer.Varint((uint)request.Credit);
+        writer.Varint(sampling.IsCertain ? 1u : 0);
         writer.UInt64(BitConverter.DoubleToUInt64Bits(sampling.MirostatLimit));
         writer.Varint((uint)sampling._length);
         writer.Bytes(sampling.Settings);
@@ -95,11 +108,12 @@ public sealed class StepSampling
         var sampling = into.Sampling;
         var reader = new WireReader(bytes);
         into.Credit = reader.Varint(StepLimits.Credit, "credit");
+        sampling.IsCertain = reader.Varint(1, "certainty") == 1;
         sampling.MirostatLimit = BitConverter.UInt64BitsToDouble(reader.UInt64());
         sampling.Settings = reader.Take(reader.Varint(MaxSettingsBytes, "the settings' length"));
         sampling.Form = reader.Take(reader.Varint(MaxFormBytes, "the form's length")) is { IsEmpty: false } form ? form.ToArray() : null;
-        if (sampling._length == 0 || !reader.Rest.IsEmpty || (into.Credit > 0 && into is not { Continuation: 1, Drafts: 0 }))
-            reader.Fail("A sampling needs settings and must end with its form. A step with credit has no drafts and a continuation of 1.");
+        if (sampling._length == 0 || !reader.Rest.IsEmpty || (into.Credit > 0 && into.Continuation != 1))
+            reader.Fail("A sampling needs settings and must end with its form. A step with credit has a continuation of 1.");
         return reader.Error;
     }
 }

@@ -17,6 +17,9 @@ public struct TokenRace(ulong key, int position)
     /// <summary>-1 before a token of positive weight has entered.</summary>
     public int Winner { get; private set; } = -1;
 
+    /// <summary>The key that gives the same noise to a text whose tokens all stand so many positions later.</summary>
+    public static ulong Shift(ulong key, int positions) => key - (ulong)positions * Golden;
+
     /// <param name="weight">Finite, 0 or more; need not be normalised.</param>
     public void Enter(int token, double weight)
     {

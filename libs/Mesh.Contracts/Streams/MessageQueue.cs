@@ -29,8 +29,18 @@ public sealed class MessageQueue
     /// <summary>The oldest; there must be one. It is valid until the next <see cref="Enqueue"/>.</summary>
     public ReadOnlySpan<byte> Dequeue()
     {
-        var message = _bytes.AsSpan(_start + sizeof(int), BinaryPrimitives.ReadInt32LittleEndian(_bytes.AsSpan(_start)));
-        (_start, Count) = (_start + sizeof(int) + message.Length, Count - 1);
+        var offset = 0;
+        var message = Peek(ref offset);
+        (_start, Count) = (_start + offset, Count - 1);
+        return message;
+    }
+
+    /// <summary>The same, but it stays.</summary>
+    /// <param name="offset">0 for the oldest. It is moved to the next one.</param>
+    public ReadOnlySpan<byte> Peek(scoped ref int offset)
+    {
+        var message = _bytes.AsSpan(_start + offset + sizeof(int), BinaryPrimitives.ReadInt32LittleEndian(_bytes.AsSpan(_start + offset)));
+        offset += sizeof(int) + message.Length;
         return message;
     }
 

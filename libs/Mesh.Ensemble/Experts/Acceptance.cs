@@ -1,6 +1,6 @@
 namespace Mesh.Ensemble.Experts;
 
-/// <summary>How often a token of a continuation is right, and when to probe one that does not pay. Safe for concurrent use.</summary>
+/// <summary>How often a guessed token is right, and when to probe one that does not pay. Safe for concurrent use.</summary>
 /// <param name="chance">The first guess.</param>
 /// <param name="tries">What that guess counts for.</param>
 internal sealed class Acceptance(double chance, double tries)

@@ -35,7 +35,7 @@ internal sealed class DraftCosts(ModelCard card)
     [
         card.Offload is { IsWhole: true } ? (0.1, 0.2) : (0.2, 0.1),
         // A small model takes longer than its size suggests.
-        card.DraftCost > 0 ? (Math.Min(1, 1.5 * card.DraftCost), 0.05 + card.DraftCost) : (1, 0.3),
+        (Math.Min(1, 1.5 * card.DraftCost), 0.05 + card.DraftCost),
         card.DraftCost > 0 ? (0.2, 0.5) : (0.9, 0.2),
         (0.9, 0.2),
         // A length can lie far off the line where kernels take rows in groups, as ggml's do.
@@ -87,11 +87,12 @@ internal sealed class DraftCosts(ModelCard card)
             _lead = Math.Clamp(_lead + rounds, 0, MaxLead);
     }
 
-    /// <summary>A round has brought so many tokens. Each but the first has saved a round.</summary>
-    public void OnRound(int tokens)
+    /// <summary>It has voted on a token.</summary>
+    /// <param name="savedRound">Behind a right draft.</param>
+    public void OnToken(bool savedRound)
     {
         lock (_gate)
-            _credit = Math.Clamp(_credit + tokens - 1 + TrialShare * tokens, -MaxCredit, MaxCredit);
+            _credit = Math.Clamp(_credit + (savedRound ? 1 : 0) + TrialShare, -MaxCredit, MaxCredit);
     }
 
     /// <summary>So many rounds were spent on drafts.</summary>

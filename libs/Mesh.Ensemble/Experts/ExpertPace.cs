@@ -38,9 +38,6 @@ public sealed class ExpertPace(ModelCard card)
     /// <summary>The same, or those of the last step if they were more.</summary>
     public double LongWay => Math.Max(UsualWay, Volatile.Read(ref _lastWay));
 
-    /// <summary>The part of a plain round that the expert computes for, 0 to 1.</summary>
-    public double DecodeShare => 1 / (1 + UsualWay / (Parts.Decode + 1e-9));
-
     /// <summary>Seconds of one round that are spent on the way, and on one decode.</summary>
     public (double Way, double Decode) Parts
     {

@@ -37,6 +37,16 @@ internal sealed class Asking(
         return room;
     }
 
+    /// <summary>Gets a voter's distribution for the round: from its last reply if that has it, else by a question.</summary>
+    /// <inheritdoc cref="Ask"/>
+    public void Vote(Lane lane, long now, bool extends)
+    {
+        if (lane.HasNext)
+            lane.GoOn(round.Number);
+        else
+            Ask(lane, now, extends);
+    }
+
     /// <inheritdoc cref="Drafting.WorkOf"/>
     public StepShape WorkOf(Lane lane) => drafting.WorkOf(lane);
 
@@ -44,22 +54,21 @@ internal sealed class Asking(
     public void Ask(Lane lane, long now, bool extends)
     {
         lane.Settle();
-        var request = lane.Request;
-        var from = FirstPositionFor(lane);
+        var (request, isAhead) = (lane.Request, lane.IsAhead);
+        var (from, room) = (Math.Min(lane.Held, text.Count - 1), Math.Min(Room, lane.Window - text.Count));
+        lane.Rejection = RejectionOf(lane);
         request.Reset(lane.Seat.Session, ++_turn, from);
         request.Append(text.Tokens[from..]);
         // A slide of the window moves later tokens up to the anchor.
         request.Scope = scope.NoLaterThan(text.Anchor);
         if (lane.IsVoter)
         {
-            request.Append(drafting.Draft);
-            request.Drafts = drafting.Count;
-            // The first token waits for no continuation.
-            request.Continuation = round.Number == 1 ? 0 : Math.Min(drafting.ContinuationOf(lane), Math.Max(0, Math.Min(Room, lane.Window - text.Count) - drafting.Count));
-            if (roster.Lanes.Count == 1)
-                streaming.Grant(lane, Math.Min(Room, lane.Window - text.Count));
-            sampling.Share(lane, isAlone: roster.Lanes.Count == 1);
+            // The first token waits for no drafts, and for no draft model.
+            if (round.Number > 1 && !isAhead)
+                drafting.Add(lane, room);
+            streaming.Grant(lane, isAhead, room - request.Drafts);
         }
+        sampling.Share(lane);
         // In a geometric mix, an untrusted expert could veto any token by giving it next to no probability.
         if (!lane.Peer.IsUntrusted || roster.Lanes.Count == 1 || routing.Options.Mix == MixMode.Arithmetic)
             choice.ShareBiases(request);
@@ -76,19 +85,12 @@ internal sealed class Asking(
         roster.Ask(lane, round.Number, now, extends ? now + patience : round.Deadline, now + Math.Max(timeout, 2 * patience));
     }
 
-    /// <summary>
-    /// What the expert lacks. After a round with drafts that is also every token whose score has not counted yet, and the token before them: an expert keeps the logits of
-    /// its last token only.
-    /// </summary>
-    private int FirstPositionFor(Lane lane)
+    /// <summary>What the expert has to take back of its last step. A wrong guess costs as much as a long draft.</summary>
+    private (int Drafts, int Accepted) RejectionOf(Lane lane)
     {
-        var (from, last) = (Math.Min(lane.Held, text.Count - 1), lane.Request);
-        if (!lane.WasAsked || last.Drafts == 0 || !IsScored)
-            return from;
-        var unscored = text.Count - evidence.Wanted(lane, int.MaxValue, drafts: 0);
-        if (unscored > from)
-            return from;
-        from = Math.Max(unscored, Math.Min(from, last.Position));
-        return from > 0 && from < last.Position + last.TokenCount ? from - 1 : from;
+        var (last, unused) = (lane.Request, lane.Request.Position + lane.Request.TokenCount - lane.Held);
+        if (!lane.WasAsked || lane.HasFailed || lane.IsAhead || unused < 0 || unused > last.Drafts)
+            return default;
+        return lane.Reply.Credit > 0 ? (StepLimits.Drafts, last.Drafts - unused) : unused > 0 ? (last.Drafts, last.Drafts - unused) : default;
     }
 }

@@ -43,7 +43,10 @@ internal sealed partial class Collecting(
         var isOld = lane.Round != round.Number;
         var again = lane.Take() ? Judge(lane, now) || (lane.State == LaneState.Dropped && roster.Move(lane, now)) : lane.HasMoved;
         if ((again || (lane.IsVoter && isOld)) && lane.FreeAt <= now)
-            asking.Ask(lane, now, extends: lane.IsVoter && !HasVote());
+            if (lane.IsVoter)
+                asking.Vote(lane, now, extends: !HasVote());
+            else
+                asking.Ask(lane, now, extends: false);
     }
 
     /// <summary>What the end of a step says of the expert, and whether it may be mixed. True: the expert can be asked again at once, from where it says.</summary>

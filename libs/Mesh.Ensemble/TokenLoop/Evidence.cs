@@ -4,8 +4,9 @@ using Mesh.Sampling;
 namespace Mesh.Ensemble.TokenLoop;
 
 /// <summary>
-/// Brings to the gate how well the experts foresaw the text, each token of each expert once. Of one's own experts that is what they say afterwards, exactly; of others it is what they had
-/// bound themselves to before the draw, and what others bear out (<see cref="Corroboration"/>).
+/// Brings to the gate how well the experts foresaw the text, each token of each expert once. For a token that an expert voted on, that is what its
+/// distribution gave it, so a voter never has to go back for a score. Other tokens it scores afterwards.
+/// Of an untrusted expert, only what others bear out counts (<see cref="Corroboration"/>).
 /// </summary>
 internal sealed class Evidence(SessionRouting routing, SessionText text, IGenerationObserver? observer)
 {
@@ -19,9 +20,12 @@ internal sealed class Evidence(SessionRouting routing, SessionText text, IGenera
     /// <summary>How many of the last <paramref name="tokens"/> appended tokens a lane shall be asked to score.</summary>
     public int Wanted(Lane lane, int tokens, int drafts)
     {
-        if (routing.Gate.Memory == 0)
+        if (routing.Gate.Memory == 0 || routing.Gate.AskedShare is not null)
             return 0;
-        return Math.Clamp(text.Count + drafts - From(lane), 0, tokens);
+        var from = From(lane);
+        while (from < text.Count && lane.Foresight.Foretold(NumberOf(from)) is not null)
+            from++;
+        return from >= text.Count ? 0 : Math.Min(text.Count + drafts - from, tokens);
     }
 
     /// <summary>The prompt's mixture, in the first round: nobody mixed those tokens, so it is the log of the experts' mean probability.</summary>
@@ -83,7 +87,7 @@ internal sealed class Evidence(SessionRouting routing, SessionText text, IGenera
         return score;
     }
 
-    /// <summary>Counts those scores of the lane's last answer that are about tokens of the text and were not counted before.</summary>
+    /// <summary>Counts the tokens of the text that the lane's last answer has read, unless they were counted before.</summary>
     public void Observe(Lane lane)
     {
         if (!lane.KnowsWindow)
@@ -92,40 +96,39 @@ internal sealed class Evidence(SessionRouting routing, SessionText text, IGenera
         var scores = lane.Reply.Scores;
         var agreed = text.AgreesUpTo(request.Position, request.Tokens);
         var first = request.Position + request.TokenCount - scores.Length;
-        for (var position = Math.Max(first, lane.Foresight.CountedTo); position < agreed; position++)
+        for (var position = Math.Max(Math.Min(first, text.Count - routing.Gate.Memory), lane.Foresight.CountedTo); position < agreed; position++)
         {
             var mixture = text.Mixture(position);
-            if (!float.IsFinite(mixture) || !IsEvidence(lane, position))
+            var score = lane.Foresight.Foretold(NumberOf(position)) ?? (position >= first ? scores[position - first] : null);
+            if (!float.IsFinite(mixture) || score is null)
                 continue;
-            var (age, advantage) = (text.Count - 1 - position, Counted(lane, position, scores[position - first]) - mixture);
+            var (age, advantage) = (text.Count - 1 - position, Counted(lane, position, score.Value) - mixture);
             routing.Gate.Observe(lane.Number, age, advantage);
             lane.Foresight.Add(text.Appended - age, advantage);
         }
         lane.Foresight.CountTo(agreed);
     }
 
-    /// <summary>The newest token was drawn: remembers what the experts had given to it. It counts when they next answer, as what one's own experts say does.</summary>
-    /// <param name="place">Of their distributions, the one that it was drawn from.</param>
-    /// <param name="wasShown">They had seen it, as a draft of experts, before they answered: nothing bound them.</param>
-    public void OnDrawn(List<Lane> lanes, int place, bool wasShown)
+    /// <summary>The newest token was drawn: remembers what the voters had given to it. It counts when they next answer.</summary>
+    public void OnDrawn(List<Lane> lanes)
     {
         // One that answers alone is the mixture: there is nobody to foresee the text better than.
-        if (routing.Gate.Memory == 0 || (routing.Gate.AskedShare is not null && Voters(lanes) < 2))
+        if (routing.Gate.Memory == 0 || (routing.Gate.AskedShare is null ? lanes.Count : Voters(lanes)) < 2)
             return;
         foreach (var lane in lanes)
         {
-            if (lane is not { IsVoter: true, HasAnswered: true } || place >= lane.Reply.DistributionCount)
+            if (lane is not { IsVoter: true, HasAnswered: true })
                 continue;
-            var score = Foretold(lane, place);
+            var score = Foretold(lane);
             _corroboration.Add(text.Appended, lane.Number, score, lane.Peer.Standing.IsOwn);
-            lane.Foresight.Foretell(text.Appended, score, isBound: !wasShown);
+            lane.Foresight.Foretell(text.Appended, score);
         }
     }
 
     /// <summary>As <see cref="Mixture"/> reads it, but for the little that listed and tail mass may be off from 1.</summary>
-    private float Foretold(Lane lane, int place)
+    private float Foretold(Lane lane)
     {
-        var distribution = lane.Reply.Distributions[place];
+        var distribution = lane.Distribution;
         return distribution.Find(text.Last)
             ?? MathF.Log(Math.Max(distribution.Tail, Mixture.LeastTail) / Math.Max(1, lane.Peer.Card.VocabularySize - distribution.Count));
     }
@@ -133,15 +136,13 @@ internal sealed class Evidence(SessionRouting routing, SessionText text, IGenera
     /// <summary>The text was cut.</summary>
     public void OnCut() => _corroboration.Forget(text.Appended);
 
-    /// <summary>What counts of a score that an expert gives after it has seen the token.</summary>
+    /// <summary>What counts of an expert's score. Where it voted on the token, it was bound to the score before it knew the token.</summary>
     private float Counted(Lane lane, int position, float score)
     {
         if (lane.Peer.Standing.IsOwn)
             return score;
         var token = NumberOf(position);
-        return lane.Foresight.Foretold(token) is var (foretold, isBound)
-            ? _corroboration.Counted(token, lane.Number, foretold, isBound)
-            : _corroboration.Counted(token, lane.Number, score, isBound: false);
+        return _corroboration.Counted(token, lane.Number, score, isBound: lane.Foresight.Foretold(token) is not null);
     }
 
     private long NumberOf(int position) => text.Appended - (text.Count - 1 - position);
@@ -152,17 +153,13 @@ internal sealed class Evidence(SessionRouting routing, SessionText text, IGenera
         var least = Math.Max(text.SharedFrom, Math.Max(lane.Foresight.CountedTo, text.Count - routing.Gate.Memory));
         if (routing.Gate.AskedShare is null)
             return least;
+        // Where few are asked, only tokens that the lane voted on are evidence. An adapter that was trained on answers has no opinion of a prompt,
+        // and one that takes over would be blamed for its predecessor's words, and fall behind all who were never asked.
         var from = text.Count;
-        while (from > least && IsEvidence(lane, from - 1))
+        while (from > least && lane.Foresight.Foretold(NumberOf(from - 1)) is not null)
             from--;
         return from;
     }
-
-    /// <summary>
-    /// Where few are asked, only tokens that the lane voted on are. A branch that was trained on answers has no opinion of a prompt; and one that takes over would be
-    /// blamed for its predecessor's words, and fall behind all who were never asked.
-    /// </summary>
-    private bool IsEvidence(Lane lane, int position) => routing.Gate.AskedShare is null || lane.Foresight.Foretold(NumberOf(position)) is not null;
 
     private static int Voters(List<Lane> lanes)
     {
@@ -177,7 +174,7 @@ internal sealed class Evidence(SessionRouting routing, SessionText text, IGenera
 internal sealed class Foresight
 {
     private readonly (long Token, float Advantage)[] _newest = new (long, float)[EvidenceGate.MostMemory + KeptAnswers.MostSteps];   // after a cut all of the memory is there
-    private readonly (long Token, float Score, bool IsBound)[] _foretold = new (long, float, bool)[EvidenceGate.MostMemory];
+    private readonly (long Token, float Score)[] _foretold = new (long, float)[EvidenceGate.MostMemory];
 
     /// <summary>Positions below this one have been counted.</summary>
     public int CountedTo { get; private set; }
@@ -195,12 +192,10 @@ internal sealed class Foresight
     }
 
     /// <summary>What it had given to a token when that was drawn.</summary>
-    /// <param name="isBound">It did not know the token.</param>
-    public void Foretell(long token, float score, bool isBound) => _foretold[token % _foretold.Length] = (token, score, isBound);
+    public void Foretell(long token, float score) => _foretold[token % _foretold.Length] = (token, score);
 
     /// <summary>Null: it had no part in drawing it.</summary>
-    public (float Score, bool IsBound)? Foretold(long token) =>
-        _foretold[token % _foretold.Length] is var (number, score, isBound) && number == token ? (score, isBound) : null;
+    public float? Foretold(long token) => _foretold[token % _foretold.Length] is var (number, score) && number == token ? score : null;
 
     public void CountTo(int position) => CountedTo = Math.Max(CountedTo, position);
 

@@ -31,7 +31,7 @@ internal sealed partial class Generation : IDisposable
     private readonly RollBack _rollBack;
     private long? _noneSince;
     private string? _fault;
-    private bool _continuable, _isAsked;
+    private bool _isAsked;
 
     public Generation(EnsembleTokenLoop loop, GenerationRequest request, CancellationToken cancellationToken)
     {
@@ -44,13 +44,13 @@ internal sealed partial class Generation : IDisposable
         _choice = new(loop.Lanes, request, _routing, _text, evidence, loop.NextSeed());
         var sampling = new SharedSampling(request, _routing, _text, _choice);
         var streaming = new Streaming(_routing, _text, sampling, isPaced: request.Pace is not null);
-        _drafting = new(_routing, _text, streaming, isPaced: request.Pace is not null);
+        _drafting = new(request, _routing, _text, streaming);
         _asking = new(_routing, _roster, _round, _text, evidence, _drafting, _choice, sampling, streaming,
             request.MaxTokens, request.Images.Count, request.Scope);
         _collecting = new(_routing, _roster, _round, evidence, new(_routing, _round, evidence), _selection, _asking, _signal, loop.Logger);
         _asking.ShowsProgress = request.OnProgress is not null;
         _outbox = new(request.Hold);
-        _rollBack = new(loop, request, _routing, _text, _roster, evidence, _choice, _outbox);
+        _rollBack = new(loop, request, _routing, _text, _roster, evidence, _choice, _drafting, _outbox);
         _timer = loop.Time.CreateTimer(static signal => ((Signal)signal!).Set(), _signal, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         _registration = cancellationToken.UnsafeRegister(static generation => ((Generation)generation!)._roster.Close(), this);
     }
@@ -122,7 +122,7 @@ internal sealed partial class Generation : IDisposable
     private bool HandOut(out TokenEvent next)
     {
         if (!_outbox.IsOver && _rollBack.Follow())
-            (_isAsked, _continuable) = (false, false);
+            _isAsked = false;
         return _outbox.TryTake(out next);
     }
 
@@ -151,8 +151,7 @@ internal sealed partial class Generation : IDisposable
     /// <summary>Takes over what people and the pool say now, and makes room for the next tokens.</summary>
     private void Follow()
     {
-        if (_rollBack.Follow())
-            _continuable = false;
+        _rollBack.Follow();
         _round.Begin(Now);
         _noneSince = null;
         _text.Fit(_routing.Options.SlideAnchor);
@@ -168,8 +167,7 @@ internal sealed partial class Generation : IDisposable
         foreach (var lane in lanes)
             lane.Settle();
         _selection.Select(lanes, isFirst: _round.Number == 1);
-        var room = _round.Number == 1 ? 0 : Math.Min(_selection.Room(lanes), _asking.DraftRoom());
-        _drafting.Guess(lanes, _selection.Voters, _continuable, room);
+        _drafting.Guess(lanes, _selection.Voters, room: _round.Number == 1 ? 0 : _asking.DraftRoom());
         foreach (var lane in lanes)
             lane.BeginRound(_round.Number);
     }
@@ -181,7 +179,7 @@ internal sealed partial class Generation : IDisposable
         {
             lane.BecomeVoter();
             if (lane.FreeAt <= now)
-                _asking.Ask(lane, now, extends: true);
+                _asking.Vote(lane, now, extends: true);
         }
         foreach (var lane in _selection.Others)
             if (lane.MayAnswer && _selection.IsNear(lane))
@@ -214,7 +212,7 @@ internal sealed partial class Generation : IDisposable
         Events.Clear();
         var now = Now;
         var elapsed = _roster.Lanes is [{ HasAnswered: true, Reply.WasAhead: true } lone] ? lone.Step.Elapsed : new(now - _round.BegunAt);
-        _continuable = _choice.Run(_roster, _selection, _drafting, Events, elapsed);
+        _choice.Run(_roster, _selection, _drafting, Events, elapsed);
         _isAsked = false;
         foreach (var token in Events)
             _outbox.Add(token);

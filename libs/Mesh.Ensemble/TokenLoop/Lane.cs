@@ -82,6 +82,28 @@ internal sealed class Lane
     /// <summary>It voted, and its new replica has not answered yet. It is waited for, so that the text is the one that it would have been.</summary>
     public bool HasMoved { get; private set; }
 
+    /// <summary>Of its reply's distributions, the one for the token that is being drawn. It is above 0 behind drafts that were right.</summary>
+    public int Place { get; private set; }
+
+    public SparseDistribution Distribution => Reply.Distributions[Place];
+
+    /// <summary>How often its own draw was the token that was drawn.</summary>
+    public Acceptance Guesses { get; private set; } = null!;
+
+    /// <summary>Where its question replaces wrong drafts or guesses, see <see cref="StepShape.Rejection"/>.</summary>
+    public (int Drafts, int Accepted) Rejection { get; set; }
+
+    /// <summary>The newest token was its next draft, so its last reply has the next token's distribution too.</summary>
+    public bool HasNext => _isUnsettled && KnowsWindow && Place < Request.Drafts && _text.Count == FirstDraft + Place + 1
+        && Request.Tokens[^(Request.Drafts - Place)] == _text.Last;
+
+    /// <summary>It guessed the newest token, and is computing the next distribution or has done so. Valid after <see cref="Settle"/>.</summary>
+    public bool IsAhead => State != LaneState.Asked && KnowsWindow && Held == Request.Position + Request.TokenCount && Held == _text.Count - 1
+        && Reply.Credit > 0 && Reply.NextToken == _text.Last;
+
+    /// <summary>It can take drafts and guesses back without reading the answer again.</summary>
+    public bool TakesBack => Peer.Card is { IsRecurrent: false } or { RollsBack: true };
+
     public bool IsVoter => Part == RoundPart.Voter;
     public bool HasAnswered => State == LaneState.Answered;
     public bool MayAnswer => State == LaneState.Asked && !_isGivenUp;
@@ -111,6 +133,8 @@ internal sealed class Lane
 
     public Translation? Translation => _translation;
 
+    private int FirstDraft => Request.Position + Request.TokenCount - Request.Drafts;
+
     /// <summary>An expert joins the session.</summary>
     /// <param name="translation">For one that reads the prompt otherwise.</param>
     public void Join(ExpertPeer peer, ExpertPace pace, int number, SessionText text, GenerationSpan? trace, Translation? translation = null)
@@ -119,6 +143,7 @@ internal sealed class Lane
         (Admission, Part, State, _asked, Dropped) = (Admission.Listed, RoundPart.None, LaneState.Idle, null, null);
         (_isGivenUp, _isUnsettled, _isOutdated, _wasUnreachable, IsOvertaken) = (false, false, false, false, false);
         (Held, Round, Rank, _prior, Weight, _epoch, _failures, _resends, _due, _retryAt, HasMoved) = (0, 0, 0, 0, 0, 0, 0, 0, 0, 0, false);
+        Guesses = new(chance: 0.8, tries: 5);
         Foresight.Clear();
         Seat.Begin(peer.Replica);
     }
@@ -168,8 +193,9 @@ internal sealed class Lane
         }
         if (!_isUnsettled)
             return;
-        _isUnsettled = false;
-        var agreed = _text.AgreesUpTo(Request.Position, Request.Tokens);
+        // Drafts that it did not vote behind are sent again, with the tokens that it has to score.
+        var agreed = Math.Min(_text.AgreesUpTo(Request.Position, Request.Tokens), FirstDraft + Place);
+        _isUnsettled = HasNext;
         Held = KnowsWindow ? agreed : Math.Min(agreed, _text.Anchor);
     }
 
@@ -179,7 +205,7 @@ internal sealed class Lane
     {
         DropQuestion();
         Foresight.Cut(_text.Appended, agreed == _text.Count ? Math.Min(Foresight.CountedTo, agreed) : _text.Count);
-        (Held, _epoch) = (Math.Min(Held, agreed), _text.Epoch);
+        (Held, _epoch, _isUnsettled) = (Math.Min(Held, agreed), _text.Epoch, false);
         Acquit(_text.Answered);
     }
 
@@ -190,7 +216,7 @@ internal sealed class Lane
     public double RankWith(double score) => score + _prior;
 
     /// <param name="prior">What counts beside the score.</param>
-    public void Place(double score, double prior) => (_prior, Rank) = (prior, score + prior);
+    public void Rate(double score, double prior) => (_prior, Rank) = (prior, score + prior);
 
     public void BeginRound(long round)
     {
@@ -216,7 +242,7 @@ internal sealed class Lane
     /// <summary>Sends <see cref="Request"/>.</summary>
     public void Ask(long round, long now, long deadline, long hardLimit)
     {
-        (State, Dropped, _isGivenUp, _asked) = (LaneState.Asked, null, false, Peer);
+        (State, Dropped, _isGivenUp, _isUnsettled, _asked) = (LaneState.Asked, null, false, false, Peer);
         (Round, Deadline, HardLimit, _epoch) = (round, deadline, hardLimit, _text.Epoch);
         if (IsVoter)
             _due = 0;
@@ -224,6 +250,9 @@ internal sealed class Lane
             (Span ??= _trace.Of(Peer.Id))?.OnAsked();
         Step.Send(Peer, now, _translation, hasSlid: _text.Epoch > 0);
     }
+
+    /// <summary>Answers from its last reply, which <see cref="HasNext"/>.</summary>
+    public void GoOn(long round) => (State, Round, Place, _due) = (LaneState.Answered, round, Place + 1, 0);
 
     /// <summary>A newer question shall take the place of the one under way.</summary>
     public void Overtake()
@@ -258,7 +287,7 @@ internal sealed class Lane
     /// <summary>The reply is good; it is of this round if the question was.</summary>
     public void Answer(long round)
     {
-        (_failures, _isUnsettled, HasMoved) = (0, true, false);
+        (_failures, _isUnsettled, HasMoved, Place) = (0, true, false, 0);
         State = Round == round ? LaneState.Answered : LaneState.Idle;
     }
 
@@ -299,6 +328,8 @@ internal sealed class Lane
         else
             return;
         Span?.OnLate(past, _text.Count);
+        // Its reply may serve further rounds, which it does not hold up.
+        Deadline = HasAnswered ? Step.EndedAt : Deadline;
     }
 
     private void DropQuestion()

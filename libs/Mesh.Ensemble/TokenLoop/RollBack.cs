@@ -7,7 +7,8 @@ namespace Mesh.Ensemble.TokenLoop;
 /// that the others alone would have chosen otherwise. Only what its reader does not have, or takes back, can be undone.
 /// </summary>
 internal sealed class RollBack(
-    EnsembleTokenLoop loop, GenerationRequest request, SessionRouting routing, SessionText text, Roster roster, Evidence evidence, TokenChoice choice, Outbox outbox)
+    EnsembleTokenLoop loop, GenerationRequest request, SessionRouting routing, SessionText text, Roster roster, Evidence evidence,
+    TokenChoice choice, Drafting drafting, Outbox outbox)
 {
     private readonly Disownment _first = loop.Disownments.Last;
     private Disownment _seen = loop.Disownments.Last;
@@ -57,6 +58,7 @@ internal sealed class RollBack(
         foreach (var lane in lanes)
             lane.Cut(agreed);
         evidence.OnCut();
+        drafting.OnCut();
         routing.ReplaceGate(text, lanes);
         outbox.Drop(length - kept);
         return true;

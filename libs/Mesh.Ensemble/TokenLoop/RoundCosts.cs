@@ -9,7 +9,7 @@ internal sealed class RoundCosts
     private const double MinGain = 1.03;
 
     /// <summary>Seconds that a step to an expert on this machine takes at most.</summary>
-    private const double LocalWay = 0.003;
+    public const double LocalWay = 0.003;
 
     /// <summary>By the number of drafts.</summary>
     private readonly double[] _batches = new double[StepLimits.Drafts + 1], _rereading = new double[StepLimits.Drafts + 1];
@@ -28,12 +28,11 @@ internal sealed class RoundCosts
     }
 
     /// <summary>A round waits for all its voters, so the highest cost counts.</summary>
-    /// <param name="streams">The lane that would stream in place of drafts.</param>
-    /// <param name="isAhead">It does so now.</param>
-    public void Measure(List<Lane> voters, Lane? streams = null, bool isAhead = false)
+    /// <param name="streamed">The time of a token without drafts, as a share of a round's: below 1 where the voters would stream.</param>
+    /// <param name="isAhead">They do so now.</param>
+    public void Measure(List<Lane> voters, double streamed = 1, bool isAhead = false)
     {
-        var busy = streams?.Pace.DecodeShare ?? 1;
-        (_plainRate, _change) = (1 / (busy + 1e-9), isAhead ? 1 - busy : 0);
+        (_plainRate, _change) = (1 / (streamed + 1e-9), isAhead ? 1 - streamed : 0);
         (_voters, _decode) = (Math.Max(1, voters.Count), 0);
         Array.Clear(_batches);
         Array.Clear(_rereading);
@@ -54,16 +53,16 @@ internal sealed class RoundCosts
         }
     }
 
-    /// <summary>Of one decode. A short way is mostly the time that the other voters take the cores, which drafts do not save.</summary>
-    public double DecodeShare(Lane lane)
-    {
-        var (way, decode) = (lane.Pace.UsualWay, lane.Pace.Parts.Decode);
-        return decode / (Math.Max(way / _voters, way - (_voters - 1) * LocalWay) + decode + 1e-9);
-    }
+    /// <summary>Seconds. A short way is mostly the time that the other voters take the cores, which neither drafts nor streams save.</summary>
+    public static double WayOf(Lane lane, int voters) => Math.Max(lane.Pace.UsualWay / voters, lane.Pace.UsualWay - (voters - 1) * LocalWay);
+
+    public static int OthersAt(Lane lane) => Math.Max(lane.Peer.Load.Outstanding, lane.Peer.Load.AllSessions - 1);
+
+    /// <summary>Of one decode.</summary>
+    public double DecodeShare(Lane lane) => 1 / (1 + WayOf(lane, _voters) / (lane.Pace.Parts.Decode + 1e-9));
 
     /// <summary>Of one more token of continuation. A draft model works for one session at a time, while all the others wait.</summary>
-    public double Drafting(Lane lane) =>
-        lane.Pace.Costs.Drafting * DecodeShare(lane) * (lane.Peer.Card.DraftCost > 0 ? 1 + OthersAt(lane) : 1);
+    public double Drafting(Lane lane) => lane.Pace.Costs.Drafting * DecodeShare(lane) * (1 + OthersAt(lane));
 
     /// <summary>What so many drafts add to the round.</summary>
     public double Of(int drafts) => _batches[drafts];
@@ -71,15 +70,14 @@ internal sealed class RoundCosts
     /// <summary>The number of drafts that promises the most tokens a second; 0 where none pays.</summary>
     /// <param name="chances">That each draft is right if those before it are.</param>
     /// <param name="drafting">What it takes to make each.</param>
-    /// <param name="wasted">What a rejection adds for each.</param>
-    public int BestCount(ReadOnlySpan<double> chances, double drafting = 0, double wasted = 0)
+    public int BestCount(ReadOnlySpan<double> chances, double drafting = 0)
     {
         var (best, bestRate, tokens, allRight, reread) = (0, MinGain * _plainRate, 1.0, 1.0, 0.0);
         for (var drafts = 1; drafts <= chances.Length; drafts++)
         {
             reread += allRight * (1 - chances[drafts - 1]) * (_decode + _batches[drafts - 1]);
             tokens += allRight *= chances[drafts - 1];
-            var cost = 1 + _change + _batches[drafts] + drafts * (drafting + (1 - allRight) * wasted) + _rereading[drafts] * reread;
+            var cost = 1 + _change + _batches[drafts] + drafts * drafting + _rereading[drafts] * reread;
             if (tokens / cost > bestRate)
                 (best, bestRate) = (drafts, tokens / cost);
         }
@@ -89,6 +87,4 @@ internal sealed class RoundCosts
     /// <summary>Once the others' rows take as long as a decode, arithmetic bounds the batch, and a draft costs a whole token.</summary>
     private static double Shared(double row, int others) =>
         row < 1 ? Math.Max(Math.Min(1, row * others), row / (row + (1 - row) / (1 + others))) : row;
-
-    private static int OthersAt(Lane lane) => Math.Max(lane.Peer.Load.Outstanding, lane.Peer.Load.AllSessions - 1);
 }

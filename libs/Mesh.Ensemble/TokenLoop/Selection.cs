@@ -55,23 +55,16 @@ internal sealed class Selection(SessionRouting routing, SessionText text)
     }
 
     /// <summary>
-    /// For how many tokens after the next one this round's choice can hold. It is 0 while an expert catches up, which is counted in rounds. With over-selection time
-    /// decides who votes anyway, so there is no limit.
+    /// A draft was accepted. True: the same experts would be asked for the next token, and no others, so the round goes on.
+    /// With over-selection, time decides who votes anyway.
     /// </summary>
-    public int Room(List<Lane> lanes)
-    {
-        if (routing.Options.OverSelection > 0)
-            return int.MaxValue;
-        if (Others.Count > 0 || lanes.Exists(static lane => lane.State == LaneState.Asked))
-            return 0;
-        return Refreshes(lanes) ? Math.Max(0, routing.Options.RefreshInterval - _sinceRefresh - 1) : int.MaxValue;
-    }
-
-    /// <summary>A draft was accepted. True: the same experts would be asked for the next token, so the round goes on.</summary>
     public bool GoesOn(List<Lane> lanes)
     {
         if (routing.Options.OverSelection > 0 || lanes.Count == 1)
             return true;
+        if (Others.Count > 0 || lanes.Exists(static lane => lane.State == LaneState.Asked)
+            || (Refreshes(lanes) && _sinceRefresh + 1 >= routing.Options.RefreshInterval))
+            return false;
         Rank(lanes);
         var share = routing.Gate.AskedShare;
         var (places, same) = (routing.Options.K, 0);
@@ -109,7 +102,7 @@ internal sealed class Selection(SessionRouting routing, SessionText text)
     private void Rank(List<Lane> lanes)
     {
         foreach (var lane in lanes)
-            lane.Place(routing.Gate.Score(lane.Number) + (lane.IsVoter ? routing.Options.Hysteresis : 0), routing.PriorOf(lane.Peer));
+            lane.Rate(routing.Gate.Score(lane.Number) + (lane.IsVoter ? routing.Options.Hysteresis : 0), routing.PriorOf(lane.Peer));
         _ranked.Clear();
         _ranked.AddRange(lanes);
         _ranked.Sort(ByRank);

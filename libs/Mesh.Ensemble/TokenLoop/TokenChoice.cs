@@ -6,8 +6,8 @@ using Mesh.Sampling;
 namespace Mesh.Ensemble.TokenLoop;
 
 /// <summary>
-/// From the answers of a round to its tokens. A draft is accepted where it is the very token that is drawn; where it is not, the round ends. It also ends
-/// where other experts would be asked. So the text is, token by token, the one that plain steps would have made.
+/// From the answers of a round to its tokens. The round goes on while every voter has verified the token that is drawn as a draft, and no other expert
+/// would be asked. So the text is, token by token, the one that plain steps would have made.
 /// </summary>
 internal sealed class TokenChoice(LanePool buffers, GenerationRequest request, SessionRouting routing, SessionText text, Evidence evidence, ulong seed)
     : IDisposable
@@ -37,38 +37,29 @@ internal sealed class TokenChoice(LanePool buffers, GenerationRequest request, S
             step.Biases.CopyFrom(_biases);
     }
 
-    /// <summary>Adds the round's tokens to the text and to <paramref name="events"/>. True when continuations begin at the last of them.</summary>
-    public bool Run(Roster roster, Selection selection, Drafting drafting, List<TokenEvent> events, TimeSpan elapsed)
+    /// <summary>Adds the round's tokens to the text and to <paramref name="events"/>.</summary>
+    public void Run(Roster roster, Selection selection, Drafting drafting, List<TokenEvent> events, TimeSpan elapsed)
     {
-        var drafts = drafting.Draft;
         var (lanes, mixture) = (roster.Lanes, _mixture ??= buffers.RentMixture(roster.VocabularySize));
         mixture.Resize(roster.VocabularySize);
         if (!_isPromptSettled)
             evidence.SettlePrompt(lanes);
         _isPromptSettled = true;
-        for (var place = 0; ; place++)
+        FinishReason finish;
+        do
         {
-            Vote(lanes, place, mixture);
-            var draft = place < drafts.Length ? drafts[place] : -1;
+            Vote(lanes, mixture);
             var token = _sampler.Draw(Key(text.Epoch), text.Count);
-            var accepted = token == draft;
-            var mode = !drafting.IsOn ? "plain" : drafts.Length == 0 ? "plain: no draft" : "speculative";
-            var trace = request.Trace ? TraceWriter.Write(roster, token, place, place == 0 ? elapsed : TimeSpan.Zero, mode, routing.Snapshot) : null;
+            var trace = request.Trace ? TraceWriter.Write(roster, token, events.Count == 0 ? elapsed : TimeSpan.Zero, drafting.IsOn, routing.Snapshot) : null;
             var logProbability = mixture.LogProbability(token);
-            var finish = Add(token, logProbability);
-            evidence.OnDrawn(lanes, place, wasShown: accepted && drafting.IsOfExperts);
+            finish = Add(token, logProbability);
+            evidence.OnDrawn(lanes);
+            drafting.OnDrawn(lanes, isLast: finish != FinishReason.None);
             var top = request.TopLogProbabilities > 0 ? TraceWriter.Top(mixture, request.TopLogProbabilities) : null;
             events.Add(new(token, logProbability, finish, top, trace));
-            if (accepted && finish == FinishReason.None && selection.GoesOn(lanes))
-                continue;
-            var right = accepted ? place + 1 : place;
-            drafting.OnVerified(lanes, place + 1, right);
-            EnsembleMetrics.OnRound(elapsed, events.Count);
-            if (drafts.Length > 0)
-                EnsembleMetrics.OnDrafts(right, drafts.Length - right);
-            request.OnDrafts?.Invoke(drafts.Length, right);
-            return place == drafts.Length;
         }
+        while (finish == FinishReason.None && GoOn(lanes, selection));
+        EnsembleMetrics.OnRound(elapsed, events.Count);
     }
 
     /// <summary>Draws tokens again without the experts that were disowned, as long as each is the one that the text has.</summary>
@@ -92,6 +83,16 @@ internal sealed class TokenChoice(LanePool buffers, GenerationRequest request, S
             buffers.Return(_mixture);
     }
 
+    private static bool GoOn(List<Lane> lanes, Selection selection)
+    {
+        if (lanes.Exists(static lane => lane is { IsVoter: true, HasAnswered: true, HasNext: false }) || !selection.GoesOn(lanes))
+            return false;
+        foreach (var lane in lanes)
+            if (lane is { IsVoter: true, HasAnswered: true })
+                lane.GoOn(lane.Round);
+        return true;
+    }
+
     /// <summary>Those beyond the limit still count in the sampler.</summary>
     private static TokenValues? BiasesOf(SamplingOptions sampling)
     {
@@ -104,7 +105,7 @@ internal sealed class TokenChoice(LanePool buffers, GenerationRequest request, S
     }
 
     /// <summary>The best K of those that answered, weighted by what the text has shown so far, the drafts accepted in this round included.</summary>
-    private void Vote(List<Lane> lanes, int place, Mixture mixture)
+    private void Vote(List<Lane> lanes, Mixture mixture)
     {
         _voters.Clear();
         Span<double> scores = stackalloc double[EnsembleOptions.MaxK + 1];
@@ -124,12 +125,12 @@ internal sealed class TokenChoice(LanePool buffers, GenerationRequest request, S
                 request.Observer?.OnFirstScore(lane.Peer.Id, score);
         }
         for (var i = 0; i < _voters.Count; i++)
-            _distributions[i] = _voters[i].Reply.Distributions[place];
+            _distributions[i] = _voters[i].Distribution;
         Span<float> weights = stackalloc float[_voters.Count];
         Mix(scores[.._voters.Count], weights, mixture, routing.Options.Mix);
         Keep(lanes, scores);
         if (lanes.Count > 1 && routing.Options.K > 1 && request.Observer is { } observer)
-            Agreement.Tell(observer, lanes, place, mixture);
+            Agreement.Tell(observer, lanes, mixture);
         for (var i = 0; i < _voters.Count; i++)
         {
             _voters[i].Weigh(weights[i], text.Answered);
@@ -228,20 +229,20 @@ internal sealed class TokenChoice(LanePool buffers, GenerationRequest request, S
 /// <summary>What a request asked to see of a token. Allocates, so it is only called then.</summary>
 internal static class TraceWriter
 {
-    /// <param name="place">Which distribution of the answers the token was drawn from.</param>
-    public static TokenTrace Write(Roster roster, int token, int place, TimeSpan elapsed, string mode, RoutingSnapshot routing)
+    public static TokenTrace Write(Roster roster, int token, TimeSpan elapsed, bool mayDraft, RoutingSnapshot routing)
     {
         var votes = new List<ExpertVote>(roster.Lanes.Count);
         foreach (var lane in roster.Lanes)
         {
             if (!lane.IsVoter)
                 continue;
-            var chance = lane.HasAnswered ? lane.Reply.Distributions[place].Find(token) : null;
+            var chance = lane.HasAnswered ? lane.Distribution.Find(token) : null;
             var dropped = lane.HasAnswered ? lane.Weight > 0 ? null : DropReason.Surplus : lane.Dropped ?? DropReason.Late;
             var milliseconds = lane.HasAnswered ? lane.Step.Elapsed.TotalMilliseconds : elapsed.TotalMilliseconds;
             votes.Add(new(roster.NameOf(lane), lane.Weight, chance, milliseconds, lane.HasAnswered ? lane.Reply.WireBytes : 0, dropped) { Replica = lane.Peer.Replica });
         }
         votes.Sort(static (a, b) => b.Weight.CompareTo(a.Weight));
+        var mode = !mayDraft ? "plain" : roster.Lanes.Exists(static lane => lane is { IsVoter: true, Request.Drafts: > 0 }) ? "speculative" : "plain: no draft";
         return new(elapsed.TotalMilliseconds, votes, mode, routing);
     }
 

@@ -68,8 +68,8 @@ internal sealed class Translation
         }
         _request.Append(tokens);
         _request.OnProgress = request.OnProgress;
-        // Without the noise, which belongs to the session's positions, the expert drafts its most probable tokens.
-        (_request.Drafts, _request.Scores, _request.Continuation) = (request.Drafts, request.Scores, request.Continuation);
+        (_request.Drafts, _request.Scores, _request.Continuation, _request.Credit) = (request.Drafts, request.Scores, request.Continuation, request.Credit);
+        _request.Sampling.CopyFrom(request.Sampling);
         _request.Scope = ScopeOf(request.Scope, hasSlid);
         _request.Biases.CopyFrom(request.Biases);
         if (request.Biases.Find(_own.End) is { } bias)

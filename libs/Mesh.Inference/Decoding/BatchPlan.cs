@@ -77,8 +77,7 @@ internal sealed class BatchPlan
     public void OnComputed() => Share.OnComputed(_turn, (double)_promptTokens / Math.Max(Batch.Count, 1));
 
     /// <summary>The shape of a batch changes how sums are rounded. So drafts are decoded one by one here, as they would be without speculation.</summary>
-    public static int TokensOfPlainStep(StepWork work) =>
-        work.RepeatsFirst && work.Next == work.Request.Position ? 1 : Math.Max(1, work.End - work.Request.Drafts - work.Next);
+    public static int TokensOfPlainStep(StepWork work) => Math.Max(1, work.End - work.Request.Drafts - work.Next);
 
     private bool IsPrompt(StepWork work) => work.Chunk is not null || Remaining(work) > (NeedsEqualSteps && !_alone ? 1 : ShortStep);
 
@@ -147,7 +146,7 @@ internal sealed class BatchPlan
         Batch.Fill(chunk, work.Next - start, work.BatchCount, sequence.PositionOf(start), sequence.Number);
     }
 
-    private static int Remaining(StepWork work) => work.Next < work.End ? work.End - work.Next : 1;
+    private static int Remaining(StepWork work) => work.End - work.Next;
 
     private void Add(StepWork work, int most)
     {
@@ -163,7 +162,7 @@ internal sealed class BatchPlan
             var output = position >= work.FirstRow;
             if (output && Batch.Outputs == _outputs)
                 break;
-            var token = position < work.End ? work.Request.Tokens[position - work.Request.Position] : work.Continued;
+            var token = work.Request.Tokens[position - work.Request.Position];
             if (ImageCells.IsCell(token))
                 break;
             Batch.Add(token, work.Sequence!.NextPosition + i, work.Sequence.Number, output);

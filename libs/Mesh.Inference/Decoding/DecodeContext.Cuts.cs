@@ -28,10 +28,8 @@ internal sealed partial class DecodeContext
     public void ExpectDrafts(StepWork work)
     {
         var (request, sequence) = (work.Request, work.Sequence!);
-        // To score the token that replaces a draft, the one before it is decoded again.
-        var staying = work.End - request.Drafts - (request is { Drafts: > 0, Scores: > 0 } ? 1 : 0);
         var hasDrafts = request.Drafts + request.Continuation > 0;
-        ExpectDrafts(sequence.Id, hasDrafts ? sequence.NextPosition + staying - sequence.Length : int.MaxValue);
+        ExpectDrafts(sequence.Id, hasDrafts ? sequence.NextPosition + request.FirstUnverified - sequence.Length : int.MaxValue);
     }
 
     /// <summary>

@@ -91,8 +91,6 @@ internal sealed partial class DecodeLoop
                 _policy?.OnAdmitted(work);
                 _plan.Share.OnAdmitted(work.Sequence!.Id, work.Enqueued, work.End - work.Next);
                 work.OnAdvanced();
-                if (work.Next == work.End)
-                    AnswerFromCache(work);
                 return true;
             case var refusal:
                 work.Complete(refusal.Value);
@@ -108,14 +106,6 @@ internal sealed partial class DecodeLoop
         else
             _sequences.Rewinder.Clear(spare);
         _sequences.Release(spare.Session);
-    }
-
-    /// <summary>The last continuation has computed all that the newest running step asks for.</summary>
-    private void AnswerFromCache(StepWork work)
-    {
-        _answer.BeginContinuation(work);
-        if (work.Continuing == 0)
-            Finish(_running.Count - 1, StepStatus.Ok, keep: true);
     }
 
     private void DropCancelled(List<StepWork> works)

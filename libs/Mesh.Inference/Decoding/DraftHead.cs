@@ -43,7 +43,7 @@ internal sealed class DraftHead(HeadModel model, DecodeContext context, ModelPla
         var sequence = work.Sequence!;
         var text = _texts[sequence.Id] ??= new();
         text.Follow(sequence.Tokens, sequence.Scope);
-        if (work.Request.Continuation == 1 || position >= plan.ContextLength || !_rows.Has(text.RowAt(position - 1)) || !FindHead())
+        if (position >= plan.ContextLength || !_rows.Has(text.RowAt(position - 1)) || !FindHead())
             return;
         context.Place.Begin();
         try

@@ -17,7 +17,7 @@ internal sealed class RecurrentRollback(
     int sequences, int batchTokens, Func<int, (ContextHandle Context, int Number)> locate, Func<BatchBuffer, int, DecodeResult> decode)
     : IDisposable
 {
-    /// <summary>In a run of continuations some tokens are always unverified. The saved state follows when it is so far behind.</summary>
+    /// <summary>In a stream some tokens are always unverified. The saved state follows when it is so far behind.</summary>
     private const int MaxLag = 32;
 
     private const int None = -1;

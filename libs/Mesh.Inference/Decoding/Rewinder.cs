@@ -13,8 +13,8 @@ namespace Mesh.Inference.Decoding;
 /// <param name="mayWait">Whether the thread may wait for the disk now.</param>
 internal sealed class Rewinder(DecodeContext context, CheckpointPlaces? places, BlockStore? store, Func<bool> mayWait)
 {
-    /// <summary>The most that a step takes back: the last step's drafts and continuation, and the accepted drafts before them, which it may score again.</summary>
-    private const int DraftReach = 3 * StepLimits.Drafts + 2;
+    /// <summary>The most that a step takes back: the last step's drafts, and the guesses behind them.</summary>
+    private const int DraftReach = StepLimits.SlidingCredit + 2;
 
     /// <summary>Its cells end at this length. Until it is resumed it lists more tokens, so that its step can use their scores.</summary>
     private (Sequence? Sequence, int Length) _restored;

@@ -7,12 +7,9 @@ namespace Mesh.Inference.Decoding;
 /// <summary>One K/V sequence: the tokens it holds and the logits after the last of them. Owned by a session, or a finished one's, kept for its prefix.</summary>
 internal sealed class Sequence(int id, int number, int capacity, int vocabulary)
 {
-    private readonly TokenValues _aheadBiases = new();
     private int[] _tokens = new int[Math.Min(capacity, ContextPlan.Usual)];
     private float[] _scores = new float[Math.Min(capacity, ContextPlan.Usual)];
     private float[]? _row;
-    private SparseDistribution[]? _ahead;
-    private int _aheadFrom, _aheadCount;
 
     /// <summary>After a rewind, the arrays still hold the tokens and scores up to here.</summary>
     private int _rewoundFrom;
@@ -110,7 +107,6 @@ internal sealed class Sequence(int id, int number, int capacity, int vocabulary)
     {
         NextPosition = PositionOf(Math.Min(Length, length));
         (Length, _rewoundFrom) = (Math.Min(Length, length), 0);
-        _aheadCount = Math.Clamp(Length - _aheadFrom, 0, _aheadCount);
         if (RowPosition >= Length)
             RowPosition = -1;
     }
@@ -123,22 +119,8 @@ internal sealed class Sequence(int id, int number, int capacity, int vocabulary)
         _scores.AsSpan(0, tokens.Length).Fill(float.NaN);
         scores.CopyTo(_scores);
         NextPosition = ImageCells.Positions(tokens);
-        (Length, RowPosition, _aheadCount, _rewoundFrom) = (tokens.Length, -1, 0, 0);
+        (Length, RowPosition, _rewoundFrom) = (tokens.Length, -1, 0);
     }
-
-    /// <summary>The distribution after the token at a position, if the last continuation computed it with these biases.</summary>
-    public SparseDistribution? Ahead(int position, TokenValues biases) =>
-        position >= _aheadFrom && position < _aheadFrom + _aheadCount && biases.IsSameAs(_aheadBiases) ? _ahead![position - _aheadFrom] : null;
-
-    /// <summary>A continuation begins behind the last token.</summary>
-    public void BeginAhead(TokenValues biases)
-    {
-        (_aheadFrom, _aheadCount) = (Length, 0);
-        _aheadBiases.CopyFrom(biases);
-    }
-
-    /// <summary>The place for the distribution after the continuation's next token.</summary>
-    public SparseDistribution AddAhead() => (_ahead ??= [.. Enumerable.Range(0, StepLimits.Drafts).Select(_ => new SparseDistribution())])[_aheadCount++];
 
     public void KeepRow(ReadOnlySpan<float> row, int position, float logSumExp)
     {

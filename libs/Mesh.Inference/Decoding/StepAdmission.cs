@@ -63,17 +63,13 @@ internal sealed class StepAdmission(SequenceTable sequences, int contextLength)
         return StepStatus.Ok;
     }
 
-    /// <summary>Answers the scores and distributions that the sequence knows, and says from where on it must be decoded.</summary>
+    /// <summary>Answers the scores that the sequence knows, and says from where on it must be decoded.</summary>
     /// <param name="usable">The most tokens of the sequence that count as known.</param>
     private void Plan(StepWork work, Sequence sequence, int usable)
     {
         var (request, reply) = (work.Request, work.Reply);
         var (start, end) = (request.Position, request.Position + request.TokenCount);
         var held = Math.Min(usable, start + sequence.Tokens[start..].CommonPrefixLength(request.Tokens));
-        // Drafts were decoded one by one. Where rounding must not depend on them, the step gets the batch that it would have had without.
-        if (start > 0 && request.Scores > 0 && !sequences.SharesPrefixes)
-            held = Math.Min(held, start + 1);
-        work.RepeatsFirst = start > 0 && held == start + 1;
         // Hidden states are not kept. llama.cpp gives a token's state only if that token is an output.
         if (work.Stage?.WantedFrom is { } wanted)
         {
@@ -82,6 +78,9 @@ internal sealed class StepAdmission(SequenceTable sequences, int contextLength)
         }
         var first = start > 0 && sequence.RowPosition == start - 1 ? MathF.Min(0f, sequence.Row[request.Tokens[0]] - sequence.RowLogSumExp)
             : start < held ? sequence.Scores[start] : float.NaN;
+        // Drafts and guesses were decoded one by one. Where rounding must not depend on them, the step gets the batch that it would have had without.
+        if (start > 0 && work.Stage is null && !sequences.SharesPrefixes)
+            held = start;
 
         var unscored = end - request.Scores;
         if (unscored == start)
@@ -94,8 +93,6 @@ internal sealed class StepAdmission(SequenceTable sequences, int contextLength)
             reply.AddScore(sequence.Scores[unscored++]);
 
         var firstRow = Math.Min(unscored, end - request.Drafts) - 1;
-        for (; request.Scores == 0 && firstRow < held && sequence.Ahead(firstRow, request.Biases) is { } known; firstRow++)
-            reply.AddDistribution().CopyFrom(known);
         if (start == 0 && request.Scores > 0 && sequences.SharesPrefixes)
             // A cached prefix that lacks scores gets all that a later prompt can ask for, so that it is read again only once.
             firstRow = Math.Min(firstRow, Math.Max(ImageCells.End(request.Tokens), unscored < held ? held - request.Scores - 1 : Math.Max(held, firstRow - ScoreMargin)));

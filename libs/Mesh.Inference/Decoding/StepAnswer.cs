@@ -30,17 +30,11 @@ internal sealed class StepAnswer(DecodeContext context, int vocabulary, ModelHan
         for (var i = 0; i < work.BatchCount; i++)
         {
             var position = work.Next++;
-            sequence.Append(position < work.End ? request.Tokens[position - request.Position] : work.Continued, work.NextScore);
+            sequence.Append(request.Tokens[position - request.Position], work.NextScore);
             work.NextScore = float.NaN;
             if (!batch.HasOutput(work.BatchStart + i))
                 continue;
             var row = context.Logits(work.BatchStart + i, vocabulary);
-            if (position >= work.End)
-            {
-                if (!Continue(work, row))
-                    return StepProgress.BadRow;
-                continue;
-            }
             var logSumExp = RowReduction.LogSumExp(row, out var max);
             if (!float.IsFinite(logSumExp))
                 return StepProgress.BadRow;
@@ -53,33 +47,26 @@ internal sealed class StepAnswer(DecodeContext context, int vocabulary, ModelHan
             if (position < work.End - 1 - request.Drafts)
                 continue;
             _choice.List(request, row, max, logSumExp, reply.AddDistribution());
-            // The row only gives the next token's score, which a stream does not ask for.
+            // The row only gives the next token's score, which a streaming expert is not asked for.
             if (position < work.End - 1 || request.Credit > 0)
                 continue;
             sequence.KeepRow(row, position, logSumExp);
         }
         drafter?.OnDecoded(work, batch);
-        if (work.Next == work.End)
-            BeginContinuation(work);
-        return work.Next >= work.End && work.Continuing == 0 ? StepProgress.Done : StepProgress.More;
+        if (work.Next < work.End)
+            return StepProgress.More;
+        Continue(work);
+        return StepProgress.Done;
     }
 
-    /// <summary>Once the reply has all its distributions.</summary>
-    public void BeginContinuation(StepWork work)
+    /// <summary>Adds the guesses to a reply that has all its distributions. An end token is not told, so a stream ends before it.</summary>
+    private void Continue(StepWork work)
     {
-        if (work.Request.Continuation == 0)
-            return;
-        if (drafter is not null && work.Request.Credit == 0)
-        {
+        if (drafter is not null && work.Request.Continuation > 1)
             drafter.Continue(work);
-            return;
-        }
-        // Each further token would have to pass the whole chain.
-        if (work.Stage is not null)
-            return;
-        work.Continuing = work.Request.Continuation;
-        work.Sequence!.BeginAhead(work.Request.Biases);
-        Continue(work, _choice.First(work, stopsAtWrongDraft: false)?.Token);
+        else if (work.Request.Continuation > 0 && _choice.First(work, stopsAtWrongDraft: false) is var (_, token)
+            && Vocabulary.llama_vocab_is_eog(model.Vocabulary, token) == 0)
+            work.Reply.AddContinuation(token);
     }
 
     /// <summary>The answer of a stage that is not the last.</summary>
@@ -93,27 +80,5 @@ internal sealed class StepAnswer(DecodeContext context, int vocabulary, ModelHan
                 return StepProgress.BadRow;
         }
         return work.Next == work.End ? StepProgress.Done : StepProgress.More;
-    }
-
-    private bool Continue(StepWork work, ReadOnlySpan<float> row)
-    {
-        var listed = work.Sequence!.AddAhead();
-        if (!_choice.TryList(work.Request, row, listed))
-            return false;
-        Continue(work, _choice.Next(work, listed));
-        return true;
-    }
-
-    /// <summary>The last token of a continuation is answered but not decoded; nor is one that would leave the sequence's room. It ends before an end token.</summary>
-    private void Continue(StepWork work, int? drawn)
-    {
-        if (drawn is not { } token || Vocabulary.llama_vocab_is_eog(model.Vocabulary, token) != 0)
-        {
-            work.Continuing = 0;
-            return;
-        }
-        work.Reply.AddContinuation(token);
-        work.Continued = token;
-        work.Continuing = work.Sequence!.IsFull ? 0 : work.Continuing - 1;
     }
 }

@@ -45,14 +45,8 @@ internal sealed class StepWork : IValueTaskSource, IThreadPoolWorkItem
     /// <summary>The score of the token at <see cref="Next"/>; NaN where it is not known.</summary>
     public float NextScore;
 
-    /// <summary>Its first token was decoded before, and is sent again for its logits.</summary>
-    public bool RepeatsFirst;
-
     /// <summary>The lengths at which its prompt shall get a checkpoint, the next one last. No batch goes past one.</summary>
     public readonly List<int> Checkpoints = [];
-
-    /// <summary>Tokens of the continuation still to add, and the newest of them.</summary>
-    public int Continuing, Continued;
 
     /// <summary>Index of its first token in the batch under way, and how many; 0 when it takes no part.</summary>
     public int BatchStart, BatchCount;
@@ -90,7 +84,7 @@ internal sealed class StepWork : IValueTaskSource, IThreadPoolWorkItem
     {
         // However it ends, the reply says whose it is.
         Reply.Reset(Request.Session, Request.Turn);
-        (Sequence, InBatch, Continuing, BatchCount, DiskWait) = (null, false, 0, 0, null);
+        (Sequence, InBatch, BatchCount, DiskWait) = (null, false, 0, null);
         Checkpoints.Clear();
     }
 

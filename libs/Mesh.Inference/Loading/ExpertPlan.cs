@@ -78,7 +78,6 @@ internal sealed record ExpertPlan(ExpertSpec Spec, InferenceOptions Options, Mod
         EmbeddingsOnly = Model.Embeddings.OnlyEmbeds,
         Ranks = Model.Embeddings.Ranks,
         AlsoEmbeds = Model.Embeddings.RanksAndEmbeds,
-        KeepsContinuation = Draft is null && Head is null,
         HasDraftHead = Head is not null,
         IsRecurrent = Model.IsRecurrent,
         RollsBack = Model.RollsBack,

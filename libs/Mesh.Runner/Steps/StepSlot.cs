@@ -27,6 +27,9 @@ public sealed class StepSlot
     /// <summary>The session's next request, which came before this one was answered: the router no longer waits for this one.</summary>
     public StepSlot? Next;
 
+    /// <summary>When it came, if it had to wait for the step before it.</summary>
+    public long? WaitsSince;
+
     /// <summary>The session has ended while this step ran.</summary>
     public bool Released;
 
@@ -53,7 +56,7 @@ public sealed class StepSlot
 
     public void Reset()
     {
-        (Next, Released, Awaiter, Unsent) = (null, false, default, 0);
+        (Next, WaitsSince, Released, Awaiter, Unsent) = (null, null, false, default, 0);
         Asked.ResetWrittenCount();
         Answered.ResetWrittenCount();
         if (_cancelling || !_cancel.TryReset())

@@ -15,11 +15,13 @@ public sealed partial class StepStream
 
     private long _sentAt;
 
-    /// <summary>Whether a reply can wait for the next one. The router must see it in time to send more credit. To be called under the lock.</summary>
+    /// <summary>
+    /// Whether a reply can wait for the next one. The router must see it in time to send more credit, and a wrong guess at once. To be called under the lock.
+    /// </summary>
     private bool MayWait(StepSlot slot)
     {
         var (now, credit) = (_time.GetTimestamp(), slot.Limit - slot.Request.Position - 1);
-        if (slot is { Request.IsAhead: true, Reply.NextToken: not null } && !_ending && 3 * (slot.Unsent + 1) < credit
+        if (slot is { Request: { IsAhead: true, Sampling.IsCertain: true }, Reply.NextToken: not null } && !_ending && 3 * (slot.Unsent + 1) < credit
             && _time.GetElapsedTime(_sentAt, now) + TimeSpan.FromMicroseconds(slot.Reply.ComputeMicroseconds) < Burst)
             return true;
         _sentAt = now;
@@ -31,7 +33,7 @@ public sealed partial class StepStream
     {
         if (slot.Request.Credit == 0 || _ending || slot.Reply.NextToken is not { } token)
             return false;
-        slot.Request.GoAhead(token);
+        slot.Request.GoAhead(token, _sessions.GetValueOrDefault(slot.Request.Session));
         slot.Asked.ResetWrittenCount();
         slot.Answered.ResetWrittenCount();
         return true;

@@ -7,7 +7,8 @@ namespace Mesh.Runner.Steps;
 
 /// <summary>
 /// One direct stream: steps of many sessions in, replies out in whatever order they are done. A session has one step running; a further request waits
-/// for it (its tokens are usually a prefix) and makes its answer moot. When the stream ends, however it ends, its sessions are released.
+/// for it (its tokens are usually a prefix) and makes its answer moot. A step that the expert guessed is cancelled then.
+/// When the stream ends, however it ends, its sessions are released.
 /// </summary>
 public sealed partial class StepStream
 {
@@ -124,26 +125,33 @@ public sealed partial class StepStream
         var session = slot.Request.Session;
         var end = slot.Request.Position + slot.Request.TokenCount;
         slot.Limit = end + slot.Request.Credit;
-        var accepted = slot.Request.Credit > 0 ? end : int.MaxValue;
-        bool isNew, starts;
+        var accepted = slot.Request.Credit > 0 ? slot.Request.FirstUnverified : int.MaxValue;
+        CancellationTokenSource? wrongGuess = null;
+        bool isNew = false, starts = false, waits;
         Tally?.OnStep(this, slot.Request);
         lock (_gate)
         {
             DropParked(session);
             if (_sessions.ContainsKey(session))
                 _sessions[session] = accepted;
-            if (_running.TryGetValue(session, out var current))
+            if (waits = _running.TryGetValue(session, out var current))
             {
-                if (current.Next is { } replaced)
+                if (current!.Next is { } replaced)
                     Return(replaced);
-                current.Next = slot;
-                return;
+                (current.Next, slot.WaitsSince) = (slot, _time.GetTimestamp());
+                wrongGuess = current.Request.IsAhead ? current.TakeCancellation() : null;
             }
-            // A copy of saved states is no load to other routers, and a worker that stops does not wait for it.
-            if ((isNew = slot.Request.State is null && _sessions.TryAdd(session, accepted)) && _sessions.Count > MostSessions)
-                throw new StreamProtocolException($"More than {MostSessions} sessions on one stream that were not released.");
-            starts = _running.Count + _parked.Count < MostRunning && _running.TryAdd(session, slot);
+            else
+            {
+                // A copy of saved states is no load to other routers, and a worker that stops does not wait for it.
+                if ((isNew = slot.Request.State is null && _sessions.TryAdd(session, accepted)) && _sessions.Count > MostSessions)
+                    throw new StreamProtocolException($"More than {MostSessions} sessions on one stream that were not released.");
+                starts = _running.Count + _parked.Count < MostRunning && _running.TryAdd(session, slot);
+            }
         }
+        wrongGuess?.Cancel();
+        if (waits)
+            return;
         if (isNew)
             _member.OnBegun(slot.Request);
         if (starts)
@@ -186,6 +194,10 @@ public sealed partial class StepStream
             // Faults are logged where they arise; the router only needs to know that the cache is gone.
             slot.Reply.Reset(session, turn, _expert.Stopping.IsCancellationRequested ? StepStatus.Refused : StepStatus.Failed);
         }
+        // Else the router would take the wait for distance.
+        if (slot.WaitsSince is { } since)
+            slot.Reply.ComputeMicroseconds = (uint)Math.Min(uint.MaxValue, _time.GetElapsedTime(since).TotalMicroseconds);
+        slot.WaitsSince = null;
         StepSlot? next;
         bool released, goesAhead = false;
         lock (_gate)

@@ -12,6 +12,7 @@ public sealed class StepSamplingTests
         var plain = Encoded(step);
         (step.Credit, step.Sampling.MirostatLimit, step.Sampling.Form) = (StepLimits.Credit, 9.5, formBytes == 0 ? null : new byte[formBytes]);
         step.Sampling.Settings = [1, 2, 3];
+        step.Sampling.IsCertain = formBytes % 2 == 0;
         ReadOnlySpan<byte> bytes = Encoded(step);
         Assert.Equal(plain, StepSampling.Skip(bytes));
         Assert.True(StepCodec.TryRead(ref bytes, read, out _) && bytes.IsEmpty);
@@ -23,7 +24,7 @@ public sealed class StepSamplingTests
     {
         Action<StepRequest>[] faults =
         [
-            step => step.Credit = StepLimits.Credit + 1, step => step.Drafts = 1, step => step.Continuation = 2,
+            step => step.Credit = StepLimits.Credit + 1, step => step.Continuation = 2,
             step => step.Sampling.Form = new byte[StepSampling.MaxFormBytes + 1], step => step.State = new(StateAction.List) { Text = new[] { 1 } },
         ];
         Assert.All(faults, fault => Assert.False(IsRead(Encoded(Streamed(fault)))));
@@ -35,7 +36,7 @@ public sealed class StepSamplingTests
     public void A_step_that_was_computed_ahead_is_written_as_a_plain_one()
     {
         var (step, bytes) = (Step(), new ArrayBufferWriter<byte>());
-        step.GoAhead(300);
+        step.GoAhead(300, accepted: 6);
         step.Continuation = 0;
         StepCodec.WriteAhead(step.Session, step.Turn, position: 6, token: 300, bytes);
         Assert.Equal(Encoded(step), bytes.WrittenSpan);

@@ -35,7 +35,6 @@ internal sealed class ReplayedExpert(BatchTimes times) : IExpertChannel
             VocabularySize = RecordedSessions.Vocabulary,
             ContextLength = 1 << 17,
             TokensPerSecond = (float)(1 / times.For(1).TotalSeconds),
-            KeepsContinuation = true,
             MaxCredit = StepLimits.Credit,
         };
         var pool = new SimulatedPool(new ExpertPeer(card, this) { Standing = new() { IsOwn = true } });

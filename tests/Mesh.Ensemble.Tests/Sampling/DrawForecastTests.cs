@@ -1,4 +1,6 @@
+using System.Runtime.CompilerServices;
 using Mesh.Contracts.Steps;
+using Mesh.Contracts.Tokens;
 using Mesh.Sampling;
 
 namespace Mesh.Ensemble.Tests.Sampling;
@@ -41,6 +43,29 @@ public sealed class DrawForecastTests
         }
     }
 
+    [Theory, InlineData(true), InlineData(false)]
+    public void A_constraint_goes_back_with_the_guesses_and_reads_each_token_a_few_times_if_it_can_be_copied(bool canCopy)
+    {
+        var (random, mixture, count) = (new Random(1), new Mixture(Vocabulary), new StrongBox<int>());
+        List<int> text = [1, 2];
+        var router = new Sampler(Options, [.. text], seed: 5, new Checksum(new(), canCopy));
+        var settings = new DrawSettings(Options, MixMode.Arithmetic, Vocabulary, text.Count, router.Key(0), router.Coin);
+        var forecast = new DrawForecast(settings, newConstraint: () => new Checksum(count, canCopy));
+        while (text.Count < 400)
+        {
+            forecast.GoTo([.. text], router.MirostatLimit);
+            var foreseen = forecast.Draw(DistributionOf(random), mixture);
+            // Drafts need not be allowed.
+            for (var guesses = random.Next(4); guesses > 0; guesses--)
+                forecast.Accept(random.Next(Vocabulary));
+            router.Prepare(mixture);
+            text.Add(router.Draw(router.Key(0), text.Count));
+            router.Accept(text[^1]);
+            Assert.Equal(text[^1], foreseen);
+        }
+        Assert.Equal(canCopy, count.Value < 5 * text.Count);
+    }
+
     [Fact]
     public void Damaged_settings_are_refused_or_give_a_token_of_the_vocabulary()
     {
@@ -64,5 +89,23 @@ public sealed class DrawForecastTests
         foreach (var (token, weight) in weights.Index())
             distribution.Add(token, MathF.Log((float)weight / weights.Sum()));
         return distribution;
+    }
+
+    /// <summary>What it allows depends on all tokens so far.</summary>
+    private sealed class Checksum(StrongBox<int> accepted, bool canCopy) : ITokenConstraint
+    {
+        private int _sum;
+
+        public bool Allows(int token) => (_sum + token) % 3 != 0;
+
+        public ReadOnlySpan<int> Propose() => [];
+
+        public void Accept(int token) => (_sum, accepted.Value) = (_sum + token + 1, accepted.Value + 1);
+
+        public bool TryCopyTo(ITokenConstraint other)
+        {
+            ((Checksum)other)._sum = _sum;
+            return canCopy;
+        }
     }
 }

@@ -30,7 +30,7 @@ public sealed class DeadlineTests : DelayedExperts
     {
         Add("a", Always(20));
         Add("b", step => step == 5 ? null : TimeSpan.FromMilliseconds(20));
-        Run(new() { MinimumDeadline = TimeSpan.FromMilliseconds(100), DeadlineFactor = 2, NegligibleWeight = 1 });
+        Run(new() { MinimumDeadline = TimeSpan.FromMilliseconds(100), DeadlineFactor = 2, NegligibleWeight = 1, Speculation = 0 });
         var gaps = _events.Zip(_events.Skip(1), (x, y) => (y.At - x.At).TotalMilliseconds).ToList();
         Assert.All(gaps.Where((_, i) => i != 4), gap => Assert.InRange(gap, 19, 22));
         Assert.InRange(gaps[4], 99, 102);
@@ -112,7 +112,7 @@ public sealed class DeadlineTests : DelayedExperts
         Add("a", Always(20));
         var b = Add("b", step => TimeSpan.FromMilliseconds(step == 0 ? 20 : 90));
         var c = Add("c", step => TimeSpan.FromMilliseconds(step == 0 ? 20 : 90));
-        Run(new() { K = 1, RefreshInterval = 5, Hysteresis = 1000 }, tokens: 41);
+        Run(new() { K = 1, RefreshInterval = 5, Hysteresis = 1000, Speculation = 0 }, tokens: 41);
         Assert.InRange(b.Asked + c.Asked, 8, 11);
         Assert.All(_events.Zip(_events.Skip(1), (x, y) => (y.At - x.At).TotalMilliseconds), gap => Assert.InRange(gap, 19, 21));
     }

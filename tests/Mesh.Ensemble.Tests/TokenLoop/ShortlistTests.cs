@@ -20,7 +20,7 @@ public sealed class ShortlistTests : DelayedExperts
     public void Where_the_gate_is_sure_one_expert_is_asked_and_nobody_else_hears_of_it(int overSelection, int speculation)
     {
         var stranger = Add("e", Always(20));
-        _c.Answering = (request, _) => Assert.Equal(request.Drafts, request.Scores);
+        _c.Answering = (request, _) => Assert.Equal(0, request.Scores);
         Answer([0.02, 0.02, 0.96, None], new() { OverSelection = overSelection, Speculation = speculation });
         Assert.Equal(Enumerable.Repeat("c", 40), Asked);
         Assert.Equal([0, 0, 0, 0], new[] { _a, _b, _d, stranger }.Select(e => e.Asked));

@@ -13,8 +13,9 @@ public sealed class SpeculationTests
     private static readonly int[] Prompt = [2, 1, 0, 2, 1, 0, 1];
     private static readonly EnsembleOptions Options = new() { Speculation = 4, MinimumDeadline = TimeSpan.FromMinutes(1) };
 
-    private static ToyExpert[] Experts() =>
-        [new(ExpertId.Parse("a"), new(Vocabulary, 1)), new(ExpertId.Parse("b"), new(Vocabulary, 2)), new(ExpertId.Parse("c"), new(Vocabulary, 5))];
+    private static ToyExpert[] Experts() => [Expert("a", 1), Expert("b", 2), Expert("c", 5)];
+
+    private static ToyExpert Expert(string name, int seed) => new(ExpertId.Parse(name), new(Vocabulary, seed), drafts: true);
 
     /// <summary>The probability of every continuation, straight from the definitions of evidence, weights, mixture and temperature.</summary>
     private static double[] Exact(ToyExpert[] experts, EnsembleOptions options, SamplingOptions sampling)
@@ -94,7 +95,7 @@ public sealed class SpeculationTests
         var (texts, steps) = (new List<string>(), new List<int>());
         foreach (var speculation in new[] { 0, new EnsembleOptions().Speculation })
         {
-            ToyExpert[] experts = [.. Enumerable.Range(1, 5).Select(n => new ToyExpert(ExpertId.Parse($"e{n}"), new(Vocabulary, n)))];
+            ToyExpert[] experts = [.. Enumerable.Range(1, 5).Select(n => Expert($"e{n}", n))];
             var pool = new SimulatedPool(experts.Select(e => new ExpertPeer(e.Card, e) { Standing = new() { IsOwn = isOwn } }));
             var options = Options with { K = 2, RefreshInterval = refresh, Speculation = speculation };
             var loop = new EnsembleTokenLoop(pool, options, TimeProvider.System, NullLogger<EnsembleTokenLoop>.Instance);

@@ -185,7 +185,8 @@ internal sealed class TokenLoopSimulation
             Slow = Rate(0.2), Garbage = Rate(0.3), Twice = Rate(0.2), Never = Rate(0.05), Deaf = Rate(0.01), Death = Rate(0.1),
             Eviction = Rate(0.2), Refusal = Rate(0.2), Bug = Rate(0.05), MeanDowntime = TimeSpan.FromMilliseconds(_random.Next(10, 8000)),
         };
-        var expert = new FaultyExpert(new ToyExpert(ExpertId.Parse(name), new(Vocabulary, _random.Next())), plan, _time, _random.Next());
+        var toy = new ToyExpert(ExpertId.Parse(name), new(Vocabulary, _random.Next()), drafts: true);
+        var expert = new FaultyExpert(toy, plan, _time, _random.Next());
         _experts.Add(expert);
         var listed = new ExpertPeer(expert.Inner.Card, expert);
         _pool.Peers = _pool.Peers.Add(listed);

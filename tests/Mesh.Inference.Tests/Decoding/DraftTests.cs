@@ -4,7 +4,7 @@ using Mesh.Inference.Tokenizer;
 
 namespace Mesh.Inference.Tests.Decoding;
 
-/// <summary>Continuations, by the expert itself or by a draft model, and how they come back as drafts.</summary>
+/// <summary>Drafts, and the continuations of a draft model.</summary>
 public sealed class DraftTests : IDisposable
 {
     private static readonly string Model = TestModels.Embedded("scripture");
@@ -16,36 +16,26 @@ public sealed class DraftTests : IDisposable
     public void Dispose() => _larger.Dispose();
 
     [Fact]
-    public async Task An_experts_own_continuation_is_verified_without_a_second_decode()
+    public async Task Drafts_get_the_very_numbers_of_plain_steps()
     {
         await using var expert = await Session.LoadAsync(Model);
         var session = new Session(expert);
-        var drafted = (await session.StepAsync(0, Prompt, continuation: 4)).Continuation.ToArray();
-        var before = expert.DecodedTokens;
-        var reply = await session.StepAsync(Prompt.Length, drafted, drafts: 3);
-        Assert.Equal(1, expert.DecodedTokens - before);
-        await AssertPlainAsync(expert, drafted, reply);
-    }
-
-    [Fact]
-    public async Task A_step_that_the_continuation_covers_is_answered_without_any_decode()
-    {
-        await using var expert = await Session.LoadAsync(Model);
-        var session = new Session(expert);
-        var drafted = (await session.StepAsync(0, Prompt, continuation: 4)).Continuation[..3].ToArray();
-        var before = expert.DecodedTokens;
-        var reply = await session.StepAsync(Prompt.Length, drafted, drafts: 2);
-        Assert.Equal(before, expert.DecodedTokens);
-        await AssertPlainAsync(expert, drafted, reply);
-    }
-
-    [Fact]
-    public async Task Other_drafts_than_the_continuation_get_the_very_numbers_of_plain_steps()
-    {
-        await using var expert = await Session.LoadAsync(Model);
-        var session = new Session(expert);
-        int[] drafted = [(await session.StepAsync(0, Prompt, continuation: 4)).Continuation[0], 77, 78, 79];
+        int[] drafted = [(await session.StepAsync(0, Prompt, continuation: 1)).Continuation[0], 77, 78, 79];
         await AssertPlainAsync(expert, drafted, await session.StepAsync(Prompt.Length, drafted, drafts: 3));
+    }
+
+    [Fact]
+    public async Task Tokens_that_it_had_guessed_one_by_one_do_not_change_the_batch_in_which_it_catches_up()
+    {
+        await using var expert = await Session.LoadAsync(Model);
+        var (guessing, plain) = (new Session(expert), new Session(expert));
+        int[] text = [.. await guessing.GreedyAsync(Prompt, 8), 77];
+        await plain.StepAsync(0, Prompt);
+        var before = expert.DecodedTokens;
+        await guessing.StepAsync(Prompt.Length, text);
+        Assert.Equal(text.Length, expert.DecodedTokens - before);
+        await plain.StepAsync(Prompt.Length, text);
+        Assert.Equal(plain.Reply.Distributions[0].LogProbabilities.ToArray(), guessing.Reply.Distributions[0].LogProbabilities.ToArray());
     }
 
     [Fact]

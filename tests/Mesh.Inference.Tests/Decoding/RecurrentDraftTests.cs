@@ -57,9 +57,30 @@ public sealed class RecurrentDraftTests : IDisposable
     }
 
     [SkippableTheory, InlineData(false), InlineData(true), Trait("Suite", "Full")]
-    public async Task A_long_run_of_continuations_is_right_and_a_rejection_stays_cheap(bool hasDraftModel)
+    public async Task A_long_stream_of_guesses_is_right_and_a_correction_stays_cheap(bool hasDraftModel)
     {
         await using var expert = await LoadAsync("qwen35", hasDraftModel);
+        var (session, text) = (new Session(expert), Letters(20));
+        await session.StepAsync(0, text, continuation: 1);
+        foreach (var (guesses, wrong) in new[] { (1, 1), (7, 3), (100, 5), (4, 4), (40, 1) })
+        {
+            var corrected = text.Length;
+            foreach (var guess in Letters(guesses))
+            {
+                await session.GoAheadAsync(guess, accepted: Math.Max(text.Length - 5, corrected));
+                AssertFresh(text = [.. text, guess], session.Reply);
+            }
+            var (next, before) = (Letters(3), expert.DecodedTokens);
+            await session.StepAsync(text.Length - wrong, next[..(1 + guesses % 3)], drafts: guesses % 3, continuation: 1);
+            AssertFresh(text = [.. text[..^wrong], .. next[..(1 + guesses % 3)]], session.Reply);
+            Assert.InRange(expert.DecodedTokens - before, 1, 45);
+        }
+    }
+
+    [SkippableFact, Trait("Suite", "Full")]
+    public async Task A_long_run_of_continuations_is_right_and_a_rejection_stays_cheap()
+    {
+        await using var expert = await LoadAsync("qwen35", hasDraftModel: true);
         var (session, text) = (new Session(expert), Letters(20));
         session.Biases[_fresh.EndOfMessage] = -100;
         var reply = await session.StepAsync(0, text, continuation: 6);
@@ -102,7 +123,7 @@ public sealed class RecurrentDraftTests : IDisposable
             await Task.WhenAll(asked.ConvertAll(chat =>
             {
                 var drafts = _random.Next(_random.Next(3) == 0 ? StepLimits.Drafts + 1 : 4);
-                var from = chat.Text.Count - (chat.IsScored && chat.Session.Reply.DistributionCount > 1 ? 1 : 0);
+                var from = chat.Text.Count;
                 chat.Text.AddRange(Letters(1 + drafts));
                 return chat.Session.StepAsync(from, [.. chat.Text[from..]], drafts, chat.IsScored ? 1 + drafts : 0, _random.Next(5));
             }));

@@ -47,6 +47,14 @@ internal sealed class Session(IExpertChannel expert)
         return Reply;
     }
 
+    /// <summary>The step that a runner makes of a guess.</summary>
+    /// <param name="accepted">The length of the text that the router has taken.</param>
+    public Task GoAheadAsync(int token, int accepted)
+    {
+        _request.GoAhead(token, accepted);
+        return expert.StepAsync(_request, Reply, default).AsTask().WaitAsync(Limit);
+    }
+
     /// <summary>Greedy tokens after a prompt, one step each.</summary>
     public async Task<List<int>> GreedyAsync(int[] prompt, int count, IReadOnlySet<int>? until = null)
     {

@@ -114,44 +114,32 @@ public abstract class StepContract(ArithmeticFixture fixture)
     }
 
     [Fact]
-    public async Task The_continuation_is_the_experts_own_greedy_choice_and_leaves_no_trace()
+    public async Task Without_a_draft_model_the_continuation_is_the_experts_own_greedy_choice_and_costs_no_decode()
     {
-        var session = new Session(_expert);
+        var (session, before) = (new Session(_expert), _expert.DecodedTokens);
         var reply = await session.StepAsync(0, Text, continuation: 6);
-        var continuation = reply.Continuation.ToArray();
-        Assert.Equal(6, continuation.Length);
-        // Two tokens are nearly equal in the last place, and rounding decides between them.
-        foreach (var (token, row) in continuation.Zip(_bare.LogProbabilities([.. Text, .. continuation])[(Text.Length - 1)..]))
-        {
-            Assert.Equal(row.Max(), row[token], Session.Noise / 4);
-        }
-        reply = await session.StepAsync(Text.Length, [90], scores: 1);
-        var rows = _bare.LogProbabilities([.. Text, 90]);
-        Session.AssertNear(rows[^1], reply.Distributions[0]);
-        Assert.Equal(rows[^2][90], reply.Scores[0], Session.Noise);
+        Assert.Equal(_bare.Greedy(Text, 1), reply.Continuation.ToArray());
+        Assert.InRange(_expert.DecodedTokens - before, 1, Text.Length);
     }
 
     [Fact]
-    public async Task A_drawn_continuation_is_what_the_same_noise_draws_from_its_distributions()
+    public async Task A_drawn_continuation_is_what_the_same_noise_draws_from_its_distribution()
     {
-        const float Temperature = 0.8f;
-        var session = new Session(_expert);
-        // A continuation ends before an end token, so not every noise gives a whole one.
-        var key = 99UL;
-        while ((await session.StepAsync(0, Text, continuation: 6, draws: (Temperature, key))).ContinuationCount < 6)
-            Assert.True(++key < 200, "No noise gives six tokens.");
-        var drafted = session.Reply.Continuation.ToArray();
-        var plain = new Session(_expert);
-        for (var i = 0; i < drafted.Length; i++)
+        const float Temperature = 2f;
+        var drawn = new HashSet<int>();
+        for (var key = 1UL; key <= 40; key++)
         {
-            var reply = await plain.StepAsync(i == 0 ? 0 : Text.Length + i - 1, i == 0 ? Text : [drafted[i - 1]]);
-            var race = new TokenRace(key, Text.Length + i);
+            var session = new Session(_expert);
+            var reply = await session.StepAsync(0, Text, continuation: 1, draws: (Temperature, key));
+            var race = new TokenRace(key, Text.Length);
             for (var n = 0; n < reply.Distributions[0].Count; n++)
                 race.Enter(reply.Distributions[0].Ids[n], Math.Exp(reply.Distributions[0].LogProbabilities[n] / Temperature));
-            Assert.Equal(race.Winner, drafted[i]);
+            // An end token is not told.
+            Assert.Equal(race.Winner, reply.NextToken ?? race.Winner);
+            drawn.UnionWith(reply.Continuation.ToArray());
+            session.Release();
         }
-        Assert.NotEqual(drafted, (await new Session(_expert).StepAsync(0, Text, continuation: 6, draws: (Temperature, key + 1))).Continuation.ToArray());
-        Assert.Equal(_bare.Greedy(Text, 6), (await new Session(_expert).StepAsync(0, Text, continuation: 6, draws: (0.001f, 99))).Continuation.ToArray());
+        Assert.True(drawn.Count > 1);
     }
 
     [Fact]

@@ -16,7 +16,7 @@ public sealed class HeadPlanTests
     public void A_head_is_planned_unless_memory_is_short_or_nothing_is_drafted(string family)
     {
         var (with, without) = (Plan(Options).Card, Plan(Options with { HeadRefusal = "No." }).Card);
-        Assert.True(with is { HasDraftHead: true, DraftCost: > 0 and < 1, KeepsContinuation: false });
+        Assert.True(with is { HasDraftHead: true, DraftCost: > 0 and < 1 });
         Assert.True(without is { HasDraftHead: false, DraftCost: 0 } && without.MemoryBytes < with.MemoryBytes);
         Assert.Contains("no room", Plan(Options with { MemoryBudget = without.MemoryBytes }).HeadRefusal);
         Assert.Null(Plan(Options with { Deterministic = true }).Head);

@@ -39,26 +39,4 @@ public sealed class BiasedTokensTests(ArithmeticFixture model) : IClassFixture<A
         Assert.NotEmpty(reply.Continuation.ToArray());
         Assert.Empty(reply.Continuation.ToArray().Intersect(banned));
     }
-
-    [Theory, InlineData(true), InlineData(false)]
-    public async Task What_a_continuation_computed_answers_only_a_step_with_the_same_biases(bool areSame)
-    {
-        var row = model.Bare.LogProbabilities(_prompt)[^1];
-        var rare = Array.IndexOf(row, row.Min());
-        var session = new Session(model.Expert) { Biases = { [rare] = -1 } };
-        foreach (var end in model.Tokenizer.EndTokens)
-            session.Biases[end] = -100;
-        var continuation = (await session.StepAsync(0, _prompt, continuation: 4)).Continuation[..3].ToArray();
-        var (before, expected) = (model.Expert.DecodedTokens, model.Bare.LogProbabilities([.. _prompt, .. continuation])[^3..]);
-        if (!areSame)
-            session.Biases.Clear();
-        var reply = await session.StepAsync(_prompt.Length, continuation, drafts: 2);
-
-        Assert.Equal(areSame ? 0 : 3, model.Expert.DecodedTokens - before);
-        for (var i = 0; i < expected.Length; i++)
-            if (areSame)
-                Assert.Equal(expected[i][rare], reply.Distributions[i].Find(rare)!.Value, Session.Noise);
-            else
-                Assert.Equal(0, reply.Distributions[i].Extra.Count);
-    }
 }

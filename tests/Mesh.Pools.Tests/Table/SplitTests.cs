@@ -238,7 +238,6 @@ public sealed class SplitTests : IExpertChannel
         Digest = spec.Source.Machine is null ? null : Big.ModelPath,
         MemoryBytes = _isWhole ? 150 : 80,
         WholeBytes = _isWhole ? 0 : 150,
-        KeepsContinuation = false,
     };
 
     private ExpertStatus? OnOrder(string order, Replica replica, SimulatedHost host)

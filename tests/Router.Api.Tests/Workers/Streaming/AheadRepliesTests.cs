@@ -64,6 +64,19 @@ public sealed class AheadRepliesTests : IDisposable
         Assert.Equal((Session, 2u, StepStatus.Failed), (_reply.Session, _reply.Turn, _reply.Status));
     }
 
+    [Fact]
+    public void Peeking_shows_the_guesses_that_have_arrived_and_takes_none()
+    {
+        var tokens = new int[4];
+        _ahead.OnAhead(Encoded(turn: 1, next: 8));
+        _ahead.OnAhead(Encoded(turn: 1, next: 9));
+        Assert.Equal([8, 9], tokens.Take(_ahead.Peek(Session, tokens)));
+        Assert.True(_ahead.TryFollow(Step(turn: 2, position: 2, [7]), _reply, out _));
+        Assert.Equal([9], tokens.Take(_ahead.Peek(Session, tokens)));
+        _ahead.Revoke(Session);
+        Assert.Equal(0, _ahead.Peek(Session, tokens));
+    }
+
     private static StepRequest Step(uint turn, int position, int[] tokens, int credit = 0)
     {
         var step = new StepRequest { Session = Session, Turn = turn, Position = position, Continuation = 1, Credit = credit };

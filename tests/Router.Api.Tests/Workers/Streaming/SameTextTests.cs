@@ -2,6 +2,7 @@ using System.Text.Json;
 using Mesh.Chat;
 using Mesh.Chat.Tools;
 using Mesh.Contracts.Requests;
+using Mesh.Ensemble;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Sampling;
 using Mesh.Templates;
@@ -18,11 +19,56 @@ public sealed class SameTextTests(ITestOutputHelper output)
         {"type":"object","properties":{"name":{"type":"string","maxLength":30},"n":{"type":"integer"}},"required":["name","n"]}
         """;
 
+    private static readonly string[] Bundled = ["unix", "generalist", "code", "lexicon", "generalist", "unix", "scripture", "arithmetic"];
+
     [Fact, Trait("Category", "Seeds")]
     public Task A_stream_gives_the_tokens_of_plain_steps() => CompareAsync(WorkerHost.Spec("unix").ModelPath, Math.Min(Schedules.Or(12), 300));
 
     [SkippableTheory, InlineData("qwen3"), InlineData("gemma4"), InlineData("gpt-oss"), InlineData("qwen35"), Trait("Suite", "Full")]
     public Task So_it_does_with_sliding_and_recurrent_layers(string family) => CompareAsync(TodayModels.Path(family), seeds: 40);
+
+    /// <summary>The bundled models disagree often, so the gate keeps changing weights and voters.</summary>
+    [Fact, Trait("Category", "Seeds")]
+    public Task A_mix_that_streams_gives_the_tokens_of_plain_steps() => CompareMixesAsync(
+        [.. Bundled.Select(name => WorkerHost.Spec(name).ModelPath)], Math.Min(Schedules.Or(5), 300));
+
+    [SkippableTheory, InlineData("qwen3"), InlineData("gemma4"), InlineData("gpt-oss"), Trait("Suite", "Full")]
+    public Task So_does_a_mix_with_sliding_layers(string family) => CompareMixesAsync([.. Enumerable.Repeat(TodayModels.Path(family), 3)], seeds: 20);
+
+    private async Task CompareMixesAsync(string[] paths, int seeds)
+    {
+        await using var models = await StreamedModels.LoadAsync(paths, "Deterministic=true", "Threads=1", "MaxContext=2048");
+        var (ahead, corrections) = (0, 0);
+        for (var seed = 0; seed < seeds; seed++)
+        {
+            var answer = MixOf(models, new(seed));
+            output.WriteLine($"Seed {seed}: {answer.Others.Count + 1} experts, {answer.Options}, {answer.Request.Sampling}");
+            var streamed = await answer.RunAsync();
+            var plain = await (answer with { Streams = false, Options = answer.Options with { Speculation = 0 } }).RunAsync();
+            Assert.True(plain.Tokens.SequenceEqual(streamed.Tokens), $"Seed {seed} gives another text.");
+            Assert.Equal((seed, 0, 0), (seed, streamed.Needless, streamed.Misses));
+            (ahead, corrections) = (ahead + streamed.Ahead, corrections + streamed.Corrections);
+        }
+        Assert.True(ahead > 0 && corrections > 0, $"{ahead} steps were answered ahead, and {corrections} corrected.");
+    }
+
+    /// <summary>Half of the mixes also get drafts, which a deterministic expert reads one by one.</summary>
+    private static WatchedAnswer MixOf(StreamedModels models, Random random)
+    {
+        var (answer, experts) = (AnswerOf(models.First, random), random.Next(2, models.Others.Length + 2));
+        var options = answer.Options with { K = random.Next(1, experts + 1), Gate = GateKind.Evidence, EvidenceWeight = random.NextDouble() };
+        var hasDrafts = random.Next(2) == 0;
+        return answer with
+        {
+            Request = answer.Request with { OwnPrompts = new OwnMarkups(answer.Request, random.Next(3)) },
+            Options = hasDrafts ? options with { Deterministic = false, K = experts, MinimumDeadline = TimeSpan.FromMinutes(1) } : options,
+            Others = [.. models.Others.OrderBy(_ => random.Next()).Take(experts - 1)],
+            IsFar = true,
+            // With drafts, the number of a step is not that of a token.
+            KillAt = hasDrafts ? (0, -1) : (random.Next(experts), answer.KillAt.Step),
+            Straggler = random.Next(experts),
+        };
+    }
 
     private async Task CompareAsync(string path, int seeds)
     {
@@ -60,7 +106,7 @@ public sealed class SameTextTests(ITestOutputHelper output)
         return new(model, request)
         {
             Options = new() { Deterministic = true, Mix = (MixMode)random.Next(2) },
-            KillAt = Sometimes(),
+            KillAt = (0, Sometimes()),
             StopAt = Sometimes(),
             CancelAt = Sometimes(),
             PauseAt = Sometimes(),

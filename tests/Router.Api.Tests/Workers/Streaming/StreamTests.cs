@@ -7,42 +7,38 @@ namespace Router.Api.Tests.Workers.Streaming;
 /// <summary>Who streams, what the cache keeps of it, and what drafts know of the sampling.</summary>
 public sealed class StreamTests
 {
-    private static readonly SamplingOptions Qwen = new() { Seed = 1, Temperature = 0.7f, TopK = 20, TopP = 0.8f, PresencePenalty = 1.5f };
+    internal static readonly SamplingOptions Qwen = new() { Seed = 1, Temperature = 0.7f, TopK = 20, TopP = 0.8f, PresencePenalty = 1.5f };
     private static readonly string Unix = WorkerHost.Spec("unix").ModelPath;
 
     [Fact]
-    public async Task An_untrusted_machine_gets_no_noise_and_streams_only_greedy_answers()
+    public async Task An_untrusted_machine_gets_no_noise_and_guesses_the_most_probable_token()
     {
         await using var model = await StreamedModel.LoadAsync(Unix);
-        var sampled = await (AnswerOf(model, Qwen) with { IsOwn = false }).RunAsync();
+        var sampled = await (AnswerOf(model, Qwen) with { IsOwn = false, IsFar = true }).RunAsync();
         var greedy = await (AnswerOf(model, Qwen with { Temperature = 0 }) with { IsOwn = false }).RunAsync();
-        Assert.Equal((false, 0), (sampled.HadKey, sampled.Ahead));
+        Assert.Equal((false, true, true), (sampled.HadKey, sampled.Ahead > 0, sampled.Corrections > 0));
         Assert.Equal((false, true, 0), (greedy.HadKey, greedy.Ahead > 0, greedy.Corrections));
     }
 
     [Fact]
-    public async Task Mixes_models_without_credit_and_uncoupled_drafts_keep_rounds()
+    public async Task Models_without_credit_and_uncoupled_drafts_keep_rounds()
     {
         await using var model = await StreamedModel.LoadAsync(Unix);
         var answer = AnswerOf(model, Qwen);
         Assert.InRange((await answer.RunAsync()).Ahead, 90, 99);
-        WatchedAnswer[] others =
-        [
-            answer with { IsMixed = true }, answer with { TakesNoCredit = true }, answer with { Options = new() { CoupledDrafts = false } },
-        ];
-        foreach (var other in others)
+        foreach (var other in new[] { answer with { TakesNoCredit = true }, answer with { Options = new() { CoupledDrafts = false } } })
             Assert.True(await other.RunAsync() is { Ahead: 0, Tokens.Count: 100 });
     }
 
     [Fact]
-    public async Task A_wrong_token_is_corrected_and_many_end_the_stream()
+    public async Task A_lone_expert_that_cannot_foresee_a_constraint_is_corrected()
     {
         await using var model = await StreamedModel.LoadAsync(Unix, "Deterministic=true");
         var answer = AnswerOf(model, Qwen);
         answer = answer with { Request = answer.Request with { NewConstraint = () => new EvenTokens(), WriteConstraint = () => [1, 2, 3] } };
         var (streamed, plain) = (await answer.RunAsync(), await (answer with { Streams = false }).RunAsync());
         Assert.Equal(plain.Tokens, streamed.Tokens);
-        Assert.InRange(streamed.Corrections, 1, 3 + 100 / 8);
+        Assert.Equal((true, 0), (streamed.Corrections > 0, streamed.Needless));
     }
 
     [Fact]
@@ -54,7 +50,9 @@ public sealed class StreamTests
             var answer = AnswerOf(model, sampling) with { Options = new() { Deterministic = true, SlideAnchor = 4 } };
             var (streamed, plain) = (await answer.RunAsync(), await (answer with { Streams = false }).RunAsync());
             Assert.Equal(plain.Tokens, streamed.Tokens);
-            Assert.Equal((100, 0, true), (streamed.Tokens.Count, streamed.Corrections, streamed.Ahead > 0));
+            Assert.Equal((100, 0, true), (streamed.Tokens.Count, streamed.Needless, streamed.Ahead > 0));
+            // It cannot know the penalties of tokens that have left the window.
+            Assert.True(streamed.Corrections == 0 || sampling.PresencePenalty > 0);
         }
     }
 
@@ -85,34 +83,21 @@ public sealed class StreamTests
         Assert.Equal(read.Tokens[0].LogProbability, cached.Tokens[0].LogProbability, 0.02);
     }
 
-    /// <summary>Mixing two equal distributions changes their last bits, which may decide a tie.</summary>
-    [Theory, InlineData(false, 0), InlineData(true, 2)]
-    public async Task Drafts_foresee_cut_offs_and_penalties(bool isMixed, int maxWrong)
-    {
-        await using var model = await StreamedModel.LoadAsync(Unix, "Deterministic=true");
-        Assert.InRange(await WrongContinuationsAsync(AnswerOf(model, Qwen) with { IsMixed = isMixed }, tokens: 16), 0, maxWrong);
-    }
-
     /// <summary>A head only guesses, but it must go on from the token that is drawn.</summary>
     [SkippableTheory, InlineData("qwen35"), InlineData("gemma4"), Trait("Suite", "Full")]
-    public async Task So_do_those_of_a_head(string family)
+    public async Task The_drafts_of_a_head_foresee_cut_offs_and_penalties(string family)
     {
         await using var model = await StreamedModel.LoadAsync(TodayModels.WithHead(family), "Threads=1");
         Assert.True(model.Expert.Card!.HasDraftHead);
-        Assert.Equal(0, await WrongContinuationsAsync(AnswerOf(model, Qwen), tokens: 1));
-    }
-
-    /// <summary>Of the continuations behind right drafts, those whose first so many tokens are not the answer's.</summary>
-    private static async Task<int> WrongContinuationsAsync(WatchedAnswer answer, int tokens)
-    {
-        var seen = await (answer with { Streams = false, Options = new() { MinimumDeadline = TimeSpan.FromMinutes(1) } }).RunAsync();
+        var answer = AnswerOf(model, Qwen) with { Streams = false, IsFar = true, Options = new() { MinimumDeadline = TimeSpan.FromMinutes(1) } };
+        var seen = await answer.RunAsync();
         int[] text = [.. answer.Request.Prompt.Span, .. seen.Tokens.Select(token => token.Token)];
         var steps = seen.Continued.Where(step => text.AsSpan(step.Position).StartsWith(step.Tokens)).ToList();
         Assert.True(steps.Count > 0 && seen.Accepted > 0, "Nothing was drafted.");
-        return steps.Count(step => !text.AsSpan(step.Position + step.Tokens.Length).StartsWith([.. step.Continuation.Take(tokens)]));
+        Assert.All(steps, step => Assert.Equal(text[step.Position + step.Tokens.Length], step.Continuation[0]));
     }
 
-    private static WatchedAnswer AnswerOf(StreamedModel model, SamplingOptions sampling, int promptTokens = 10) => new(model, new GenerationRequest
+    internal static WatchedAnswer AnswerOf(StreamedModel model, SamplingOptions sampling, int promptTokens = 10) => new(model, new GenerationRequest
     {
         Prompt = new Random(1).GetItems<int>([.. Enumerable.Range(98, 24)], promptTokens),
         EndTokens = model.Tokenizer.EndTokens,

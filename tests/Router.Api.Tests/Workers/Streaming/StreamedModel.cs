@@ -53,3 +53,21 @@ internal sealed class StreamedModel(HostedExpert expert, ModelTokenizer tokenize
         return new(replies.Reader.AsStream(), IsSigned: true, null);
     }
 }
+
+/// <summary>The experts of a mix.</summary>
+internal sealed class StreamedModels(StreamedModel[] all) : IAsyncDisposable
+{
+    public StreamedModel First => all[0];
+
+    public StreamedModel[] Others => all[1..];
+
+    /// <inheritdoc cref="StreamedModel.LoadAsync"/>
+    public static async Task<StreamedModels> LoadAsync(string[] paths, params string[] settings) =>
+        new(await Task.WhenAll(paths.Select(path => StreamedModel.LoadAsync(path, settings))));
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach (var model in all)
+            await model.DisposeAsync();
+    }
+}
