@@ -51,6 +51,10 @@ public static class ApiErrors
     public static ApiException NoRoom() =>
         new(ErrorKind.Unavailable, "There is no spare memory beside the loaded models and their conversations.", code: "no_room");
 
+    /// <summary>For a request with <c>mesh.read_ahead</c>.</summary>
+    public static ApiException NotIdle() =>
+        new(ErrorKind.Unavailable, "The prompt was not read to its end, because other work needs the model's machine or its memory.", code: "no_room");
+
     public static ApiException NoStore(string reason) =>
         new(ErrorKind.Unavailable, $"Nothing was changed. {reason}", code: "state_unavailable") { RetryAfter = TimeSpan.FromSeconds(5) };
 

@@ -18,6 +18,12 @@ public enum CacheKind : byte
     /// <summary>In memory too. Its owner is made from a user and a salt, so nobody can tell whose it is.</summary>
     Salted = 3,
 
+    /// <summary>A prompt that is read before it is asked. It stays in memory, and gets <see cref="StepStatus.Busy"/> when a person comes.</summary>
+    Ahead = 4,
+
+    /// <summary>The same for a prompt that will be <see cref="Salted"/>.</summary>
+    SaltedAhead = 5,
+
     /// <summary>It does not leave the cells, and goes first when room is short.</summary>
     Background = 0xFC,
 
@@ -42,8 +48,13 @@ public readonly record struct CacheScope(ulong Owner, int PrivateFrom, CacheKind
 
     public bool IsSpare => Kind == CacheKind.Spare;
 
-    /// <summary>It shares only with texts of its own kind.</summary>
-    public bool IsApart => IsBackground || Kind == CacheKind.Salted;
+    public bool IsAhead => Kind is CacheKind.Ahead or CacheKind.SaltedAhead;
+
+    /// <summary>The kind that decides with whom it shares.</summary>
+    public CacheKind SharedKind => Kind == CacheKind.SaltedAhead ? CacheKind.Salted : Kind;
+
+    /// <summary>It shares only with texts of its own <see cref="SharedKind"/>.</summary>
+    public bool IsApart => IsBackground || SharedKind == CacheKind.Salted;
 
     /// <summary>So many tokens may serve anybody.</summary>
     public int PublicLength => Owner == 0 ? Nowhere : PrivateFrom;
@@ -63,18 +74,21 @@ public readonly record struct CacheScope(ulong Owner, int PrivateFrom, CacheKind
     /// <summary>
     /// The most tokens that texts of the two scopes may share. A private part takes nothing from others either: they could see which of their guesses it had used.
     /// </summary>
-    public int SharedWith(CacheScope other) => Owner == other.Owner && (Kind == other.Kind || !(IsApart || other.IsApart))
+    public int SharedWith(CacheScope other) => Owner == other.Owner && (SharedKind == other.SharedKind || !(IsApart || other.IsApart))
         ? Nowhere
         : Math.Min(PublicLength, other.PublicLength);
 
     /// <summary>Whether an owner's deletion takes the text. It also takes what may be theirs.</summary>
-    public bool IsDeletedWith(ulong owner) => Owner == owner || Owner is 0 or Anybody || Kind == CacheKind.Salted;
+    public bool IsDeletedWith(ulong owner) => Owner == owner || Owner is 0 or Anybody || SharedKind == CacheKind.Salted;
 
     /// <summary>All is private, and nothing is saved or copied. Texts without an owner still share with each other.</summary>
     public CacheScope InMemory() => new(Owner == 0 ? Anybody : Owner, 0, CacheKind.InMemory);
 
     /// <summary>It shares only with the same owner's background work, so it never cuts a conversation back.</summary>
     public CacheScope InBackground(bool isSpare) => InMemory() with { Kind = isSpare ? CacheKind.Spare : CacheKind.Background };
+
+    /// <summary>For reading a prompt of this scope ahead.</summary>
+    public CacheScope Ahead() => this with { Kind = SharedKind == CacheKind.Salted ? CacheKind.SaltedAhead : CacheKind.Ahead };
 
     /// <summary>The scope for a text whose private part, if it has one, may have moved as far up as this position.</summary>
     public CacheScope NoLaterThan(int position) => PublicLength == Nowhere ? this : this with { PrivateFrom = Math.Min(PrivateFrom, position) };

@@ -12,6 +12,9 @@ public static class PromptMarks
     /// <summary>Marks of one text at most.</summary>
     public const int Max = 64;
 
+    /// <summary>A question lacks at most so many of the last tokens that were read ahead for it: those with which the template ends a prompt.</summary>
+    public const int OpenEnd = 64;
+
     /// <summary>The hash of no tokens.</summary>
     public const ulong Empty = 0xCBF29CE484222325;
 

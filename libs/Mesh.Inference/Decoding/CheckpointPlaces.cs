@@ -20,6 +20,9 @@ internal sealed class CheckpointPlaces(Func<int, bool> endsMessage, bool hasPrea
     /// <summary>The end token and the next one, a line break or the next message's mark, are the same whatever message follows.</summary>
     private const int Separator = 2;
 
+    /// <summary>So many tokens at the end of a message may change when text is appended: a template trims it, and tokens merge.</summary>
+    private const int Joint = 4;
+
     /// <summary>Between checkpoints in the middle of a long conversation.</summary>
     private const int Spacing = 8192;
 
@@ -47,7 +50,8 @@ internal sealed class CheckpointPlaces(Func<int, bool> endsMessage, bool hasPrea
     /// <summary>Lists the lengths at which a prompt's state is worth saving, in ascending order and each once. All are above 0 and below the prompt's length.</summary>
     /// <param name="from">Tokens of it that need no decode.</param>
     /// <param name="common">Tokens that an earlier text began with too.</param>
-    public void Find(ReadOnlySpan<int> prompt, int from, int common, List<int> places)
+    /// <param name="isAhead">The prompt is read ahead, so its last message will get more text.</param>
+    public void Find(ReadOnlySpan<int> prompt, int from, int common, List<int> places, bool isAhead = false)
     {
         places.Clear();
         var last = prompt.Length - Opening;
@@ -68,15 +72,19 @@ internal sealed class CheckpointPlaces(Func<int, bool> endsMessage, bool hasPrea
         }
         Add(beforePrevious);
         // Of a long opening, such as a prefilled answer, the next turn may lack more than the usual few tokens.
-        if (last - previous > Opening)
+        if (last - previous > Opening && !isAhead)
             Add(previous);
+        if (isAhead)
+            Add(previous - Separator - Joint);
         // For another question about the same image.
         Add(ImageCells.End(prompt));
         // Where two texts have parted, a third may. The last common token is left to be decoded, for its logits.
         foreach (var place in (ReadOnlySpan<int>)[common - 1, last - Question])
             if (place - from >= MinSaving)
                 Add(place);
-        places.Add(last);
+        // Nothing will go on from the end of a prompt that is read ahead, and that checkpoint could push out the one that counts.
+        if (!isAhead || previous == 0)
+            places.Add(last);
         for (var i = places.Count - 1; i >= 0; i--)
             if (ImageCells.WholeLength(prompt[..places[i]]) < places[i])
                 places.RemoveAt(i);

@@ -44,7 +44,9 @@ internal sealed partial class DecodeLoop
         _policy?.OnBegun(_plan.Works);
         var begun = DecodeMetrics.Begin();
         _plan.Share.OnBegun();
+        _isBatchExpendable = IsExpendable();
         var result = Compute();
+        _isBatchExpendable = false;
         Stage?.OnComputed();
         foreach (var work in _running)
             work.InBatch = false;

@@ -26,8 +26,12 @@ internal sealed partial class DecodeLoop
                 Forget(owner, done);
             else if (work.Request is null)
                 End(work.Released.Session, work.Released.Length);
-            else if (!TryAdmit(work))
-                _waiting.Add(work);
+            else
+            {
+                EndReadingAhead(work.Request);
+                if (!TryAdmit(work))
+                    _waiting.Add(work);
+            }
         }
         _sequences.Loader?.Sweep(_waiting);
         _sequences.Saving?.Proceed();
@@ -53,6 +57,9 @@ internal sealed partial class DecodeLoop
             _sequences.Rewinder.DropAhead(sequence, length);
         }
         _sequences.Release(session);
+        // One of them may read ahead now.
+        if (_waiting.Count > 0)
+            Wake();
     }
 
     /// <summary>A step's session may have ended while it ran.</summary>
@@ -63,10 +70,10 @@ internal sealed partial class DecodeLoop
             _sequences.Rewinder.DropDrafts(sequence);
     }
 
-    /// <summary>False when it must wait for an earlier step of the same session, or for a new context.</summary>
+    /// <summary>False when it must wait for an earlier step of the same session, for a new context, or to read ahead.</summary>
     private bool TryAdmit(StepWork work)
     {
-        if (_context.HasFailed)
+        if (_context.HasFailed || (work.Request.Scope.IsAhead && IsWantedByPeople()))
             return false;
         StepStatus? admitted;
         try
@@ -74,7 +81,9 @@ internal sealed partial class DecodeLoop
             if (work.Request is { Position: 0, Scope.IsSpare: false } prompt && _sequences.Look(prompt.Session) is null)
                 while (_sequences.NewestSpare() is { } spare && !_sequences.TryReserveSpare(prompt))
                     Displace(spare);
-            admitted = _admission.Admit(work, acceptNewSessions: !_draining && !_stopping);
+            admitted = work.Request is { Position: 0, Scope.IsAhead: true } && !_sequences.HasRoomAhead(work.Request)
+                ? StepStatus.Busy
+                : _admission.Admit(work, acceptNewSessions: !_draining && !_stopping);
         }
         catch (Exception fault)
         {

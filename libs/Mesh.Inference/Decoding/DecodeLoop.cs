@@ -80,6 +80,7 @@ internal sealed partial class DecodeLoop : IDisposable
         if (!_pool.TryDequeue(out var work))
             work = new();
         work.Stage = stage;
+        AbortReadingAhead(request);
         Interlocked.Increment(ref _pending);
         return work.Begin(this, request, reply, cancellationToken);
     }

@@ -112,9 +112,9 @@ internal sealed class Rewinder(DecodeContext context, CheckpointPlaces? places, 
     {
         if (places is null)
             return;
-        places.Find(prompt, sequence.Length, sequence.Common, lengths);
+        places.Find(prompt, sequence.Length, sequence.Common, lengths, sequence.Scope.IsAhead);
         for (var i = 0; i < lengths.Count; i++)
-            if (store!.TryUse(CheckpointOf(prompt[..lengths[i]], sequence.Scope), store.NewUse()) || lengths[i] < sequence.Length)
+            if (store!.TryUse(CheckpointOf(prompt[..lengths[i]], sequence.Scope), store.NewUse(sequence.Scope)) || lengths[i] < sequence.Length)
                 lengths.RemoveAt(i--);
         lengths.Reverse();
         TakeCheckpoint(sequence, lengths);
@@ -134,14 +134,14 @@ internal sealed class Rewinder(DecodeContext context, CheckpointPlaces? places, 
         if (places is null || sequence.IsDeleted)
             return;
         var (block, bytes) = (CheckpointOf(sequence.Tokens, sequence.Scope), context.SavedBytes(sequence.Id, StatePart.Checkpoint));
-        if (store!.TryUse(block, store.NewUse()) || block.RamBytes + bytes > store.Room.Checkpoints)
+        if (store!.TryUse(block, store.NewUse(sequence.Scope)) || block.RamBytes + bytes > store.Room.Checkpoints)
             return;
         if (sequence.Scope.IsBackground && !store.HasSpareRoom(block.RamBytes + bytes))
             return;
         store.Trim(mayWait(), coming: block.RamBytes + bytes);
         try
         {
-            store.Add(block, context.Save(sequence.Id, StatePart.Checkpoint), store.NewUse());
+            store.Add(block, context.Save(sequence.Id, StatePart.Checkpoint), store.NewUse(sequence.Scope));
         }
         catch (Exception fault) when (fault is InvalidOperationException or OutOfMemoryException)
         {

@@ -29,7 +29,39 @@ internal sealed partial class SequenceTable
 
     private static bool IsFinished(Sequence sequence) => sequence is { Session.Value: 0, IsBusy: false };
 
-    private static bool IsPersonAtWork(Sequence sequence) => sequence is { Session.Value: not 0, Scope.IsBackground: false };
+    /// <summary>A session that reads ahead.</summary>
+    /// <param name="owner">Null: anybody's.</param>
+    public Sequence? FindAhead(ulong? owner)
+    {
+        foreach (var sequence in _sessions.Values)
+            if (sequence.Scope.IsAhead && (owner ?? sequence.Scope.Owner) == sequence.Scope.Owner)
+                return sequence;
+        return null;
+    }
+
+    /// <summary>Whether a person has a session that its router has not abandoned.</summary>
+    public bool IsAnyoneAtWork() => Array.Exists(_sequences,
+        one => IsPersonAtWork(one) && (one.IsBusy || _options.Time.GetElapsedTime(one.LastUseTime) < _options.SessionIdle));
+
+    /// <summary>
+    /// Whether a prompt may be read ahead. The cache must not leave the GPU for it, and the conversations that leave the cells must be kept.
+    /// </summary>
+    public bool HasRoomAhead(StepRequest prompt)
+    {
+        var (growth, cells) = (_context.Growth, _context.Growth.Rounded(prompt.TokenCount));
+        if (growth.IsOnGpu && cells > _context.Cells && !growth.CanGrowInPlace(cells, _context.Sequences))
+            return false;
+        if (_store is null or { HasDisk: true })
+            return SharesPrefixes;
+        var source = BestSequence(prompt).Source;
+        var bytes = _sequences.Where(one => HasPersonsText(one) && !one.Scope.IsAhead && !(one == source && IsContinued(one)))
+            .Sum(one => _context.Budget.SavedBytes(one.Length));
+        return bytes == 0 || _store.HasRoomFor(bytes);
+
+        bool IsContinued(Sequence one) => one.Scope.Owner == prompt.Scope.Owner && one.PromptLength - one.CommonPrefix(prompt.Tokens) <= WorthKeeping;
+    }
+
+    private static bool IsPersonAtWork(Sequence sequence) => sequence is { Session.Value: not 0, Scope: { IsBackground: false, IsAhead: false } };
 
     private static bool HasPersonsText(Sequence sequence) => sequence is { Length: > 0, Scope.IsBackground: false };
 

@@ -126,7 +126,7 @@ internal sealed partial class SequenceTable : IDisposable
     }
 
     /// <summary>Frees the cells of the least recently used sequence that nobody works on: finished ones first, then waiting sessions, which must catch up later.</summary>
-    /// <remarks>Background work goes before both.</remarks>
+    /// <remarks>Background work and what was only read ahead go before both.</remarks>
     public bool Evict()
     {
         Sequence? victim = null;
@@ -138,7 +138,7 @@ internal sealed partial class SequenceTable : IDisposable
         Empty(victim);
         return true;
 
-        static (bool, bool, long) Rank(Sequence s) => (!s.Scope.IsBackground, s.Session.Value != 0, s.LastUse);
+        static (bool, bool, long) Rank(Sequence s) => (!(s.Scope.IsBackground || s.Scope.IsAhead), s.Session.Value != 0, s.LastUse);
     }
 
     /// <inheritdoc cref="Rewinder.PinDraftWindows"/>
@@ -232,7 +232,9 @@ internal sealed partial class SequenceTable : IDisposable
             var shared = Math.Min(source.CommonPrefix(prompt.Tokens), source.Scope.SharedWith(prompt.Scope));
             var isNextTurn = prompt.TokenCount > source.PromptLength && source.PromptLength > 0 && source.PromptLength - shared <= WorthKeeping && shared > WorthKeeping;
             // Another owner may have no other copy, even of a short text.
-            if (source.Scope.Owner != prompt.Scope.Owner || (source.Length - shared > WorthKeeping && !isNextTurn))
+            // Reading ahead would keep a conversation off the disk, and make it the first to go.
+            if (source.Scope.Owner != prompt.Scope.Owner || (source.Length - shared > WorthKeeping && !isNextTurn)
+                || (prompt.Scope.IsAhead && !source.Scope.IsAhead))
                 _saver!.Save(source, maySpoil: false);
             return source;
         }

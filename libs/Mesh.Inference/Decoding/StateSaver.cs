@@ -29,7 +29,7 @@ internal sealed class StateSaver(DecodeContext context, BlockStore store, Sequen
             return;
         var text = sequence.Tokens[..ImageCells.WholeLength(sequence.Tokens[..length])];
         var savedLength = ImageCells.WholeLength(text[..Math.Min(text.Length, sequence.Scope.SavedLength)]);
-        var use = store.NewUse(savedLength >= BlockStore.MinTokens, time.GetElapsedTime(sequence.LastUseTime));
+        var use = store.NewUse(sequence.Scope, savedLength >= BlockStore.MinTokens, time.GetElapsedTime(sequence.LastUseTime));
         if (text.IsEmpty || context.HasFailed || (store.Room.Total <= 0 && !(use.IsForDisk && store.HasDisk)))
             return;
         try

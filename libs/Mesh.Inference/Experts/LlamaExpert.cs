@@ -186,7 +186,7 @@ public sealed class LlamaExpert : IExpertChannel, IAsyncDisposable
         if (_disposed == 0 && request.Image is not null && Images is not null)
             return Images.StepAsync(request, reply, cancellationToken);
         if (_disposed == 0 && _lanes.Length > 0 && (stage is null) == (Stage is null) && IsSound(request))
-            return _lanes[_table.LaneOf(request.Session, begins: request.Position == 0, request.Scope.IsBackground)]
+            return _lanes[_table.LaneOf(request.Session, begins: request.Position == 0, request.Scope.IsBackground || request.Scope.IsAhead)]
                 .Loop.StepAsync(request, reply, stage, cancellationToken);
         reply.Reset(request.Session, request.Turn, StepStatus.Refused);
         return ValueTask.CompletedTask;

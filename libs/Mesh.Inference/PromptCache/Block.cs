@@ -87,7 +87,7 @@ internal sealed class Block(BlockKind kind, UInt128 parent, int start, int[] tok
 
     /// <summary>What a name differs by from its hash, for a block that ends there.</summary>
     public static ulong TagOf(CacheScope scope, int end) =>
-        (end <= scope.PublicLength ? 0 : scope.Owner << 8) | (scope.IsApart ? (byte)scope.Kind : end <= scope.SavedLength ? 0u : 1u);
+        (end <= scope.PublicLength ? 0 : scope.Owner << 8) | (scope.IsApart ? (byte)scope.SharedKind : end <= scope.SavedLength ? 0u : 1u);
 }
 
 /// <summary>A block's bytes. They are freed when the store and every reader have disposed them once.</summary>

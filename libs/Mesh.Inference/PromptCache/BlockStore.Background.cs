@@ -13,6 +13,15 @@ internal sealed partial class BlockStore
             return KeepsAll(Room.Checkpoints - _rooms[lane].Checkpoints + room.Checkpoints, Room.Total - _rooms[lane].Total + room.Total);
     }
 
+    /// <summary>Whether conversations of so many bytes would push out nothing but what was read ahead.</summary>
+    public bool HasRoomFor(long bytes)
+    {
+        var room = Room;
+        lock (_gate)
+            return bytes + _conversations.Sum(block => block.Scope.IsAhead ? 0 : block.RamBytes)
+                <= Math.Min(room.Conversations, room.Total - _checkpointBytes);
+    }
+
     private bool KeepsAll(long forCheckpoints, long total)
     {
         lock (_gate)

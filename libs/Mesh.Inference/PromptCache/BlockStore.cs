@@ -54,6 +54,10 @@ internal sealed partial class BlockStore(UInt128 model, MemoryKind memory, TimeP
     public BlockUse NewUse(bool isForDisk = false, TimeSpan age = default) =>
         new(Interlocked.Increment(ref _stamp), time.GetUtcNow() - age, isForDisk);
 
+    /// <summary>What was only read ahead counts as older than all else, so it leaves first.</summary>
+    public BlockUse NewUse(CacheScope scope, bool isForDisk = false, TimeSpan age = default) =>
+        NewUse(isForDisk, age) is var use && scope.IsAhead ? use with { Stamp = long.MinValue + use.Stamp } : use;
+
     /// <summary>The block for the state after a text. One that holds all of its text can be cut anywhere, so it is listed at the start.</summary>
     public Block CheckpointOf(ReadOnlySpan<int> text, CacheScope scope)
     {
@@ -110,7 +114,7 @@ internal sealed partial class BlockStore(UInt128 model, MemoryKind memory, TimeP
         {
             if (!Holds(block))
                 return false;
-            block.Stamp = use.Stamp;
+            block.Stamp = Math.Max(block.Stamp, use.Stamp);
             if (use.IsForDisk)
                 PlanWrite(block, use.Time > block.Used ? use.Time : block.Used);
             return true;
@@ -130,7 +134,7 @@ internal sealed partial class BlockStore(UInt128 model, MemoryKind memory, TimeP
             }
             foreach (var shorter in _index.CoveredBy(block))
                 Replace(shorter, block);
-            (block.State, block.Bytes) = (new(state), (long)state.Length);
+            (block.State, block.Bytes, block.Stamp) = (new(state), (long)state.Length, use.Stamp);
             _index.Add(block);
             (block.IsOfPrompt ? _checkpoints : _conversations).Add(block);
             (block.IsOfPrompt ? ref _checkpointBytes : ref _conversationBytes) += block.RamBytes;
