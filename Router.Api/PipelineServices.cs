@@ -25,6 +25,7 @@ internal static class PipelineServices
     private static InferencePipeline CreatePipeline(IServiceProvider services) => new(
         [
             services.Make<AccessStage>(),
+            services.Make<ReadAheadStage>(),
             services.Make<RequestRecorder>(),
             // Each round of a request with tools passes the later stages again.
             services.Make<ToolStage>(),

@@ -178,6 +178,9 @@ internal sealed class ModelClaim(
         }
     }
 
+    /// <inheritdoc cref="Hold.IsInTheWay"/>
+    public bool IsInTheWay => _hold is { IsInTheWay: true } || _ofJoined is { IsInTheWay: true };
+
     /// <summary>Gives its memory up if that keeps another caller's model out. <see cref="LoadAsync"/> must follow then, and has its whole timeout.</summary>
     public bool TryMakeWay()
     {

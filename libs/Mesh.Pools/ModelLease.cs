@@ -84,6 +84,9 @@ public sealed class ModelLease : IDisposable
     /// <summary>One of its replicas is being loaded, or waits for memory.</summary>
     public bool AwaitsReplica => _claim.AwaitsReplica;
 
+    /// <summary>Another request waits for the memory of its model.</summary>
+    public bool IsInTheWay => _claim.IsInTheWay;
+
     /// <summary>What the request is answered with, unless it gets a session of its own.</summary>
     public IRoutingSource Routing => _routing ??= _rules.RoutingOf(Pool, Wanted);
 

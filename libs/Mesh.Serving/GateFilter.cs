@@ -17,7 +17,7 @@ public sealed class GateFilter : IRoutingFilter
             run.AmendRouting(routing => routing with { Options = own.Over(routing.Options) });
         if (run.Part is { } part)
             AddScores(run, part.Scores);
-        else if (run is { Plan: { Question: not null, Settings.MaxTokens: not 0 }, Model.Only: null })
+        else if (run is { Plan: { Question: not null, Settings: { MaxTokens: not 0, Kind: not RequestKind.ReadAhead } }, Model.Only: null })
         {
             var reading = await run.Model.Pool.GateReader.ReadAsync(run.Model.Pool, run.Routing.Current, ConversationOf(run), cancellationToken);
             run.GateReaders = reading.Readers;

@@ -80,6 +80,8 @@ public sealed record MeshRequest
     [JsonPropertyName("spare_only")]
     [Description("As background, but refused with no_room where it would push a model or a conversation out of memory.")]
     public bool? SpareOnly { get; init; }
+    [JsonPropertyName("read_ahead"), Description("Only read the prompt into the cache, while the model is idle. The answer has its usage and no tokens.")]
+    public bool? ReadAhead { get; init; }
     [JsonPropertyName("learning"), DefaultValue(true), Description("If false, feedback does not affect this answer, and ratings of it are not used for learning.")]
     public bool? Learning { get; init; }
     [JsonPropertyName("memory"), DefaultValue(true), Description("If false, the answer uses no memories. The header `x-mesh-memory: off` does the same.")]

@@ -15,7 +15,7 @@ internal sealed class RateLimits(IOptions<RouterOptions> options, IMeshNode node
     /// <returns>The refusal of one too many, or null.</returns>
     public ApiException? Count(HttpContext context)
     {
-        if (!IsOfUser(context) || context.RouteIs(RouteTraits.Unlimited) || PerMinute(context) is not (> 0 and var limit))
+        if (LimitOf(context) is not (> 0 and var limit))
             return null;
         // Another limit is another count: it holds from the next request on.
         var refusal = _counts.TryAdd($"{limit} {CounterOf(context)}", limit, out var left, out var reset);
@@ -24,6 +24,21 @@ internal sealed class RateLimits(IOptions<RouterOptions> options, IMeshNode node
             $"Rate limit reached: {limit} requests per minute ({(Voted(context) is null ? "Mesh__Router__RequestsPerMinute" : "set by a vote")}). "
             + $"Please try again in {GoDuration.Of(wait)}.", wait);
     }
+
+    /// <summary>Moves a request that turns out to read ahead to a count of its own, so that it leaves the user's questions their limit.</summary>
+    /// <exception cref="ApiException">Busy: that count has reached the limit.</exception>
+    public void CountAsReadAhead(HttpContext context)
+    {
+        if (LimitOf(context) is not (> 0 and var limit))
+            return;
+        _counts.Remove($"{limit} {CounterOf(context)}");
+        var refusal = _counts.TryAdd($"{limit} reading ahead for {CounterOf(context)}", limit, out var left, out var reset);
+        LimitHeaders.Set(context, "requests", limit, left, reset, time.GetUtcNow());
+        if (refusal is { } wait)
+            throw ApiErrors.Busy($"Rate limit reached: {limit} requests per minute may read ahead. Questions are counted apart.", wait, isBackground: true);
+    }
+
+    private int LimitOf(HttpContext context) => IsOfUser(context) && !context.RouteIs(RouteTraits.Unlimited) ? PerMinute(context) : 0;
 
     /// <summary>What people decided, else the router's own; 0: no limit.</summary>
     private int PerMinute(HttpContext context) => Voted(context) ?? options.Value.RequestsPerMinute;

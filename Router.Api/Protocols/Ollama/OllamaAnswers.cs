@@ -5,6 +5,7 @@ using Mesh.Features.Embeddings;
 using Mesh.Pools;
 using Mesh.Pools.Experts;
 using Mesh.Pools.Metering;
+using Mesh.Serving;
 using Mesh.Serving.Requests;
 using Mesh.Store.Settings;
 using Microsoft.Extensions.Options;
@@ -35,6 +36,8 @@ internal sealed class OllamaAnswers(
             await responder.AnswerAsync(context, request, format, asked => RequireAllAsync(asked.Meter, asked.Cancellation));
             return;
         }
+        if (settings.Kind == RequestKind.ReadAhead)
+            throw ApiErrors.Invalid(ReadAheadStage.Field, $"Invalid '{ReadAheadStage.Field}': it needs messages or a prompt.");
         ModelAccess.Of(context)?.Check(settings);
         if (settings.KeepAlive == TimeSpan.Zero)
         {

@@ -125,7 +125,7 @@ internal sealed class SettingsReader(ModelDirectory models, IOptions<RouterOptio
             Caching = ReadCaching(body),
             CacheSalt = body.TryGet("cache_salt", out var salt) && salt.ValueKind != JsonValueKind.Null ? salt.GetRawText() : null,
             Trace = mesh?.Flag("trace") ?? false,
-            Kind = mesh?.Flag("background") == true || mesh?.Flag("spare_only") == true ? RequestKind.Background : RequestKind.User,
+            Kind = mesh is { } kind ? ReadKind(kind) : RequestKind.User,
             Tier = ReadTier(body),
             SpareOnly = mesh?.Flag("spare_only") ?? false,
             Samples = (int?)mesh?.Integer("consensus", 1, ConsensusSpec.MaxMembers),
@@ -160,6 +160,15 @@ internal sealed class SettingsReader(ModelDirectory models, IOptions<RouterOptio
 
     /// <summary>For a lease that the route takes itself.</summary>
     public static Requester RequesterOf(HttpContext context, ServiceTier tier = default) => new(Caller.Of(context).Id, tier == ServiceTier.Flex);
+
+    private static RequestKind ReadKind(in JsonFields mesh) => (mesh.Flag("read_ahead"), mesh.Flag("background") || mesh.Flag("spare_only")) switch
+    {
+        (true, true) => throw ApiErrors.Invalid(mesh.Path("read_ahead"),
+            $"Invalid '{mesh.Path("read_ahead")}': background work shares no prompt with a question. Leave out 'background' and 'spare_only'."),
+        (true, false) => RequestKind.ReadAhead,
+        (false, true) => RequestKind.Background,
+        _ => RequestKind.User,
+    };
 
     /// <summary>See <see cref="ModelNeeds.KeepAlive"/>. A value that is not a valid time is ignored, as it is by the APIs that have no such field.</summary>
     private static TimeSpan? ReadKeepAlive(in JsonFields body) =>

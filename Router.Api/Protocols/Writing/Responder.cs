@@ -15,7 +15,7 @@ namespace Router.Api.Protocols.Writing;
 internal delegate Task ReplyWriter(RequestOrigin origin, AnswerFormat format, IReplyChannel channel);
 
 /// <summary>Hands a request to the pipeline, and sends its events in an API's format, as a stream or whole.</summary>
-internal sealed class Responder(InferencePipeline pipeline, AnswerBuffers buffers, DoorUsage doors, ILogger<StreamedReply> log)
+internal sealed class Responder(InferencePipeline pipeline, AnswerBuffers buffers, DoorUsage doors, RateLimits rates, ILogger<StreamedReply> log)
 {
     /// <summary>Names the session that a request belongs to, where it is one of several.</summary>
     private const string SessionHeader = "x-mesh-session";
@@ -33,11 +33,14 @@ internal sealed class Responder(InferencePipeline pipeline, AnswerBuffers buffer
     public ReplyWriter Prepare(HttpContext context, AnswerRequest request, InferenceStep? precondition = null)
     {
         request = WithHeaders(request, context.Request);
-        if (request.Settings.Kind == RequestKind.Background)
+        var readsAhead = request.Settings.Kind == RequestKind.ReadAhead;
+        if (request.Settings.Kind == RequestKind.Background || readsAhead)
             BackgroundRequests.Mark(context);
+        if (readsAhead)
+            rates.CountAsReadAhead(context);
         var runsTools = request.Hosted is { HasWork: true };
         // A machine that took the stream over would have to run its calls again.
-        if (runsTools)
+        if (runsTools || readsAhead)
             DoorRequests.ForbidTakeover(context);
         var journal = request.Settings.Stream ? JournalReplay.For(context) ?? (IStreamJournal?)JournalRecorder.For(context) : null;
         if (journal is JournalReplay replay)
@@ -79,7 +82,7 @@ internal sealed class Responder(InferencePipeline pipeline, AnswerBuffers buffer
         finally
         {
             // Also an answer that did not come to its end.
-            if (reply.Completion is { Usage: var usage, Discarded: var discarded })
+            if (reply.Completion is { Settings.Kind: not RequestKind.ReadAhead, Usage: var usage, Discarded: var discarded })
                 doors.Count(context.Origin!.Machine, usage.Prompt + discarded.PromptTokens, usage.Completion + discarded.CompletionTokens);
         }
     }

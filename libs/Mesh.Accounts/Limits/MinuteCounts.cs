@@ -53,6 +53,14 @@ public sealed class MinuteCounts(TimeProvider time)
         }
     }
 
+    /// <summary>Takes back the caller's newest count.</summary>
+    public void Remove(string caller)
+    {
+        lock (_gate)
+            if (_own.GetValueOrDefault(caller) is { } counts && Array.FindIndex(counts, count => count > 0) is >= 0 and var newest)
+                counts[newest]--;
+    }
+
     /// <summary>Has only the busiest callers.</summary>
     public CountsNote ToNote()
     {

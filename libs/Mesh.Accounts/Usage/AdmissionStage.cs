@@ -11,13 +11,31 @@ using Microsoft.Extensions.Options;
 namespace Mesh.Accounts.Usage;
 
 /// <summary>Counts every request for text, however it ends. It refuses a key whose budget is spent before any model is loaded.</summary>
-public sealed class AdmissionStage(Budgets budgets, ExpertDirectory experts, ModelDirectory models, IOptions<RouterOptions> options) : IInferenceStage
+public sealed class AdmissionStage(Budgets budgets, ExpertDirectory experts, ModelDirectory models, IOptions<RouterOptions> options, TimeProvider time)
+    : IInferenceStage
 {
     /// <summary>Several answers wait for running requests rather than be cut at fewer tokens each.</summary>
     private const int MinShare = 4096;
 
-    public Task InvokeAsync(InferenceContext context, InferenceStep next) =>
-        context.Origin is { } origin ? CountAsync(context, origin, next) : next(context);
+    private readonly PrepaidPrompts _prepaid = new(time);
+
+    public Task InvokeAsync(InferenceContext context, InferenceStep next) => context.Origin is not { } origin ? next(context)
+        : context.Request.Settings.Kind == RequestKind.ReadAhead ? ReadAheadAsync(context, origin, next)
+        : CountAsync(context, origin, next);
+
+    private async Task ReadAheadAsync(InferenceContext context, RequestOrigin origin, InferenceStep next)
+    {
+        await budgets.RequireAsync(origin.Identity, context.Cancellation);
+        var reservation = new ReadAheadReservation(budgets, _prepaid, origin.Identity, Charge.NameOf(context.Request.Settings.Model, experts));
+        try
+        {
+            await next(context with { Reservation = reservation });
+        }
+        finally
+        {
+            await reservation.EndAsync();
+        }
+    }
 
     private async Task CountAsync(InferenceContext context, RequestOrigin origin, InferenceStep next)
     {
@@ -26,6 +44,7 @@ public sealed class AdmissionStage(Budgets budgets, ExpertDirectory experts, Mod
         {
             Model = Charge.NameOf(settings.Model, experts),
             IsLaterRound = request.Round?.Created is not null,
+            TakePrepaid = completion => _prepaid.Take(origin.Caller.Id, completion.Prompts[0].AsSpan()),
         };
         var (charge, members) = (Charge.Of(origin.Identity, tally.Read), MembersOf(settings));
         try

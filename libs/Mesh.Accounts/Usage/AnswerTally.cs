@@ -11,6 +11,7 @@ public sealed class AnswerTally(long promptBytes) : IAnswerObserver
     public const int BytesPerToken = 4;
 
     private readonly HashSet<Completion> _completions = [];
+    private int _prepaid;
 
     public long PromptBytes => promptBytes;
 
@@ -18,6 +19,9 @@ public sealed class AnswerTally(long promptBytes) : IAnswerObserver
 
     /// <summary>It is a later round of a request that has been counted.</summary>
     public bool IsLaterRound { get; init; }
+
+    /// <summary>Gives the tokens of the prompt that were paid for when it was read ahead. It is called once, when the answer starts.</summary>
+    public Func<Completion, int>? TakePrepaid { get; init; }
 
     /// <summary>The client got an error. Then the prompt counts only if some of the answer was written.</summary>
     public bool HasFailed { get; set; }
@@ -28,7 +32,8 @@ public sealed class AnswerTally(long promptBytes) : IAnswerObserver
     public void OnStart(Completion completion)
     {
         lock (_completions)
-            _completions.Add(completion);
+            if (_completions.Add(completion) && _completions.Count == 1)
+                _prepaid = TakePrepaid?.Invoke(completion) ?? 0;
     }
 
     public IChoiceObserver? Observe(Completion completion, CompletionChoice choice)
@@ -43,7 +48,7 @@ public sealed class AnswerTally(long promptBytes) : IAnswerObserver
         {
             var written = _completions.Sum(one => (long)one.CompletionTokens);
             var estimate = HasEnded || written > 0 ? promptBytes / BytesPerToken : 0;
-            var read = _completions.Sum(one => one.PromptTokens is > 0 and var known ? known : estimate);
+            var read = _completions.Sum(one => one.PromptTokens is > 0 and var known ? known : estimate) - _prepaid;
             return (Model, _completions.Count == 0 ? default : new(IsLaterRound ? 0 : 1, HasFailed && written == 0 ? 0 : read, written));
         }
     }

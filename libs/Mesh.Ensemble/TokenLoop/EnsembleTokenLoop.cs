@@ -12,7 +12,7 @@ namespace Mesh.Ensemble.TokenLoop;
 
 /// <summary>The token loop over a pool of experts. See docs of <see cref="ITokenLoop"/>.</summary>
 /// <exception cref="ArgumentException">The options are out of range; the message lists every fault.</exception>
-public sealed class EnsembleTokenLoop : ITokenLoop
+public sealed class EnsembleTokenLoop : ITokenLoop, IPromptReader
 {
     private readonly ConcurrentDictionary<ReplicaId, ExpertPace> _paces = new();
     private TaskCompletionSource _crowded = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -89,6 +89,10 @@ public sealed class EnsembleTokenLoop : ITokenLoop
         ArgumentOutOfRangeException.ThrowIfNegative(request.Hold, nameof(request));
         return Generation.RunAsync(this, request, cancellationToken);
     }
+
+    public Task<bool> ReadAheadAsync(
+        GenerationRequest request, Func<IReadOnlyList<ExpertPeer>, PromptProgress, bool> goesOn, CancellationToken cancellationToken) =>
+        new ReadingAhead(this, request with { Scope = request.Scope.Ahead() }, goesOn).RunAsync(cancellationToken);
 
     public IReadOnlyList<ExpertId> ExpertsBefore(ReadOnlySpan<int> prompt, ulong owner) => Rotation.ExpertsBefore(prompt, owner, forgets: false);
 

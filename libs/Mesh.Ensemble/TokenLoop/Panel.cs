@@ -38,7 +38,7 @@ internal sealed class Panel(Rotation rotation, GenerationRequest request, Sessio
 
     private List<ExpertPeer[]> Few(List<ExpertPeer[]> experts, int seats)
     {
-        var (earlier, key) = IsRepeatable ? ([], Key) : (rotation.ExpertsBefore(request.Prompt.Span, request.Scope.Owner, forgets: true), (ulong)_number);
+        var (earlier, key) = IsRepeatable ? ([], Key) : (rotation.ExpertsBefore(request.Prompt.Span, request.Scope.Owner, forgets: !request.Scope.IsAhead), (ulong)_number);
         var readers = request.Readers.Experts ?? [];
         var ranked = experts.OrderBy(replicas => (
             replicas[0].Card.ContextLength <= request.Prompt.Length,
@@ -53,7 +53,8 @@ internal sealed class Panel(Rotation rotation, GenerationRequest request, Sessio
         if (seats > 1 && readers.Count == 0 && !chosen.Contains(proven))
             chosen[^1] = proven;
         ExpertId[] names = [.. chosen.Select(replicas => replicas[0].Id)];
-        rotation.Record(request.Prompt.Span, request.Scope.Owner, names, _number);
+        var open = request.Scope.IsAhead ? Math.Min(PromptMarks.OpenEnd, request.Prompt.Length / 2) : 0;
+        rotation.Record(request.Prompt.Span[..^open], request.Scope.Owner, names, _number);
         request.Readers.Experts ??= names;
         return chosen;
     }

@@ -11,7 +11,7 @@ public sealed class LiveRequestStage(LiveRequests live) : IInferenceStage
 {
     public async Task InvokeAsync(InferenceContext context, InferenceStep next)
     {
-        using var entry = live.Begin(context.Request.Settings.Kind == RequestKind.Background ? null : context.Origin?.Machine);
+        using var entry = live.Begin(context.Request.Settings.Kind is RequestKind.Background or RequestKind.ReadAhead ? null : context.Origin?.Machine);
         if (context.TrialModels is null)
             context.Run.AddObserver(new Observer(entry));
         await next(context);

@@ -22,7 +22,7 @@ public sealed class ObservationStage(UnsureAnswers unsure, RouterMeter meter, Ho
     public Task InvokeAsync(InferenceContext context, InferenceStep next)
     {
         var run = context.Run;
-        if (run.Plan.Settings.Kind != RequestKind.Preview && context.TrialModels is null)
+        if (run.Plan.Settings.Kind is not (RequestKind.Preview or RequestKind.ReadAhead) && context.TrialModels is null)
             run.AddObserver(this);
         if (context.Meter is IAnswerObserver recording)
             run.AddObserver(recording);

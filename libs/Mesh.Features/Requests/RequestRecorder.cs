@@ -25,7 +25,7 @@ public sealed class RequestRecorder(
     {
         var settings = context.Request.Settings;
         // The models of a trial have names that nobody else knows.
-        if (settings.Kind == RequestKind.Preview || context.TrialModels is not null)
+        if (settings.Kind is RequestKind.Preview or RequestKind.ReadAhead || context.TrialModels is not null)
             return next(context);
         var recording = Begin(context.Origin, settings.Model, settings.KeepAlive, settings.Kind);
         return RunAsync(recording, token => next(context with { Meter = recording, Cancellation = token }), context.Cancellation);

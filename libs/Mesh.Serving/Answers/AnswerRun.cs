@@ -46,6 +46,9 @@ public sealed class AnswerRun
     /// <summary>So many samples may race. A budget may lower it, but not below 1, which is no race.</summary>
     public int Samples { get; set; } = 1;
 
+    /// <summary>How far a request that reads ahead has come, also if it has given way.</summary>
+    public PromptProgress ReadAhead { get; internal set; }
+
     /// <summary>The members of one consensus share it.</summary>
     internal SampleSpread? Spread { get; set; }
 

@@ -41,7 +41,7 @@ public sealed class AnswerPlanner(
             Requester = request.Requester,
             OwnMachines = settings.Ensemble is { OwnMachines: true },
             SpareOnly = settings.SpareOnly,
-            IsBackground = settings is { Kind: RequestKind.Background, IsCheck: false },
+            IsBackground = settings is { Kind: RequestKind.Background, IsCheck: false } or { Kind: RequestKind.ReadAhead },
             ChoosesGate = settings.Ensemble is { } own && (own.GateHash ?? own.Settings["gate"]) is not null,
             HasImages = Images is not null && request.Input.Images.Any(),
             KeepsFamily = settings is { StopTokens.Count: > 0 } or { Sampling.LogitBias.Count: > 0 } || request.Input is AnswerInput.Chat { Before.Parts.Count: > 0 },
@@ -55,6 +55,9 @@ public sealed class AnswerPlanner(
             request = AddedTextCheck.Apply(request, model, maxTokens);
             if (model.Tokenizer is null)
             {
+                if (settings.Kind == RequestKind.ReadAhead)
+                    throw ApiErrors.Unsupported(ReadAheadStage.Field,
+                        $"Unsupported value: '{ReadAheadStage.Field}' is for the mesh's own models. Another server would not give way to a question.");
                 var forServers = ServerRequests.Of(request);
                 meter?.OnPrompt(0, maxTokens);
                 CheckCount(settings, model, forServers.Count);

@@ -13,6 +13,8 @@ public enum RequestKind
     Background,
     /// <summary>Shows who would answer. Nothing is measured, labelled or learned.</summary>
     Preview,
+    /// <summary>Only brings the prompt into the cache, on idle machines. Nothing is written, stored, measured or learned.</summary>
+    ReadAhead,
 }
 
 /// <summary>OpenAI's <c>service_tier</c>, as it is served.</summary>

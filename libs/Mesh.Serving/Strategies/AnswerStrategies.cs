@@ -22,8 +22,8 @@ public sealed class AnswerStrategies
         _planner = planner;
         _strategies =
         [
-            new ConsensusStrategy(WriteAsync), new PartsStrategy(planner, runner, log), new RaceStrategy(planner, runner, time, log),
-            new PlainStrategy(runner),
+            new ReadAheadStrategy(planner, runner, time, log), new ConsensusStrategy(WriteAsync), new PartsStrategy(planner, runner, log),
+            new RaceStrategy(planner, runner, time, log), new PlainStrategy(runner),
         ];
     }
 

@@ -28,7 +28,8 @@ internal sealed class CompletionRunner(IAnswerSource source, MemoryPlanner memor
             Continuations.CheckRouted(run, begun.Origin);
         var completion = new Completion(run, prompts ?? run.Plan.Prompts, time);
         CompletionSpan.Begin(run.Plan);
-        var slot = await run.Model.EnterAsync(completion.Choices.Count, run.Plan.Settings.Kind == RequestKind.Background, cancellationToken,
+        var isBackground = run.Plan.Settings.Kind is RequestKind.Background or RequestKind.ReadAhead;
+        var slot = await run.Model.EnterAsync(completion.Choices.Count, isBackground, cancellationToken,
             completion.Prompts.Sum(prompt => prompt.Length), keepsMemory: hasTwoLeases);
         CompletionSpan.OnSlot();
         // One choice that fails ends the others; a client that leaves, a router that stops and a mesh that is halted end all.

@@ -26,7 +26,8 @@ internal static class ChatEndpoints
     {
         var (request, detachment) = await IgnoredFields.ReadAsync(context, body => (Read(body, reader, new(context)), DetachedChats.Read(body)));
         var (write, format) = (responder.Prepare(context, request), ChatFormat.For(request));
-        if (detachment is null || !await DetachedChats.TryAnswerAsync(context, detachment, write, format))
+        if (detachment is null || request.Settings.Kind == RequestKind.ReadAhead
+            || !await DetachedChats.TryAnswerAsync(context, detachment, write, format))
             await write(context.Origin, format, new HttpChannel(context));
     }
 

@@ -68,6 +68,17 @@ public sealed class KeptMemories
         return (placements, areMissing);
     }
 
+    /// <summary>Only the memories that the questions have had before. Nothing is searched.</summary>
+    public async ValueTask<Placement[]> PlaceKeptAsync(Caller caller, AnswerInput.Chat chat, CancellationToken cancellationToken) =>
+        !await _follower.ConfirmAsync(caller, cancellationToken) ? [] :
+        [
+            .. (from turn in KeysOf(caller, chat)
+                let memories = _finder.Find(caller, IdsOf(turn.Key) ?? [])
+                let question = memories.Length > 0 ? AskedQuestion.At(chat.Turns, turn.Position) : null
+                where question is not null
+                select new Placement(question, memories, turn.Key)).Take(MaxKept),
+        ];
+
     /// <summary>Notes what a model has read.</summary>
     /// <param name="isShared">Other routers are told, so that they build the same prompt.</param>
     public void Record(IEnumerable<Placement> placements, bool isShared)

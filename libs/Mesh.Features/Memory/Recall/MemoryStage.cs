@@ -20,7 +20,7 @@ public sealed class MemoryStage(
         var (request, cancellationToken) = (context.Request, context.Cancellation);
         var isHistoryKnown = await labels.CatchUpAsync(request.Parts, cancellationToken);
         // Another mesh asks for all its users with one key.
-        if (request.Settings.Kind != RequestKind.User || context.Origin is not { IsOtherMesh: false } origin)
+        if (request.Settings.Kind is not (RequestKind.User or RequestKind.ReadAhead) || context.Origin is not { IsOtherMesh: false } origin)
         {
             await next(context);
             return;
@@ -28,6 +28,13 @@ public sealed class MemoryStage(
         var (caller, question) = (origin.Caller, AskedQuestion.Of(request));
         var searches = !request.Settings.SkipsMemory && !caller.IsGuest && AskedQuestion.AllowsMemories(request)
             && (question is not null || request.Input is AnswerInput.Chat);
+        if (request.Settings.Kind == RequestKind.ReadAhead)
+        {
+            // Its question will have the earlier turns' memories again.
+            var had = searches && request.Input is AnswerInput.Chat chat ? await kept.PlaceKeptAsync(caller, chat, cancellationToken) : [];
+            await next(had is [] ? context : context with { Request = Add(request, had, 0, last: null) with { Fallback = request } });
+            return;
+        }
         if (searches && table.MayHaveAnyFor(caller) && encoders.NeedsWorker)
             await WakeAsync(context);
         var (placements, areMissing) = searches ? await kept.PlaceAsync(caller, request.Input, question, cancellationToken) : ([], false);

@@ -30,6 +30,11 @@ public sealed class ToolRounds(
     {
         TellOfFailedServers();
         calls.NoteNumbers(_turns);
+        if (request.Settings.Kind == RequestKind.ReadAhead)
+        {
+            await ask(RoundOf(mustCall: _hosted.MustCall || IsForSearch, isLast: false));
+            return;
+        }
         await FollowApprovalsAsync(cancellationToken);
         if (room.IsUntrained && menu.Tools.Count > 0 && !IsForSearch)
             menu.Warnings.Add($"The model '{request.Settings.Model}' was not trained to call tools. It may ignore them, or call them wrongly.");

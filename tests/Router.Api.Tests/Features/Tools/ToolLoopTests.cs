@@ -67,6 +67,17 @@ public sealed class ToolLoopTests(ToolMesh shared)
     }
 
     [Fact]
+    public async Task Reading_ahead_has_the_tools_in_its_prompt_and_runs_no_approved_call()
+    {
+        var asked = await AskAsync("CALL files__write poem;");
+        var read = await AskAsync("CALL files__write poem;", ",'mesh':{'read_ahead':true}");
+        Assert.Equal((asked["usage.prompt_tokens"], "0"), (read["usage.prompt_tokens"], read["usage.completion_tokens"]));
+
+        Assert.Equal("0", (await ApproveAsync(asked, true, mesh: ",'read_ahead':true"))["usage.completion_tokens"]);
+        Assert.Empty(_mesh.Server.Calls);
+    }
+
+    [Fact]
     public async Task A_refused_or_changed_call_does_not_run()
     {
         var asked = await AskAsync("CALL files__write poem;");
@@ -235,11 +246,11 @@ public sealed class ToolLoopTests(ToolMesh shared)
 
     private Task<Answer> AskAsync(string question, string more = "", string tools = Files) => _mesh.PostAsync(Chat, Fields(question, more, tools));
 
-    private Task<Answer> ApproveAsync(Answer asked, bool yes, string? key = null)
+    private Task<Answer> ApproveAsync(Answer asked, bool yes, string? key = null, string mesh = "")
     {
         var (id, arguments) = (asked["mesh.calls.0.id"], JsonValue.Create(asked["mesh.calls.0.arguments"]).ToJsonString());
         var call = $"{{'id':'{id}','type':'function','function':{{'name':'files__write','arguments':{arguments}}}}}";
         return _mesh.PostAsync(Chat, $"'messages':[{{'role':'user','content':'CALL files__write poem;'}},{{'role':'assistant','tool_calls':[{call}]}}],"
-            + $"'tools':[{Files}],'mesh':{{'approvals':{{'{id}':{(yes ? "true" : "false")}}}}}", key);
+            + $"'tools':[{Files}],'mesh':{{'approvals':{{'{id}':{(yes ? "true" : "false")}}}{mesh}}}", key);
     }
 }
