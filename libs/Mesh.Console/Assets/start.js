@@ -1,5 +1,6 @@
 // Starts the parts of the page.
 
+import { startReadingAhead } from "./chat/ahead.js";
 import { startAlone } from "./chat/alone.js";
 import { startAttachments } from "./chat/attachments.js";
 import { startComposer } from "./chat/composer.js";
@@ -48,6 +49,7 @@ startComposer();
 startFailure();
 startAttachments();
 startMeter();
+startReadingAhead();
 startPicker();
 startThinking();
 startTools();

@@ -33,7 +33,8 @@ public sealed class AttachmentTests(Browser browser) : ConsoleTest(browser)
         await Button(page, "Ask").ClickAsync();
         await EndAsync(page);
         await Question(page).FillAsync("More");
-        await Expect(page.Locator("#meter")).ToContainTextAsync("310 of");
+        await Expect(page.Locator("#meter")).ToContainTextAsync("301 of");
+        Assert.DoesNotContain("More", _chats.Counted.SelectMany(parts => parts));
         await AskAsync(page, "More");
 
         Assert.Equal([[Png, Jpeg, "Compare"], [Png, Jpeg, "Compare"], [Jpeg, "Compare"], [Jpeg, "Compare", "A cat.", "More"]], _chats.Requests);

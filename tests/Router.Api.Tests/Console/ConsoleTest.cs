@@ -95,11 +95,15 @@ public abstract class ConsoleTest(Browser browser) : IClassFixture<Browser>, IAs
         await EndAsync(page);
     }
 
+    protected static bool IsReadAhead(IRequest request) => request.PostData?.Contains("\"read_ahead\":true", StringComparison.Ordinal) == true;
+
+    protected static bool IsQuestion(IRequest request) => request.Url.EndsWith("/v1/chat/completions", StringComparison.Ordinal) && !IsReadAhead(request);
+
     /// <summary>Sends a question; the body of its request.</summary>
     protected static async Task<JsonElement> SendAsync(IPage page, string question)
     {
         await Question(page).FillAsync(question);
-        var request = await page.RunAndWaitForRequestAsync(() => Question(page).PressAsync("Enter"), r => r.Url.EndsWith("/v1/chat/completions", StringComparison.Ordinal));
+        var request = await page.RunAndWaitForRequestAsync(() => Question(page).PressAsync("Enter"), IsQuestion);
         return JsonDocument.Parse(request.PostData!).RootElement;
     }
 

@@ -22,6 +22,11 @@ internal sealed class RecordedChats
 
     public ConcurrentQueue<string[]> Counted { get; } = [];
 
+    /// <summary>The same of the requests that read ahead, which are not among the others.</summary>
+    public ConcurrentQueue<string[]> ReadAhead { get; } = [];
+
+    public int ReadAheadStatus { get; init; } = StatusCodes.Status200OK;
+
     public ConcurrentQueue<JsonElement> Bodies { get; } = [];
 
     public static string FileOf(string name) => Path.Combine(Checkout.Root, "tests/Mesh.Inference.Tests/Images/Pictures/files", name);
@@ -37,6 +42,13 @@ internal sealed class RecordedChats
             return;
         }
         var request = await context.Request.ReadFromJsonAsync<JsonElement>(context.RequestAborted);
+        if (request.TryGetProperty("mesh", out var mesh) && mesh.TryGetProperty("read_ahead", out _))
+        {
+            ReadAhead.Enqueue([.. request.GetProperty("messages").EnumerateArray().SelectMany(message => PartsOf(message.GetProperty("content")))]);
+            Signals.Raise();
+            context.Response.StatusCode = ReadAheadStatus;
+            return;
+        }
         if (isChat)
             Bodies.Enqueue(request);
         if (request.TryGetProperty("messages", out var messages))

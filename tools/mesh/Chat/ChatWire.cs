@@ -30,7 +30,7 @@ internal sealed record ChatRequest(string Model, double? Temperature = null, int
 /// <param name="AllowedTools">Null: all.</param>
 internal sealed record McpTool(string ServerLabel, string[]? AllowedTools, JsonNode? RequireApproval, string? ServerId, string Type = "mcp");
 
-internal sealed record RequestMesh(Dictionary<string, bool> Approvals);
+internal sealed record RequestMesh(Dictionary<string, bool>? Approvals = null, bool? ReadAhead = null);
 
 internal sealed record ChatChunk(
     ChunkChoice[]? Choices = null, JsonElement? Error = null, ChunkMesh? Mesh = null, ChunkProgress? PromptProgress = null);

@@ -10,6 +10,8 @@ internal sealed class Attachments
 
     private List<byte[]> _images = [];
 
+    public IReadOnlyList<byte[]> Images => _images;
+
     public static bool Fit(IReadOnlyList<byte[]> images) => images.Count <= ImageLimits.Count && images.Sum(image => image.LongLength) <= ImageLimits.RequestBytes;
 
     /// <exception cref="ToolException">A file cannot be used. Then none is added.</exception>

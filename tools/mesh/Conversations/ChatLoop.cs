@@ -31,6 +31,7 @@ internal sealed class ChatLoop(Terminal terminal, ChatSession session, Conversat
 
     private readonly LineEditor _editor = new(terminal.Streams, ScreenOf(terminal), TextFile.MostBytes);
     private volatile CancellationTokenSource? _step;
+    private (Task Done, CancellationTokenSource Stop)? _reading;
 
     private TextWriter Screen => ScreenOf(terminal).Profile.Out.Writer;
 
@@ -40,10 +41,12 @@ internal sealed class ChatLoop(Terminal terminal, ChatSession session, Conversat
         terminal.Streams.MarkPastes(true);
         try
         {
+            await ReadAheadAsync();
             return await TalkAsync(model, cancellationToken);
         }
         finally
         {
+            await StopReadingAsync();
             terminal.Streams.MarkPastes(false);
         }
     }
@@ -63,9 +66,12 @@ internal sealed class ChatLoop(Terminal terminal, ChatSession session, Conversat
             {
                 if (await ReadQuestionAsync(step.Token) is not { } question)
                     break;
+                await StopReadingAsync();
                 await session.AttachNamedAsync(question, attachments, step.Token);
                 (isTyping, code, images) = (false, ExitCode.Ok, attachments.Take());
                 await session.AskAsync(new("user", question) { Images = images }, step.Token);
+                if (session.IsCacheStale)
+                    await ReadAheadAsync();
             }
             catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
             {
@@ -81,6 +87,24 @@ internal sealed class ChatLoop(Terminal terminal, ChatSession session, Conversat
             Screen.WriteLine();
         }
         return code;
+    }
+
+    /// <summary>Only starts the reading, which goes on while the user types.</summary>
+    private async Task ReadAheadAsync()
+    {
+        await StopReadingAsync();
+        var stop = new CancellationTokenSource();
+        _reading = (session.ReadAheadAsync(attachments.Images, stop.Token), stop);
+    }
+
+    private async Task StopReadingAsync()
+    {
+        if (_reading is not var (done, stop))
+            return;
+        _reading = null;
+        await stop.CancelAsync();
+        await done;
+        stop.Dispose();
     }
 
     /// <summary>With <c>mesh chat | tee FILE</c> the file gets only the answers.</summary>
@@ -104,6 +128,7 @@ internal sealed class ChatLoop(Terminal terminal, ChatSession session, Conversat
                     break;
                 case var command when command.Split((char[]?)null, 2) is ["/image", .. var paths]:
                     Attach(TypedPaths.Of(string.Concat(paths), Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), OperatingSystem.IsWindows()));
+                    await ReadAheadAsync();
                     break;
                 case var command when command.Split((char[]?)null, 2) is ["/correct", .. var correction]:
                     await session.CorrectAsync(string.Concat(correction).Trim(), cancellationToken);

@@ -24,6 +24,24 @@ internal sealed class ChatSession(Terminal terminal, ChatModel model, ChatReques
     /// <summary>For the questions that follow.</summary>
     public void Think(Thinking thinking) => settings = settings.With(thinking);
 
+    /// <summary>The last answer had reasoning, or was told to have none. The model has cached it in a form that the next prompt lacks.</summary>
+    public bool IsCacheStale { get; private set; }
+
+    /// <summary>Has the model read the conversation and the images of a question that is still being typed. It never fails.</summary>
+    public async Task ReadAheadAsync(IReadOnlyList<byte[]> images, CancellationToken cancellationToken)
+    {
+        IsCacheStale = false;
+        var request = tools.ApplyTo(settings) with { Messages = conversation.With(new("user", "") { Images = images }), Mesh = new(ReadAhead: true) };
+        try
+        {
+            await model.AnswerAsync(request, cancellationToken).CountAsync(cancellationToken);
+        }
+        catch (Exception fault) when (fault is OperationCanceledException or ToolException)
+        {
+            // The question will say itself what is wrong.
+        }
+    }
+
     /// <summary>Attaches the image files that the user's own words name, and says what became of each.</summary>
     public async Task AttachNamedAsync(string typed, Attachments attachments, CancellationToken cancellationToken)
     {
@@ -145,7 +163,7 @@ internal sealed class ChatSession(Terminal terminal, ChatModel model, ChatReques
             if (finish is null || rounds.Waiting is not [_, ..] waiting)
                 return finish;
             decided = new(await Calls.AskAsync(waiting, cancellationToken));
-            foreach (var call in waiting.Where(call => decided.Approvals[call.Id]))
+            foreach (var call in waiting.Where(call => decided.Approvals![call.Id]))
                 rounds.Approve(call);
         }
     }
@@ -179,6 +197,7 @@ internal sealed class ChatSession(Terminal terminal, ChatModel model, ChatReques
                     await waiting.CancelAsync();
                     await loading;
                     await TellUnusedGpuAsync(cancellationToken);
+                    IsCacheStale |= choice.Delta.ReasoningContent is { Length: > 0 } || settings.EnableThinking == false;
                     writer.Write(choice.Delta);
                     rounds.Add(choice.Delta);
                 }

@@ -15,7 +15,7 @@ let attached = new Set(), reading = null;
 
 export const hasAttachments = () => attached.size > 0;
 
-const attachedImages = () => [...attached].filter(isImage);
+export const attachedImages = () => [...attached].filter(isImage);
 export const attachedDocuments = () => [...attached].filter(file => !isImage(file));
 
 /** While files are being read, a promise of whether all were attached. Else null. */

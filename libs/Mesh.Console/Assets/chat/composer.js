@@ -70,7 +70,7 @@ async function submit() {
   if (attaching()) return await attaching() && submit();
   if (opening()) return opening().then(submit);
   const asked = conversation();
-  if (attachedDocuments().length > 0 && !await recount()) return fail("The question was not sent, because a file does not fit.");
+  if (attachedDocuments().length > 0 && !await recount({ isSent: true })) return fail("The question was not sent, because a file does not fit.");
   const content = $("question").value.trim();
   if ((!content && !hasAttachments()) || asked !== conversation()) return;
   if (isRunning()) return announce("An answer is running. Escape stops it.");

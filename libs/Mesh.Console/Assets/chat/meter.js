@@ -1,4 +1,4 @@
-// How much of the context the conversation takes, with the question in the box and its files.
+// How much of the context the conversation takes, with the question in the box and its files. The question is only estimated until it is sent.
 
 import { post } from "../page/client.js";
 import { $, set } from "../page/dom.js";
@@ -28,7 +28,7 @@ export function startMeter() {
   });
   document.addEventListener("experts", () => { if (hasFailed) later(); draw(); });
   document.addEventListener("settings", later);
-  document.addEventListener("attachments", recount);
+  document.addEventListener("attachments", () => recount());
   later();
 }
 
@@ -38,14 +38,14 @@ function later() {
 }
 
 /** Returns false if the attached files surely do not fit. Where that is only a guess, the router decides. */
-export async function recount() {
+export async function recount({ isSent = false } = {}) {
   if (isRunning() && !isStale) return true;
   isStale = hasFailed = false;
   const mine = ++counts, request = requestOf();
   const isGone = allModels().length > 0 && !modelOf(request.model) && !expertOf(request.model);
   const canCount = !isGone && !isOnServer(request.model) && !modelOf(request.model)?.consensus;   // else only the model that answers can
   const [history, ...sizes] = await Promise.all([
-    canCount ? countHistory(request).catch(error => { hasFailed = !(error.status < 500); return estimate(); }) : estimate(),
+    canCount ? countHistory(request, isSent).catch(error => { hasFailed = !(error.status < 500); return estimate(); }) : estimate(),
     ...attachedDocuments().map(file => countFile(file, request.model, canCount)),
   ]);
   if (mine === counts) [used, files] = [history, sizes];
@@ -66,14 +66,15 @@ const tokenize = async body => (await (await post("/v1/tokenize", body, AbortSig
  * Images are not uploaded at every pause in typing, and only the router has the descriptions of its tools.
  * The last answer's usage has their tokens, so only what follows it is counted.
  */
-async function countHistory({ model, system, tools }) {
-  const draft = $("question").value.trim();
+async function countHistory({ model, system, tools }, isSent) {
+  const typed = $("question").value.trim(), draft = isSent ? typed : "";
+  const unsent = isSent ? 0 : Math.ceil(new Blob([typed]).size / bytesPerToken);
   const all = [...conversation().messages, ...(draft ? [{ role: "user", content: draft }] : [])];
   const measured = all.findLastIndex(message => message.usage);
   const last = imagesOf(all).length > 0 || all[measured]?.context ? measured : -1;
   const messages = historyOf(all.slice(last + 1), last < 0 ? system : "").map(({ images, ...message }) => message);
   const request = { model, messages, tools: last < 0 ? tools : undefined, add_generation_prompt: draft !== "" };
-  return (contextOf(all[last]) ?? 0) + (messages.length ? await tokenize(request) : 0);
+  return (contextOf(all[last]) ?? 0) + (messages.length ? await tokenize(request) : 0) + unsent;
 }
 
 async function countFile(file, model, canCount) {
