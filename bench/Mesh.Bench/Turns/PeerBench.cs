@@ -11,6 +11,7 @@ internal static class PeerBench
         Tokens are drawn at temperature 1, because a model that repeats itself would flatter drafts.
         write, three, eight: so many users at once get 48 tokens each.
         read, read-long: the first token after 2,000 or 12,000 new characters.
+        attach: the first token of a question about a file of 12,000 characters, after a pause in which the mesh has read the file ahead.
         write-deep: 48 tokens after 12,000 cached characters. session: four calls of a coding agent.
         cold: each server alone; the time from its start to a token, the first answer, and its memory.
         The limit is the time that the weights' bytes need at the memory's bandwidth, or their multiply-adds at the peak of the 8-bit

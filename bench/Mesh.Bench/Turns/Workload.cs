@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Net.Http.Json;
 using Mesh.Bench.Peer;
 
 namespace Mesh.Bench.Turns;
@@ -30,6 +31,7 @@ internal sealed record Workload(string Name, int Pairs, Func<Server, int, Task<W
         new("eight", 5, (server, pair) => UsersAsync(server, 8, pair)),
         new("read", 5, (server, pair) => AskAsync(server, [("user", Texts.Of($"read {pair}", Prompt))], 1)),
         new("read-long", 3, (server, pair) => AskAsync(server, [("user", Texts.Of($"long {pair}", LongPrompt))], 1)),
+        new("attach", 3, AttachAsync),
         new("write-deep", 5, (server, _) => DeepAsync(server)),
         new("session", 3, SessionAsync),
     ];
@@ -48,6 +50,27 @@ internal sealed record Workload(string Name, int Pairs, Func<Server, int, Task<W
         var answers = await Task.WhenAll(
             Enumerable.Range(0, users).Select(user => AskAsync(server, [("user", Texts.Of($"{users} {pair} {user}", Question))], Answer)));
         return new(clock.Elapsed.TotalSeconds, new Requests(users, answers.Sum(answer => answer.Calls[0].Read), Answer));
+    }
+
+    /// <summary>
+    /// The first token of a question about a file. The mesh reads the file during the pause, as its console has it do.
+    /// llama-server's page sends nothing before the question, so it gets no such request.
+    /// </summary>
+    private static async Task<Work> AttachAsync(Server server, int pair)
+    {
+        var file = $"File: notes.txt\n```\n{Texts.Of($"attach {pair}", LongPrompt)}\n```\n\n";
+        using var status = await server.Client.GetAsync("/mesh/status");
+        if (status.IsSuccessStatusCode)
+        {
+            using var read = await server.Client.PostAsJsonAsync("/v1/chat/completions", new
+            {
+                messages = new[] { new { role = "user", content = file } },
+                chat_template_kwargs = new { enable_thinking = false },
+                mesh = new { read_ahead = true },
+            });
+            read.EnsureSuccessStatusCode();
+        }
+        return await AskAsync(server, [("user", file + Texts.Of($"ask {pair}", Question))], 1);
     }
 
     private static async Task<Work> DeepAsync(Server server)
