@@ -65,17 +65,19 @@ public sealed class ReadAheadTests
     {
         await using var router = await StartAsync(["alpha"]);
         var home = _workers["alpha"];
-        foreach (var id in new[] { "desk.alpha", "guest.beta" }.Select(name => ExpertId.Parse(name)))
-            _workers.Add(new(id, home.Card, new Watched(this, new ToyExpert(id, home.Toy!.Model, 512, 64))) { Digest = home.Digest });
+        var desk = new ToyExpert(ExpertId.Parse("desk.alpha"), home.Toy!.Model, 512, 64);
+        _workers.Add(new(desk.Expert, home.Card, new Watched(this, desk)) { Digest = home.Digest });
+        _workers.PutToy("guest.beta", 2, toy => new Watched(this, toy));
         await router.JoinAsync(new("desk.alpha", "alpha", IsOwn: true), new("guest.beta"));
+        await router.SendAsync(Chat, $"'model': 'guest.beta', {Ask("Hi")}");
         Assert.False((await router.PostAsync(Chat, $"{{'model': 'guest.beta', {Ask(Notes)}, {Ahead}}}".Replace('\'', '"'))).IsSuccessStatusCode);
         var busy = router.Pool.Experts.Peers.Single(peer => peer.Replica.Name.Value == "alpha").Load;
         busy.AddSessions(50);
         await router.SendAsync(Chat, $"'model': 'alpha', {Ask(Notes)}, {Ahead}");
         busy.AddSessions(-50);
         await router.SendAsync(Chat, $"'model': 'alpha', {Ask(Notes + "Why?")}");
-        Assert.Equal(["desk.alpha", "desk.alpha"], _prompts.Select(prompt => prompt.Replica));
-        Assert.Equal(_prompts[1].Scope.Ahead(), _prompts[0].Scope);
+        Assert.Equal(["guest.beta", "desk.alpha", "desk.alpha"], _prompts.Select(prompt => prompt.Replica));
+        Assert.Equal(_prompts[2].Scope.Ahead(), _prompts[1].Scope);
     }
 
     [Fact]
