@@ -111,6 +111,8 @@ public sealed record ChatCompletionRequest : SamplingRequest
     [JsonPropertyName("max_completion_tokens")] public int? MaxCompletionTokens { get; init; }
     [JsonPropertyName("tools"), MaxLength(512), Description("Tools of type `function` or `custom`, or `mcp` as in a response.")]
     public IReadOnlyList<JsonElement>? Tools { get; init; }
+    [JsonPropertyName("prediction"), Description("`type` `content`, and as `content` a text that the answer will mostly repeat. It only makes the answer faster.")]
+    public JsonElement? Prediction { get; init; }
     [JsonPropertyName("web_search_options"), Description("Allows the mesh's search, if it has one.")] public JsonElement? WebSearchOptions { get; init; }
     [JsonPropertyName("tool_choice"), Description("`none`, `auto`, `required`, or a function by name.")] public JsonElement? ToolChoice { get; init; }
     [JsonPropertyName("parallel_tool_calls"), DefaultValue(true)] public bool? ParallelToolCalls { get; init; }

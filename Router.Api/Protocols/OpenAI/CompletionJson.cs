@@ -43,7 +43,8 @@ internal static class CompletionJson
 
     public static void WriteUsage(Utf8JsonWriter json, Completion completion)
     {
-        var (prompt, cached, answer, thought) = completion.Usage;
+        var usage = completion.Usage;
+        var (prompt, cached, answer, thought) = usage;
         json.WriteStartObject(Names.Usage);
         json.WriteNumber(Names.PromptTokens, prompt);
         json.WriteNumber(Names.CompletionTokens, answer);
@@ -51,10 +52,15 @@ internal static class CompletionJson
         json.WriteStartObject("prompt_tokens_details"u8);
         json.WriteNumber("cached_tokens"u8, cached);
         json.WriteEndObject();
-        if (completion.MayThink)
+        if (completion.MayThink || completion.Settings.Prediction is not null)
         {
             json.WriteStartObject("completion_tokens_details"u8);
             json.WriteNumber(Names.ReasoningTokens, thought);
+            if (completion.Settings.Prediction is not null)
+            {
+                json.WriteNumber("accepted_prediction_tokens"u8, usage.Predicted.Accepted);
+                json.WriteNumber("rejected_prediction_tokens"u8, usage.Predicted.Rejected);
+            }
             json.WriteEndObject();
         }
         json.WriteEndObject();

@@ -32,13 +32,13 @@ internal static class RequestFields
         "include_stop_str_in_output", "skip_special_tokens", "format", "guided_json", "guided_choice", "guided_grammar", "ebnf", "structured_outputs",
         "mirostat", "mirostat_tau", "mirostat_eta", "xtc_probability", "xtc_threshold", "dynatemp_range", "dynatemp_exponent", "dry_multiplier", "dry_base",
         "dry_allowed_length", "dry_penalty_last_n", "dry_sequence_breakers", "reasoning_format", "response_fields", .. ThoughtLimit.Fields,
-        "n_indent", "t_max_predict_ms",
+        "n_indent", "t_max_predict_ms", "prediction",
     ];
 
     /// <summary>They describe the request, say how it is worked on, or ask for more beside the answer. They are no typos.</summary>
     private static readonly string[] Harmless =
     [
-        "metadata", "store", "service_tier", "safety_identifier", "prompt_cache_key", "prompt_cache_retention", "prediction", "verbosity",
+        "metadata", "store", "service_tier", "safety_identifier", "prompt_cache_key", "prompt_cache_retention", "verbosity",
         "cache_prompt", "id_slot", "slot_id", "n_cache_reuse", "timings_per_token", "return_progress", "return_tokens",
         "sse_ping_interval", "parse_tool_calls", "adaptive_decay", "penalize_nl", "speculative",
         "backend_sampling", "priority", "request_id", "cache_salt", "kv_transfer_params", "guided_decoding_backend", "return_token_ids", "detokenize", "mode",

@@ -8,6 +8,7 @@ internal static class SpeculationBench
     public const string Help = """
         Asks a mesh for each answer of 96 tokens with and without drafts, one right after the other. The prompts are cached, so only generation is timed.
         rounds: 1 to 100, default 9. models: GGUF or catalogue files; default MESH_BENCH_MODEL and the bundled models. Target: free writing loses at most 3 %.
+        For each GGUF file, it then has the mesh and llama-server rewrite a file in turns, with the old file as `prediction`. Target: a ratio of 3.
         """;
 
     private const int Tokens = 96;
@@ -19,6 +20,9 @@ internal static class SpeculationBench
     {
         var rounds = arguments.Number(0, "rounds", 1, 100, 9);
         string[] catalogues = arguments.Length > 1 ? [.. arguments[1..].Select(Arguments.File)] : [Models.Larger, Models.Bundled];
+        string[] files = [.. catalogues.Where(models => models.EndsWith(".gguf", StringComparison.OrdinalIgnoreCase))];
+        if (files.Length > 0)
+            await PeerServer.CheckAsync(PeerServer.Command);
         await Server.BuildAsync();
         Console.WriteLine("| models | task | with, t/s | without, t/s | ratio (quartiles) |\n| --- | --- | --- | --- | --- |");
         foreach (var models in catalogues)
@@ -29,6 +33,8 @@ internal static class SpeculationBench
             foreach (var (name, prompt) in Tasks)
                 Console.WriteLine($"| {Path.GetFileName(models)} | {name} | {await CompareAsync(server, prompt, rounds)} |");
         }
+        foreach (var file in files)
+            await PredictionRounds.RunAsync(file, rounds);
         return 0;
     }
 

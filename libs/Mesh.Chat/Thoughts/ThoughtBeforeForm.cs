@@ -62,6 +62,8 @@ internal sealed class ThoughtBeforeForm : ITokenConstraint
 
     public ReadOnlySpan<int> Propose() => (_answer ?? _mark ?? Mark(_closing)).Propose();
 
+    public ReadOnlySpan<int> Forced() => _answer is null || _mark is not null || _blanks == MaxBlanks ? [] : _answer.Forced();
+
     public void Accept(int token)
     {
         _left--;

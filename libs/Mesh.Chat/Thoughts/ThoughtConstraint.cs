@@ -14,6 +14,8 @@ internal sealed class ThoughtConstraint(ThoughtReader thoughts, Func<int, IToken
 
     public ReadOnlySpan<int> Propose() => _thoughts.IsInside ? [] : _answer.Propose();
 
+    public ReadOnlySpan<int> Forced() => _thoughts.IsInside ? [] : _answer.Forced();
+
     public void Accept(int token)
     {
         var (wasInside, isAnswer) = (_thoughts.IsInside, true);

@@ -40,6 +40,8 @@ public sealed class ThoughtLimit(ITokenizer tokenizer, ThoughtStart start, int b
 
     public ReadOnlySpan<int> Propose() => (Closing ?? _answer) is { } next ? next.Propose() : [];
 
+    public ReadOnlySpan<int> Forced() => (Closing ?? _answer) is { } next ? next.Forced() : [];
+
     public void Accept(int token)
     {
         Closing?.Accept(token);

@@ -24,6 +24,8 @@ internal sealed class ToolTokenConstraint(TokenSpelling spelling, CallStart star
 
     public ReadOnlySpan<int> Propose() => _call is null ? [] : _call.Propose();
 
+    public ReadOnlySpan<int> Forced() => _call is null ? [] : _call.Forced();
+
     public void Accept(int token)
     {
         if (_call is not null)

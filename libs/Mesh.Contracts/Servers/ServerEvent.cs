@@ -33,4 +33,11 @@ public readonly record struct ServerEvent(ServerEventKind Kind, string Text)
 public sealed record ServerToken(byte[] Bytes, float LogProbability, IReadOnlyList<ServerToken>? Top = null);
 
 /// <param name="PromptTokens">With the cached ones.</param>
-public sealed record ServerUsage(int PromptTokens, int CachedTokens, int AnswerTokens);
+public sealed record ServerUsage(int PromptTokens, int CachedTokens, int AnswerTokens)
+{
+    /// <summary>Tokens of <see cref="ServerRequest.Prediction"/>.</summary>
+    public int AcceptedPrediction { get; init; }
+
+    /// <inheritdoc cref="AcceptedPrediction"/>
+    public int RejectedPrediction { get; init; }
+}

@@ -69,6 +69,9 @@ public sealed record ServerRequest(string Model, int? MaxTokens)
     /// <summary>How long the model stays loaded; negative: for ever. It is a hint, since it does not change the answer.</summary>
     public TimeSpan? KeepAlive { get; init; }
 
+    /// <summary>What the answer will probably repeat. Only another mesh gets this hint: OpenAI would charge for it, or refuse it beside other fields.</summary>
+    public string? Prediction { get; init; }
+
     /// <summary>A hint for llama-server and other meshes.</summary>
     public PromptCaching Caching { get; init; }
 

@@ -12,6 +12,9 @@ public interface ITokenConstraint
     /// <summary>Asked only when no token that an expert lists may come next, or only lowered ones: some that may, of the whole vocabulary.</summary>
     ReadOnlySpan<int> Propose();
 
+    /// <summary>The tokens that probably come next because their text must, such as a key of a schema. They are a guess, valid until the next call.</summary>
+    ReadOnlySpan<int> Forced() => [];
+
     /// <summary><paramref name="token"/> was chosen.</summary>
     void Accept(int token);
 

@@ -44,6 +44,9 @@ public sealed record GenerationRequest
     /// <summary>The start of the answer, drawn elsewhere and unfinished. It counts as if it was drawn here, but is not handed out.</summary>
     public ReadOnlyMemory<TokenEvent> Written { get; init; }
 
+    /// <summary>What the answer will probably repeat. It is drafted from, and never changes the text. Drafts end before an id that is no token.</summary>
+    public ReadOnlyMemory<int> Prediction { get; init; }
+
     /// <summary>The images whose cells the prompt has. The routing must admit only experts with their projector.</summary>
     public IReadOnlyList<PromptImage> Images { get; init; } = [];
 
@@ -104,6 +107,9 @@ public sealed record GenerationRequest
 
     /// <summary>Is told after a round how many drafts the experts checked, and how many of them were accepted.</summary>
     public Action<int, int>? OnDrafts { get; init; }
+
+    /// <summary>Is told after a round how many drafts from <see cref="Prediction"/> were accepted, and how many rejected.</summary>
+    public Action<int, int>? OnPredicted { get; init; }
 
     /// <summary>Is awaited before the first token, whenever more of the prompt has been read. The last call has the whole prompt.</summary>
     public Func<PromptProgress, CancellationToken, ValueTask>? OnProgress { get; init; }

@@ -52,6 +52,24 @@ public sealed class JsonMachine
         }
     }
 
+    /// <summary>The byte that an open key most probably has next; -1 where there is none.</summary>
+    public int Expected
+    {
+        get
+        {
+            var expected = -1;
+            for (var i = 0; i < _count; i++)
+            {
+                if (_threads[i].Depth == 0 || _threads[i].Top.Rule.Expected(_threads[i]) is not (>= 0 and var next))
+                    continue;
+                if (expected >= 0 && next != expected)
+                    return -1;
+                expected = next;
+            }
+            return expected;
+        }
+    }
+
     /// <summary>Reads one byte; false when no text that starts like this is allowed.</summary>
     public bool Feed(byte next)
     {

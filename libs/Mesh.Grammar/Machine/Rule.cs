@@ -31,6 +31,9 @@ public abstract class Rule
     /// <summary>Bytes that the frame needs at least until it ends, without those of the frames above it.</summary>
     public abstract int Remaining(JsonThread thread, in Frame frame);
 
+    /// <summary>A byte that may come next in the thread's top frame, and is more probable than the others; -1 for none.</summary>
+    public virtual int Expected(JsonThread thread) => -1;
+
     protected abstract int ComputeMinBytes();
 
     protected virtual int ComputeMinDepth() => 1;

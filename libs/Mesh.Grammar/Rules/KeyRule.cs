@@ -49,5 +49,18 @@ internal sealed class KeyRule : Rule
         return least;
     }
 
+    /// <summary>Models mostly keep the schema's order.</summary>
+    public override int Expected(JsonThread thread)
+    {
+        var (frame, best) = (thread.Top, -1);
+        var progress = _of.ProgressOf(thread, thread.BelowTop);
+        for (var i = frame.A; i < frame.B; i++)
+            if (progress.MayTake(_properties[i], thread.Depth - 1) && (best < 0 || Rank(i).CompareTo(Rank(best)) < 0))
+                best = i;
+        return best < 0 ? -1 : _keys[best][frame.State];
+
+        (int Property, int Length) Rank(int key) => (_properties[key], _keys[key].Length);
+    }
+
     protected override int ComputeMinBytes() => Endless;
 }

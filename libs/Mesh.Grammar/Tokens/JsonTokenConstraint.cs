@@ -21,6 +21,8 @@ public sealed class JsonTokenConstraint(IVocabulary tokenizer, Rule grammar, int
     private readonly List<int> _proposals = [];
     private int _left = maxTokens;
     private long _work;
+    private Spacing _spacing = new();
+    private ForcedText? _forced;
 
     public bool Allows(int token)
     {
@@ -31,6 +33,8 @@ public sealed class JsonTokenConstraint(IVocabulary tokenizer, Rule grammar, int
         _work += _trial.Work - before;
         return allows;
     }
+
+    public ReadOnlySpan<int> Forced() => (_forced ??= new(tokenizer, _grammar, spelling)).Behind(_text, _spacing);
 
     public void Accept(int token)
     {
@@ -44,7 +48,7 @@ public sealed class JsonTokenConstraint(IVocabulary tokenizer, Rule grammar, int
         if (other is not JsonTokenConstraint copy)
             return false;
         copy._text.CopyFrom(_text);
-        (copy._left, copy._work) = (_left, _work);
+        (copy._left, copy._work, copy._spacing) = (_left, _work, _spacing);
         return true;
     }
 
@@ -52,7 +56,7 @@ public sealed class JsonTokenConstraint(IVocabulary tokenizer, Rule grammar, int
     public JsonTokenConstraint Restart(int most)
     {
         _text.Restart(_grammar);
-        (_left, _work) = (most, 0);
+        (_left, _work, _spacing) = (most, 0, new());
         return this;
     }
 
@@ -60,7 +64,10 @@ public sealed class JsonTokenConstraint(IVocabulary tokenizer, Rule grammar, int
     public void Feed(ReadOnlySpan<byte> bytes)
     {
         foreach (var next in bytes)
+        {
             _text.Feed(next);
+            _spacing.Read(next);
+        }
     }
 
     /// <summary>Whether the text may go on with these bytes.</summary>

@@ -58,7 +58,8 @@ internal abstract class AnswerParser(ServerRequest request)
         if (++Pieces > _maxPieces || (_length += piece.Text.Length) > Math.Min(ServerLimits.MaxAnswerLength, ServerLimits.MaxTokenBytes * (request.TokenBound + 16L)))
             throw Faults.Invalid("a longer answer than it was asked for");
         if (piece.Usage is { } usage && ((uint)usage.PromptTokens > ServerLimits.MaxTokenCount || (uint)usage.CachedTokens > usage.PromptTokens
-            || (uint)usage.AnswerTokens > Math.Min(_maxPieces, ServerLimits.MaxTokenCount)))
+            || (uint)usage.AnswerTokens > Math.Min(_maxPieces, ServerLimits.MaxTokenCount)
+            || (uint)usage.AcceptedPrediction > ServerLimits.MaxTokenCount || (uint)usage.RejectedPrediction > ServerLimits.MaxTokenCount))
             throw Faults.Invalid("impossible counts of tokens");
         FollowArguments(piece);
         if (piece.Kind == ServerEventKind.Call && (++_calls > ServerLimits.MaxCalls || piece.Text.Length == 0 || piece.Text != ForeignText.Name(piece.Text)))

@@ -103,7 +103,12 @@ public sealed class Completion
         get
         {
             var (prompt, cached, completion, thought) = Request.Round?.Earlier ?? default;
-            return new(prompt + PromptTokens, cached + CachedTokens, completion + CompletionTokens, thought + ThoughtTokens);
+            var (accepted, rejected) = Request.Round?.Earlier.Predicted ?? default;
+            return new(prompt + PromptTokens, cached + CachedTokens, completion + CompletionTokens, thought + ThoughtTokens)
+            {
+                // A stop string can cut accepted tokens off.
+                Predicted = (accepted + Choices.Sum(c => Math.Min(c.Predicted.Accepted, c.TokenCount)), rejected + Choices.Sum(c => c.Predicted.Rejected)),
+            };
         }
     }
 

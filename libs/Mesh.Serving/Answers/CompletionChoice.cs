@@ -42,6 +42,9 @@ public sealed class CompletionChoice(int index, ITokenizer? tokenizer, Completio
     /// <summary>Draft tokens that the experts checked, and those of them that were accepted.</summary>
     public (int Count, int Accepted) Drafts { get; internal set; }
 
+    /// <summary>The drafts that came from the request's prediction.</summary>
+    public (int Accepted, int Rejected) Predicted { get; internal set; }
+
     /// <summary>Tokens of its prompt that no expert had to compute; known with the first token.</summary>
     public int CachedTokens { get; internal set; }
 

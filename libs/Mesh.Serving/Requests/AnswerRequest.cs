@@ -72,7 +72,11 @@ public sealed record ToolRound(long? Created, TokenUsage Earlier);
 
 /// <param name="Cached">Of <paramref name="Prompt"/>.</param>
 /// <param name="Thought">Of <paramref name="Completion"/>.</param>
-public readonly record struct TokenUsage(int Prompt, int Cached, int Completion, int Thought);
+public readonly record struct TokenUsage(int Prompt, int Cached, int Completion, int Thought)
+{
+    /// <summary>Drafts from the request's prediction. The accepted ones are of <see cref="Completion"/>, and the rejected ones count nowhere else.</summary>
+    public (int Accepted, int Rejected) Predicted { get; init; }
+}
 
 /// <summary>The side of a proposal's canary that must answer.</summary>
 public sealed record CanarySide(string Proposal, bool IsCandidate);

@@ -133,6 +133,8 @@ public sealed record CompletionSettings
 
     public AnswerForm Form { get; init; }
 
+    public Prediction? Prediction { get; init; }
+
     public bool Trace { get; init; }
     public bool SkipsMemory { get; init; }
     public PromptCaching Caching { get; init; }

@@ -33,6 +33,7 @@ internal static class ServerRequests
             Variables = form.Template ?? [],
             ReasoningBudget = form.ThoughtBudget,
             LogProbabilities = settings.ListsUnasked ? null : settings.LogProbabilities,
+            Prediction = settings.Prediction?.Text,
             KeepAlive = settings.KeepAlive,
             Caching = request.IsPrivate && settings.Caching == PromptCaching.Saved ? PromptCaching.InMemory : settings.Caching,
             CacheSalt = request.SaltedOwner is not 0 and var owner ? $"{owner:x14}" : null,

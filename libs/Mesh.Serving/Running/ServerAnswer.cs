@@ -120,6 +120,8 @@ internal sealed class ServerAnswer(ChoiceRequest request)
     {
         foreach (var late in _late ?? [])
             Append(late, trace);
+        if (end.Usage is { } told)
+            Choice.Predicted = (Choice.Predicted.Accepted + told.AcceptedPrediction, Choice.Predicted.Rejected + told.RejectedPrediction);
         if (end.Usage is { AnswerTokens: > 0 } usage)
             Choice.UncountedTokens += (int)Math.Min(_resumed + (long)usage.AnswerTokens, _start + request.MaxTokens) - Choice.TokenCount;
         if (request.IsLast || Choice.TokenCount >= request.Run.Plan.MaxTokens)

@@ -27,9 +27,13 @@ internal sealed partial class ServerSource(TimeProvider time, ILogger log) : IAn
                 throw servers.Refusal ?? new(ErrorKind.Unavailable, $"The answer is incomplete, and no other server can continue it. {servers.Failure}", code: "server_failed");
             using var attempt = servers.Next(cancellationToken);
             request.Observer.OnAsked(attempt.Peer);
+            var prediction = attempt.Peer.IsUntrusted ? null : asked.Prediction;
             var reply = run.Plan.Request.Input is AnswerInput.Chat chat
-                ? new ServerChat(chat, run.Plan.Settings, asked, attempt) { Added = run.Plan.Request.Added, Choice = request.Choice }
-                    .AnswerAsync(fitted => answer.RestOf(fitted)!)
+                ? new ServerChat(chat, run.Plan.Settings, asked with { Prediction = prediction }, attempt)
+                {
+                    Added = run.Plan.Request.Added,
+                    Choice = request.Choice,
+                }.AnswerAsync(fitted => answer.RestOf(fitted)!)
                 : attempt.Server.AnswerAsync(rest with { Model = attempt.Model }, attempt.Stopped);
             await using var events = reply.GetAsyncEnumerator(attempt.Stopped);
             while (await ReadAsync(events, attempt, servers, cancellationToken))

@@ -82,6 +82,7 @@ internal sealed class TokenLoopSource(TimeProvider time, ILogger log) : IAnswerS
         {
             Prompt = prompt.AsMemory(),
             Written = written,
+            Prediction = settings.Prediction?.TokensOf(tokenizer) ?? default,
             Images = [.. plan.Request.Images.Zip(plan.Request.Input.Images,
                 (file, part) => new PromptImage(file, [.. part.Tokens!], part.MaxTokens))],
             Vocabulary = tokenizer,
@@ -106,6 +107,7 @@ internal sealed class TokenLoopSource(TimeProvider time, ILogger log) : IAnswerS
                 ? null
                 : OnCached,
             OnDrafts = (count, accepted) => choice.Drafts = (choice.Drafts.Count + count, choice.Drafts.Accepted + accepted),
+            OnPredicted = (accepted, rejected) => choice.Predicted = (choice.Predicted.Accepted + accepted, choice.Predicted.Rejected + rejected),
             OnProgress = request.OnProgress,
             Pace = pace,
             Pause = request.Slot,

@@ -39,6 +39,7 @@ internal static class ChatEndpoints
         var settings = reader.Read(body) with
         {
             LogProbabilities = ReadLogProbabilities(body),
+            Prediction = Prediction.Read(body),
             // The first word is llama-server's, and the second Groq's.
             InlinesReasoning = Switches.OneOf(body, "reasoning_format", "none", "raw") is not null,
             Form = AnswerForm.Of(ResponseFormat.Read(body), ToolSet.Read(body, tools.Serves, hosted.HasWork), TemplateVariables.Read(body)) with

@@ -81,7 +81,11 @@ internal sealed class ChunkParser(ServerRequest request) : AnswerParser(request)
     private void ReadUsage(JsonElement usage, JsonElement timings)
     {
         if (usage.Exists())
-            _usage = new(usage.At("prompt_tokens").Int(), usage.At("prompt_tokens_details").At("cached_tokens").Int(), usage.At("completion_tokens").Int());
+            _usage = new(usage.At("prompt_tokens").Int(), usage.At("prompt_tokens_details").At("cached_tokens").Int(), usage.At("completion_tokens").Int())
+            {
+                AcceptedPrediction = usage.At("completion_tokens_details").At("accepted_prediction_tokens").Int(),
+                RejectedPrediction = usage.At("completion_tokens_details").At("rejected_prediction_tokens").Int(),
+            };
         else if (timings.At("cache_n").Exists() && timings.At("cache_n").Int() is >= 0 and var cached)
             _usage = new(cached + timings.At("prompt_n").Int(), cached, timings.At("predicted_n").Int());
         if (_usage is { } told && !IsSalted && Request.CacheSalt is not null)

@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Mesh.Contracts.Servers;
 using Mesh.Servers.Fields;
 using Mesh.Servers.Wire;
@@ -20,6 +21,8 @@ internal sealed class MeshProgram(ServerHttp http) : OpenAIProgram(http, OptionT
             body["grammar"] = request.Grammar;
         if (request.ReasoningBudget is { } budget)
             body[Refusals.Budget] = budget;
+        if (request.Prediction is { } prediction)
+            body["prediction"] = new JsonObject { ["type"] = "content", ["content"] = prediction };
         if (request.KeepAlive is { } time)
             body["keep_alive"] = time < TimeSpan.Zero ? -1 : time.TotalSeconds;
         return Http.OpenAsync(PathOf(request), body, new ChunkParser(request) { IsSalted = true }, cancellationToken);
