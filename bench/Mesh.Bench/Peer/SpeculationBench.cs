@@ -8,7 +8,7 @@ internal static class SpeculationBench
     public const string Help = """
         Asks a mesh for each answer of 96 tokens with and without drafts, one right after the other. The prompts are cached, so only generation is timed.
         rounds: 1 to 100, default 9. models: GGUF or catalogue files; default MESH_BENCH_MODEL and the bundled models. Target: free writing loses at most 3 %.
-        For each GGUF file, it then has the mesh and llama-server rewrite a file in turns, with the old file as `prediction`. Target: a ratio of 3.
+        For each GGUF file, it then has the mesh and llama-server rewrite a file in turns, with a `prediction`. Target: a ratio of 3.
         """;
 
     private const int Tokens = 96;
