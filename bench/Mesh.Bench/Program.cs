@@ -7,8 +7,8 @@ using Mesh.Bench.Failover;
 using Mesh.Bench.Governance;
 using Mesh.Bench.Inference;
 using Mesh.Bench.Labs;
-using Mesh.Bench.Latency;
 using Mesh.Bench.Memories;
+using Mesh.Bench.Mix;
 using Mesh.Bench.Pages;
 using Mesh.Bench.Peer;
 using Mesh.Bench.Replicas;
@@ -34,7 +34,7 @@ internal static class Program
             PeerBench.Help, PeerBench.RunAsync),
         new("interfaces", TurnOptions.Usage, "Each interface beside llama-server, in turns. A ratio above 1 means that the mesh is faster.",
             InterfacesBench.Help, InterfacesBench.RunAsync),
-        new("distance", "[rounds]", "A model on a distant machine, beside llama-server at the same distance.",
+        new("distance", "[rounds] [option...]", "A model on a distant machine, beside llama-server at the same distance; a mix of two distant machines.",
             DistanceBench.Help, DistanceBench.RunAsync),
         new("workday", "[model...]", "Long conversations beside llama-server, with its defaults and tuned: -b 32 and a restored slot.",
             WorkdayBench.Help, WorkdayBench.RunAsync),
@@ -54,7 +54,8 @@ internal static class Program
         new("bytes", "[texts]", "Bytes that an expert sends per token, and the perplexity that truncating them costs.", BytesBench.Help, BytesBench.RunAsync),
         new("router", "[rounds]", "The router's time per token by transport, with four experts that answer instantly.", RouterBench.Help, RouterBench.RunAsync),
         new("rows", "", "The time and allocations of top-256 and log-sum-exp over a row of logits.", RowBench.Help, _ => Task.FromResult(RowBench.Run())),
-        new("latency", "[tokens] [models]", "Tokens per second with 4 of 8 experts behind a simulated network delay.", LatencyBench.Help, LatencyBench.RunAsync),
+        new("mix", "[cell...] [--tokens N]", "A mix of 1 to 8 paced experts that replay real models behind slow links, beside the design's limit.",
+            MixBench.Help, MixBench.RunAsync),
         new("busy", "[router]", "Greedy answers of a running mesh under load, against its answers when idle.", BusyBench.Help, BusyBench.RunAsync),
         new("agent", "[model] [parts...]", "Waiting before and after the agent's cure of a planted cause.", AgentBench.Help, AgentBench.RunAsync),
         new("selfwork", "[rounds]", "Users' time per token with and without background work.", SelfWorkBench.Help, SelfWorkBench.RunAsync),

@@ -1,7 +1,6 @@
+using Mesh.Bench.Mix;
 using Mesh.Bench.Peer;
 using Mesh.Bench.Running;
-using Mesh.Bench.Split;
-using Mesh.Testing;
 
 namespace Mesh.Bench.Distance;
 
@@ -12,8 +11,11 @@ internal static class DistanceBench
         An own machine with MESH_BENCH_MODEL joins mesh serve through a proxy that delays every packet.
         Then llama-server is asked through such a proxy.
         Figures are medians of answers of 128 tokens. For the call of a tool, llama-server writes the same arguments under a schema.
-        For the mix, a second machine joins with a renamed copy of the model. Both share this computer's cores, and llama-server runs the one model.
-        rounds: 1 to 9, default 2.
+        For the mix, two machines join at 60 ms, each with one thread on a core of its own. The router shares their cores if there are only two.
+        One has the model, which must be the preset's. The other has it with the geography adapter. Each alone and their mix answer in turns.
+        The first token is not counted there, and a lone model gets no drafts. Prompts, sampling, agreement and limit are as in the benchmark 'mix'.
+        rounds: 1 to 9, default 2. --two-machines measures only the mix, and needs no llama-server. --no-build takes the mesh as last built.
+        Target: the mix has 0.65 of the slower model's speed.
         """;
 
     private const int Tokens = 128, Far = 60;
@@ -23,16 +25,27 @@ internal static class DistanceBench
         """;
 
     private const string Call = $$"""{"tool_choice":"required","tools":[{"type":"function","function":{"name":"save","parameters":{{Schema}} } }]}""";
-    private const string One = """{"model":"far"}""", Both = """{"model":"mesh","mesh":{"experts":["far","other"]}}""";
-    private const string Mix = "Qwen's values, a mix of two machines";
+    private const string One = """{"model":"far"}""";
+    private const string OnlyMix = "--two-machines", NoBuild = "--no-build";
 
     private static readonly string[] Topics = ["the sea", "a mountain village", "the history of paper"];
 
     public static async Task<int> RunAsync(string[] args)
     {
-        var (rounds, model, table) = (args.Number(0, "rounds", 1, 9, 2), Models.Larger, new Comparison());
-        await PeerServer.CheckAsync(PeerServer.Command);
-        await Server.BuildAsync();
+        var rounds = args.Where(word => word is not (OnlyMix or NoBuild)).ToArray().Number(0, "rounds", 1, 9, 2);
+        if (!args.Contains(OnlyMix))
+            await PeerServer.CheckAsync(PeerServer.Command);
+        if (!args.Contains(NoBuild))
+            await Server.BuildAsync();
+        if (!args.Contains(OnlyMix))
+            await AloneAsync(rounds);
+        await TwoMachines.RunAsync(rounds);
+        return 0;
+    }
+
+    private static async Task AloneAsync(int rounds)
+    {
+        var (model, table) = (Models.Larger, new Comparison());
         for (var round = 0; round < rounds; round++)
         {
             await MeshAsync(model, table);
@@ -40,60 +53,18 @@ internal static class DistanceBench
             await peer.FirstAnswerAsync();
             using var link = new SlowLink(peer.Client.BaseAddress!.Port);
             using var client = new HttpClient { BaseAddress = new($"http://127.0.0.1:{link.Port}") };
-            var side = new Side(client, link, table, IsMesh: false);
-            await side.AloneAsync(call: StreamedChat.Format(Schema));
-            await side.AddAsync(Far, Mix, StreamedChat.Qwen, StreamedChat.Endless);
+            await new Side(client, link, table, IsMesh: false).AloneAsync(call: StreamedChat.Format(Schema));
         }
         table.Print();
-        return 0;
+        Console.WriteLine();
     }
 
     private static async Task MeshAsync(string model, Comparison table)
     {
-        var gateway = Ports.Free(1)[0];
-        using var link = new SlowLink(gateway);
-        string[] settings = ["Address=127.0.0.1", $"Port={gateway}", $"Host=127.0.0.1:{link.Port}"];
-        await using var home = new Server(port => [.. Server.Mesh(port), .. settings.Select(one => $"--Mesh:Gateway:{one}")], Models.Arithmetic);
-        var side = new Side(home.Client, link, table, IsMesh: true);
-        await using var first = await JoinAsync(home, "far", model);
-        await side.AloneAsync(Call);
-        link.RoundTrip = TimeSpan.Zero;
-        await using var second = await JoinAsync(home, "other", RenamedCopy(model, home.Data));
-        await side.AddAsync(Far, Mix, StreamedChat.Qwen, StreamedChat.Endless, Both);
-    }
-
-    private static async Task<Server> JoinAsync(Server home, string name, string model)
-    {
-        var token = await SplitMesh.InviteAsync(home, name);
-        var machine = new Server(_ => [.. Server.MeshCommand, "join", token, "--models", model], models: "", line => Progress.Say($"{name}: {line}"));
-        try
-        {
-            await Eventually.HoldsAsync(AnswersAsync, $"the machine '{name}' answers", TimeSpan.FromMinutes(2));
-            await Task.Delay(Server.Settling);
-            return machine;
-        }
-        catch
-        {
-            await machine.DisposeAsync();
-            throw;
-        }
-
-        async Task<bool> AnswersAsync()
-        {
-            Task asking = home.AskAsync("Hi", 1, model: name);
-            await asking.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            return asking.IsCompletedSuccessfully;
-        }
-    }
-
-    /// <summary>With the same file, a machine would be a replica and get no vote.</summary>
-    private static string RenamedCopy(string model, string folder)
-    {
-        // The key is followed by the value's type (u32) and length (u64).
-        var (bytes, copy) = (File.ReadAllBytes(model), Path.Combine(folder, "..", "other.gguf"));
-        bytes[bytes.AsSpan().IndexOf("general.name"u8) + "general.name".Length + sizeof(uint) + sizeof(ulong)] = (byte)'_';
-        File.WriteAllBytes(copy, bytes);
-        return copy;
+        await using var home = new DistantHome();
+        await home.JoinAsync("far", model);
+        await Task.Delay(Server.Settling);
+        await new Side(home.Client, home.Link, table, IsMesh: true).AloneAsync(Call);
     }
 
     private sealed record Side(HttpClient Client, SlowLink Link, Comparison Table, bool IsMesh)
@@ -109,7 +80,7 @@ internal static class DistanceBench
             await AddAsync(Far, "Qwen's values, a call of a tool", StreamedChat.Qwen, call);
         }
 
-        public async Task AddAsync(int roundTrip, string what, params string[] fields)
+        private async Task AddAsync(int roundTrip, string what, params string[] fields)
         {
             Link.RoundTrip = TimeSpan.FromMilliseconds(roundTrip);
             await StreamedChat.AskAsync(Client, ["Write about a warm day."], Tokens / 4, [One, .. fields]);

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using System.Threading.Channels;
@@ -10,6 +9,7 @@ internal sealed class SlowLink : IDisposable
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
     private readonly int _target;
+    private long _bytes;
 
     /// <param name="target">The port that it leads to.</param>
     public SlowLink(int target)
@@ -22,6 +22,9 @@ internal sealed class SlowLink : IDisposable
     public int Port => ((IPEndPoint)_listener.LocalEndpoint).Port;
 
     public TimeSpan RoundTrip { get; set; }
+
+    /// <summary>Those that have entered it, at both ends.</summary>
+    public long Bytes => Interlocked.Read(ref _bytes);
 
     public void Dispose() => _listener.Dispose();
 
@@ -41,12 +44,11 @@ internal sealed class SlowLink : IDisposable
 
     private async Task CarryAsync(Stream from, Stream to)
     {
-        var pieces = Channel.CreateUnbounded<(long CameAt, byte[] Bytes)>();
+        var (pieces, pacer) = (Channel.CreateUnbounded<(TimeSpan CameAt, byte[] Bytes)>(), new Pacer());
         _ = ReadAsync();
         await foreach (var (cameAt, bytes) in pieces.Reader.ReadAllAsync())
         {
-            if (RoundTrip / 2 - Stopwatch.GetElapsedTime(cameAt) is { Ticks: > 0 } left)
-                await Task.Delay(left);
+            await pacer.WaitAsync(cameAt, RoundTrip / 2);
             await to.WriteAsync(bytes);
         }
 
@@ -56,7 +58,10 @@ internal sealed class SlowLink : IDisposable
             {
                 var buffer = new byte[1 << 16];
                 while (await from.ReadAsync(buffer) is > 0 and var count)
-                    pieces.Writer.TryWrite((Stopwatch.GetTimestamp(), buffer[..count]));
+                {
+                    Interlocked.Add(ref _bytes, count);
+                    pieces.Writer.TryWrite((Pacer.Now, buffer[..count]));
+                }
             }
             finally
             {

@@ -12,6 +12,9 @@ internal static class Models
 
     public static string Arithmetic => Path.Combine(Bundled, "arithmetic.gguf");
 
+    /// <summary>A LoRA adapter of preset:smollm2.</summary>
+    public static string Adapter(string name) => Path.Combine(Bundled, "smollm2", $"{name}.gguf");
+
     /// <summary>The program of the command line, in the configuration of this one.</summary>
     /// <exception cref="BenchException">It is not built.</exception>
     public static string Tool => new DirectoryInfo(Path.TrimEndingDirectorySeparator(AppContext.BaseDirectory)) is var own

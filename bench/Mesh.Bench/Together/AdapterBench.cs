@@ -18,7 +18,7 @@ internal static class AdapterBench
     {
         var rounds = arguments.Number(0, "rounds", 1, 50, 9);
         var path = Models.Larger;
-        var adapters = new[] { new { path = Path.Combine(Models.Bundled, "smollm2", "arithmetic.gguf") } };
+        var adapters = new[] { new { path = Models.Adapter("arithmetic") } };
         var catalogue = Path.Combine(Path.GetTempPath(), $"{Guid.NewGuid():N}.json");
         await File.WriteAllTextAsync(catalogue, JsonSerializer.Serialize(new { experts = new object[] { new { name = "base", path }, new { name = "adapter", path, adapters } } }));
         try
