@@ -53,7 +53,7 @@ internal static class DistanceBench
             await peer.FirstAnswerAsync();
             using var link = new SlowLink(peer.Client.BaseAddress!.Port);
             using var client = new HttpClient { BaseAddress = new($"http://127.0.0.1:{link.Port}") };
-            await new Side(client, link, table, IsMesh: false).AloneAsync(call: StreamedChat.Format(Schema));
+            await new Side(client, roundTrip => link.RoundTrip = roundTrip, table, IsMesh: false).AloneAsync(call: StreamedChat.Format(Schema));
         }
         table.Print();
         Console.WriteLine();
@@ -64,10 +64,10 @@ internal static class DistanceBench
         await using var home = new DistantHome();
         await home.JoinAsync("far", model);
         await Task.Delay(Server.Settling);
-        await new Side(home.Client, home.Link, table, IsMesh: true).AloneAsync(Call);
+        await new Side(home.Client, home.SetRoundTrip, table, IsMesh: true).AloneAsync(Call);
     }
 
-    private sealed record Side(HttpClient Client, SlowLink Link, Comparison Table, bool IsMesh)
+    private sealed record Side(HttpClient Client, Action<TimeSpan> SetRoundTrip, Comparison Table, bool IsMesh)
     {
         public async Task AloneAsync(string call)
         {
@@ -82,7 +82,7 @@ internal static class DistanceBench
 
         private async Task AddAsync(int roundTrip, string what, params string[] fields)
         {
-            Link.RoundTrip = TimeSpan.FromMilliseconds(roundTrip);
+            SetRoundTrip(TimeSpan.FromMilliseconds(roundTrip));
             await StreamedChat.AskAsync(Client, ["Write about a warm day."], Tokens / 4, [One, .. fields]);
             foreach (var topic in Topics)
                 Table.Add($"{roundTrip} ms, {what}, tokens/s", IsMesh,

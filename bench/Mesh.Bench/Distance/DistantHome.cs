@@ -5,23 +5,25 @@ using Mesh.Testing;
 
 namespace Mesh.Bench.Distance;
 
-/// <summary><c>mesh serve</c> and its own machines, which reach it through one slow link.</summary>
+/// <summary><c>mesh serve</c> and its own machines, which reach it through slow links.</summary>
 internal sealed class DistantHome : IAsyncDisposable
 {
     private readonly List<Server> _machines = [];
+    private readonly SlowLink[] _links;
     private readonly Server _home;
 
     public DistantHome()
     {
-        var gateway = Ports.Free(1)[0];
-        Link = new(gateway);
-        string[] settings = ["Address=127.0.0.1", $"Port={gateway}", $"Host=127.0.0.1:{Link.Port}"];
+        var (gateway, dialled) = (Ports.Free(1)[0], Ports.Free(1)[0]);
+        // The second worker is a gateway at the next port, and a machine may dial either.
+        _links = [new(gateway, dialled), new(gateway + 1, dialled + 1)];
+        string[] settings = ["Address=127.0.0.1", $"Port={gateway}", $"Host=127.0.0.1:{dialled}"];
         _home = new(port => [.. Server.Mesh(port), .. settings.Select(one => $"--Mesh:Gateway:{one}")], Models.Arithmetic);
     }
 
-    public SlowLink Link { get; }
-
     public HttpClient Client => _home.Client;
+
+    public void SetRoundTrip(TimeSpan roundTrip) => Array.ForEach(_links, link => link.RoundTrip = roundTrip);
 
     /// <summary>Completes when the machine's model answers under the machine's name.</summary>
     /// <param name="models">A GGUF file or a catalogue.</param>
@@ -45,6 +47,6 @@ internal sealed class DistantHome : IAsyncDisposable
         foreach (var machine in _machines)
             await machine.DisposeAsync();
         await _home.DisposeAsync();
-        Link.Dispose();
+        Array.ForEach(_links, link => link.Dispose());
     }
 }

@@ -7,14 +7,15 @@ namespace Mesh.Bench.Distance;
 /// <summary>A TCP proxy on loopback that delays each piece without holding up the next. It needs no root, and does not delay a handshake.</summary>
 internal sealed class SlowLink : IDisposable
 {
-    private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
+    private readonly TcpListener _listener;
     private readonly int _target;
     private long _bytes;
 
     /// <param name="target">The port that it leads to.</param>
-    public SlowLink(int target)
+    /// <param name="port">Its own; 0 takes a free one.</param>
+    public SlowLink(int target, int port = 0)
     {
-        _target = target;
+        (_listener, _target) = (new(IPAddress.Loopback, port), target);
         _listener.Start();
         _ = AcceptAsync();
     }

@@ -17,11 +17,12 @@ internal static class MixBench
         Bytes are for each expert and token. They are counted at the proxy in both directions, with HTTP/2's frames and without TCP's headers.
         Agreement is the share of tokens that every voter would draw alone with the router's noise.
         The limit is 1 / (decode + round trip x (1 - agreement)). In the cell 'unequal', each wrong voter loses its own round trip.
+        A share can exceed 1: drafts save decodes where a text repeats itself, and a voter of negligible weight is not awaited.
         cell: a name such as k4-60ms, low-0ms or unequal, or a part of names such as k4, low or 60ms; default all.
         --tokens N: 16 to 4096 for each cell, default {Tokens}. Targets: 0.9 of the limit at 60 ms, and at most 2,000 bytes.
         """;
 
-    private const int Decode = 30, Tokens = 384;
+    private const int Decode = 30, Tokens = 4 * (Voters.AnswerTokens - 1);
 
     /// <summary>Cells mostly sleep, but more of them would wait for each other's work on two cores.</summary>
     private const int CellsAtOnce = 5;
@@ -49,6 +50,8 @@ internal static class MixBench
         }
         await MeasureAsync(mesh, again);
         Print(cells);
+        foreach (var cell in cells.Where(cell => cell.HasLeftRecording))
+            Console.WriteLine($"- {cell.Name} has left the recorded text twice, so its row counts fewer tokens.");
         return 0;
     }
 

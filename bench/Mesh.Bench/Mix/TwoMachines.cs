@@ -31,7 +31,7 @@ internal sealed class TwoMachines(DistantHome home, Voters voters)
             foreach (var (core, models) in new[] { Models.Larger, catalogue }.Index())
                 await home.JoinAsync(Names[core], models, [.. SplitMesh.OnCore(core), "env", "Mesh__Inference__Threads=1"]);
             await Task.Delay(Server.Settling);
-            home.Link.RoundTrip = TimeSpan.FromMilliseconds(RoundTrip);
+            home.SetRoundTrip(TimeSpan.FromMilliseconds(RoundTrip));
             var machines = new TwoMachines(home, voters);
             await machines.MeasureAsync(rounds * AnswersPerRound);
             await machines.PrintAsync();
