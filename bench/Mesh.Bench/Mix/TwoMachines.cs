@@ -85,7 +85,7 @@ internal sealed class TwoMachines(DistantHome home, Voters voters)
                 throw new BenchException($"The answer broke off: {error["message"]}");
             if ((int?)chunk["usage"]?["prompt_tokens"] is { } read && read != request.Prompt.Length)
                 throw new BenchException($"The mesh read {read} tokens of a prompt that has {request.Prompt.Length}.");
-            foreach (var token in chunk["choices"]!.AsArray().SelectMany(choice => choice!["mesh"]?["tokens"]?.AsArray() ?? []))
+            foreach (var token in chunk["mesh"]?["tokens"]?.AsArray() ?? [])
             {
                 tokens.Add(new((int)token!["id"]!, LogProbability: 0, FinishReason.None));
                 times.Add(now);

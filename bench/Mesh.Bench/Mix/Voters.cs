@@ -34,21 +34,15 @@ internal sealed class Voters
     public IReadOnlySet<int> EndTokens { get; }
 
     /// <summary>SmolLM2 alone, with each of its five adapters, and with two of them at half their strength.</summary>
-    public static Voters SmolLM2()
-    {
-        return new(
-            [
-                new("base", Models.Larger), Adapted("geography"), Adapted("chemistry"), Adapted("unix"), Adapted("lexicon"), Adapted("arithmetic"),
-                Adapted("geography", 0.5f), Adapted("unix", 0.5f),
-            ],
-            [
-                "Write about the sea.", "Write about a mountain village.", "Write about the history of paper.", "Explain how a bicycle works.",
-                "Tell a story about a lighthouse keeper.", "Give advice on learning a language.",
-            ]);
-
-        static RecordedModel Adapted(string name, float scale = 1) =>
-            new(scale == 1 ? name : $"half-{name}", Models.Larger, new AdapterSpec(Models.Adapter(name), scale));
-    }
+    public static Voters SmolLM2() => new(
+        [
+            new("base", Models.Larger), Adapted("geography"), Adapted("chemistry"), Adapted("unix"), Adapted("lexicon"), Adapted("arithmetic"),
+            Adapted("geography", 0.5f), Adapted("unix", 0.5f),
+        ],
+        [
+            "Write about the sea.", "Write about a mountain village.", "Write about the history of paper.", "Explain how a bicycle works.",
+            "Tell a story about a lighthouse keeper.", "Give advice on learning a language.",
+        ]);
 
     /// <summary>Four of the bundled tiny models. Each knows another subject, so they seldom agree.</summary>
     public static Voters Specialists() => new(
@@ -104,6 +98,9 @@ internal sealed class Voters
     /// <summary>The tokens that were drawn from the models' true distributions.</summary>
     public TimedAnswer RecordedPart(TimedAnswer answer) => answer.Take(
         Enumerable.Range(0, answer.Tokens.Length).TakeWhile(i => All.All(model => model.Recording.Has(answer.Before(i)))).Count());
+
+    private static RecordedModel Adapted(string name, float scale = 1) =>
+        new(scale == 1 ? name : $"half-{name}", Models.Larger, new AdapterSpec(Models.Adapter(name), scale));
 
     private EnsembleTokenLoop RecordingLoop() => new(
         new FixedPool([.. All.Select(model => new ExpertPeer(model.Card, new RecordingChannel(model, EndTokens)) { Standing = new() { IsOwn = true } })]),
