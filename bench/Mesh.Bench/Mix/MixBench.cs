@@ -13,7 +13,8 @@ internal static class MixBench
         An expert is paced: it sleeps {Decode} ms for a decode, and {PacedExpert.RowShare} of that for each further row of a batch.
         It replays a real model: MESH_BENCH_MODEL, which must be the preset's, alone or with an adapter. The cells 'low' replay four bundled models.
         The first run records the models into artifacts/mix, which takes minutes. If a run leaves the recorded text, more is recorded and it is repeated once.
-        Answers have up to {Voters.AnswerTokens} tokens at temperature {Voters.Temperature}. The first token of each is not counted, nor is any off the recorded text.
+        Answers have up to {Voters.AnswerTokens} tokens at temperature {Voters.Temperature}.
+        The first token of each is not counted, nor is any off the recorded text.
         Bytes are for each expert and token. They are counted at the proxy in both directions, with HTTP/2's frames and without TCP's headers.
         Agreement is the share of tokens that every voter would draw alone with the router's noise.
         The limit is 1 / (decode + round trip x (1 - agreement)). In the cell 'unequal', each wrong voter loses its own round trip.
@@ -93,7 +94,8 @@ internal static class MixBench
         {
             var (tokens, rate, bytes, agreement, limit) = cell.Result();
             Console.WriteLine($"| {cell.Name} | {cell.Places.Length} | {List(cell, place => place.RoundTripMilliseconds)} "
-                + $"| {List(cell, place => place.DecodeMilliseconds)} | {tokens} | {rate:0.0} | {bytes:0} | {agreement:0.00} | {limit:0.0} | {rate / limit:0.00} |");
+                + $"| {List(cell, place => place.DecodeMilliseconds)} | {tokens} | {rate:0.0} | {bytes:0} "
+                + $"| {agreement:0.00} | {limit:0.0} | {rate / limit:0.00} |");
             mostBytes = Math.Max(mostBytes, bytes);
             if (cell.Places.All(place => place.RoundTripMilliseconds == 60))
                 Target.AtLeast($"{cell.Name}, share of the limit", 0.9, rate / limit);

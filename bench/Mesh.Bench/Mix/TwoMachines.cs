@@ -63,7 +63,8 @@ internal sealed class TwoMachines(DistantHome home, Voters voters)
         foreach (var (name, rate) in Names.Zip(alone))
             Console.WriteLine($"| {name} alone, tokens/s | {rate:0.0} |\n| {name} alone, ms a decode | {1000 / rate:0.0} |");
         Console.WriteLine($"| mix, tokens | {_mixed.Sum(answer => answer.Counted)} |\n| mix, tokens/s | {mixed:0.0} |");
-        Console.WriteLine($"| share of the slower model's speed | {mixed / alone.Min():0.00} |\n| share of the faster model's speed | {mixed / alone.Max():0.00} |");
+        Console.WriteLine($"| share of the slower model's speed | {mixed / alone.Min():0.00} |");
+        Console.WriteLine($"| share of the faster model's speed | {mixed / alone.Max():0.00} |");
         Console.WriteLine($"| agreement | {guesses.Agreement:0.00} |\n| limit, tokens/s | {limit:0.0} |\n| share of the limit | {mixed / limit:0.00} |");
         Target.AtLeast("a mix of two machines, share of the slower model's speed", 0.65, mixed / alone.Min());
         Target.Print();
