@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using System.Threading.Channels;
@@ -8,13 +7,15 @@ namespace Mesh.Bench.Distance;
 /// <summary>A TCP proxy on loopback that delays each piece without holding up the next. It needs no root, and does not delay a handshake.</summary>
 internal sealed class SlowLink : IDisposable
 {
-    private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
+    private readonly TcpListener _listener;
     private readonly int _target;
+    private long _bytes;
 
     /// <param name="target">The port that it leads to.</param>
-    public SlowLink(int target)
+    /// <param name="port">Its own; 0 takes a free one.</param>
+    public SlowLink(int target, int port = 0)
     {
-        _target = target;
+        (_listener, _target) = (new(IPAddress.Loopback, port), target);
         _listener.Start();
         _ = AcceptAsync();
     }
@@ -22,6 +23,9 @@ internal sealed class SlowLink : IDisposable
     public int Port => ((IPEndPoint)_listener.LocalEndpoint).Port;
 
     public TimeSpan RoundTrip { get; set; }
+
+    /// <summary>Those that have entered it, at both ends.</summary>
+    public long Bytes => Interlocked.Read(ref _bytes);
 
     public void Dispose() => _listener.Dispose();
 
@@ -41,12 +45,11 @@ internal sealed class SlowLink : IDisposable
 
     private async Task CarryAsync(Stream from, Stream to)
     {
-        var pieces = Channel.CreateUnbounded<(long CameAt, byte[] Bytes)>();
+        var (pieces, pacer) = (Channel.CreateUnbounded<(TimeSpan CameAt, byte[] Bytes)>(), new Pacer());
         _ = ReadAsync();
         await foreach (var (cameAt, bytes) in pieces.Reader.ReadAllAsync())
         {
-            if (RoundTrip / 2 - Stopwatch.GetElapsedTime(cameAt) is { Ticks: > 0 } left)
-                await Task.Delay(left);
+            await pacer.WaitAsync(cameAt, RoundTrip / 2);
             await to.WriteAsync(bytes);
         }
 
@@ -56,7 +59,10 @@ internal sealed class SlowLink : IDisposable
             {
                 var buffer = new byte[1 << 16];
                 while (await from.ReadAsync(buffer) is > 0 and var count)
-                    pieces.Writer.TryWrite((Stopwatch.GetTimestamp(), buffer[..count]));
+                {
+                    Interlocked.Add(ref _bytes, count);
+                    pieces.Writer.TryWrite((Pacer.Now, buffer[..count]));
+                }
             }
             finally
             {
