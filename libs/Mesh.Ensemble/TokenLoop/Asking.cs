@@ -63,9 +63,11 @@ internal sealed class Asking(
         request.Scope = scope.NoLaterThan(text.Anchor);
         if (lane.IsVoter)
         {
-            // The first token waits for no drafts, and for no draft model.
-            if (round.Number > 1 && !isAhead)
+            if (!isAhead)
                 drafting.Add(lane, room);
+            // The first token waits for no draft model.
+            if (round.Number == 1)
+                request.Continuation = 0;
             streaming.Grant(lane, isAhead, room - request.Drafts);
         }
         sampling.Share(lane);

@@ -4,7 +4,7 @@ using Mesh.Ensemble.Experts;
 namespace Mesh.Ensemble.TokenLoop;
 
 /// <summary>
-/// Guesses the next tokens for the voters to verify: what draft models add to the newest token, else by <see cref="PromptLookup"/>, else
+/// Guesses the next tokens for the voters to verify: what draft models add to the newest token, else by <see cref="TextDrafts"/>, else
 /// <see cref="LeadDrafts"/>. A bad guess costs time, never quality: a draft counts only where it is the very token that is drawn.
 /// The first two are a run that holds until a draft is wrong or all are used. Whoever is asked meanwhile gets the rest, so that all end together.
 /// </summary>
@@ -22,7 +22,7 @@ internal sealed class Drafting(GenerationRequest request, SessionRouting routing
     private readonly int[] _draft = new int[StepLimits.Drafts];
     private readonly int[] _rest = new int[StepLimits.Drafts];
     private readonly List<Lane> _agreeing = [];
-    private readonly PromptLookup _lookup = new();
+    private readonly TextDrafts _lookup = new(request, text);
     private readonly RoundCosts _costs = new();
     private readonly ContinuationDepth _depth = new();
     private readonly LeadDrafts _lead = new(streaming);
@@ -88,7 +88,8 @@ internal sealed class Drafting(GenerationRequest request, SessionRouting routing
     public void Add(Lane lane, int room)
     {
         // An untrusted expert that has seen what the others think could pass it off as its own foresight.
-        var drafts = !lane.TakesBack || (!_isAlone && !lane.Peer.Standing.IsOwn && (_isOfExperts || _count == 0)) ? []
+        var drafts = !lane.TakesBack || (lane.Peer.IsUntrusted && _lookup.IsPrivate)
+            || (!_isAlone && !lane.Peer.Standing.IsOwn && (_isOfExperts || _count == 0)) ? []
             : _count > 0 ? Draft[_drawn..] : _lead.For(lane);
         var step = lane.Request;
         step.Drafts = Math.Clamp(Math.Min(room, routing.Options.Speculation), 0, drafts.Length);
@@ -140,12 +141,12 @@ internal sealed class Drafting(GenerationRequest request, SessionRouting routing
         _isOfExperts = _count > 0;
         _wantsContinuations &= !isPlain;
         if (limit > 0 && !isPlain && (!_isOfExperts || _isAlone))
-            Look(limit);
+            Look(limit, isTrusted: !voters.Exists(static lane => lane.Peer.IsUntrusted));
         (_restCount, _wanted) = (0, _count);
         var wantsDrafts = _count > 0 && (_isOfExperts || !streaming.IsAhead || _lookup.Promise >= MinPromise);
         foreach (var lane in voters)
             wantsDrafts |= ContinuationOf(lane) > 1;
-        streaming.Choose(wantsDrafts, mayDraft: isPossible);
+        streaming.Choose(wantsDrafts || (isPossible && _lookup.AwaitsPrediction), mayDraft: isPossible);
         if (streaming.IsAhead)
             (_count, _isOfExperts, _wantsContinuations) = (0, false, false);
     }
@@ -153,7 +154,7 @@ internal sealed class Drafting(GenerationRequest request, SessionRouting routing
     private void EndRun(List<Lane> lanes, int accepted)
     {
         var drawn = text.Tokens[^_drawn..];
-        _lookup.Learn(drawn);
+        _lookup.Learn(drawn, Draft);
         // A stream shows only whether the first draft was right.
         var (right, tried) = _count < _wanted ? (_draft[0] == text.Last ? 1 : 0, 1) : (accepted, _count);
         streaming.OnVerified(saved: right - _costs.Of(tried));
@@ -179,9 +180,9 @@ internal sealed class Drafting(GenerationRequest request, SessionRouting routing
     }
 
     /// <summary>A lookup costs no draft model's time. So where it goes further than the continuation, it takes over.</summary>
-    private void Look(int limit)
+    private void Look(int limit, bool isTrusted)
     {
-        var found = _lookup.Guess(text.Tokens, _rest.AsSpan(0, _restCount), limit, _costs, _goesOn);
+        var found = _lookup.Guess(_rest.AsSpan(0, _restCount), limit, _costs, _goesOn, isTrusted);
         if (found.Length <= _count || !found.StartsWith(Draft))
             return;
         // A continuation that is not sent and differs teaches nothing, because its tokens are overwritten.

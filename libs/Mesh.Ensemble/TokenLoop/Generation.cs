@@ -167,7 +167,7 @@ internal sealed partial class Generation : IDisposable
         foreach (var lane in lanes)
             lane.Settle();
         _selection.Select(lanes, isFirst: _round.Number == 1);
-        _drafting.Guess(lanes, _selection.Voters, room: _round.Number == 1 ? 0 : _asking.DraftRoom());
+        _drafting.Guess(lanes, _selection.Voters, room: _round.Number == 1 && _request.Prediction.IsEmpty ? 0 : _asking.DraftRoom());
         foreach (var lane in lanes)
             lane.BeginRound(_round.Number);
     }

@@ -44,7 +44,6 @@ internal sealed class ScriptedExpert(ModelCard card, TimeSpan step, Action<ulong
         Weights = Card.Weights! with { Id = Mesh.Platform.Catalog.FileStamp.Of(spec.ModelPath).Id },
         TokensPerSecond = Speed.TokensPerSecond,
         PromptTokensPerSecond = Speed.PromptTokensPerSecond,
-        KeepsContinuation = false,
     };
 
     public Task<IExpertBackend> LoadAsync(ExpertSpec spec, long mostBytes, IProgress<float> progress, CancellationToken cancellationToken) => Task.FromResult<IExpertBackend>(this);
