@@ -101,13 +101,10 @@ internal sealed class Drafting(GenerationRequest request, SessionRouting routing
     /// <param name="isLast">It ends the answer.</param>
     public void OnDrawn(List<Lane> lanes, bool isLast)
     {
+        streaming.OnDrawn(lanes);
         foreach (var lane in lanes)
-        {
-            if (lane is not { IsVoter: true, HasAnswered: true })
-                continue;
-            streaming.OnDrawn(lane);
-            lane.Pace.Costs.OnToken(savedRound: lane.Place > 0);
-        }
+            if (lane is { IsVoter: true, HasAnswered: true })
+                lane.Pace.Costs.OnToken(savedRound: lane.Place > 0);
         var isRight = _drawn < _count && _draft[_drawn] == text.Last;
         _drawn++;
         if (!isRight || isLast)

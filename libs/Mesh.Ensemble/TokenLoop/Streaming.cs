@@ -1,4 +1,5 @@
 using Mesh.Contracts.Steps;
+using Mesh.Ensemble.Experts;
 
 namespace Mesh.Ensemble.TokenLoop;
 
@@ -33,6 +34,9 @@ internal sealed class Streaming(SessionRouting routing, SessionText text, Shared
     /// <summary>An edit breaks a lookup's match for so many tokens. The credit must keep running out meanwhile.</summary>
     private const int EditPause = 3;
 
+    /// <summary>How often no stream has to be corrected. Voters err at the same tokens, so their own chances do not tell.</summary>
+    private readonly Acceptance _allRight = new(chance: 0.8, tries: 5);
+
     private int _corrections, _pause, _voters = 1;
     private bool _givesCredit, _isAlone;
 
@@ -57,7 +61,7 @@ internal sealed class Streaming(SessionRouting routing, SessionText text, Shared
         foreach (var lane in lanes)
             if (lane is { IsVoter: true, HasAnswered: true, Request.Credit: > 0 } && !voters.Contains(lane))
                 lane.Peer.Channel.Revoke(lane.Seat.Session);
-        var (plain, slowest, busy, misses) = (1e-9, 0.0, 0.0, 0.0);
+        var (plain, slowest, busy, missed) = (1e-9, 0.0, 0.0, 0.0);
         foreach (var lane in voters)
         {
             var (way, decode, streams) = (RoundCosts.WayOf(lane, _voters), lane.Pace.Parts.Decode, Streams(lane));
@@ -65,13 +69,13 @@ internal sealed class Streaming(SessionRouting routing, SessionText text, Shared
             IsAhead &= lane.IsAhead;
             if (!streams)
                 continue;
-            misses += IsCertain(lane) ? 0 : (1 - ChanceOf(lane)) * way;
+            missed = Math.Max(missed, IsCertain(lane) ? 0 : way);
             (_slowest, slowest) = way + decode >= slowest ? (lane, way + decode) : (_slowest, slowest);
             // The runner has been idle since its credit ran out.
             if (lane is { HasAnswered: true, Reply: { WasAhead: true, Credit: 0 } })
                 lane.Pace.Costs.Charge(way / (way + decode + 1e-9));
         }
-        TokenTime = _slowest is null ? 1 : Math.Min(1, (busy + misses) / plain);
+        TokenTime = _slowest is null ? 1 : Math.Min(1, (busy + (1 - _allRight.Chance(doubt: 0)) * missed) / plain);
     }
 
     /// <summary>Drafts come in runs, which a new stream would delay. So none begins while drafts have the lead at the slowest replica.</summary>
@@ -82,14 +86,22 @@ internal sealed class Streaming(SessionRouting routing, SessionText text, Shared
         _pause = Math.Max(wantsDrafts && IsAhead ? EditPause : 0, _pause - 1);
     }
 
-    /// <summary>The newest token was drawn with this voter's distribution.</summary>
-    public void OnDrawn(Lane lane)
+    /// <summary>The newest token was drawn.</summary>
+    public void OnDrawn(List<Lane> lanes)
     {
-        if (lane.Request.Continuation != 1 || lane.Place < lane.Request.Drafts || lane.Reply.NextToken is not { } guess)
-            return;
-        lane.Guesses.OnTokens(1);
-        lane.Guesses.Learn(guess == text.Last);
-        _corrections += guess != text.Last && lane.Reply.Credit > 0 ? 1 : 0;
+        var (hadGuess, wasWrong) = (false, false);
+        foreach (var lane in lanes)
+        {
+            if (lane is not { IsVoter: true, HasAnswered: true, Request.Continuation: 1, Reply.NextToken: { } guess } || lane.Place < lane.Request.Drafts)
+                continue;
+            lane.Guesses.OnTokens(1);
+            lane.Guesses.Learn(guess == text.Last);
+            (hadGuess, wasWrong) = (true, wasWrong || (guess != text.Last && lane.Reply.Credit > 0));
+        }
+        _corrections += wasWrong ? 1 : 0;
+        _allRight.OnTokens(1);
+        if (hadGuess)
+            _allRight.Learn(!wasWrong);
     }
 
     /// <summary>The drafts of a round were right or wrong.</summary>
