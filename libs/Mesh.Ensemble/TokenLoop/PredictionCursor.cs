@@ -45,7 +45,8 @@ internal sealed class PredictionCursor(ReadOnlyMemory<int> prediction)
         Follow(text);
         if (_followed > 0 && !IsSure)
             Find(text.Tokens);
-        if (_isLost)
+        // In a text that has left its prediction for good, a token or two match all the time.
+        if (_isLost || (!IsNear && _run <= 2))
             return;
         var tokens = prediction.Span[_next..];
         var first = IsSure || (IsNear && _next - _anchor is >= 0 and <= Near) ? 0 : NearKinds;
