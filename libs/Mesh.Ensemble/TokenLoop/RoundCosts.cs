@@ -53,8 +53,11 @@ internal sealed class RoundCosts
         }
     }
 
-    /// <summary>Seconds. A short way is mostly the time that the other voters take the cores, which neither drafts nor streams save.</summary>
-    public static double WayOf(Lane lane, int voters) => Math.Max(lane.Pace.UsualWay / voters, lane.Pace.UsualWay - (voters - 1) * LocalWay);
+    /// <summary>
+    /// Seconds. Unless it leads to a joined machine, a short way is mostly the time that the other voters take the cores. Neither drafts nor streams save that.
+    /// </summary>
+    public static double WayOf(Lane lane, int voters) => lane.Peer.Card.IsJoined ? lane.Pace.UsualWay
+        : Math.Max(lane.Pace.UsualWay / voters, lane.Pace.UsualWay - (voters - 1) * LocalWay);
 
     public static int OthersAt(Lane lane) => Math.Max(lane.Peer.Load.Outstanding, lane.Peer.Load.AllSessions - 1);
 

@@ -18,6 +18,7 @@ internal sealed class PacedExpert(RecordedModel model, TimeSpan decode, IReadOnl
 
     public ModelCard Card { get; } = model.Card with
     {
+        ModelPath = ModelSource.OnMachine(model.Card.Name).ModelPath,
         MemoryBytes = 1,
         Weights = null,
         TokensPerSecond = (float)(1 / decode.TotalSeconds),
