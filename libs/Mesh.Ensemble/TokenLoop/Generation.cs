@@ -121,6 +121,9 @@ internal sealed partial class Generation : IDisposable
     /// <summary>The next event for the reader. However long that took for the last one: nothing leaves that an expert brought about which was disowned meanwhile.</summary>
     private bool HandOut(out TokenEvent next)
     {
+        // After a halt, no token leaves that was accepted as a draft before it.
+        if (!_outbox.IsOver)
+            _cancellationToken.ThrowIfCancellationRequested();
         if (!_outbox.IsOver && _rollBack.Follow())
             _isAsked = false;
         return _outbox.TryTake(out next);

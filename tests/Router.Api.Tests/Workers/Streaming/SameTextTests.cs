@@ -45,7 +45,7 @@ public sealed class SameTextTests(ITestOutputHelper output)
             output.WriteLine($"Seed {seed}: {answer.Others.Count + 1} experts, {answer.Options}, {answer.Request.Sampling}");
             var streamed = await answer.RunAsync();
             var plain = await (answer with { Streams = false, Options = answer.Options with { Speculation = 0 } }).RunAsync();
-            Assert.True(plain.Tokens.SequenceEqual(streamed.Tokens), $"Seed {seed} gives another text.");
+            Assert.Equal(plain.Tokens, streamed.Tokens);
             Assert.Equal((seed, 0, 0), (seed, streamed.Needless, streamed.Misses));
             (ahead, corrections) = (ahead + streamed.Ahead, corrections + streamed.Corrections);
         }
