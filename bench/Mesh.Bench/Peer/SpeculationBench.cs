@@ -9,21 +9,26 @@ internal static class SpeculationBench
         Asks a mesh for each answer of 96 tokens with and without drafts, one right after the other. The prompts are cached, so only generation is timed.
         rounds: 1 to 100, default 9. models: GGUF or catalogue files; default MESH_BENCH_MODEL and the bundled models. Target: free writing loses at most 3 %.
         For each GGUF file, it then has the mesh and llama-server rewrite a file in turns, with a `prediction`. Target: a ratio of 3.
+        --no-build takes the mesh as last built.
         """;
 
     private const int Tokens = 96;
+    private const string NoBuild = "--no-build";
 
     private static readonly (string Name, Func<int, string> Prompt)[] Tasks =
         [("free writing", n => $"Write about day {n}."), ("rewriting a given text", UserRound.TextPrompt), ("asked to rewrite code", UserRound.CodePrompt)];
 
     public static async Task<int> RunAsync(string[] arguments)
     {
+        var isBuilt = arguments.Contains(NoBuild);
+        arguments = [.. arguments.Where(word => word != NoBuild)];
         var rounds = arguments.Number(0, "rounds", 1, 100, 9);
         string[] catalogues = arguments.Length > 1 ? [.. arguments[1..].Select(Arguments.File)] : [Models.Larger, Models.Bundled];
         string[] files = [.. catalogues.Where(models => models.EndsWith(".gguf", StringComparison.OrdinalIgnoreCase))];
         if (files.Length > 0)
             await PeerServer.CheckAsync(PeerServer.Command);
-        await Server.BuildAsync();
+        if (!isBuilt)
+            await Server.BuildAsync();
         Console.WriteLine("| models | task | with, t/s | without, t/s | ratio (quartiles) |\n| --- | --- | --- | --- | --- |");
         foreach (var models in catalogues)
         {

@@ -5,7 +5,7 @@ using Mesh.Ensemble.Tracing;
 namespace Mesh.Ensemble.TokenLoop;
 
 /// <summary>One expert in one session: what it does, and what is known of its cache. Only the session's own loop changes it. Pooled.</summary>
-internal sealed class Lane
+internal sealed partial class Lane
 {
     private const int MostResends = 2;
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(50), LongestPause = TimeSpan.FromSeconds(2);
@@ -82,28 +82,6 @@ internal sealed class Lane
     /// <summary>It voted, and its new replica has not answered yet. It is waited for, so that the text is the one that it would have been.</summary>
     public bool HasMoved { get; private set; }
 
-    /// <summary>Of its reply's distributions, the one for the token that is being drawn. It is above 0 behind drafts that were right.</summary>
-    public int Place { get; private set; }
-
-    public SparseDistribution Distribution => Reply.Distributions[Place];
-
-    /// <summary>How often its own draw was the token that was drawn.</summary>
-    public Acceptance Guesses { get; private set; } = null!;
-
-    /// <summary>Where its question replaces wrong drafts or guesses, see <see cref="StepShape.Rejection"/>.</summary>
-    public (int Drafts, int Accepted) Rejection { get; set; }
-
-    /// <summary>The newest token was its next draft, so its last reply has the next token's distribution too.</summary>
-    public bool HasNext => _isUnsettled && KnowsWindow && Place < Request.Drafts && _text.Count == FirstDraft + Place + 1
-        && Request.Tokens[^(Request.Drafts - Place)] == _text.Last;
-
-    /// <summary>It guessed the newest token, and is computing the next distribution or has done so. Valid after <see cref="Settle"/>.</summary>
-    public bool IsAhead => State != LaneState.Asked && KnowsWindow && Held == Request.Position + Request.TokenCount && Held == _text.Count - 1
-        && Reply.Credit > 0 && Reply.NextToken == _text.Last;
-
-    /// <summary>It can take drafts and guesses back without reading the answer again.</summary>
-    public bool TakesBack => Peer.Card is { IsRecurrent: false } or { RollsBack: true };
-
     public bool IsVoter => Part == RoundPart.Voter;
     public bool HasAnswered => State == LaneState.Answered;
     public bool MayAnswer => State == LaneState.Asked && !_isGivenUp;
@@ -132,8 +110,6 @@ internal sealed class Lane
     public int Excess => Math.Max(0, _translation?.Excess ?? 0);
 
     public Translation? Translation => _translation;
-
-    private int FirstDraft => Request.Position + Request.TokenCount - Request.Drafts;
 
     /// <summary>An expert joins the session.</summary>
     /// <param name="translation">For one that reads the prompt otherwise.</param>
@@ -181,22 +157,6 @@ internal sealed class Lane
             Admission = isBarred ? Admission.Barred : Admission.Absent;
         if (isBarred)
             Part = RoundPart.None;
-    }
-
-    /// <summary>Compares what the expert holds with the text that was chosen since: drafts may have been rejected, the window may have slid.</summary>
-    public void Settle()
-    {
-        if (!KnowsWindow)
-        {
-            Held = Math.Min(Held, _text.Anchor);
-            Foresight.Forget(_text.Count - 1);
-        }
-        if (!_isUnsettled)
-            return;
-        // Drafts that it did not vote behind are sent again, with the tokens that it has to score.
-        var agreed = Math.Min(_text.AgreesUpTo(Request.Position, Request.Tokens), FirstDraft + Place);
-        _isUnsettled = HasNext;
-        Held = KnowsWindow ? agreed : Math.Min(agreed, _text.Anchor);
     }
 
     /// <summary>The text was cut, after <see cref="Settle"/>. What the expert is still asked is about tokens that are gone: its answer will not be looked at.</summary>
@@ -250,9 +210,6 @@ internal sealed class Lane
             (Span ??= _trace.Of(Peer.Id))?.OnAsked();
         Step.Send(Peer, now, _translation, hasSlid: _text.Epoch > 0);
     }
-
-    /// <summary>Answers from its last reply, which <see cref="HasNext"/>.</summary>
-    public void GoOn(long round) => (State, Round, Place, _due) = (LaneState.Answered, round, Place + 1, 0);
 
     /// <summary>A newer question shall take the place of the one under way.</summary>
     public void Overtake()

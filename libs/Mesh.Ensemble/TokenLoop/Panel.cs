@@ -38,7 +38,8 @@ internal sealed class Panel(Rotation rotation, GenerationRequest request, Sessio
 
     private List<ExpertPeer[]> Few(List<ExpertPeer[]> experts, int seats)
     {
-        var (earlier, key) = IsRepeatable ? ([], Key) : (rotation.ExpertsBefore(request.Prompt.Span, request.Scope.Owner, forgets: !request.Scope.IsAhead), (ulong)_number);
+        var (earlier, key) = IsRepeatable ? ([], Key)
+            : (rotation.ExpertsBefore(request.Prompt.Span, request.Scope.Owner, forgets: !request.Scope.IsAhead), (ulong)_number);
         var readers = request.Readers.Experts ?? [];
         var ranked = experts.OrderBy(replicas => (
             replicas[0].Card.ContextLength <= request.Prompt.Length,

@@ -16,7 +16,7 @@ internal sealed class Streaming(SessionRouting routing, SessionText text, Shared
 
     private const int MinCredit = 4;
 
-    /// <summary>Credit ends where a guess is of use less often than this. No guess in a mix is surer than its complement.</summary>
+    /// <summary>Credit ends where a guess is of use less often than this. A guess that is not certain counts as wrong at least so often.</summary>
     private const double MinChance = 0.02;
 
     /// <summary>

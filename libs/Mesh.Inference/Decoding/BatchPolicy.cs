@@ -56,7 +56,7 @@ internal sealed class BatchPolicy : IDisposable
 
     /// <summary>
     /// Waits until somebody comes, cancels or stops the loop, or the time is over; the loop then looks again.
-    /// Between the parts of a step (a prompt in chunks, a continuation) nobody is waited for.
+    /// Between the parts of a step (a prompt in chunks) nobody is waited for.
     /// </summary>
     /// <returns>False: the next batch begins now.</returns>
     public bool Waits(List<StepWork> running, AutoResetEvent signal)

@@ -58,7 +58,11 @@ public sealed class KnownTextTests
     {
         var (tokenizer, guesses) = (ScriptedWorkers.Tokenizer, 0);
         var body = $$$"""{"tool_choice": "required", "tools": [{"type": "function", "function": {"name": "find", "parameters": {{{Schema}}} }}]}""";
-        AnswerForm[] forms = [AnswerForm.Of(OutputFormat.OfSchema(JsonElement.Parse(Schema), "schema", false)), new(Tools: ToolSet.Read(new JsonFields(JsonElement.Parse(body))))];
+        AnswerForm[] forms =
+        [
+            AnswerForm.Of(OutputFormat.OfSchema(JsonElement.Parse(Schema), "schema", false)),
+            new(Tools: ToolSet.Read(new JsonFields(JsonElement.Parse(body)))),
+        ];
         for (var seed = 0; seed < Seeds; seed++)
         {
             var (models, form) = (Models(experts, tokenizer.VocabularySize, seed), forms[seed % 2]);
@@ -78,7 +82,8 @@ public sealed class KnownTextTests
     {
         using var tokenizer = ModelTokenizer.Load(TestData.Family("mistral"));
         foreach (var text in new[] { "def f():\n", " a", "\n\"größe\": 1" })
-            Assert.Equal(System.Text.Encoding.UTF8.GetBytes(text), new Prediction(text).TokensOf(tokenizer).ToArray().SelectMany(token => tokenizer.Piece(token).ToArray()));
+            Assert.Equal(System.Text.Encoding.UTF8.GetBytes(text),
+                new Prediction(text).TokensOf(tokenizer).ToArray().SelectMany(token => tokenizer.Piece(token).ToArray()));
     }
 
     private static ToyModel[] Models(int count, int vocabulary, int seed) => [.. Enumerable.Range(0, count).Select(i => new ToyModel(vocabulary, 10 * seed + i))];
@@ -94,7 +99,10 @@ public sealed class KnownTextTests
     private static async Task<int[]> RunAsync(ToyModel[] models, GenerationRequest request, EnsembleOptions options, bool isUntrusted = false)
     {
         var pool = new SimulatedPool(models.Select((model, i) => new ToyExpert(ExpertId.Parse($"e{i}"), model))
-            .Select(expert => new ExpertPeer(expert.Card with { ModelPath = isUntrusted ? "machine:sam/toy" : "/toy" }, expert) { Standing = new() { IsOwn = !isUntrusted } }));
+            .Select(expert => new ExpertPeer(expert.Card with { ModelPath = isUntrusted ? "machine:sam/toy" : "/toy" }, expert)
+            {
+                Standing = new() { IsOwn = !isUntrusted },
+            }));
         var loop = new EnsembleTokenLoop(pool, options, new TestClock(), NullLogger<EnsembleTokenLoop>.Instance);
         return await loop.RunAsync(request).Select(next => next.Token).ToArrayAsync();
     }

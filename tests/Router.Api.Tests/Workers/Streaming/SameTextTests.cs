@@ -67,6 +67,7 @@ public sealed class SameTextTests(ITestOutputHelper output)
             // With drafts, the number of a step is not that of a token.
             KillAt = hasDrafts ? (0, -1) : (random.Next(experts), answer.KillAt.Step),
             Straggler = random.Next(experts),
+            IsOwn = random.Next(4) > 0,
         };
     }
 
