@@ -69,12 +69,14 @@ internal sealed class Drafting(GenerationRequest request, SessionRouting routing
 
     /// <param name="voters">Of the round that begins.</param>
     /// <param name="room">Most draft tokens that this round can use.</param>
-    public void Guess(List<Lane> lanes, List<Lane> voters, int room)
+    /// <param name="isCatchingUp">See <see cref="Selection.IsCatchingUp"/>.</param>
+    public void Guess(List<Lane> lanes, List<Lane> voters, int room, bool isCatchingUp)
     {
         _isAlone = lanes.Count == 1;
         streaming.Begin(lanes, voters);
+        // Where voters are too near to stream, drafts would take the cores from the expert that catches up, which is then awaited.
         if (_drawn == 0)
-            BeginRun(lanes, voters, room);
+            BeginRun(lanes, voters, isCatchingUp && streaming.TokenTime >= 1 ? 0 : room);
         else if (voters.Exists(static lane => !lane.HasNext && !lane.IsAhead))
             _breaks++;
         if (IsOn && _count == 0)

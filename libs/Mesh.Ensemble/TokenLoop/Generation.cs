@@ -170,7 +170,8 @@ internal sealed partial class Generation : IDisposable
         foreach (var lane in lanes)
             lane.Settle();
         _selection.Select(lanes, isFirst: _round.Number == 1);
-        _drafting.Guess(lanes, _selection.Voters, room: _round.Number == 1 && _request.Prediction.IsEmpty ? 0 : _asking.DraftRoom());
+        var room = _round.Number == 1 && _request.Prediction.IsEmpty ? 0 : _asking.DraftRoom();
+        _drafting.Guess(lanes, _selection.Voters, room, _selection.IsCatchingUp(lanes));
         foreach (var lane in lanes)
             lane.BeginRound(_round.Number);
     }

@@ -62,8 +62,7 @@ internal sealed class Selection(SessionRouting routing, SessionText text)
     {
         if (routing.Options.OverSelection > 0 || lanes.Count == 1)
             return true;
-        if (Others.Count > 0 || lanes.Exists(static lane => lane.State == LaneState.Asked)
-            || (Refreshes(lanes) && _sinceRefresh + 1 >= routing.Options.RefreshInterval))
+        if (IsCatchingUp(lanes) || (Refreshes(lanes) && _sinceRefresh + 1 >= routing.Options.RefreshInterval))
             return false;
         Rank(lanes);
         var share = routing.Gate.AskedShare;
@@ -80,6 +79,10 @@ internal sealed class Selection(SessionRouting routing, SessionText text)
             _sinceRefresh++;
         return same == Voters.Count;
     }
+
+    /// <summary>Whether an expert is asked beside the round's voters, and will be awaited if it may matter.</summary>
+    public bool IsCatchingUp(List<Lane> lanes) =>
+        routing.Options.OverSelection == 0 && (Others.Count > 0 || lanes.Exists(static lane => lane.State == LaneState.Asked));
 
     /// <summary>Who takes over in a round whose voters have all failed; null where the gate does not know whom to ask.</summary>
     public List<Lane>? StandIns() => routing.Gate.AskedShare is { } share ? _shortlist.Of(_ranked, share, standsIn: true) : null;

@@ -30,7 +30,7 @@ public sealed class DeadlineTests : DelayedExperts
     {
         Add("a", Always(20));
         Add("b", step => step == 5 ? null : TimeSpan.FromMilliseconds(20));
-        Run(new() { MinimumDeadline = TimeSpan.FromMilliseconds(100), DeadlineFactor = 2, NegligibleWeight = 1, Speculation = 0 });
+        Run(new() { MinimumDeadline = TimeSpan.FromMilliseconds(100), DeadlineFactor = 2, NegligibleWeight = 1 });
         var gaps = _events.Zip(_events.Skip(1), (x, y) => (y.At - x.At).TotalMilliseconds).ToList();
         Assert.All(gaps.Where((_, i) => i != 4), gap => Assert.InRange(gap, 19, 22));
         Assert.InRange(gaps[4], 99, 102);
