@@ -12,7 +12,7 @@ namespace Mesh.Serving;
 /// </summary>
 public sealed class ReadAheadStage(ModelDirectory models) : IInferenceStage
 {
-    public const string Field = "mesh.read_ahead";
+    private const string Field = CompletionSettings.ReadAheadField;
 
     public Task InvokeAsync(InferenceContext context, InferenceStep next)
     {

@@ -5,7 +5,6 @@ using Mesh.Features.Embeddings;
 using Mesh.Pools;
 using Mesh.Pools.Experts;
 using Mesh.Pools.Metering;
-using Mesh.Serving;
 using Mesh.Serving.Requests;
 using Mesh.Store.Settings;
 using Microsoft.Extensions.Options;
@@ -37,7 +36,7 @@ internal sealed class OllamaAnswers(
             return;
         }
         if (settings.Kind == RequestKind.ReadAhead)
-            throw ApiErrors.Invalid(ReadAheadStage.Field, $"Invalid '{ReadAheadStage.Field}': it needs messages or a prompt.");
+            throw ApiErrors.Invalid(CompletionSettings.ReadAheadField, $"Invalid '{CompletionSettings.ReadAheadField}': it needs messages or a prompt.");
         ModelAccess.Of(context)?.Check(settings);
         if (settings.KeepAlive == TimeSpan.Zero)
         {

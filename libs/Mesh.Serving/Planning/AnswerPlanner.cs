@@ -56,8 +56,8 @@ public sealed class AnswerPlanner(
             if (model.Tokenizer is null)
             {
                 if (settings.Kind == RequestKind.ReadAhead)
-                    throw ApiErrors.Unsupported(ReadAheadStage.Field,
-                        $"Unsupported value: '{ReadAheadStage.Field}' is for the mesh's own models. Another server would not give way to a question.");
+                    throw ApiErrors.Unsupported(CompletionSettings.ReadAheadField,
+                        $"Unsupported value: '{CompletionSettings.ReadAheadField}' is for the mesh's own models. Another server would not give way to a question.");
                 var forServers = ServerRequests.Of(request);
                 meter?.OnPrompt(0, maxTokens);
                 CheckCount(settings, model, forServers.Count);

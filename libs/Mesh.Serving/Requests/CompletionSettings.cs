@@ -40,6 +40,9 @@ public enum TagLimits
 /// <summary>How a request wants to be answered, read and checked.</summary>
 public sealed record CompletionSettings
 {
+    /// <summary>Asks for <see cref="RequestKind.ReadAhead"/>.</summary>
+    public const string ReadAheadField = "mesh.read_ahead";
+
     private readonly int? _logProbabilities;
 
     /// <summary>The name that was asked for and that the answer repeats.</summary>

@@ -24,9 +24,9 @@ public sealed class AnswerPlanTests
     ];
 
     /// <summary>Values of other libraries that are complete before a plan is made, though their types cannot show it. Bytes are the UTF-8 of stop strings and the like.</summary>
-    /// <remarks>An image's file only remembers what it has derived from its bytes.</remarks>
+    /// <remarks>An image's file and a prediction only remember what they have derived from their content.</remarks>
     private static readonly Type[] Finished =
-        [typeof(byte[]), typeof(ImageFile), typeof(JsonObject), typeof(Rule), typeof(MarkTokens), typeof(EnsembleSettings)];
+        [typeof(byte[]), typeof(ImageFile), typeof(Mesh.Chat.Prediction), typeof(JsonObject), typeof(Rule), typeof(MarkTokens), typeof(EnsembleSettings)];
 
     [Fact]
     public void Nothing_that_a_plan_holds_can_be_written_to() => Assert.Empty(WritableIn(typeof(AnswerPlan), nameof(AnswerPlan), []));
