@@ -72,9 +72,6 @@ internal sealed class Sequence(int id, int number, int capacity, int vocabulary)
 
     public ReadOnlySpan<float> Row => _row;
 
-    /// <summary>No token fits any more.</summary>
-    public bool IsFull => Length == capacity;
-
     /// <summary>What <see cref="NextPosition"/> would be after a cut to this length.</summary>
     public int PositionOf(int length) => NextPosition - ImageCells.Positions(Tokens[length..]);
 
