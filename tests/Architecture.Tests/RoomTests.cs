@@ -25,6 +25,7 @@ public sealed class RoomTests
         // AppHost loads it, so it reaches neither a runner nor ServiceDefaults.
         ["Mesh.Hosting"] = ["Mesh.Hub", "Mesh.Pools", "Mesh.Governance.Http"],
         ["Mesh.Memory"] = [],
+        ["Mesh.Documents"] = ["Mesh.Platform"],
         ["Mesh.Mcp"] = ["Mesh.Platform"],
         ["Mesh.Ledger"] = ["Mesh.Platform"],
         ["Mesh.Servers"] = ["Mesh.Platform"],
@@ -39,7 +40,7 @@ public sealed class RoomTests
         ["Mesh.Store"] = ["ServiceDefaults"],
         ["Mesh.Workers"] = ["Mesh.Store", "Mesh.Pools", "Mesh.Inference", "Mesh.Servers", "Mesh.Governance.Http"],
         ["Mesh.Accounts"] = ["Mesh.Store", "Mesh.Serving", "Mesh.Governance.Http"],
-        ["Mesh.Features"] = ["Mesh.Accounts", "Mesh.Diagnosis", "Mesh.Fieldprint", "Mesh.Hub", "Mesh.Mcp", "Mesh.Memory"],
+        ["Mesh.Features"] = ["Mesh.Accounts", "Mesh.Diagnosis", "Mesh.Documents", "Mesh.Fieldprint", "Mesh.Hub", "Mesh.Mcp", "Mesh.Memory"],
         ["Mesh.Console"] = ["Mesh.Ensemble", "Mesh.Platform"],
     };
 
