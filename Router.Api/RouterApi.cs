@@ -1,6 +1,7 @@
 using Mesh.Accounts.Keys;
 using Mesh.Accounts.Limits;
 using Mesh.Contracts.Requests;
+using Mesh.Documents.Extraction;
 using Mesh.Features.Audits;
 using Mesh.Features.Embeddings;
 using Mesh.Features.Images;
@@ -86,6 +87,7 @@ public static class RouterApi
         services.AddTools();
         builder.AddToolServers();
         services.AddSingleton<ImageFetcher>().AddSingleton<ImageConverter>().AddSingleton<IImageLoader, ImageLoader>();
+        services.AddSingleton<Extractor>();
         services.AddPipeline();
         services.AddSingleton<AnswerBuffers>().AddSingleton<RouterClock>().AddSingleton<ModelCalls>().AddSingleton<Responder>();
         services.AddAdmin();

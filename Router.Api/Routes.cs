@@ -4,6 +4,7 @@ using Router.Api.Admin;
 using Router.Api.Console;
 using Router.Api.Features.Audits;
 using Router.Api.Features.Chats;
+using Router.Api.Features.Extraction;
 using Router.Api.Features.Governance;
 using Router.Api.Features.Labels;
 using Router.Api.Features.Learning;
@@ -59,6 +60,7 @@ internal static class Routes
         asking.MapSuggestions();
         asking.MapSelect();
         asking.MapAggregate();
+        asking.MapExtraction();
         Group(Access.Guests, Doors | Unlimited).MapMeshDocument();
         var known = Group(Access.Guests, Doors | OnlyAtHome);
         known.MapMe();

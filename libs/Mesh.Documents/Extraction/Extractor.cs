@@ -1,4 +1,3 @@
-using System.Text;
 using Mesh.Contracts.Documents;
 
 namespace Mesh.Documents.Extraction;
@@ -10,6 +9,6 @@ public sealed class Extractor
     /// <param name="isBackground">Nobody waits for it, so it gives way to the others.</param>
     /// <exception cref="DocumentException">The file is at fault, also where it takes too much time or memory.</exception>
     /// <exception cref="IOException">The file is not at fault, and may be tried again.</exception>
-    public Task<Document> ExtractAsync(string name, ReadOnlyMemory<byte> bytes, bool isBackground, CancellationToken cancellationToken) =>
-        Task.FromResult(new Document(Encoding.UTF8.GetString(bytes.Span), [new(0)]));
+    public async Task<Document> ExtractAsync(string name, ReadOnlyMemory<byte> bytes, bool isBackground, CancellationToken cancellationToken) =>
+        PlainText.Read(bytes);
 }

@@ -24,6 +24,7 @@ public sealed class RoutePolicyTests : IDisposable
         "/v1/*", "/api/*", "/completion", "/completions", "/infill", "/embedding", "/embeddings", "/tokenize", "/detokenize", "/apply-template", "/props", "/slots",
         "/openapi/*", "/metrics", "/mesh/answers/*", "/mesh/status", "/mesh/pool", "/mesh/experts", "/mesh/suggestions", "/mesh/select", "/mesh/aggregate",
         "/mesh/labels", "/mesh/me", "/mesh/me/key", "POST /governance/halt", "GET /mesh/owner", "POST /mesh/owner/session", "/worldcompute.*",
+        "/mesh/documents/extract",
     ];
 
     private static readonly string[] OfAdmins =
@@ -93,7 +94,7 @@ public sealed class RoutePolicyTests : IDisposable
     private static async Task<string> OutcomeAsync(HttpClient client, string method, string path)
     {
         using var request = new HttpRequestMessage(new(method), path) { Content = method is "POST" or "PUT" ? JsonContent.Create(new JsonObject()) : null };
-        if (method == "PUT" && path.StartsWith("/mesh/chats/images", StringComparison.Ordinal))
+        if (path == "/mesh/documents/extract" || (method == "PUT" && path.StartsWith("/mesh/chats/images", StringComparison.Ordinal)))
             request.Content = new ByteArrayContent([]) { Headers = { ContentType = new("application/octet-stream") } };
         using var response = await client.SendAsync(request);
         var (status, body) = ((int)response.StatusCode, await response.Content.ReadAsStringAsync());
