@@ -3,6 +3,7 @@ using Mesh.Accounts.Limits;
 using Mesh.Contracts.Requests;
 using Mesh.Documents.Extraction;
 using Mesh.Features.Audits;
+using Mesh.Features.Documents;
 using Mesh.Features.Embeddings;
 using Mesh.Features.Images;
 using Mesh.Features.Learning;
@@ -81,6 +82,7 @@ public static class RouterApi
         services.AddObservations();
         services.AddLabels();
         services.AddMemories();
+        services.AddDocuments();
         services.AddChats();
         services.AddUsage();
         services.AddUsers();

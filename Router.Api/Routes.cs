@@ -25,6 +25,7 @@ using Router.Api.Protocols.Ollama;
 using Router.Api.Protocols.OpenAI;
 using Router.Api.Protocols.OpenAI.Chat;
 using Router.Api.Protocols.OpenAI.Completions;
+using Router.Api.Protocols.OpenAI.Documents;
 using Router.Api.Protocols.OpenAI.Embeddings;
 using Router.Api.Protocols.OpenAI.Responses;
 using ServiceDefaults;
@@ -77,6 +78,9 @@ internal static class Routes
         data.MapLearning();
         data.MapLabs();
         data.MapMemories();
+        data.MapFiles();
+        data.MapVectorStores();
+        data.MapStoreFiles();
         // Syncing has a limit of its own.
         Group(Access.Users, Doors | OnlyAtHome | Unlimited).MapChats();
         var records = Group(Access.Users, Doors | MachineCommand);

@@ -137,6 +137,46 @@ public static class Migrations
         CREATE INDEX usage_counters_by_owner ON usage_counters (owner);
         CREATE INDEX request_days_by_owner ON request_days (owner)
         """,
+        // Format 50. A content that no file has is deleted once its upload no longer `holds` it. A file with a `collection` goes with that.
+        // A share's owner is the reader. A collection's file needs work once it is `due`, and its `stamp` changes with what a search needs of it.
+        """
+        CREATE TABLE contents (id TEXT PRIMARY KEY, owner TEXT NOT NULL, hash TEXT NOT NULL, bytes BIGINT NOT NULL, holds BIGINT NOT NULL);
+        CREATE INDEX contents_by_owner ON contents (owner, hash, bytes);
+        CREATE TABLE content_parts (
+            content TEXT NOT NULL REFERENCES contents ON DELETE CASCADE, place INTEGER NOT NULL, owner TEXT NOT NULL, body BYTEA NOT NULL,
+            PRIMARY KEY (content, place));
+        CREATE INDEX content_parts_by_owner ON content_parts (owner);
+        CREATE TABLE collections (
+            id TEXT PRIMARY KEY, owner TEXT NOT NULL, name TEXT NOT NULL, description TEXT, metadata TEXT NOT NULL, everybody BOOLEAN NOT NULL,
+            created BIGINT NOT NULL, used BIGINT NOT NULL, idle_days INTEGER, expires BIGINT NOT NULL);
+        CREATE INDEX collections_by_owner ON collections (owner);
+        CREATE TABLE collection_shares (
+            collection TEXT NOT NULL REFERENCES collections ON DELETE CASCADE, owner TEXT NOT NULL, name TEXT NOT NULL,
+            PRIMARY KEY (collection, owner));
+        CREATE INDEX collection_shares_by_owner ON collection_shares (owner);
+        CREATE TABLE files (
+            id TEXT PRIMARY KEY, owner TEXT NOT NULL, name TEXT NOT NULL, purpose TEXT NOT NULL,
+            content TEXT NOT NULL REFERENCES contents ON DELETE CASCADE, hash TEXT NOT NULL, bytes BIGINT NOT NULL,
+            created BIGINT NOT NULL, expires BIGINT NOT NULL, collection TEXT REFERENCES collections ON DELETE CASCADE);
+        CREATE INDEX files_by_owner ON files (owner, id);
+        CREATE INDEX files_by_content ON files (content);
+        CREATE INDEX files_by_collection ON files (collection);
+        CREATE INDEX files_by_expiry ON files (expires);
+        CREATE TABLE collection_files (
+            id TEXT PRIMARY KEY, owner TEXT NOT NULL, collection TEXT NOT NULL REFERENCES collections ON DELETE CASCADE,
+            file TEXT NOT NULL REFERENCES files ON DELETE CASCADE, name TEXT NOT NULL, batch TEXT, attributes TEXT NOT NULL,
+            max_tokens INTEGER NOT NULL, created BIGINT NOT NULL, status TEXT NOT NULL, error_code TEXT, note TEXT, due BIGINT,
+            attempts INTEGER NOT NULL DEFAULT 0, stamp BIGINT NOT NULL DEFAULT 0, passages INTEGER NOT NULL DEFAULT 0,
+            bytes BIGINT NOT NULL DEFAULT 0, embedder TEXT NOT NULL DEFAULT '', embedded INTEGER NOT NULL DEFAULT 0, UNIQUE (collection, file));
+        CREATE INDEX collection_files_by_owner ON collection_files (owner, bytes);
+        CREATE INDEX collection_files_by_file ON collection_files (file);
+        CREATE INDEX collection_files_by_name ON collection_files (collection, name);
+        CREATE INDEX collection_files_by_stamp ON collection_files (collection, stamp);
+        CREATE INDEX collection_files_by_due ON collection_files (owner, due) WHERE due IS NOT NULL;
+        CREATE TABLE passages (
+            entry TEXT NOT NULL REFERENCES collection_files ON DELETE CASCADE, place INTEGER NOT NULL, page INTEGER NOT NULL,
+            heading TEXT NOT NULL, body TEXT NOT NULL, vector BYTEA, PRIMARY KEY (entry, place))
+        """,
     ];
 
     public static int Count => All.Length;

@@ -46,6 +46,23 @@ public static class Tables
         OfChats("chat_users", "owner"),
     ];
 
+    public static IReadOnlyList<Table> Documents { get; } =
+    [
+        new("contents", "id", Owner.User(), Expiry.ByWriter, InBackup.Yes),
+        new("content_parts", "content, place", Owner.User("file_contents") with { Export = "content, place, body" }, Expiry.Never, InBackup.Yes)
+        {
+            HasText = true,
+        },
+        new("collections", "id", Owner.User("collections"), Expiry.At, InBackup.Yes) { HasText = true },
+        new("collection_shares", "collection, owner", Owner.User(), Expiry.Never, InBackup.Yes),
+        new("files", "id", Owner.User("files"), Expiry.At, InBackup.Yes) { HasText = true },
+        new("collection_files", "id", Owner.User("collection_files") with { Export = "collection, file, attributes" }, Expiry.Never, InBackup.Yes)
+        {
+            HasText = true,
+        },
+        new("passages", "entry, place", Owner.OfParent, Expiry.Never, InBackup.Yes) { HasText = true },
+    ];
+
     /// <summary>A parent comes before its children.</summary>
     public static IReadOnlyList<Table> All { get; } =
     [
@@ -68,6 +85,7 @@ public static class Tables
         new("usage_reservations", "router, owner", Owner.User() with { Moves = false }, Expiry.At, InBackup.No) { StaysBehind = true },
         new("usage_writers", "router", Owner.Nobody, Expiry.At, InBackup.No) { StaysBehind = true },
         ToolCalls,
+        .. Documents,
     ];
 
     /// <summary>A join must number their changes anew.</summary>

@@ -16,7 +16,7 @@ internal static class UntypedBodies
     /// <summary>Before the routing.</summary>
     public static void ReadAsJson(HttpRequest request)
     {
-        if (request.Headers.Origin.Count == 0 && Areas.Any(request.Path.StartsWithSegments))
+        if (request.Headers.Origin.Count == 0 && Areas.Any(request.Path.StartsWithSegments) && !request.Path.StartsWithSegments("/v1/files"))
             request.ContentType = JsonResponse.ContentType;
     }
 }

@@ -43,7 +43,8 @@ public sealed class UserData(Database database, ApiKeys keys, IEnumerable<IUserD
                 counts[kind.Name] += await kind.DeleteAsync(ids, cancellationToken);
             // The answers that were ended just now have left records.
             await FlushAsync(cancellationToken);
-            foreach (var table in Owned)
+            // Children go first, so that they are counted and no transaction grows long.
+            foreach (var table in Enumerable.Reverse(Owned))
                 if (await table.DeleteAsync(database, OwnedBy(table, ids), cancellationToken) is var count && table.Owner.Kind is { } kind)
                     counts[kind] += count;
             await ReloadAsync(cancellationToken);

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Mesh.Contracts.Experts;
 using Mesh.Features.Audits;
+using Mesh.Features.Encoders;
 using Mesh.Features.Memory.Search;
 using Mesh.Pools;
 using Mesh.Testing;

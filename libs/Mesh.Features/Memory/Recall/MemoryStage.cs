@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Mesh.Features.Memory.Search;
+using Mesh.Features.Encoders;
 using Mesh.Features.Memory.Storage;
 using Mesh.Pools;
 using Mesh.Serving;

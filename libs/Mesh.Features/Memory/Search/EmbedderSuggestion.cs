@@ -1,3 +1,5 @@
+using Mesh.Features.Encoders;
+
 namespace Mesh.Features.Memory.Search;
 
 /// <summary>Tells each owner once that the mesh lacks an embedding model. Safe for concurrent use.</summary>

@@ -1,3 +1,4 @@
+using Mesh.Features.Encoders;
 using Mesh.Memory;
 using Mesh.Memory.Vectors;
 

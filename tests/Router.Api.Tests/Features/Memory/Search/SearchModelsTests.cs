@@ -1,4 +1,5 @@
 using Mesh.Contracts.Experts;
+using Mesh.Features.Encoders;
 using Mesh.Features.Memory.Search;
 using Mesh.Inference.Experts;
 using Mesh.Testing;
