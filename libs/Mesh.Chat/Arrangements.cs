@@ -22,8 +22,11 @@ public static class Arrangements
     ];
 
     /// <summary>Calls and results become text where the template knows none, or would have to end inside a call.</summary>
-    public static IReadOnlyList<ChatTurn> WithReadableCalls(IReadOnlyList<ChatTurn> turns, bool knowsCalls, ChatEnd end) =>
-        !knowsCalls || (end == ChatEnd.Open && turns[^1].Calls.Count > 0) ? ToolPrompt.Tell(turns) : turns;
+    public static IReadOnlyList<ChatTurn> WithReadableCalls(IReadOnlyList<ChatTurn> turns, bool knowsCalls, ChatEnd end)
+    {
+        turns = PassagePrompt.Arrange(turns, knowsCalls);
+        return !knowsCalls || (end == ChatEnd.Open && turns[^1].Calls.Count > 0) ? ToolPrompt.Tell(turns) : turns;
+    }
 
     /// <summary>The indexes of the turns that some templates leave out silently.</summary>
     /// <remarks>Gemma 4 shows a system message between a call and its result, and then leaves out the result.</remarks>

@@ -13,7 +13,7 @@ internal static class MemoryServices
         services.AddMemorySearch();
         services.AddSingleton(new MemoryLimits()).AddSingleton<MemoryTable>().AddSingleton<MemoryStore>().AddSingleton<MemoryWriter>();
         services.AddSingleton<MemoryFollower>().AddHostedService(provider => provider.GetRequiredService<MemoryFollower>());
-        services.AddSingleton<RecalledQuestions>();
+        services.AddSingleton<RecalledQuestions>().AddSingleton<PassagePrivacy>();
         services.AddSingleton<RecentAnswers>().AddSingleton<MemoryFinder>().AddSingleton<KeptMemories>();
         services.AddSingleton<MemoryFields>().AddSingleton<ICorrections, Corrections>().AddSingleton<IUserData, MemoryData>();
         services.AddSingleton<IAnswerData>(provider => provider.GetRequiredService<RecentAnswers>());

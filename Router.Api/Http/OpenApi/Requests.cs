@@ -111,7 +111,7 @@ public sealed record ChatCompletionRequest : SamplingRequest
 {
     [JsonPropertyName("messages"), Required, MinLength(1)] public IReadOnlyList<ChatMessageRequest> Messages { get; init; } = [];
     [JsonPropertyName("max_completion_tokens")] public int? MaxCompletionTokens { get; init; }
-    [JsonPropertyName("tools"), MaxLength(512), Description("Tools of type `function` or `custom`, or `mcp` as in a response.")]
+    [JsonPropertyName("tools"), MaxLength(512), Description("Tools of type `function` or `custom`, or `mcp` and `file_search` as in a response.")]
     public IReadOnlyList<JsonElement>? Tools { get; init; }
     [JsonPropertyName("prediction"), Description("`type` `content`, and as `content` a text that the answer will mostly repeat. It only makes the answer faster.")]
     public JsonElement? Prediction { get; init; }
@@ -182,11 +182,12 @@ public sealed record ResponsesRequest
     [JsonPropertyName("temperature"), DefaultValue(1d)] public double? Temperature { get; init; }
     [JsonPropertyName("top_p"), Range(0d, 1d), DefaultValue(1d)] public double? TopP { get; init; }
     [JsonPropertyName("top_logprobs"), Range(0, 20)] public int? TopLogProbs { get; init; }
-    [JsonPropertyName("include"), Description("`message.output_text.logprobs` returns log probabilities.")] public IReadOnlyList<string>? Include { get; init; }
+    [JsonPropertyName("include"), Description("`message.output_text.logprobs` returns log probabilities, and `file_search_call.results` the passages.")]
+    public IReadOnlyList<string>? Include { get; init; }
     [JsonPropertyName("text"), Description("`format`: `text`, `json_object`, or `json_schema` with a name and a schema.")] public JsonElement? Text { get; init; }
     [JsonPropertyName("reasoning"), Description("`effort` is passed to the chat template. `none` turns reasoning off.")] public JsonElement? Reasoning { get; init; }
     [JsonPropertyName("tools"), MaxLength(512)]
-    [Description("Tools of type `function`, `custom` or `namespace`; `mcp` and `web_search` if the mesh has them. Other hosted tools are left out.")]
+    [Description("Tools of type `function`, `custom`, `namespace` or `file_search`; `mcp` and `web_search` if the mesh has them. Other hosted tools are left out.")]
     public IReadOnlyList<JsonElement>? Tools { get; init; }
     [JsonPropertyName("tool_choice"), Description("`none`, `auto`, `required`, a function by name, or `allowed_tools`.")] public JsonElement? ToolChoice { get; init; }
     [JsonPropertyName("parallel_tool_calls"), DefaultValue(true)] public bool? ParallelToolCalls { get; init; }

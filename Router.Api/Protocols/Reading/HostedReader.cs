@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Mesh.Chat.Tools;
+using Mesh.Contracts.Documents;
 using Mesh.Contracts.Requests;
 using Mesh.Features.Tools.Grants;
 using Mesh.Serving.Hosted;
@@ -7,10 +8,10 @@ using Router.Api.Http.Origin;
 
 namespace Router.Api.Protocols.Reading;
 
-/// <summary>Reads the <c>mcp</c> and <c>web_search</c> tools of a request, as far as its caller has them. Others are left out.</summary>
+/// <summary>Reads the <c>mcp</c>, <c>web_search</c> and <c>file_search</c> tools of a request, as far as its caller has them. Others are left out.</summary>
 internal sealed class HostedReader(HttpContext context)
 {
-    private const string Mcp = "mcp";
+    private const string Mcp = "mcp", Stores = "vector_store_ids";
     private const int MaxLabel = 256, MaxDomains = 100;
 
     private ToolOffer Offer => context.RequestServices.GetRequiredService<ToolOffer>();
@@ -18,7 +19,8 @@ internal sealed class HostedReader(HttpContext context)
     public bool HasSearch => Offer.HasSearch(context.Origin);
 
     /// <summary>Whether the mesh runs this entry of OpenAI's <c>tools</c>.</summary>
-    public bool Serves(JsonFields tool) => LabelOf(tool) is { } label ? Offer.HasServer(context.Origin, label) : ServesSearch(tool);
+    public bool Serves(JsonFields tool) =>
+        LabelOf(tool) is { } label ? Offer.HasServer(context.Origin, label) : IsFileSearch(tool) || ServesSearch(tool);
 
     /// <summary>Codex sends <c>external_web_access: false</c>, which allows only a cache. The mesh has none.</summary>
     public bool ServesSearch(JsonFields tool) => IsSearch(tool) && HasSearch && tool.Flag("external_web_access", otherwise: true);
@@ -32,9 +34,10 @@ internal sealed class HostedReader(HttpContext context)
         foreach (var field in ((string[])["server_url", "connector_id", "headers", "authorization"]).Where(name => served.Exists(tool => tool.HasSome(name))))
             body.Ignore($"tools.{field}");
         return new(
-            [.. served.Where(tool => !IsSearch(tool)).DistinctBy(LabelOf).Select(tool => ReadServer(tool, named))],
+            [.. served.Where(IsServer).DistinctBy(LabelOf).Select(tool => ReadServer(tool, named))],
             served.Where(IsSearch).Select(ReadSearch).FirstOrDefault())
         {
+            Files = ReadFiles(served.FindAll(IsFileSearch)),
             MustCall = mustCall,
             Parallel = body.Flag("parallel_tool_calls", otherwise: true),
             Unknown = [.. tools.Where(tool => !Serves(tool)).Select(LabelOf).OfType<string>().Distinct().Take(8)],
@@ -43,7 +46,7 @@ internal sealed class HostedReader(HttpContext context)
 
     /// <summary>For <see cref="HostedRequest.Approvable"/>.</summary>
     public ServerChoice[]? ReadApprovable(JsonFields body) => AllowsAll(body) ? null
-        : [.. Listed(body).Where(tool => !IsSearch(tool) && Serves(tool)).DistinctBy(LabelOf).Select(tool => ReadServer(tool, null))];
+        : [.. Listed(body).Where(tool => IsServer(tool) && Serves(tool)).DistinctBy(LabelOf).Select(tool => ReadServer(tool, null))];
 
     /// <summary>Whether <c>tool_choice</c> neither forbids calls nor names tools.</summary>
     public static bool AllowsAll(in JsonFields body) => ReadChoice(body).Named is null;
@@ -65,12 +68,25 @@ internal sealed class HostedReader(HttpContext context)
 
     private static bool IsSearch(JsonFields tool) => HostedTools.Is(tool.Text("type", 64) ?? "", SearchChoice.Name);
 
+    private static bool IsFileSearch(JsonFields tool) => tool.Text("type", 64) == FileResults.Name;
+
+    private static bool IsServer(JsonFields tool) => LabelOf(tool) is not null;
+
+    private static DocumentQuery? ReadFiles(List<JsonFields> tools) => tools switch
+    {
+        [] => null,
+        [var tool] => Texts(tool, Stores, DocumentQuery.MaxCollections) is [_, ..] ids ? DocumentQuery.Read(tool, [.. ids.Distinct()])
+            : throw ApiErrors.Missing(tool.Path(Stores)),
+        _ => throw ApiErrors.Invalid("tools", $"Invalid 'tools': it has more than one '{FileResults.Name}'. Name all collections in its '{Stores}'."),
+    };
+
     /// <summary>An entry that is left out is not checked.</summary>
     private static string? LabelOf(JsonFields tool) =>
         tool.Text("type", 64) == Mcp && tool.Peek("server_label", out var label) && label.ValueKind == JsonValueKind.String
         && JsonFields.TextOf(label, tool.Path("server_label")) is { Length: <= MaxLabel } text ? text : null;
 
-    private static bool IsSame(JsonFields chosen, JsonFields tool) => IsSearch(tool) ? IsSearch(chosen) : LabelOf(chosen) == LabelOf(tool);
+    private static bool IsSame(JsonFields chosen, JsonFields tool) =>
+        IsSearch(tool) ? IsSearch(chosen) : IsFileSearch(tool) ? IsFileSearch(chosen) : LabelOf(chosen) == LabelOf(tool);
 
     /// <returns>The only tools that may be called, or null for all.</returns>
     private static (JsonFields[]? Named, bool MustCall) ReadChoice(in JsonFields body)

@@ -13,7 +13,7 @@ internal sealed class ToolLog
     /// <summary>Each call as it was told last.</summary>
     public IEnumerable<HostedCall> Calls => _steps.OfType<AnswerEvent.Called>().Select(step => step.Call).Where(call => call.Status != CallStatus.Running);
 
-    /// <summary>The results of the conversation's searches before this request.</summary>
+    /// <summary>The results of the conversation's web searches before this request.</summary>
     public IReadOnlyList<SearchSource> Earlier { get; private set; } = [];
 
     /// <summary>With those of this request so far.</summary>
@@ -24,7 +24,7 @@ internal sealed class ToolLog
     public void Add(AnswerEvent.ToolStep step)
     {
         _steps.Add(step);
-        Sources.AddRange((step as AnswerEvent.Called)?.Call.Sources ?? []);
+        Sources.AddRange((step as AnswerEvent.Called)?.Call.Sources ?? (step as AnswerEvent.Carried)?.Sources ?? []);
     }
 
     /// <summary>For an answer that is sent whole: all steps, with its last round as one of them.</summary>

@@ -35,6 +35,9 @@ internal static class ToolChoice
         return kind == Kind.Function ? (ToolMode.Named, [Find(named, tools)]) : ReadAllowed(named.Object("allowed_tools") ?? named, tools);
     }
 
+    public static bool NamesHosted(in JsonFields body) => body.TryGet("tool_choice", out var choice) && choice.ValueKind == JsonValueKind.Object
+        && HostedTools.Has(body.Object("tool_choice")?.Text("type", 64) ?? "");
+
     private static (ToolMode?, IReadOnlyList<Tool>) ReadAllowed(JsonFields allowed, IReadOnlyList<Tool> tools)
     {
         var mode = allowed.OneOf("mode", ("auto", ToolMode.Auto), ("required", ToolMode.Required)) ?? throw ApiErrors.Missing(allowed.Path("mode"));

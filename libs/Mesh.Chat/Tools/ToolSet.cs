@@ -78,7 +78,7 @@ public sealed record ToolSet(IReadOnlyList<Tool> Tools, ToolMode Mode, bool Para
     public static ToolSet? Read(JsonFields body, Func<JsonFields, bool>? isServed = null, bool hasHosted = false)
     {
         var tools = body.Array("tools", MaxTools)?.EnumerateArray().Select((tool, i) => ReadTool(body, tool, i, isServed)).OfType<Tool>().ToArray() ?? [];
-        if (hasHosted && tools.Length == 0)
+        if (hasHosted && (tools.Length == 0 || ToolChoice.NamesHosted(body)))
             return null;
         var (mode, allowed) = ToolChoice.Read(body, tools);
         var parallel = body.Flag("parallel_tool_calls", otherwise: true);

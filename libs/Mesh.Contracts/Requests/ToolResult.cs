@@ -42,8 +42,8 @@ public enum ToolSession
 }
 
 /// <summary>One result of a search.</summary>
-/// <param name="Url">An absolute http, https or file address.</param>
-public sealed record SearchSource(string Url, string Title, string Snippet)
+/// <param name="Url">An absolute http, https or file address, or the id of an uploaded file.</param>
+public record SearchSource(string Url, string Title, string Snippet)
 {
     /// <summary>By which a model cites it, in the whole conversation. 0: no model has read it yet.</summary>
     public int Number { get; init; }

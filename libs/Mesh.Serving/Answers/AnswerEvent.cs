@@ -49,6 +49,9 @@ public abstract record AnswerEvent
     /// <param name="Error">Why the server has none. Null: it has answered.</param>
     public sealed record Listed(string Server, IReadOnlyList<ListedTool> Tools, string? Error) : ToolStep;
 
+    /// <summary>The passages of earlier file searches that the model reads again, and so may cite.</summary>
+    public sealed record Carried(IReadOnlyList<SearchSource> Sources) : ToolStep;
+
     /// <summary>The choice has ended in calls, which come next. If no other round follows, it is also the answer's last.</summary>
     public sealed record RoundEnded(CompletionChoice Choice) : ToolStep;
 

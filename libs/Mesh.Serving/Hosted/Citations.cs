@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Mesh.Chat.Tools;
 using Mesh.Contracts.Requests;
 using Mesh.Templates;
 
@@ -18,7 +19,7 @@ public static partial class Citations
 
     public static string Entry(SearchSource source) => $"[{source.Number}] {source.Title}\n{source.Url}\n{source.Snippet}".TrimEnd();
 
-    /// <summary>The entries of a conversation's searches. Every API sends those back as text.</summary>
+    /// <summary>The entries of a conversation's web searches. Every API sends those back as text.</summary>
     public static IEnumerable<SearchSource> SourcesIn(IReadOnlyList<ChatTurn> turns)
     {
         var searches = turns.SelectMany(turn => turn.Calls).Where(call => call.Name == SearchChoice.Name).Select(call => call.Id).ToHashSet();
@@ -35,7 +36,8 @@ public static partial class Citations
     /// <summary>The highest number that has a meaning already. The marks of answers count too, since many clients send back only those.</summary>
     public static int LastNumberIn(IReadOnlyList<ChatTurn> turns) => turns.Where(turn => turn.Role == "assistant")
         .SelectMany(turn => CitationMarks.In(turn.Content)).Select(mark => mark.Number).Where(number => number <= MaxMark)
-        .Concat(SourcesIn(turns).Select(source => source.Number)).DefaultIfEmpty().Max();
+        .Concat(SourcesIn(turns).Select(source => source.Number))
+        .Concat(FileResults.In(turns).Select(i => FileResults.LastNumberIn(turns[i].Content))).DefaultIfEmpty().Max();
 
     /// <summary>The marks that belong to a real result. Any other is no citation.</summary>
     public static IEnumerable<Citation> In(string text, IReadOnlyList<SearchSource> sources)

@@ -31,14 +31,20 @@ public sealed record HostedCall(string Id, int Round, string Name, string Argume
     /// <summary>As its server calls it.</summary>
     public string Tool { get; init; } = Name;
 
+    /// <summary>It searches the web.</summary>
     public bool IsSearch { get; init; }
+
+    public bool IsFileSearch { get; init; }
+
+    /// <summary>Of a file search: its <see cref="Query"/>, and perhaps the user's question.</summary>
+    public IReadOnlyList<string> Queries { get; init; } = [];
 
     public CallStatus Status { get; init; }
 
     /// <summary>It has failed because its request may make no more calls.</summary>
     public bool IsOverLimit { get; init; }
 
-    /// <summary>Exactly what the model reads. Null until the call has ended.</summary>
+    /// <summary>What the model reads, and a client sends back. Null until the call has ended.</summary>
     public string? Output { get; init; }
 
     /// <summary>The images in <see cref="Output"/>. Only the rounds of this request have them.</summary>

@@ -1,3 +1,5 @@
+using Mesh.Contracts.Documents;
+
 namespace Mesh.Serving.Hosted;
 
 /// <summary>What a request chooses among the tools that the mesh runs itself. It can name no address and no command.</summary>
@@ -5,6 +7,9 @@ namespace Mesh.Serving.Hosted;
 public sealed record HostedRequest(IReadOnlyList<ServerChoice> Servers, SearchChoice? Search)
 {
     public static readonly HostedRequest None = new([], null);
+
+    /// <summary>Of its file search. Null: it has none.</summary>
+    public DocumentQuery? Files { get; init; }
 
     /// <summary>The user's yes or no to calls of an earlier answer, by their ids.</summary>
     public IReadOnlyDictionary<string, bool> Approvals { get; init; } = new Dictionary<string, bool>();
@@ -23,8 +28,11 @@ public sealed record HostedRequest(IReadOnlyList<ServerChoice> Servers, SearchCh
     /// <summary>The names of servers that the request asks for, and that its caller does not have.</summary>
     public IReadOnlyList<string> Unknown { get; init; } = [];
 
+    /// <summary>Its answer may cite sources.</summary>
+    public bool Searches => Search is not null || Files is not null;
+
     /// <summary>Without any, the request is answered as if the mesh had no tools.</summary>
-    public bool HasWork => Servers.Count > 0 || Search is not null || Approvals.Count > 0;
+    public bool HasWork => Servers.Count > 0 || Searches || Approvals.Count > 0;
 
     /// <summary>The sentences for <see cref="Unknown"/>.</summary>
     public IEnumerable<string> Warnings => Unknown.Select(name => $"The tool server '{name}' is left out: it is not set up, or not granted to you.");

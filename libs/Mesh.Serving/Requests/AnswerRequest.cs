@@ -64,6 +64,9 @@ public sealed record AnswerRequest(string IdPrefix, AnswerInput Input, Completio
 
     /// <summary>The model reads a note in the place of at least one image.</summary>
     public bool LeavesOutImages { get; init; }
+
+    /// <summary>The same request, kept off untrusted machines.</summary>
+    public AnswerRequest AtHome() => this with { Settings = Settings with { Ensemble = (Settings.Ensemble ?? new()) with { OwnMachines = true } } };
 }
 
 /// <summary>What a round takes over from those before it.</summary>

@@ -78,7 +78,7 @@ internal sealed class ChatFormat : ChunkFormat
 
     protected override void WriteChunk(Utf8JsonWriter json, Completion completion, CompletionChoice choice)
     {
-        if (completion.Request.Hosted?.Search is not null || Tools.Sources.Count > 0)
+        if (completion.Request.Hosted is { Searches: true } || Tools.Sources.Count > 0)
             (_text ??= new()).Write(choice.Text);
         WriteChunkHead(json, completion, choice);
         WriteThought(json, choice);

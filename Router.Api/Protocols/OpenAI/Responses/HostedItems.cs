@@ -27,9 +27,13 @@ internal sealed partial class HostedItems
     /// <summary>The servers whose tools the conversation has listed.</summary>
     public HashSet<string> Listed { get; } = [];
 
+    /// <summary>A new file search has the texts of its passages.</summary>
+    public bool IncludesResults { get; init; }
+
     /// <param name="readsAll">The model also reads the calls that another server has run.</param>
+    /// <param name="readsPassages">The request has a file search.</param>
     /// <exception cref="ApiException">400: an approval has no request.</exception>
-    public HostedItems(IReadOnlyList<ConversationItem> items, bool readsAll)
+    public HostedItems(IReadOnlyList<ConversationItem> items, bool readsAll, bool readsPassages)
     {
         var hosted = items.Where(item => item.Kind == ItemKind.Hosted).Select(FieldsOf).ToLookup(TypeOf);
         var (results, answers) = (hosted[Call].ToLookup(RequestOf), hosted[Response].ToLookup(RequestOf));
@@ -60,6 +64,9 @@ internal sealed partial class HostedItems
                     && fields.Object("action")?.Text("query") is { } query:
                     Add(item, callId, SearchChoice.Name, JsonSerializer.Serialize(new { query }, EarlierCall.Readable), found);
                     break;
+                case FileSearchItem.Type when own.Success && FirstNumberOf(id) is { } first:
+                    Add(item, callId, FileResults.Name, FileSearchItem.ArgumentsOf(fields), FileSearchItem.OutputOf(fields, first, readsPassages));
+                    break;
             }
         }
     }
@@ -69,6 +76,7 @@ internal sealed partial class HostedItems
     public static string TypeOf(AnswerEvent.ToolStep step) => step switch
     {
         AnswerEvent.Called({ IsSearch: true }) => Search,
+        AnswerEvent.Called({ IsFileSearch: true }) => FileSearchItem.Type,
         AnswerEvent.Called({ Status: CallStatus.Waiting }) => Request,
         AnswerEvent.Called => Call,
         _ => List,
@@ -76,8 +84,13 @@ internal sealed partial class HostedItems
 
     /// <summary>It ends in the call's own id, so that a later request gives the model the same conversation. A search's has its first number too.</summary>
     public static string IdOf(AnswerEvent.ToolStep step, ItemIds ids) => step is not AnswerEvent.Called(var call) ? ids.Next("mcpl_")
-        : $"{(call.IsSearch ? $"{ids.Next("ws_")}n{call.FirstNumber}" : ids.Next(TypeOf(step) == Request ? "mcpr_" : "mcp_"))}"
-            + $"_{call.Id[^Math.Min(24, call.Id.Length)..]}";
+        : TypeOf(step) switch
+        {
+            Search => $"{ids.Next("ws_")}n{call.FirstNumber}",
+            FileSearchItem.Type => $"{ids.Next("fs_")}n{call.FirstNumber}",
+            Request => ids.Next("mcpr_"),
+            _ => ids.Next("mcp_"),
+        } + $"_{call.Id[^Math.Min(24, call.Id.Length)..]}";
 
     /// <summary>The fields behind the item's id.</summary>
     public void Write(Utf8JsonWriter json, AnswerEvent.ToolStep step)
@@ -93,6 +106,11 @@ internal sealed partial class HostedItems
             return;
         }
         var call = ((AnswerEvent.Called)step).Call;
+        if (call.IsFileSearch)
+        {
+            FileSearchItem.Write(json, call, IncludesResults);
+            return;
+        }
         if (call.IsSearch)
             Write("action", new
             {
@@ -134,13 +152,16 @@ internal sealed partial class HostedItems
     /// <summary>Some clients send a search back with only the fields that OpenAI's has. Its sources then keep their numbers, without their text.</summary>
     private static string? AddressesOf(JsonFields search, string id)
     {
-        if (FirstNumber().Match(id) is not { Success: true } first || search.Object("action") is not { } action
+        if (FirstNumberOf(id) is not { } first || search.Object("action") is not { } action
             || !action.TryGet("sources", out var sources) || sources is not { ValueKind: JsonValueKind.Array } || sources.GetArrayLength() == 0)
             return null;
         var entries = sources.EnumerateArray().Select(one => one.ValueKind == JsonValueKind.Object ? EarlierCall.Text(new(one), "url") ?? "" : "")
-            .Select((url, i) => Citations.Entry(new(url, url, "") { Number = int.Parse(first.Groups[1].ValueSpan, null) + i }));
+            .Select((url, i) => Citations.Entry(new(url, url, "") { Number = first + i }));
         return string.Join(Citations.Gap, entries.Append("[The texts of these results are no longer in the conversation.]"));
     }
+
+    private static int? FirstNumberOf(string id) =>
+        FirstNumber().Match(id) is { Success: true } first ? int.Parse(first.Groups[1].ValueSpan, null) : null;
 
     private static string NameOf(JsonFields item) => Tool.NameIn(EarlierCall.Id(item, Label), EarlierCall.Name(item));
 
@@ -154,6 +175,6 @@ internal sealed partial class HostedItems
     [GeneratedRegex(@"^[a-z]+_[A-Za-z0-9]{30,}_([A-Za-z0-9]{24})\z")]
     private static partial Regex OwnId();
 
-    [GeneratedRegex("^ws_[A-Za-z0-9]{29}[0-9]+n([1-9][0-9]{0,4})_")]
+    [GeneratedRegex("^[wf]s_[A-Za-z0-9]{29}[0-9]+n([1-9][0-9]{0,4})_")]
     private static partial Regex FirstNumber();
 }

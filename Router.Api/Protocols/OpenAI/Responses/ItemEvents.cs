@@ -69,7 +69,7 @@ internal sealed class ItemEvents(EventStream events)
         else if (item.Step is { } step && HostedItems.TypeOf(step) is not HostedItems.Request and var type)
         {
             // A search has no event for its failure.
-            var hasFailed = step is AnswerEvent.Listed { Error: not null } or AnswerEvent.Called({ Status: CallStatus.Failed, IsSearch: false });
+            var hasFailed = !IsSearch(type) && step is AnswerEvent.Listed { Error: not null } or AnswerEvent.Called({ Status: CallStatus.Failed });
             Tell($"response.{type}.{(hasFailed ? "failed" : "completed")}", item);
         }
         else if (item.Kind != ItemKind.Hosted)
@@ -100,7 +100,7 @@ internal sealed class ItemEvents(EventStream events)
         var type = HostedItems.TypeOf(step);
         if (type != HostedItems.Request)
             Tell($"response.{type}.in_progress", item);
-        if (type == HostedItems.Search)
+        if (IsSearch(type))
             Tell($"response.{type}.searching", item);
         if (type != HostedItems.Call || step is not AnswerEvent.Called(var call))
             return;
@@ -109,6 +109,8 @@ internal sealed class ItemEvents(EventStream events)
         Begin("response.mcp_call_arguments.done", item).WriteString(Names.Arguments, call.Arguments);
         End();
     }
+
+    private static bool IsSearch(string type) => type is HostedItems.Search or FileSearchItem.Type;
 
     private void Tell(string type, OutputItem item)
     {

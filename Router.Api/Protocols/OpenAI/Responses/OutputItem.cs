@@ -30,8 +30,8 @@ internal sealed record OutputItem(ItemKind Kind, int Index, string Id, ToolCall?
 
     public ItemStatus Status { get; set; }
 
-    /// <summary>Of a hosted search that the mesh does not have: its tool.</summary>
-    public string? Search { get; init; }
+    /// <summary>It stands for a web search that the mesh does not have.</summary>
+    public bool IsFailedSearch { get; init; }
 
     /// <summary>Of a tool that the mesh runs: what was told of it last.</summary>
     public AnswerEvent.ToolStep? Step { get; set; }
@@ -48,12 +48,12 @@ internal sealed record OutputItem(ItemKind Kind, int Index, string Id, ToolCall?
         json.WriteString(Names.Id, Id);
         if (Step is not null)
             Hosted!.Write(json, Step);
-        else if (Search is not null)
+        else if (IsFailedSearch)
         {
-            json.WriteString(Names.Type, $"{Search}_call");
+            json.WriteString(Names.Type, HostedItems.Search);
             json.WriteString(ResponseNames.Status, Status == ItemStatus.InProgress ? "in_progress"u8 : "failed"u8);
-            json.WritePropertyName(Search == "web_search" ? "action"u8 : "queries"u8);
-            json.WriteRawValue(Search == "web_search" ? """{"type":"search","query":""}"""u8 : "[]"u8);
+            json.WritePropertyName("action"u8);
+            json.WriteRawValue("""{"type":"search","query":""}"""u8);
         }
         else if (Call is not null)
         {
@@ -108,8 +108,9 @@ internal sealed record OutputItem(ItemKind Kind, int Index, string Id, ToolCall?
         json.WriteEndObject();
     }
 
-    public static void WriteCitation(Utf8JsonWriter json, Citation one) => JsonSerializer.Serialize(
-        json, new { type = "url_citation", url = one.Source.Url, title = one.Source.Title, start_index = one.Start, end_index = one.End });
+    public static void WriteCitation(Utf8JsonWriter json, Citation one) => JsonSerializer.Serialize<object>(json, one.Source is FileSource file
+        ? new { type = "file_citation", file_id = file.FileId, filename = file.FileName, index = one.Start }
+        : new { type = "url_citation", url = one.Source.Url, title = one.Source.Title, start_index = one.Start, end_index = one.End });
 
     public static void WriteLogProbabilities(Utf8JsonWriter json, Completion? completion, IEnumerable<ListedToken> tokens)
     {

@@ -28,7 +28,10 @@ internal static class ResponseEndpoints
         var owner = ResponseOwner.Of(context);
         var past = await history.LoadAsync(request.PreviousId, owner, context.RequestAborted);
         var input = await history.ResolveAsync(request.Input, owner, context.RequestAborted);
-        var hosted = new HostedItems([.. past.Items, .. input], readsAll: request.Hosted.HasWork);
+        var hosted = new HostedItems([.. past.Items, .. input], readsAll: request.Hosted.HasWork, readsPassages: request.Hosted.Files is not null)
+        {
+            IncludesResults = request.IncludesResults,
+        };
         var turns = Conversation.Turns(request.Instructions, hosted.Items);
         if (turns.Count == 0)
             throw ApiErrors.Invalid("input", "Invalid 'input': it is empty.", "empty_input");
@@ -41,7 +44,7 @@ internal static class ResponseEndpoints
             // A door's machine must not go on with the stream: the id would then name two answers.
             DoorRequests.ForbidTakeover(context);
         }
-        var write = request.Search is not null ? null : responder.Prepare(context, new(ItemIds.Prefix, chat, request.Settings)
+        var write = request.LacksSearch ? null : responder.Prepare(context, new(ItemIds.Prefix, chat, request.Settings)
         {
             Id = id,
             LeavesOutImages = lacksImages,
@@ -56,7 +59,7 @@ internal static class ResponseEndpoints
             {
                 Detached = (channel as DetachedChannel)?.Answer,
             };
-            return write?.Invoke(origin, format, channel) ?? format.SendFailedSearchAsync(channel, buffers, request.Search!);
+            return write?.Invoke(origin, format, channel) ?? format.SendFailedSearchAsync(channel, buffers);
         }
     }
 }

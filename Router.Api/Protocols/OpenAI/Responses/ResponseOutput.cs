@@ -34,7 +34,9 @@ internal sealed class ResponseOutput(ItemIds ids, HostedItems hosted, ItemEvents
     /// <summary>A refused call has no item, and a server is listed once in a conversation.</summary>
     public void Add(AnswerEvent.ToolStep step)
     {
-        if (step is AnswerEvent.RoundEnded or AnswerEvent.Called({ Status: CallStatus.Denied })
+        if (step is AnswerEvent.Carried(var carried))
+            _sources.AddRange(carried);
+        if (step is AnswerEvent.RoundEnded or AnswerEvent.Carried or AnswerEvent.Called({ Status: CallStatus.Denied })
             || (step is AnswerEvent.Listed { Error: null } list && hosted.Listed.Contains(list.Server)))
             return;
         var call = (step as AnswerEvent.Called)?.Call;
@@ -48,11 +50,11 @@ internal sealed class ResponseOutput(ItemIds ids, HostedItems hosted, ItemEvents
     }
 
     /// <summary>The whole answer to a request that is made for a hosted search. Its item has no place for a reason, so a message follows.</summary>
-    public void FailSearch(string tool)
+    public void FailSearch()
     {
-        Open(new(ItemKind.Hosted, 0, ids.Next(tool == "web_search" ? "ws_" : "fs_")) { Search = tool });
+        Open(new(ItemKind.Hosted, 0, ids.Next("ws_")) { IsFailedSearch = true });
         var message = Open(new(ItemKind.Message, 1, ids.Next("msg_")));
-        Add(Encoding.UTF8.GetBytes($"No search was made: this server does not have the tool {tool}."), message);
+        Add(Encoding.UTF8.GetBytes($"No search was made: this server does not have the tool {SearchChoice.Name}."), message);
         Close(ItemStatus.Completed);
     }
 

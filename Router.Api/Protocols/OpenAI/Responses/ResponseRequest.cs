@@ -13,6 +13,7 @@ namespace Router.Api.Protocols.OpenAI.Responses;
 internal sealed record ResponseRequest
 {
     private const int MaxMetadata = 256;
+    private const string LogProbabilities = "message.output_text.logprobs";
 
     public required CompletionSettings Settings { get; init; }
     public required IReadOnlyList<ConversationItem> Input { get; init; }
@@ -33,8 +34,11 @@ internal sealed record ResponseRequest
     public JsonElement? Tools { get; init; }
     public JsonElement? ToolChoice { get; init; }
 
-    /// <inheritdoc cref="ResponseTools.ReadSearch"/>
-    public string? Search { get; init; }
+    /// <summary>It is made for a web search that its caller does not have.</summary>
+    public bool LacksSearch { get; init; }
+
+    /// <inheritdoc cref="HostedItems.IncludesResults"/>
+    public bool IncludesResults { get; init; }
 
     public HostedRequest Hosted { get; init; } = HostedRequest.None;
 
@@ -56,12 +60,13 @@ internal sealed record ResponseRequest
         if (hosted.HasWork && body.Integer("max_tool_calls", 0, int.MaxValue) is { } most)
             hosted = hosted with { MaxCalls = (int)most };
         var format = (text is { } asked ? ReadGrammar(asked) : null) ?? ResponseFormat.Read(body);
+        var included = ReadIncluded(body, hosted);
         var request = new ResponseRequest
         {
             Settings = reader.WithEnding(body, settings with
             {
                 MaxTokens = reader.ReadMaxTokens(body, "max_output_tokens"),
-                LogProbabilities = IncludesLogProbabilities(body, hosted.Search is not null) || top > 0 ? top ?? 0 : null,
+                LogProbabilities = included.Contains(LogProbabilities) || top > 0 ? top ?? 0 : null,
                 ShowsProgress = SettingsReader.ReadProgress(body),
                 Stops = SettingsReader.ReadStops(body, "stop"),
                 Form = AnswerForm.Of(format, ResponseTools.Read(body, tools, hosted.HasWork), TemplateVariables.Read(body)) with
@@ -83,7 +88,8 @@ internal sealed record ResponseRequest
             Format = text is { } given && given.TryGet("format", out _) ? Kept(given, "format") : null,
             Tools = Kept(body, "tools"),
             ToolChoice = Kept(body, "tool_choice"),
-            Search = hosted.HasWork ? null : ResponseTools.ReadSearch(body),
+            LacksSearch = !hosted.HasWork && ResponseTools.IsForSearch(body),
+            IncludesResults = included.Contains(FileSearchItem.Results),
             Hosted = hosted,
         };
         var answers = request.Input.Where(HostedItems.IsApproval).Select(item => new JsonFields(item.Source)).ToList();
@@ -107,14 +113,15 @@ internal sealed record ResponseRequest
         };
     }
 
-    /// <summary>A search always has its sources. All else that can be included belongs to tools and items that no answer here has.</summary>
-    private static bool IncludesLogProbabilities(in JsonFields body, bool searches)
+    /// <summary>A web search always has its sources. All else that can be included belongs to tools and items that no answer here has.</summary>
+    private static string[] ReadIncluded(in JsonFields body, HostedRequest hosted)
     {
-        const string Known = "message.output_text.logprobs";
+        string?[] known =
+            [LogProbabilities, hosted.Search is null ? null : "web_search_call.action.sources", hosted.Files is null ? null : FileSearchItem.Results];
         var names = body.Array("include", 32)?.EnumerateArray().Select((name, i) => JsonFields.TextOf(name, $"include[{i}]")).ToArray() ?? [];
-        foreach (var other in names.Where(name => name != Known && !(searches && name == "web_search_call.action.sources")))
+        foreach (var other in names.Where(name => !known.Contains(name)))
             body.Ignore($"include.{other}");
-        return names.Contains(Known);
+        return names;
     }
 
     private static OutputFormat? ReadGrammar(in JsonFields text)

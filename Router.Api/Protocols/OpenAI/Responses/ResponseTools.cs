@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Mesh.Chat.Tools;
 using Mesh.Contracts.Requests;
+using Mesh.Serving.Hosted;
 using Router.Api.Protocols.Reading;
 
 namespace Router.Api.Protocols.OpenAI.Responses;
@@ -10,18 +11,15 @@ internal static class ResponseTools
 {
     private const string Types = "'function', 'custom' and 'namespace'";
 
-    private static readonly string[] Searches = ["web_search", "file_search"];
-
-    /// <summary>The hosted search that the request is made for: it may use no other tool, or forces this one. Null for any other request.</summary>
-    public static string? ReadSearch(in JsonFields body)
+    /// <summary>Whether the request is made for a web search: it may use no other tool, or forces this one.</summary>
+    public static bool IsForSearch(in JsonFields body)
     {
         var usable = HostedReader.Listed(body);
         if (body.TryGet("tool_choice", out var choice) && choice.ValueKind == JsonValueKind.Object && body.Object("tool_choice") is { } chosen)
             usable = chosen.Text("type", 64) == "allowed_tools" ? HostedReader.Listed(chosen) : [chosen];
         else if (choice.ValueKind == JsonValueKind.String && choice.ValueEquals("none"))
-            return null;
-        var names = Array.ConvertAll(usable, tool => Array.Find(Searches, name => HostedTools.Is(tool.Text("type", 64) ?? "", name)));
-        return names.Contains(null) ? null : names.FirstOrDefault();
+            return false;
+        return usable.Length > 0 && usable.All(tool => HostedTools.Is(tool.Text("type", 64) ?? "", SearchChoice.Name));
     }
 
     /// <summary>The client's tools. Null when there are none, none may be called, or the request is made for a search.</summary>
@@ -30,7 +28,7 @@ internal static class ResponseTools
     {
         var tools = ReadTools(body, hosted);
         var parallel = body.Flag("parallel_tool_calls", otherwise: true);
-        if (ReadSearch(body) is not null || (hasHosted && tools.Length == 0))
+        if (IsForSearch(body) || (hasHosted && tools.Length == 0))
             return null;
         if (!body.TryGet("tool_choice", out var choice))
             return tools.Length == 0 ? null : new(tools, ToolMode.Auto, parallel);

@@ -89,7 +89,7 @@ internal sealed class ResponsesFormat(
     }
 
     /// <summary>Answers in place of a model, which would invent what the search has found.</summary>
-    public async Task SendFailedSearchAsync(IReplyChannel channel, AnswerBuffers buffers, string tool)
+    public async Task SendFailedSearchAsync(IReplyChannel channel, AnswerBuffers buffers)
     {
         using var buffer = buffers.Whole(channel, StreamType, CancellationToken.None);
         using var stream = request.Settings.Stream ? new EventStream(buffer.Writer, StreamType) : null;
@@ -97,7 +97,7 @@ internal sealed class ResponsesFormat(
         Start(Detached?.Id ?? ItemIds.NewResponse(), time.GetUtcNow().ToUnixTimeSeconds(), events);
         events?.Write("response.created", json => Write(json, null, isOver: false));
         events?.Write("response.in_progress", json => Write(json, null, isOver: false));
-        _output.FailSearch(tool);
+        _output.FailSearch();
         await StoreAsync(null, channel.Aborted);
         events?.Write("response.completed", json => Write(json, null, isOver: true));
         await buffer.Writer.CompleteAsync();

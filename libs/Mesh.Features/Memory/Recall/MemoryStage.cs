@@ -10,8 +10,8 @@ namespace Mesh.Features.Memory.Recall;
 
 /// <summary>Offers the caller's memories with a request, and names those that the planner has put into the prompt.</summary>
 public sealed class MemoryStage(
-    KeptMemories kept, MemoryTable table, RecentAnswers recent, IKnownLabels labels, ModelDirectory models, SearchModels encoders)
-    : IInferenceStage
+    KeptMemories kept, MemoryTable table, RecentAnswers recent, IKnownLabels labels, ModelDirectory models, SearchModels encoders,
+    PassagePrivacy passages) : IInferenceStage
 {
     private static readonly AnswerEvent.Noted LeftOut = new(MemoryNotes.LeftOut, [.. "true"u8]);
 
@@ -19,6 +19,8 @@ public sealed class MemoryStage(
     {
         var (request, cancellationToken) = (context.Request, context.Cancellation);
         var isHistoryKnown = await labels.CatchUpAsync(request.Parts, cancellationToken);
+        if (context.Origin is not null)
+            context = context with { Request = request = passages.Apply(context.Origin.Caller, request) };
         // Another mesh asks for all its users with one key.
         if (request.Settings.Kind is not (RequestKind.User or RequestKind.ReadAhead) || context.Origin is not { IsOtherMesh: false } origin)
         {
@@ -40,13 +42,13 @@ public sealed class MemoryStage(
         var (placements, areMissing) = searches ? await kept.PlaceAsync(caller, request.Input, question, cancellationToken) : ([], false);
         Placement[] all = [.. placements.Where(one => one.Memories.Length > 0)], earlier = Array.FindAll(all, one => one.Question != question);
         var (isPrivate, staysHome) = isHistoryKnown ? recent.HistoryOf(caller, request) : (true, true);
-        (isPrivate, staysHome) = (isPrivate || earlier.Length > 0, staysHome || StaysHome(earlier));
+        (isPrivate, staysHome) = (isPrivate || request.IsPrivate || earlier.Length > 0, staysHome || StaysHome(earlier));
         var mayHaveMemories = isPrivate || all.Length > 0 || table.MayHaveAnyFor(caller);
         request = request with { IsPrivate = isPrivate };
         var choices = ChoicesOf(all, earlier);
-        var offer = staysHome ? AtHome(request) with { Fallback = request } : request;
+        var offer = staysHome ? request.AtHome() with { Fallback = request } : request;
         foreach (var (i, choice) in choices.Index().Reverse())
-            offer = Add(staysHome || StaysHome(choice) ? AtHome(request) : request, choice, i, question) with { Fallback = offer };
+            offer = Add(staysHome || StaysHome(choice) ? request.AtHome() : request, choice, i, question) with { Fallback = offer };
         var sink = new NamingSink(context.Sink, completion =>
         {
             var used = completion.Request.Added is { } added ? choices[added.Selection] : [];
@@ -79,9 +81,6 @@ public sealed class MemoryStage(
         Placement[][] singles = last.Memories is [_] ? [] : [.. last.Memories.Select(Placement[] (memory) => [last with { Memories = [memory] }])];
         return earlier is [] ? [all, .. singles] : [all, [last], .. singles, earlier];
     }
-
-    private static AnswerRequest AtHome(AnswerRequest request) =>
-        request with { Settings = request.Settings with { Ensemble = (request.Settings.Ensemble ?? new()) with { OwnMachines = true } } };
 
     private static bool StaysHome(Placement[] placements) => placements.Any(one => one.Memories.Any(memory => !memory.UntrustedMachines));
 

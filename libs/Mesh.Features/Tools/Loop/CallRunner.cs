@@ -20,7 +20,7 @@ namespace Mesh.Features.Tools.Loop;
 /// <param name="mayStore">False: the request's texts must stay off the disk.</param>
 public sealed class CallRunner(
     RequestOrigin origin, HostedRequest request, string fingerprint, ToolMenu menu, ContextRoom room, IAnswerSink sink, IRequestMeter? meter,
-    IToolServers servers, ToolOffer offer, CallStore store, bool mayStore, TimeProvider time)
+    IToolServers servers, ToolOffer offer, CallStore store, bool mayStore, FileSearch? files, TimeProvider time)
 {
     public const int MaxCalls = 32;
 
@@ -53,7 +53,7 @@ public sealed class CallRunner(
     /// <summary>Later sources get none of the numbers that these turns have used.</summary>
     public void NoteNumbers(IReadOnlyList<ChatTurn> turns)
     {
-        if (request.Search is not null)
+        if (request.Searches)
             _lastNumber = Math.Max(_lastNumber, Citations.LastNumberIn(turns));
     }
 
@@ -71,6 +71,9 @@ public sealed class CallRunner(
             return await TellAsync(call, cancellationToken);
         }
         await TellAsync(call, cancellationToken);
+        // It has no effects, so the request may be repeated.
+        if (call.IsFileSearch)
+            return await TellAsync(await SearchFilesAsync(call, sharers, cancellationToken), cancellationToken);
         if (!HasRun)
             await store.MarkAsync(_caller, fingerprint, cancellationToken);
         HasRun = true;
@@ -92,10 +95,20 @@ public sealed class CallRunner(
         { IsSearch: true } when !offer.HasSearch(origin) => "The search is not available.",
         { IsSearch: true } => call.Query.Length is > 0 and <= SearchChoice.MaxQuery ? null
             : $"The query must have 1 to {SearchChoice.MaxQuery} characters.",
+        { IsFileSearch: true, Round: > 0 } => call.Query.Length <= FileSearch.MaxQuery ? null
+            : $"The query must have at most {FileSearch.MaxQuery} characters.",
         // A grant may have been revoked since the request began, or the server replaced.
         _ when call.Server is null || offer.SessionOf(origin, call.Server) != menu.Sessions[call.Server] => $"The tool {call.Name} is not available.",
         _ => CallArguments.AreWhole(Encoding.UTF8.GetBytes(call.Arguments)) ? null : "The arguments are not a JSON object.",
     };
+
+    private async Task<HostedCall> SearchFilesAsync(HostedCall call, int sharers, CancellationToken cancellationToken)
+    {
+        using var phase = meter.Measure(RequestPhase.Tools);
+        call = await files!.RunAsync(call, room, sharers, menu.Warnings, cancellationToken);
+        _lastNumber += call.Sources.Count;
+        return call;
+    }
 
     private async Task<ToolResult> SendApprovedAsync(HostedCall call, CancellationToken cancellationToken)
     {

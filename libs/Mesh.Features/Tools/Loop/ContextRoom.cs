@@ -25,6 +25,9 @@ public sealed class ContextRoom(int window, ITokenizer? tokenizer, bool truncate
     /// <summary>Its template has no form for calls. Another server does not tell that.</summary>
     public bool IsUntrained => tokenizer is { Calls: null };
 
+    /// <summary>Its template has a form for calls, or its server takes tools.</summary>
+    public bool KnowsCalls { get; private init; }
+
     /// <summary>Loads no model.</summary>
     /// <exception cref="ApiException">The model is unknown, or cannot be used.</exception>
     public static async Task<ContextRoom> OfAsync(AnswerRequest request, ModelDirectory models, CancellationToken cancellationToken)
@@ -33,12 +36,15 @@ public sealed class ContextRoom(int window, ITokenizer? tokenizer, bool truncate
         var needs = new ModelNeeds(ModelUse.Inspect, own?.Experts) { Requester = request.Requester, OwnMachines = own is { OwnMachines: true } };
         using var model = await models.LeaseAsync(models.ConsensusOf(name)?.Members[0].Model ?? name, needs, cancellationToken);
         var imageTokens = !models.Describe(models.Find(name)).Sees ? 0 : model.Cards.Min(card => card.Projector?.ImageTokens) ?? ImageTokenLimits.Cpu;
-        return new(ContextWindow.Of(model.Cards), model.Tokenizer, request.Input is AnswerInput.Chat { Truncates: true }, imageTokens);
+        var truncates = request.Input is AnswerInput.Chat { Truncates: true };
+        return new(ContextWindow.Of(model.Cards), model.Tokenizer, truncates, imageTokens) { KnowsCalls = model.KnowsCalls() };
     }
 
     public int Count(IEnumerable<Tool> tools) => tools.Sum(tool => Count(tool.Definition));
 
     public int Count(IEnumerable<ChatTurn> turns) => turns.Sum(turn => TurnMarkup + Count(turn.Content) + turn.Calls.Sum(call => Count(call.Arguments)));
+
+    public bool IsHalfFreeWith(IEnumerable<ChatTurn> turns) => window == 0 || Count(turns) <= window / 2;
 
     /// <summary>Whether the result can be taken whole.</summary>
     /// <param name="sharers">The results of this round that are still to come, with this one.</param>

@@ -17,9 +17,14 @@ public sealed class ToolMenu
 
     private static readonly ToolList NoTools = new([], "", []);
 
+    private static readonly JsonElement QuerySchema =
+        JsonElement.Parse("""{"type":"object","properties":{"query":{"type":"string","description":"What to search for"}},"required":["query"]}""");
+
     private static readonly Tool SearchTool = Describe(SearchChoice.Name,
-        "Searches the web. Answer from its numbered results, and cite them by their numbers, such as [1].",
-        JsonElement.Parse("""{"type":"object","properties":{"query":{"type":"string","description":"What to search for"}},"required":["query"]}"""));
+        "Searches the web. Answer from its numbered results, and cite them by their numbers, such as [1].", QuerySchema);
+
+    private static readonly Tool FileTool = Describe(FileResults.Name,
+        "Searches the user's documents. Answer from its numbered passages, and cite them by their numbers, such as [1].", QuerySchema);
 
     private readonly Dictionary<string, (string Server, string Tool, bool NeedsApproval)> _served = [];
 
@@ -41,6 +46,8 @@ public sealed class ToolMenu
         menu.Warnings.AddRange(request.Warnings);
         if (request.Search is not null)
             menu.TryAdd(SearchTool, others);
+        if (request.Files is not null)
+            menu.TryAdd(FileTool, others);
         foreach (var (server, list, error) in await Task.WhenAll(request.Servers.Select(ListAsync)))
         {
             menu.Lists.Add(new(server.Name, [.. menu.Add(server, list, others)], error));
@@ -69,7 +76,12 @@ public sealed class ToolMenu
     /// <summary>The call with its server and tool. It is <see cref="CallStatus.Waiting"/> if it needs approval.</summary>
     public HostedCall Resolve(HostedCall call) => _served.TryGetValue(call.Name, out var served)
         ? call with { Server = served.Server, Tool = served.Tool, Status = served.NeedsApproval ? CallStatus.Waiting : CallStatus.Running }
-        : call with { IsSearch = Has(call.Name), Status = CallStatus.Running };
+        : call with
+        {
+            IsSearch = call.Name == SearchChoice.Name && Has(call.Name),
+            IsFileSearch = call.Name == FileResults.Name && Has(call.Name),
+            Status = CallStatus.Running,
+        };
 
     /// <summary>A request hears of a tool that the owner has excluded only if it asks for that tool.</summary>
     private static IEnumerable<string> WarningsOf(ServerChoice server, ToolList list)

@@ -12,7 +12,8 @@ namespace Mesh.Features.Tools.Loop;
 /// <summary>The rounds of one request: the model answers, its calls run, and it reads their results behind the same conversation.</summary>
 /// <param name="approvable">The tools whose approved calls run. It has more than <paramref name="menu"/> where <c>tool_choice</c> narrows that.</param>
 public sealed class ToolRounds(
-    AnswerRequest request, ToolMenu menu, ToolMenu approvable, ContextRoom room, CallRunner calls, RoundSink sink, Func<AnswerRequest, Task> ask)
+    AnswerRequest request, ToolMenu menu, ToolMenu approvable, ContextRoom room, CallRunner calls, FileSearch? files, RoundSink sink,
+    Func<AnswerRequest, Task> ask)
 {
     public const int MaxRounds = 10;
     private const int QuestionLength = 300;
@@ -23,18 +24,21 @@ public sealed class ToolRounds(
     private readonly List<RequestPart> _parts = [.. request.Parts];
     private readonly Tool[] _tools = [.. request.Settings.Form.Tools?.Tools ?? [], .. menu.Tools];
 
-    private bool IsForSearch => _tools is [{ IsHosted: true, Name: SearchChoice.Name }];
+    private bool IsForSearch => _tools is [{ IsHosted: true, Name: SearchChoice.Name or FileResults.Name }];
 
     /// <summary>Ends with an answer, with a call for the client, or with a call that needs approval.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         TellOfFailedServers();
         calls.NoteNumbers(_turns);
+        var carried = files is null ? [] : await files.TrimAsync(_turns, room, cancellationToken);
         if (request.Settings.Kind == RequestKind.ReadAhead)
         {
             await ask(RoundOf(mustCall: _hosted.MustCall || IsForSearch, isLast: false));
             return;
         }
+        if (carried.Count > 0)
+            await sink.WriteAsync(new AnswerEvent.Carried(carried), cancellationToken);
         await FollowApprovalsAsync(cancellationToken);
         if (room.IsUntrained && menu.Tools.Count > 0 && !IsForSearch)
             menu.Warnings.Add($"The model '{request.Settings.Model}' was not trained to call tools. It may ignore them, or call them wrongly.");
@@ -43,7 +47,12 @@ public sealed class ToolRounds(
             var isLast = round > MaxRounds || calls.IsSpent;
             if (isLast && menu.Tools.Count > 0)
                 menu.Warnings.Add("The model had to answer, because it had reached a limit of rounds, calls or time.");
-            var (turn, forClient) = await AskAsync(round, isLast, cancellationToken);
+            var isOpening = round == 1 && !isLast && _turns[^1].Role != "tool";
+            var searchesFirst = isOpening && files is not null && !room.KnowsCalls;
+            // Small models write poor queries, so the search that they must make also takes the user's question.
+            var questions = searchesFirst || (isOpening && files is not null && IsForSearch) ? FileSearch.QuestionsIn(_turns) : [];
+            var (turn, forClient) = searchesFirst ? (SearchFor(FileResults.Name, questions.FirstOrDefault("")), false)
+                : await AskAsync(isOpening, isLast, cancellationToken);
             if (isLast || turn.Calls.Count == 0)
                 return;
             _turns.Add(turn);
@@ -52,7 +61,10 @@ public sealed class ToolRounds(
             var ended = new List<HostedCall>();
             foreach (var call in turn.Calls)
             {
-                ended.Add(await calls.RunAsync(menu.Resolve(new(call.Id, round, call.Name, call.Arguments)), turn.Calls.Count - ended.Count, cancellationToken));
+                var made = menu.Resolve(new(call.Id, round, call.Name, call.Arguments));
+                if (made.IsFileSearch || searchesFirst)
+                    made = made with { IsFileSearch = true, Queries = [.. questions.Prepend(made.Query).Except([""])] };
+                ended.Add(await calls.RunAsync(made, turn.Calls.Count - ended.Count, cancellationToken));
                 Insert(_turns.Count, ended[^1]);
             }
             if (forClient || ended.Exists(call => call.Status == CallStatus.Waiting) || HasFailedToSearch(ended))
@@ -61,7 +73,7 @@ public sealed class ToolRounds(
     }
 
     private bool HasFailedToSearch(List<HostedCall> ended) =>
-        IsForSearch && _hosted.Search!.EndsOnFailure && !calls.HasFoundSources && ended.TrueForAll(call => call.Status == CallStatus.Failed)
+        IsForSearch && _hosted.Search is { EndsOnFailure: true } && !calls.HasFoundSources && ended.TrueForAll(call => call.Status == CallStatus.Failed)
         && (sink.Ended is not null ? true : throw new ApiException(ErrorKind.Unavailable, ended[0].Output!, code: "search_failed"));
 
     /// <summary>Otherwise the model would make up what the tools that it lacks might have said.</summary>
@@ -108,10 +120,10 @@ public sealed class ToolRounds(
     }
 
     /// <returns>The model's turn with its calls of the mesh's tools, and whether it has also called one of the client's.</returns>
-    private async Task<(ChatTurn Turn, bool ForClient)> AskAsync(int round, bool isLast, CancellationToken cancellationToken)
+    private async Task<(ChatTurn Turn, bool ForClient)> AskAsync(bool isOpening, bool isLast, CancellationToken cancellationToken)
     {
         // A small model that may choose often skips the search, and makes up what it would have found.
-        var mustCall = round == 1 && !isLast && _turns[^1].Role != "tool" && (_hosted.MustCall || IsForSearch);
+        var mustCall = isOpening && (_hosted.MustCall || IsForSearch);
         try
         {
             await ask(RoundOf(mustCall, isLast));
@@ -119,9 +131,7 @@ public sealed class ToolRounds(
         catch (ApiException refused) when (refused.Parameter == "tool_choice" && mustCall && IsForSearch)
         {
             // Some servers cannot force a call. Then the question is the query.
-            var query = _turns[^1].Words.Trim().EnumerateRunes().TakeLast(QuestionLength);
-            var arguments = JsonSerializer.Serialize(new { query = string.Concat(query) }, EarlierCall.Readable);
-            return (new("assistant", "") { Calls = [new(ToolCall.NewId(), SearchChoice.Name, arguments)] }, false);
+            return (SearchFor(_tools[0].Name, string.Concat(_turns[^1].Words.Trim().EnumerateRunes().TakeLast(QuestionLength))), false);
         }
         catch (ApiException refused) when (refused.Overflow is { } overflow && room.Count(menu.Tools) is var size
             && 2 * size > overflow.Limit && overflow.Tokens - size < overflow.Limit)
@@ -138,6 +148,13 @@ public sealed class ToolRounds(
         if (own.Length > 0)
             await sink.WriteAsync(new AnswerEvent.RoundEnded(choice), cancellationToken);
         return (sink.Said with { Calls = own }, own.Length < choice.Calls.Count);
+    }
+
+    /// <summary>The turn of a model that has not been asked. No answer has told how long the conversation is, so that is counted.</summary>
+    private ChatTurn SearchFor(string tool, string query)
+    {
+        room.Used = room.Count(_tools) + room.Count(PassagePrompt.Arrange(_turns, room.KnowsCalls));
+        return new("assistant", "") { Calls = [new(ToolCall.NewId(), tool, JsonSerializer.Serialize(new { query }, EarlierCall.Readable))] };
     }
 
     /// <summary>Every round tells of the same tools, so its prompt begins with that of the round before.</summary>

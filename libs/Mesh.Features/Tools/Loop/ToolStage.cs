@@ -54,20 +54,28 @@ public sealed class ToolStage(IKnownLabels labels, ModelDirectory models, IMeshN
         var fingerprint = FingerprintOf(origin, request);
         if (origin.MayBeRepeated && await store.IsMarkedAsync(origin.Caller, fingerprint, cancellationToken))
             throw Final("An earlier attempt of this request has run a tool, so it is not repeated.");
+        var files = request.Hosted!.Files is { } query ? new FileSearch(services.GetRequiredService<IDocuments>(), origin.Caller, query) : null;
+        if (files is not null)
+        {
+            await files.RequireAsync(cancellationToken);
+            request = request.AtHome();
+        }
         var room = await WaitAsync(ContextRoom.OfAsync(request, models, cancellationToken), RequestPhase.Load);
         var offer = services.GetRequiredService<ToolOffer>();
-        var menu = await MenuAsync(request.Hosted!);
+        // A model that knows no calls is not told of the file search. It reads what its question finds.
+        var menu = await MenuAsync(room.KnowsCalls ? request.Hosted! : request.Hosted! with { Files = null });
         var approvable = request.Hosted is { Approvals.Count: > 0, Approvable: { } all } ? await MenuAsync(request.Hosted with { Servers = all }) : menu;
         foreach (var (server, session) in approvable.Sessions.ToList())
             menu.Sessions.TryAdd(server, session);
         foreach (var list in menu.Lists)
             await sink.WriteAsync(list, cancellationToken);
         var mayStore = request.Settings.Caching == PromptCaching.Saved;
-        var calls = new CallRunner(origin, request.Hosted!, fingerprint, menu, room, sink, meter, servers, offer, store, mayStore, time);
+        var calls = new CallRunner(origin, request.Hosted!, fingerprint, menu, room, sink, meter, servers, offer, store, mayStore, files, time);
         calls.NoteEarlierCalls(((AnswerInput.Chat)request.Input).Turns);
         try
         {
-            var rounds = new ToolRounds(request, menu, approvable, room, calls, sink, round => next(context with { Request = round, Sink = sink }));
+            var rounds = new ToolRounds(
+                request, menu, approvable, room, calls, files, sink, round => next(context with { Request = round, Sink = sink }));
             await rounds.RunAsync(cancellationToken);
         }
         catch (Exception fault) when (fault is StateStoreException or ApiException && calls.HasRun && !cancellationToken.IsCancellationRequested)

@@ -39,7 +39,7 @@ public sealed class HostedSearchTests
     }
 
     [Theory]
-    [InlineData("'tools':[{'type':'web_search'}]", "web_search_call"), InlineData("'tools':[{'type':'file_search'}]", "file_search_call")]
+    [InlineData("'tools':[{'type':'web_search'}]", "web_search_call")]
     [InlineData("'tools':[{'type':'web_search_preview'}],'tool_choice':'required'", "web_search_call")]
     [InlineData("'tools':[{'type':'function','name':'f'},{'type':'web_search'}],'tool_choice':{'type':'web_search'}", "web_search_call")]
     public async Task A_response_has_a_failed_call_and_can_be_continued(string fields, string type)
