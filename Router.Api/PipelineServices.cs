@@ -1,6 +1,7 @@
 using Mesh.Accounts.Usage;
 using Mesh.Accounts.Users;
 using Mesh.Contracts.Requests;
+using Mesh.Features.Attachments;
 using Mesh.Features.Audits;
 using Mesh.Features.Governance;
 using Mesh.Features.Labels;
@@ -12,6 +13,7 @@ using Mesh.Pools;
 using Mesh.Serving;
 using Mesh.Serving.Planning;
 using Mesh.Serving.Strategies;
+using Mesh.Store;
 using Mesh.Store.Settings;
 using Microsoft.Extensions.Options;
 
@@ -22,11 +24,15 @@ internal static class PipelineServices
 {
     public static void AddPipeline(this IServiceCollection services) => services.AddSingleton(CreatePlanner).AddSingleton(CreatePipeline);
 
+    public static void AddAttachments(this IServiceCollection services) => services.AddSingleton<AttachmentStage>()
+        .AddSingleton<DocumentCache>().AddSingleton<IUserData>(provider => provider.GetRequiredService<DocumentCache>());
+
     private static InferencePipeline CreatePipeline(IServiceProvider services) => new(
         [
             services.Make<AccessStage>(),
             services.Make<ReadAheadStage>(),
             services.Make<RequestRecorder>(),
+            services.Make<AttachmentStage>(),
             // Each round of a request with tools passes the later stages again.
             services.Make<ToolStage>(),
             services.Make<AdmissionStage>(),

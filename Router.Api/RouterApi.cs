@@ -90,6 +90,7 @@ public static class RouterApi
         builder.AddToolServers();
         services.AddSingleton<ImageFetcher>().AddSingleton<ImageConverter>().AddSingleton<IImageLoader, ImageLoader>();
         services.AddSingleton<Extractor>();
+        services.AddAttachments();
         services.AddPipeline();
         services.AddSingleton<AnswerBuffers>().AddSingleton<RouterClock>().AddSingleton<ModelCalls>().AddSingleton<Responder>();
         services.AddAdmin();

@@ -12,7 +12,7 @@ internal static class RequestLimits
 {
     public const double MinBytesPerSecond = 240;   // Kestrel's
 
-    /// <summary>What images may add to a body: their base64, and an eighth more for line breaks and JSON's escapes.</summary>
+    /// <summary>What images and files may add to a body: their base64, and an eighth more for line breaks and JSON's escapes.</summary>
     public const int ImageBytes = ImageLimits.RequestBytes / 2 * 3;
 
     private const int MaxUrlBytes = 8 << 10, MaxHeaderBytes = 16 << 10, MaxHeaders = 64;
@@ -70,7 +70,7 @@ internal static class RequestLimits
     public static ApiException BodyTooLarge(HttpContext context, bool mayHaveImages) => new HttpException(
         StatusCodes.Status413PayloadTooLarge,
         $"The request body is too large. The limit is {Size(TextBytes(context))}, also after decompression. Mesh__Router__MaxBodyBytes sets it."
-        + (mayHaveImages && TakesImages(context) ? $" Images do not count: their files may have {ImageLimits.RequestBytes >> 20} MiB together." : ""), code: "body_too_large");
+        + (mayHaveImages && TakesImages(context) ? $" Images and files do not count: they may have {ImageLimits.RequestBytes >> 20} MiB together." : ""), code: "body_too_large");
 
     public static ApiException BodyTooSlow() => new HttpException(
         StatusCodes.Status408RequestTimeout, $"The request body arrived too slowly. The minimum is {MinBytesPerSecond} bytes a second.");

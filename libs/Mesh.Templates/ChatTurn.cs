@@ -19,8 +19,11 @@ public sealed record ChatTurn(string Role, string Content, string? Thoughts = nu
     /// <summary>The images in <see cref="Content"/>, in their order. Whoever changes the content must move them.</summary>
     public IReadOnlyList<ImagePart> Images { get; init; } = [];
 
-    /// <summary>The content without the images that the model sees.</summary>
-    public string Words => Images is [{ Tokens: not null }, ..] ? WithMarkers(_ => " ").Content.Trim() : Content;
+    /// <summary>What the speaker said, where <see cref="Content"/> also has the text of files. Otherwise null.</summary>
+    public string? WithoutFiles { get; init; }
+
+    /// <summary>The content without files, and without the images that the model sees.</summary>
+    public string Words => WithoutFiles ?? (Images is [{ Tokens: not null }, ..] ? WithMarkers(_ => " ").Content.Trim() : Content);
 
     /// <summary>So many characters at the end of <see cref="Content"/> are a note for images that stand elsewhere in it. A model that sees does not read them.</summary>
     public int NoteLength { get; init; }

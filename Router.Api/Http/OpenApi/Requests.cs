@@ -134,7 +134,7 @@ public sealed record ChatMessageRequest
 {
     [JsonPropertyName("role"), Description("`system`, `user`, `assistant` or `tool`. A message of an unknown role is read as the user's.")]
     public string Role { get; init; } = "user";
-    [JsonPropertyName("content"), Description("A string, or an array of parts of type `text` or `image_url`. An image's `url` is a data URL, base64 or a URL.")]
+    [JsonPropertyName("content"), Description("A string, or an array of parts of type `text`, `image_url` or `file`. An image's `url` is a data URL, base64 or a URL.")]
     public JsonElement? Content { get; init; }
     [JsonPropertyName("reasoning_content"), Description("The assistant's earlier reasoning. The chat template decides whether the model reads it.")]
     public string? ReasoningContent { get; init; }
@@ -169,7 +169,7 @@ public sealed record ResponsesRequest
 {
     [JsonPropertyName("model"), Description("`mesh` (the default) or the name of an expert.")] public string? Model { get; init; }
     [JsonPropertyName("input"), Description("A string, or items: `message`, `function_call`, `function_call_output`, `item_reference`, `reasoning`. "
-        + "Messages and outputs may have parts of type `input_image` with an `image_url`. May be left out with previous_response_id.")]
+        + "Messages and outputs may have parts of type `input_image` with an `image_url`, and `input_file`. May be left out with previous_response_id.")]
     public JsonElement? Input { get; init; }
     [JsonPropertyName("instructions")] public string? Instructions { get; init; }
     [JsonPropertyName("previous_response_id"), Description("The stored response to continue from.")] public string? PreviousResponseId { get; init; }

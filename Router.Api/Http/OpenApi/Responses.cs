@@ -47,6 +47,8 @@ public sealed record AnswerMesh([property: JsonPropertyName("label")] string Lab
     [JsonPropertyName("dropped_messages")] public int? DroppedMessages { get; init; }
     [JsonPropertyName("truncated_inputs")] public int? TruncatedInputs { get; init; }
     [JsonPropertyName("tool_warnings")] public IReadOnlyList<string>? ToolWarnings { get; init; }
+    [JsonPropertyName("searched_files")] public IReadOnlyList<string>? SearchedFiles { get; init; }
+    [JsonPropertyName("file_warnings")] public IReadOnlyList<string>? FileWarnings { get; init; }
 }
 
 /// <summary>Who allowed the quarantined value that the answer was made of.</summary>

@@ -1,4 +1,5 @@
 using Mesh.Accounts.Users;
+using Mesh.Features.Attachments;
 using Mesh.Pools;
 using Mesh.Serving.Answers;
 using Mesh.Serving.Planning;
@@ -34,10 +35,11 @@ internal static class MessageEndpoints
             ?? responder.AnswerAsync(context, request, new MessagesFormat(context)));
     }
 
-    private static async Task CountAsync(HttpContext context, SettingsReader reader, ModelDirectory models, AnswerPlanner planner)
+    private static async Task CountAsync(HttpContext context, SettingsReader reader, ModelDirectory models, AnswerPlanner planner, AttachmentStage files)
     {
         var request = await IgnoredFields.ReadAsync(context, body => MessageRequest.Read(body, reader, new(context)));
         ModelAccess.Of(context)?.Check(request.Settings);
+        request = await files.ExpandAsync(new(context.Origin, request, IAnswerSink.None, context.RequestAborted));
         var needs = new ModelNeeds(ModelUse.Inspect, request.Settings.Ensemble?.Experts)
         {
             Requester = SettingsReader.RequesterOf(context),

@@ -77,7 +77,7 @@ internal static class LlamaProps
         using (var document = await RequestBody.ReadAsync(context.Request, context.RequestAborted))
         {
             var body = IgnoredFields.Watch(document);
-            var turns = ChatMessages.Read(body);
+            var turns = await CountedTurns.ExpandAsync(context, body, ChatMessages.Read(body));
             var images = turns.SelectMany(turn => turn.Images).ToList();
             using var model = await models.LeaseAsync(reader.ReadModel(body), new(ModelUse.Inspect) { HasImages = images.Count > 0 }, context.RequestAborted);
             var tokenizer = model.RequireTokenizer();

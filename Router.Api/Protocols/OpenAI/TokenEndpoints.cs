@@ -41,6 +41,7 @@ internal static class TokenEndpoints
         {
             var body = IgnoredFields.Watch(document);
             var (turns, needs) = (body.Has("messages") ? ChatMessages.Read(body) : [], new ModelNeeds(ModelUse.Inspect));
+            turns = await CountedTurns.ExpandAsync(context, body, turns);
             if (turns.Any(turn => turn.Images.Count > 0))
                 needs = needs with { HasImages = true, OwnMachines = OwnMachines.AreDemanded(body, context.Request) };
             ModelAccess.Of(context)?.Check(body.Text("model", 256));

@@ -49,6 +49,8 @@ internal class Reply(IReplyChannel channel, AnswerFormat format, AnswerBuffers b
                     MemoryHeaders.NameUsed(channel.Headers, note);
                 if (name == MemoryNotes.LeftOut && !HasSent)
                     WarningHeader.Add(channel.Headers, [MemoryNotes.Used]);
+                if (name is FileNotes.Searched or FileNotes.Warnings && !HasSent)
+                    WarningHeader.Add(channel.Headers, ["files"]);
                 break;
             case AnswerEvent.Shortened(var loss):
                 NameLoss(loss);

@@ -67,12 +67,15 @@ public sealed class AdmissionStage(Budgets budgets, ExpertDirectory experts, Mod
     }
 
     /// <summary>The body has the tools too, but a stored conversation is not in it.</summary>
-    private static long BytesOf(AnswerInput input, long body) => Math.Max(input.Images.Any() ? 0 : body, input switch
+    private static long BytesOf(AnswerInput input, long body) => Math.Max(HasBase64(input) ? 0 : body, input switch
     {
-        AnswerInput.Chat chat => chat.Turns.Sum(turn => (long)Encoding.UTF8.GetByteCount(turn.Words)),
+        AnswerInput.Chat chat => chat.Turns.Sum(turn => (long)Encoding.UTF8.GetByteCount(turn.WithoutFiles is null ? turn.Words : turn.Content)),
         AnswerInput.Text text => text.Texts.SelectMany(one => one.Parts).Sum(part => (long)Encoding.UTF8.GetByteCount(part.Text ?? "")),
         _ => 0,
     });
+
+    private static bool HasBase64(AnswerInput input) =>
+        input.Images.Any() || (input is AnswerInput.Chat chat && chat.Turns.Any(turn => turn.WithoutFiles is not null));
 
     private int MembersOf(CompletionSettings settings)
     {

@@ -54,12 +54,12 @@ public static partial class AgentParts
     {
         JsonValueKind.Null => "",
         JsonValueKind.String => JsonFields.TextOf(value, path),
-        // A file in it would fill the context. And the limit on a body's text has not counted what looks like an image.
+        // A file in it would fill the context. And the limit on a body's text has not counted what looks like an image or a file.
         _ when JsonMarshal.GetRawUtf8Value(value) is { Length: <= MaxDataBytes } bytes
             && Encoding.UTF8.GetString(bytes) is var json && !FileInData().IsMatch(json) => json,
         _ => Note,
     });
 
-    [GeneratedRegex("""(?i)"(images|multimodal_data)"\s*:|:\s*"(input_)?image(_url)?"|[",][a-z0-9+/]{1024}""", RegexOptions.CultureInvariant)]
+    [GeneratedRegex("""(?i)"(images|multimodal_data|file_data)"\s*:|"type"\s*:\s*"base64"|:\s*"(input_)?image(_url)?"|[",][a-z0-9+/]{1024}""", RegexOptions.CultureInvariant)]
     private static partial Regex FileInData();
 }

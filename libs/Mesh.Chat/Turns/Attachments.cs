@@ -21,15 +21,17 @@ public static class Attachments
     public static int QuestionIn(in JsonFields body, JsonElement messages) =>
         messages.ValueKind == JsonValueKind.Array && !body.HasSome("tools") ? messages.GetArrayLength() - 1 : -1;
 
-    /// <summary>Whether a message contains a document or a search result, which somebody other than its speaker wrote.</summary>
+    /// <summary>Whether a message contains a file or a search result, which somebody other than its speaker wrote.</summary>
     public static bool HasDocument(in JsonFields message) => message.TryGet("content", out var content) && content.ValueKind == JsonValueKind.Array &&
-        content.EnumerateArray().Any(part => part.ValueKind == JsonValueKind.Object && new JsonFields(part).Text("type") is "document" or "search_result");
+        content.EnumerateArray().Any(part => part.ValueKind == JsonValueKind.Object && IsDocument(new JsonFields(part).Text("type")));
 
     /// <summary>What the model reads for a part that is no plain text. Null for an unknown type.</summary>
     /// <param name="around">Stands before and behind it. A model that sees gets nothing around an image, as in llama-server.</param>
     /// <exception cref="ApiException">It is in the question and no model can read it.</exception>
     public static TurnContent? Read(in JsonFields part, string type, bool isQuestion, string around = "")
     {
+        if (SentFile.IsFile(type))
+            return SentFile.Read(part, type, isQuestion, around);
         if (!SentImage.IsImage(type))
             return ReadText(part, type, isQuestion) is { } text ? TurnContent.Of(around + text + around) : null;
         var note = around + ImageNote + around;
@@ -51,19 +53,18 @@ public static class Attachments
             : new(turn.Content.Substring(image.Start, image.Length), [image with { Start = 0 }]);
     }
 
+    private static bool IsDocument(string? type) => type == "search_result" || SentFile.IsFile(type);
+
     private static string? ReadText(in JsonFields part, string type, bool isQuestion)
     {
         if (type == "tool_reference")
             return $"[The tool {part.RequiredText("tool_name", 256)} can be called now.]";
-        if (type == "document" && part.Object("source") is { } source && source.Text("type") == "text")
-            return source.RequiredText("data");
         if (type == "search_result")
             return $"{part.Text("title")} ({part.Text("source")})\n{TextParts.Read(part, "content", required: false, TextPlace.History, "text").Text}";
         var kind = type switch
         {
             "input_audio" or "audio_url" => "A sound",
             "video_url" => "A video",
-            "document" or "file" or "input_file" => "A file",
             _ => null,
         };
         if (kind is not null && isQuestion)

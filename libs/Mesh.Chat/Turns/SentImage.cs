@@ -26,7 +26,7 @@ public sealed class SentImage(string path, ReadOnlyMemory<byte> json) : ImageSou
     {
         var (owner, name) = FieldOf(part);
         if (!owner.HasSome(name) && owner.HasSome("file_id"))
-            return new InvalidImage(owner.Path("file_id"), "The mesh stores no uploaded files. Send the image itself, as base64.");
+            return new InvalidImage(owner.Path("file_id"), "The mesh reads no uploaded files as images. Send the image itself, as base64.");
         return owner.TryGet(name, out var value) ? Of(value, owner.Path(name)) : new InvalidImage(owner.Path(name), "The field is missing.");
     }
 

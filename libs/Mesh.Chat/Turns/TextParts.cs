@@ -14,6 +14,9 @@ public enum TextPlace
     /// <summary>See <see cref="Attachments.QuestionIn"/>.</summary>
     Question,
     System,
+
+    /// <summary>Each of its parts is a paragraph.</summary>
+    Document,
 }
 
 /// <summary>Reads what a speaker said: a string, or an array of parts that each hold one or an image.</summary>
@@ -51,7 +54,12 @@ public static partial class TextParts
             $"Invalid value for '{path}.type': '{(type.Length <= 64 ? type : type[..64])}'. Supported values are: {string.Join(", ", types.Select(t => $"'{t}'"))}.");
     }
 
-    private static TurnContent Said(string text, TextPlace place) => TurnContent.Of(place == TextPlace.System ? text[BillingLine().Match(text).Length..] : text);
+    private static TurnContent Said(string text, TextPlace place) => TurnContent.Of(place switch
+    {
+        TextPlace.System => text[BillingLine().Match(text).Length..],
+        TextPlace.Document => $"{text}\n\n",
+        _ => text,
+    });
 
     /// <summary>Claude Code puts this first, with a checksum that differs in every request. No prompt would begin as the one before did.</summary>
     [GeneratedRegex(@"^x-anthropic-billing-header:(?> *[\w-]+=[^;\s]*;?)* *\r?\n?")]

@@ -25,6 +25,6 @@ public sealed record StoredResponse(string? Owner, IReadOnlyList<string> Before,
 }
 
 /// <param name="Item">The index of its item in the input.</param>
-/// <param name="Index">Among the images of that item.</param>
+/// <param name="Index">Among the images of that item. Its files count down from -1.</param>
 /// <param name="Length">The bytes of its JSON string.</param>
 public sealed record StoredImage(int Item, int Index, int Length);

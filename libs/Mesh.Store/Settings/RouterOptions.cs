@@ -39,7 +39,7 @@ public sealed record RouterOptions
     /// <summary>Include prompts, answers and comments in observations. Default: only the owner's, and none once there are API keys.</summary>
     public bool? ObserveTexts { get; init; }
 
-    /// <summary>Maximum request size, without images. 1 KiB to 64 MiB. Default: 4 MiB; 16 MiB for embeddings, reranking and Ollama's routes.</summary>
+    /// <summary>Maximum request size, without images and files. 1 KiB to 64 MiB. Default: 4 MiB; 16 MiB for embeddings, reranking and Ollama's routes.</summary>
     public int? MaxBodyBytes { get; init; }
 
     /// <summary><c>min_p</c> for requests without <c>min_p</c>, <c>top_p</c> or <c>top_k</c>. 0 (as OpenAI) to 0.999.</summary>

@@ -74,7 +74,7 @@ await run({
   async errors() {
     const broken = await failure(chat(asking("data:image/png;base64,aGVsbG8=")));
     assert.deepEqual([broken.status, broken.code, broken.param], [400, "invalid_image", "messages[0].content[0].image_url.url"]);
-    assert.match((await failure(respond({ input: [user({ type: "input_image", file_id: "file-1" })] }))).message, /file_id.*no uploaded files/);
+    assert.match((await failure(respond({ input: [user({ type: "input_image", file_id: "file-1" })] }))).message, /file_id.*no uploaded files as images/);
     assert.equal((await failure(message(user({ type: "image", source: { ...block.source, data: "?" } })))).status, 400);
   },
 });

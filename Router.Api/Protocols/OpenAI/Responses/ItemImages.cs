@@ -8,7 +8,7 @@ using Mesh.Features.Responses;
 
 namespace Router.Api.Protocols.OpenAI.Responses;
 
-/// <summary>Takes the base64 of images out of an item's JSON, where an empty string remains, and puts it back.</summary>
+/// <summary>Takes the base64 of images and files out of an item's JSON, where an empty string remains, and puts it back.</summary>
 internal static class ItemImages
 {
     private const int MaxInlineBytes = 1024;
@@ -21,12 +21,20 @@ internal static class ItemImages
     /// <inheritdoc cref="IsTakenOut"/>
     public static bool IsUrl(ReadOnlySpan<byte> json) => ImageText.IsUrl(json[1..]);
 
+    /// <summary>Gives each part its <see cref="StoredImage.Index"/>. Files count down from -1, so images have the same index with and without them.</summary>
+    public static IEnumerable<(int Index, T Part)> Numbered<T>(IEnumerable<T> parts, Func<T, bool> isFile)
+    {
+        var (images, files) = (0, 0);
+        foreach (var part in parts)
+            yield return (isFile(part) ? --files : images++, part);
+    }
+
     public static JsonElement Without(JsonElement item) =>
         Replace(item, (_, text) => IsTakenOut(JsonMarshal.GetRawUtf8Value(text)) ? [.. "\"\""u8] : null) is { } json ? JsonElement.Parse(json.WrittenSpan) : item;
 
-    /// <summary>The item with a text in place of each of these images.</summary>
+    /// <summary>The item with a text in place of each of these images. A file stays, and is empty.</summary>
     public static JsonElement WithNotes(JsonElement item, IEnumerable<StoredImage> gone) =>
-        gone.Select(image => image.Index).ToHashSet() is { Count: > 0 } places
+        gone.Select(image => image.Index).Where(index => index >= 0).ToHashSet() is { Count: > 0 } places
         && Replace(item, (index, _) => places.Contains(index) ? Note : null, wholePart: true) is { } json
             ? JsonElement.Parse(json.WrittenSpan)
             : item;
@@ -52,9 +60,9 @@ internal static class ItemImages
             return null;
         ArrayBufferWriter<byte>? json = null;
         var rest = JsonMarshal.GetRawUtf8Value(item);
-        foreach (var (index, part) in parts.EnumerateArray().Where(part => SentImage.IsImage(AgentParts.TypeOf(part))).Index())
+        foreach (var (index, part) in Numbered(parts.EnumerateArray().Where(part => SentImage.IsImage(AgentParts.TypeOf(part)) || IsFile(part)), IsFile))
         {
-            var (owner, name) = SentImage.FieldOf(new(part));
+            var (owner, name) = index < 0 ? SentFile.FieldOf(new(part)) : SentImage.FieldOf(new(part));
             if (!owner.TryGet(name, out var text) || text.ValueKind != JsonValueKind.String || replacement(index, text) is not { } other)
                 continue;
             var old = JsonMarshal.GetRawUtf8Value(wholePart ? part : text);
@@ -65,5 +73,7 @@ internal static class ItemImages
         }
         json?.Write(rest);
         return json;
+
+        static bool IsFile(JsonElement part) => SentFile.IsFile(AgentParts.TypeOf(part));
     }
 }

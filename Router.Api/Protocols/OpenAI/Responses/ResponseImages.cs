@@ -10,7 +10,7 @@ using Router.Api.Http;
 namespace Router.Api.Protocols.OpenAI.Responses;
 
 /// <summary>
-/// The images of stored responses. No two responses share one, so an image has the owner of its response, and ends with it. It is kept as it was sent, also for a
+/// The images and files of stored responses. No two responses share one, so an image has the owner of its response, and ends with it. It is kept as it was sent, also for a
 /// model without a projector: the next turn may go to one that sees.
 /// </summary>
 internal static class ResponseImages
@@ -26,11 +26,12 @@ internal static class ResponseImages
     {
         var (images, bytes) = (new List<(StoredImage, ReadOnlyMemory<byte>)>(), 0L);
         foreach (var (item, said) in input.Index())
-            foreach (var (index, part) in said.Images.Index())
+            foreach (var (index, part) in ItemImages.Numbered(said.Images, part => part.Source is SentFile))
             {
                 var json = part.Source switch
                 {
                     DeferredImage earlier => (await earlier.ReadAsync(allowance, cancellationToken)).Json,
+                    SentFile file when await file.LoadAsync(allowance.Reserve, cancellationToken) is var data && ItemImages.IsTakenOut(data.Span) => data,
                     SentImage sent when ItemImages.IsTakenOut(sent.Json.Span) => sent.Json,
                     // A URL may expire, or show another image by the next turn.
                     SentImage { File: { } file } sent when ItemImages.IsUrl(sent.Json.Span) => JsonSerializer.SerializeToUtf8Bytes(file.Bytes),
@@ -40,7 +41,7 @@ internal static class ResponseImages
                     images.Add((new(item, index, json.Length), json));
                 if ((bytes += json.Length) > RequestLimits.ImageBytes || images.Count > MaxImages)
                     throw ApiErrors.Invalid("input",
-                        $"At most {MaxImages} images with {RequestLimits.ImageBytes >> 20} MiB can be stored with a response. Send 'store': false.");
+                        $"At most {MaxImages} images and files with {RequestLimits.ImageBytes >> 20} MiB can be stored with a response. Send 'store': false.");
             }
         return images;
     }
@@ -51,14 +52,23 @@ internal static class ResponseImages
     {
         if (read.Images.Count == 0)
             return read;
-        var images = read.Images.ToArray();
-        foreach (var image in response.ImagesOf(item))
-            images[image.Index] = images[image.Index] with
-            {
-                Source = new DeferredImage(images[image.Index].Source.Path, image.Length, async token =>
-                    await LoadAsync(store, id, image, token) ?? throw new ImageException("It is no longer stored.")),
-            };
-        return read with { Images = images };
+        var stored = response.ImagesOf(item).ToDictionary(image => image.Index);
+        return read with
+        {
+            Images = [.. ItemImages.Numbered(read.Images, part => part.Source is SentFile)
+                .Select(one => stored.TryGetValue(one.Index, out var image) ? Deferred(one.Part, image) : one.Part)],
+        };
+
+        ImagePart Deferred(ImagePart part, StoredImage image)
+        {
+            if (part.Source is not SentFile file)
+                return part with { Source = new DeferredImage(part.Source.Path, image.Length, ReadAsync) };
+            file.Stored = ReadAsync;
+            return part;
+
+            async Task<byte[]> ReadAsync(CancellationToken token) =>
+                await LoadAsync(store, id, image, token) ?? throw new ImageException("It is no longer stored.");
+        }
     }
 
     /// <returns>Null: it was deleted or evicted just now.</returns>

@@ -44,7 +44,7 @@ public sealed class MemoryStage(
         var (isPrivate, staysHome) = isHistoryKnown ? recent.HistoryOf(caller, request) : (true, true);
         (isPrivate, staysHome) = (isPrivate || request.IsPrivate || earlier.Length > 0, staysHome || StaysHome(earlier));
         var mayHaveMemories = isPrivate || all.Length > 0 || table.MayHaveAnyFor(caller);
-        request = request with { IsPrivate = isPrivate };
+        request = request with { IsPrivate = isPrivate || request.IsPrivate };
         var choices = ChoicesOf(all, earlier);
         var offer = staysHome ? request.AtHome() with { Fallback = request } : request;
         foreach (var (i, choice) in choices.Index().Reverse())

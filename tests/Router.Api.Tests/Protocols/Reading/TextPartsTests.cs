@@ -11,7 +11,7 @@ public sealed class TextPartsTests
 
     [Theory]
     [InlineData(Chat, $$$"""  "messages":[{"role":"user","content":[{"type":"image_url","image_url":{"url":"data:,"}}]},{{{Yes}}},{{{Hi}}}]  """, Note)]
-    [InlineData(Chat, """  "tools":[{"type":"function","function":{"name":"a"}}],"messages":[{"role":"user","content":[{"type":"file"}]}]  """, Note)]
+    [InlineData(Chat, """  "tools":[{"type":"function","function":{"name":"a"}}],"messages":[{"role":"user","content":[{"type":"file"}]}]  """, "is left out")]
     [InlineData(Responses, $$"""  "input":[{"role":"user","content":[{"type":"input_image"}]},{{Hi}}]  """, Note)]
     [InlineData(Responses, $$"""  "input":[{{Hi}},{"type":"function_call_output","call_id":"1","output":[{"type":"input_image"}]}]  """, Note)]
     [InlineData(Messages, $$"""  "messages":[{"role":"user","content":[{"type":"image"},{"type":"document"}]},{{Yes}},{{Hi}}]  """, Note)]
