@@ -11,7 +11,7 @@ using Mesh.Templates;
 namespace Mesh.Features.Attachments;
 
 /// <summary>Puts the text of each attached file in its place, or excerpts where it is too long. Later stages see no files.</summary>
-public sealed class AttachmentStage(DocumentCache cache, ModelDirectory models, IDocuments? stored = null) : IInferenceStage
+public sealed class AttachmentStage(DocumentCache cache, ModelDirectory models, IDocuments stored) : IInferenceStage
 {
     private const int MaxWarnings = 100;
 

@@ -24,8 +24,7 @@ internal sealed class LoadedFile(SentFile sent)
 }
 
 /// <summary>Gets the texts of one request's files, within its limits.</summary>
-/// <param name="stored">Null: this router stores no files.</param>
-internal sealed class FileLoader(DocumentCache cache, IDocuments? stored, RequestOrigin origin)
+internal sealed class FileLoader(DocumentCache cache, IDocuments stored, RequestOrigin origin)
 {
     public const int MaxFiles = 100, MaxBytes = ImageLimits.RequestBytes, MaxCharacters = 16_000_000;
 
@@ -54,7 +53,8 @@ internal sealed class FileLoader(DocumentCache cache, IDocuments? stored, Reques
             {
                 throw ApiErrors.Invalid(file.Sent.Path, $"The file '{file.Name}' cannot be read. {fault.Message}", "invalid_file");
             }
-            catch (Exception fault) when (!part.IsInQuestion && fault is DocumentException or ImageException or ApiException { Kind: ErrorKind.NotFound })
+            catch (Exception fault) when (!part.IsInQuestion
+                && fault is DocumentException or ImageException or ApiException { Kind: ErrorKind.NotFound or ErrorKind.Invalid })
             {
                 file.Warning = $"The file is left out. {fault.Message}";
             }
@@ -86,7 +86,7 @@ internal sealed class FileLoader(DocumentCache cache, IDocuments? stored, Reques
 
     private async Task<(string, ReadOnlyMemory<byte>)> ReadStoredAsync(string id, CancellationToken cancellationToken)
     {
-        var (name, bytes) = await (stored ?? throw ApiErrors.NotFound($"No such file: '{id}'.")).ReadFileAsync(origin.Caller, id, cancellationToken);
+        var (name, bytes) = await stored.ReadFileAsync(origin.Caller, id, cancellationToken);
         origin.ReserveBytes?.Invoke(bytes.Length);
         return (name, bytes);
     }

@@ -1,6 +1,9 @@
 using System.Net.Http.Json;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using Mesh.Platform.Keys;
+using Mesh.Testing;
+using Router.Api.Tests.Features.Memory;
 using Router.Api.Tests.Protocols.Reading.Images;
 using Router.Api.Tests.State;
 using static Router.Api.Tests.Features.Attachments.FileRequests;
@@ -30,6 +33,31 @@ public sealed class StoredFileTests
         (await router.Client.DeleteAsync($"{Responses}/{id}")).EnsureSuccessStatusCode();
         await router.AskAsync(Responses, new { input = "Zebra?", previous_response_id = copy.GetProperty("id") });
         Assert.Contains("called Otto", router.LastPrompt());
+    }
+
+    [Fact]
+    public async Task An_uploaded_file_is_read_only_for_its_owner_and_only_until_it_is_deleted()
+    {
+        using var data = new TemporaryFolder();
+        var keys = new ApiKeyFile(Path.Combine(data.Path, "api-keys"));
+        var (ann, bob) = (keys.Add("ann"), keys.Add("bob"));
+        await using var router = await RouterHost.StartAsync(settings: $"--Mesh:ApiKeysFile={keys.FilePath}");
+        using var form = new MultipartFormDataContent { { new StringContent("user_data"), "purpose" }, { new StringContent("Secret."), "file", "a.txt" } };
+        var id = (await (await router.As(ann).PostAsync("/v1/files", form)).Content.ReadFromJsonAsync<JsonElement>()).GetProperty("id").GetString();
+        var asked = User(new { type = "file", file = new { file_id = id } });
+        await router.AskAsync(Chat, Body(Chat, asked));
+        Assert.Contains("File: a.txt\n```\nSecret.\n```", router.LastPrompt());
+
+        await AssertUnknownAsync(bob);
+        (await router.As(ann).DeleteAsync($"/v1/files/{id}")).EnsureSuccessStatusCode();
+        await AssertUnknownAsync(ann);
+
+        async Task AssertUnknownAsync(string key)
+        {
+            await RouterHost.ErrorAsync(await router.As(key).PostAsJsonAsync(Chat, Body(Chat, asked)), 404);
+            Assert.StartsWith(id, Assert.Single((await router.AskAsync(Chat, Body(Chat, asked, Yes, User("And?")))).Note("file_warnings")));
+            Assert.DoesNotContain("Secret", router.LastPrompt());
+        }
     }
 
     [Fact]
