@@ -1,3 +1,4 @@
+using Mesh.Documents.Extraction.Child;
 using Mesh.Features.Audits;
 using Mesh.Features.Images;
 using Mesh.Inference.Images;
@@ -15,6 +16,9 @@ public static class RouterProgram
     /// <summary>The first argument of the child process that converts an image for another server.</summary>
     public const string ConvertCommand = ImageConverter.Command;
 
+    /// <summary>The first argument of the child process that reads the text of documents.</summary>
+    public const string ExtractCommand = ParserProgram.Command;
+
     public static Service Service => new(Add, RouterApi.MapRouterApi);
 
     /// <summary>The router of <c>mesh serve</c>, whose models run in child processes that listen on these ports.</summary>
@@ -29,6 +33,9 @@ public static class RouterProgram
 
     /// <returns>The exit code.</returns>
     public static int ConvertImage(string maxPixels) => int.TryParse(maxPixels, out var pixels) ? ConverterProgram.Run(pixels) : 1;
+
+    /// <returns>The exit code.</returns>
+    public static int ExtractText() => ParserProgram.Run();
 
     private static void Add(WebApplicationBuilder builder)
     {

@@ -11,7 +11,7 @@ using Mesh.Tool.Startup;
 using Router.Api;
 
 if (args is not [GpuProbe.Command or EncoderProgram.Command or RouterProgram.TrialCommand or RouterProgram.ConvertCommand
-    or WorkerProcess.Command, ..])
+    or RouterProgram.ExtractCommand or WorkerProcess.Command, ..])
     StandardStreams.Guard();
 
 // This program is also each of its own child processes. They and `mesh serve` start sooner without the parser of all commands.
@@ -19,6 +19,7 @@ return await (args switch
 {
     [GpuProbe.Command, .. var words] => ProbeGpu(words),
     [RouterProgram.ConvertCommand, var pixels] => ConvertImage(pixels),
+    [RouterProgram.ExtractCommand] => ExtractText(),
     [EncoderProgram.Command] => EncodeImages(),
     [RouterProgram.TrialCommand, var file] => TryTokenizer(file),
     [WorkerProcess.Command] => ServePrograms.RunChildAsync(),
@@ -34,6 +35,8 @@ static Task<int> ProbeGpu(string[] words) => Task.FromResult(GpuProbe.Run(words)
 static Task<int> EncodeImages() => Task.FromResult(EncoderProgram.Run());
 
 static Task<int> ConvertImage(string pixels) => Task.FromResult(RouterProgram.ConvertImage(pixels));
+
+static Task<int> ExtractText() => Task.FromResult(RouterProgram.ExtractText());
 
 static Task<int> TryTokenizer(string file) => Task.FromResult(RouterProgram.TryTokenizer(file));
 

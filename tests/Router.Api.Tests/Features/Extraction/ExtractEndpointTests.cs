@@ -26,6 +26,10 @@ public sealed class ExtractEndpointTests
         Assert.Equal(("one\f\fthree\f", 3, null), await ExtractAsync("a.txt", [.. "one\f\fthree\f"u8]));
     }
 
+    [Fact]
+    public async Task The_routers_own_program_parses_a_page() =>
+        Assert.Equal(("Köln\n\n| a | b |\n\n", 0, null), await ExtractAsync("a.html", [.. "<h1>Köln</h1><table><td>a<td>b"u8]));
+
     [Theory]
     [InlineData(new byte[0], "invalid_file", "empty")]
     [InlineData(new byte[] { 1, 0, 200, 3 }, "unsupported_file", "binary")]

@@ -1,7 +1,7 @@
 using System.Text;
 using Mesh.Contracts.Documents;
 
-namespace Mesh.Documents.Extraction;
+namespace Mesh.Documents.Extraction.Formats;
 
 /// <summary>Code and plain text, which stay as they are apart from their line ends.</summary>
 internal static class PlainText
@@ -34,8 +34,7 @@ internal static class PlainText
         }
         catch (DecoderFallbackException)
         {
-            throw bytes.Span.Contains((byte)0) ? Binary()
-                : new DocumentException("The file's encoding is not UTF-8 or UTF-16. Save it as UTF-8, which Excel calls \"CSV UTF-8\".");
+            throw bytes.Span.Contains((byte)0) ? Binary() : Refusals.WrongEncoding();
         }
         return text.Contains('\0') ? throw Binary()
             : text.Length > Refusals.MaxCharacters ? throw Refusals.TooLong()
