@@ -81,7 +81,7 @@ def serve(folder: str, has_embedder: bool) -> Iterator[Mesh]:
 
 
 def table(*rows: list[object]) -> None:
-    lines = [rows[0], ["---"] * len(rows[0]), *rows[1:]]
+    lines: list[list[object]] = [rows[0], ["---" for _ in rows[0]], *rows[1:]]
     print(*("| " + " | ".join(map(str, line)) + " |" for line in lines), "", sep="\n", flush=True)
 
 

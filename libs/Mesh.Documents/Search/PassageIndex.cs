@@ -6,6 +6,9 @@ namespace Mesh.Documents.Search;
 /// <summary>Ranks passages by their words, and by their vectors where they have some. It keeps no text. For one thread at a time.</summary>
 public sealed class PassageIndex
 {
+    /// <summary>A passage with this share of a question's words gets 0.5.</summary>
+    private const float HalfScore = 0.25f;
+
     private readonly WordIndex _words = new();
     private readonly List<Half[]?> _vectors = [];
 
@@ -52,8 +55,8 @@ public sealed class PassageIndex
         _words.Score(question, scores);
         if (!vector.IsEmpty)
             AddSimilarities(vector, scores);
-        TensorPrimitives.Multiply(scores, 2, scores);
-        TensorPrimitives.Tanh(scores, scores);
+        foreach (ref var score in scores.AsSpan())
+            score /= score + HalfScore;
         return scores;
     }
 

@@ -1,7 +1,7 @@
 using System.IO.Compression;
 using System.Text.Json.Nodes;
 using Mesh.Contracts.Experts;
-using Mesh.Inference;
+using Mesh.Inference.Experts;
 using Mesh.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 using Router.Api.Tests.Features.Memory;
