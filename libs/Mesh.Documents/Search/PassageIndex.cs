@@ -74,7 +74,9 @@ public sealed class PassageIndex
             if (_vectors[place] is not { } vector || vector.Length != row.Length)
                 continue;
             TensorPrimitives.ConvertToSingle(vector, row);
-            (sum, count) = (sum + (cosines[place] = TensorPrimitives.Dot(question, row) / length), count + 1);
+            cosines[place] = TensorPrimitives.Dot(question, row) / length;
+            if (float.IsFinite(cosines[place]))
+                (sum, count) = (sum + cosines[place], count + 1);
         }
         // One unrelated text is counted in, or a collection of one passage could never be found.
         var mean = (float)(sum / (count + 1));

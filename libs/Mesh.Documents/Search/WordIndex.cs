@@ -7,7 +7,8 @@ namespace Mesh.Documents.Search;
 /// BM25 over the <see cref="Terms"/> of texts, and over their words' grams. A gram points to words and not to texts, so the grams cost
 /// no more memory than the vocabulary. Any number of threads may score while nothing is added.
 /// </summary>
-public sealed class WordIndex
+/// <param name="maxTerms">It bounds the memory for tables of ids. Further terms share as many lists by their hash, so none is lost.</param>
+public sealed class WordIndex(int maxTerms = 1 << 21)
 {
     /// <summary>The usual constants of BM25.</summary>
     private const float K1 = 1.2f, B = 0.75f;
@@ -15,18 +16,19 @@ public sealed class WordIndex
     /// <summary>A posting has the text's number above, and the term's count in these bits.</summary>
     private const int CountBits = 6, MaxCount = (1 << CountBits) - 1;
 
-    /// <summary>Only noise has more words. The further ones are found by their exact form.</summary>
-    private const int MaxWordsWithGrams = 1 << 20;
+    /// <summary>Only noise has more. Further words are found by their exact form.</summary>
+    private const int MaxGrams = 1 << 20;
 
     private readonly Dictionary<string, List<int>> _postings = new(StringComparer.Ordinal);
     private readonly Dictionary<ulong, List<List<int>>> _wordsOfGram = [];
     private readonly List<int> _lengths = [];
+    private List<int>?[]? _shared;
     private long _totalLength;
 
     public int Count => _lengths.Count;
 
     /// <summary>An estimate of its memory.</summary>
-    public long Bytes => 6 * _totalLength + 200L * _postings.Count;
+    public long Bytes => 6 * _totalLength + 200L * (_postings.Count + (_shared?.Length ?? 0));
 
     /// <summary>The text gets the number <see cref="Count"/>.</summary>
     public void Add(string text)
@@ -37,7 +39,7 @@ public sealed class WordIndex
         {
             length++;
             if (!byTerm.TryGetValue(term, out var postings))
-                postings = AddTerm(term.ToString());
+                postings = _postings.Count < maxTerms ? AddTerm(term.ToString()) : SharedOf(term) ??= new(1);
             if (postings.Count == 0 || postings[^1] < first)
                 postings.Add(first);
             else if ((postings[^1] & MaxCount) < MaxCount)
@@ -60,7 +62,8 @@ public sealed class WordIndex
         counts.AsSpan().Clear();
         foreach (var term in terms)
         {
-            ideal += AddScores(_postings.TryGetValue(term, out var exact) ? [exact] : [], 1, counts, scores);
+            var exact = _postings.GetValueOrDefault(term) ?? (_shared is null ? null : SharedOf(term));
+            ideal += AddScores(exact is null ? [] : [exact], 1, counts, scores);
             // A word's grams say the same several times, so they share their weight.
             ulong[] grams = [.. Terms.GramsOf(term).Distinct()];
             var weight = 1 / MathF.Sqrt(grams.Length);
@@ -72,10 +75,12 @@ public sealed class WordIndex
             score /= Math.Max(ideal, float.Epsilon);
     }
 
+    private ref List<int>? SharedOf(ReadOnlySpan<char> term) => ref (_shared ??= new List<int>?[maxTerms])[(uint)string.GetHashCode(term) % maxTerms];
+
     private List<int> AddTerm(string term)
     {
         var postings = _postings[term] = new(1);
-        foreach (var gram in _postings.Count <= MaxWordsWithGrams ? Terms.GramsOf(term).Distinct() : [])
+        foreach (var gram in _wordsOfGram.Count < MaxGrams ? Terms.GramsOf(term).Distinct() : [])
             (CollectionsMarshal.GetValueRefOrAddDefault(_wordsOfGram, gram, out _) ??= new(1)).Add(postings);
         return postings;
     }

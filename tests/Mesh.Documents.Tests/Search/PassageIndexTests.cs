@@ -53,6 +53,19 @@ public sealed class PassageIndexTests
     }
 
     [Fact]
+    public void Terms_beyond_the_limit_of_the_vocabulary_are_still_found()
+    {
+        var (index, scores) = (new WordIndex(maxTerms: 100), new float[300]);
+        for (var i = 0; i < scores.Length; i++)
+            index.Add($"{i}");
+        for (var i = 0; i < scores.Length; i++)
+        {
+            index.Score($"{i}", scores);
+            Assert.Equal((true, scores.Max()), (scores[i] > 0, scores[i]));
+        }
+    }
+
+    [Fact]
     public void Any_characters_give_scores_from_0_to_1()
     {
         char[] letters = ['a', ' ', '字', 'ก', '\u0E34', '\u0301', '\uD840', '\uDC00', '\uD83D', '1', 'ﷺ', '\u200D', '한'];

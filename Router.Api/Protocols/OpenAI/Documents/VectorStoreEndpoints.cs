@@ -83,9 +83,11 @@ internal static class VectorStoreEndpoints
         var (caller, aborted) = (Caller.Of(context), context.RequestAborted);
         var (isForEverybody, names) = await IgnoredFields.ReadAsync(context, body => (body.Flag("everybody"), StoreFields.ReadTexts(body, "users", MaxReaders)));
         CollectionStore.RequireOwner(caller, await collections.GetAsync(caller, id, aborted));
-        var known = names.Length == 0 ? [] : (await users.ReadAsync(aborted)).FindAll(user => !Caller.IsOfGuest(user.Id));
-        // A name can pass to somebody else, so those who have it now are stored by their ids.
-        return await ViewAsync(context, await collections.ShareAsync(caller, id, isForEverybody, [.. names.Select(Find)], aborted));
+        var known = names.Length == 0 ? [] : (await users.ReadAsync(aborted)).FindAll(user => user.Credentials.Count > 0);
+        // A name can pass to somebody else. Clients send the whole list again, so a name that is on it still means the same user.
+        var before = (await collections.ListReadersAsync(id, aborted)).ToLookup(reader => reader.Name);
+        var readers = names.SelectMany(name => before.Contains(name) ? before[name] : [Find(name)]).ToList();
+        return await ViewAsync(context, await collections.ShareAsync(caller, id, isForEverybody, readers, aborted));
 
         (string, string) Find(string name)
         {
@@ -111,6 +113,7 @@ internal static class VectorStoreEndpoints
             collection.Id, FileView.SecondsOf(collection.Created)!.Value, settings.Name, settings.Description, sums.Sum(sum => sum.Bytes),
             FileCounts.Of(sums), settings.IdleDays is { } days ? new("last_active_at", days) : null, FileView.SecondsOf(collection.Expires),
             FileView.SecondsOf(collection.Used)!.Value, JsonElement.Parse(settings.Metadata),
-            new(isOwn, collection.OwnerName, collection.IsForEverybody, readers, sums.Sum(sum => sum.Passages), sums.Sum(sum => sum.Embedded), embedder?.Name));
+            new(isOwn, collection.OwnerName, collection.IsForEverybody, readers.ConvertAll(reader => reader.Name),
+                sums.Sum(sum => sum.Passages), sums.Sum(sum => sum.Embedded), embedder?.Name));
     }
 }

@@ -62,8 +62,9 @@ public sealed class CollectionStore(Database database, ContentStore contents, Do
             return Get(sql, caller, id);
         }, cancellationToken);
 
-    public Task<List<string>> ListReadersAsync(string id, CancellationToken cancellationToken) => database.ReadAsync(
-        sql => sql.Query($"SELECT name FROM collection_shares WHERE collection = {id} ORDER BY name", row => row.GetString(0)), cancellationToken);
+    public Task<List<(string Id, string Name)>> ListReadersAsync(string id, CancellationToken cancellationToken) => database.ReadAsync(sql => sql.Query(
+        $"SELECT owner, name FROM collection_shares WHERE collection = {id} ORDER BY name", row => (row.GetString(0), row.GetString(1))),
+        cancellationToken);
 
     /// <summary>It expires first, so it is gone at once, and the housekeeping ends what a kill interrupts.</summary>
     public async Task DeleteAsync(Caller caller, string id, CancellationToken cancellationToken)

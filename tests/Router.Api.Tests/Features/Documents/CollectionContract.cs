@@ -5,6 +5,7 @@ using Mesh.Platform.Keys;
 using Mesh.Store;
 using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
+using Router.Api.Tests.Doors;
 using Router.Api.Tests.Features.Memory;
 using Router.Api.Tests.State;
 using static Router.Api.Tests.Features.Documents.CollectionCalls;
@@ -76,7 +77,7 @@ public abstract class CollectionContract(PostgresServer? server) : IAsyncLifetim
     }
 
     [SkippableFact]
-    public async Task A_new_key_with_the_name_of_a_reader_reads_nothing()
+    public async Task A_new_key_with_the_name_of_a_reader_reads_nothing_until_it_is_shared_anew()
     {
         var router = await StartAsync();
         var id = await router.As(_ann).CollectAsync(("travel.txt", Trains));
@@ -85,7 +86,42 @@ public abstract class CollectionContract(PostgresServer? server) : IAsyncLifetim
         Keys.Revoke("bob");
         var next = Keys.Add("bob");
         router.Services.GetRequiredService<ApiKeys>().Reload();
+        await router.Client.ShareAsync(id, false, "bob", "lead");
         await router.As(next).GetAsync($"{Stores}/{id}").CodeAsync(404);
+
+        await router.As(_ann).ShareAsync(id, false);
+        await router.Client.ShareAsync(id, false, "bob");
+        Assert.Equal([Trains], await router.As(next).FindAsync(id, "trains"));
+    }
+
+    [SkippableFact]
+    public async Task Everybody_is_not_an_untrusted_machine_whose_door_takes_its_own_large_files()
+    {
+        var router = await StartAsync();
+        var id = await router.As(_ann).CollectAsync(("travel.txt", Trains));
+        await router.Client.ShareAsync(id, true);
+        await using var line = await DoorLine.StartAsync(router);
+        await line.Client.PostAsJsonAsync($"{Stores}/{id}/search", new { query = "trains" }).CodeAsync(404);
+        Assert.Equal([Leave], await line.Client.FindAsync(await line.Client.CollectAsync(("leave.txt", Leave)), "leave"));
+        Assert.Equal(6 << 20, (int)(await JsonOfAsync(line.Client.TryUploadAsync("a.bin", new byte[6 << 20])))["bytes"]!);
+    }
+
+    [SkippableFact]
+    public async Task A_backup_has_the_files_and_their_passages()
+    {
+        var router = await StartAsync();
+        var id = await router.As(_ann).CollectAsync(("travel.txt", Trains));
+        using var restored = new TemporaryFolder();
+        var copy = Path.Combine(Directory.CreateDirectory(Path.Combine(restored.Path, "nodes")).FullName, "mesh.db");
+        if (_postgres is null)
+            DatabaseBackup.OfFile(Path.Combine(_data.Path, SqliteDatabase.FileName), copy);
+        else
+            DatabaseBackup.OfServer(_postgres.ConnectionString, copy);
+        // With PostgreSQL, the router also moves the copy into a new database.
+        await using var next = await RouterHost.StartAsync(settings: [$"--Mesh:Data={restored.Path}", $"--Mesh:ApiKeysFile={Keys.FilePath}",
+            $"--Mesh:Database={(server is null ? null : await server.CreateAsync())?.ConnectionString}"]);
+        Assert.Equal([Trains], await next.As(_ann).FindAsync(id, "trains"));
+        Assert.Equal(Trains, await next.Client.GetStringAsync($"/v1/files/{(await next.Client.IdsAsync("/v1/files"))[0]}/content"));
     }
 
     [SkippableFact]
