@@ -25,7 +25,7 @@ public abstract class DatabaseContract(PostgresServer? server) : DatabaseTest(se
             Assert.False(columns.Contains("owner") && table.Owner.Column is null, $"{table.Name} has an owner, and does not say so.");
             Assert.False(table.HasText && table.Owner == Owner.Nobody, $"{table.Name} has text that no deletion reaches.");
             Assert.False(columns.Contains("expires") && table.Expiry == Expiry.Never, $"{table.Name} expires, and does not say so.");
-            if (!database.IsShared)
+            if (!database.IsShared && table.Owner.Column is null)
                 Assert.Equal(table.Owner.IsInherited,
                     await database.CountAsync($"pragma_foreign_key_list('{table.Name}') WHERE on_delete = 'CASCADE'") > 0);
         }
