@@ -85,7 +85,7 @@ internal static partial class PdfLines
         if (IsRightToLeft(glyphs))
             runs.Reverse();
         return runs.Select(run => run.MaxBy(glyph => glyph.Size)! with
-            { Left = run[0].Left, Right = run.Max(glyph => glyph.Right), Text = InReadingOrder(run) });
+        { Left = run[0].Left, Right = run.Max(glyph => glyph.Right), Text = InReadingOrder(run) });
     }
 
     /// <summary>Of a script that has no spaces between its words: Thai, Lao, Chinese and Japanese.</summary>

@@ -62,7 +62,7 @@ public sealed class FileFormatsTests
         Assert.Contains("archive bomb", Assert.Throws<DocumentException>(() => Read("a.docx", bytes)).Message);
     }
 
-    [Fact]
+    [Fact, Trait("Suite", "Full")]
     public void Text_has_a_limit_also_where_a_small_file_repeats_it()
     {
         var spans = $"<table><tr><td rowspan=99>{new string('a', 1_000_000)}{string.Concat(Enumerable.Repeat("<td>b<tr>", 40))}";
