@@ -52,6 +52,7 @@ internal static class NamedSettings
         ("HF_ENDPOINT HF_HUB_OFFLINE", "Another hub; `1` forbids downloads."),
         ("OLLAMA_MODELS", "The folder that `ollama:` reads."),
         ("HTTP_PROXY HTTPS_PROXY ALL_PROXY NO_PROXY", "Proxy, never used between the mesh's services."),
+        ("DOTNET_ROOT DOTNET_ROLL_FORWARD LD_LIBRARY_PATH", "Passed on to the process that reads documents, so that .NET starts there."),
         ("MESH_LLAMA_DIR", "Your own llama.cpp libraries, for building and running."),
         ("MESH_LLAMA_CPU OMP_WAIT_POLICY", "llama.cpp's CPU variant, such as `haswell`; how its threads wait (`passive`)."),
         ("CUDA_VISIBLE_DEVICES GGML_VK_VISIBLE_DEVICES GGML_NO_BACKTRACE", "As in llama.cpp."),

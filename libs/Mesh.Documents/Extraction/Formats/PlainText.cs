@@ -1,5 +1,5 @@
-using System.Text;
 using Mesh.Contracts.Documents;
+using Mesh.Platform.Files;
 
 namespace Mesh.Documents.Extraction.Formats;
 
@@ -7,8 +7,6 @@ namespace Mesh.Documents.Extraction.Formats;
 internal static class PlainText
 {
     private const int MaxPages = 100_000;
-
-    private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: true, throwOnInvalidBytes: true);
 
     public static Document Read(ReadOnlyMemory<byte> bytes)
     {
@@ -29,17 +27,16 @@ internal static class PlainText
         string text;
         try
         {
-            using var reader = new StreamReader(new MemoryStream(bytes.ToArray()), StrictUtf8);
-            text = reader.ReadToEnd();
+            text = TextFile.Decode(bytes.Span, "");
         }
-        catch (DecoderFallbackException)
+        catch (InvalidDataException)
         {
             throw bytes.Span.Contains((byte)0) ? Binary() : Refusals.WrongEncoding();
         }
         return text.Contains('\0') ? throw Binary()
             : text.Length > Refusals.MaxCharacters ? throw Refusals.TooLong()
             : string.IsNullOrWhiteSpace(text) ? throw Refusals.Empty()
-            : text.TrimStart('\ufeff').Replace("\r\r\n", "\n").Replace("\r\n", "\n").Replace('\r', '\n');
+            : text.TrimStart('\ufeff');
     }
 
     private static DocumentException Binary() =>
