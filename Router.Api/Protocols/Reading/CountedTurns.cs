@@ -18,8 +18,10 @@ internal static class CountedTurns
         if (!SentFile.AreIn(turns))
             return turns;
         var model = SettingsReader.For(context).ReadModel(body);
-        var request = new AnswerRequest("", new AnswerInput.Chat("messages", turns), new() { Model = model, Sampling = new(), Form = new(Tools: ToolSet.Read(body)) });
-        request = await context.RequestServices.GetRequiredService<AttachmentStage>().ExpandAsync(new(context.Origin, request, IAnswerSink.None, context.RequestAborted));
+        var settings = new CompletionSettings { Model = model, Sampling = new(), Form = new(Tools: ToolSet.Read(body)) };
+        var request = new AnswerRequest("", new AnswerInput.Chat("messages", turns), settings);
+        request = await context.RequestServices.GetRequiredService<AttachmentStage>()
+            .ExpandAsync(new(context.Origin, request, IAnswerSink.None, context.RequestAborted));
         return ((AnswerInput.Chat)request.Input).Turns;
     }
 }

@@ -33,9 +33,11 @@ public sealed class AttachmentStage(DocumentCache cache, ModelDirectory models, 
         var room = await context.WaitAsync(FileRoom.OfAsync(request, bare, asked, models, cancellationToken));
         var searched = room is null ? [] : Excerpts.Choose(files, room, question);
         await NoteAsync(FileNotes.Searched, [.. files.Where(searched.ContainsKey).Select(file => file.Name)]);
-        await NoteAsync(FileNotes.Warnings, [.. files.Where(file => file.Warning is not null).TakeLast(MaxWarnings).Select(file => $"{file.Name}: {file.Warning}")]);
+        await NoteAsync(FileNotes.Warnings,
+            [.. files.Where(file => file.Warning is not null).TakeLast(MaxWarnings).Select(file => $"{file.Name}: {file.Warning}")]);
         // A private request still saves its system prompt to the disk.
-        var staysInMemory = request.Settings.Caching == PromptCaching.Saved && SentFile.AreIn([.. chat.Turns.Where(turn => turn.Role == Roles.System)]);
+        var staysInMemory = request.Settings.Caching == PromptCaching.Saved
+            && SentFile.AreIn([.. chat.Turns.Where(turn => turn.Role == Roles.System)]);
         return request with
         {
             Input = chat with { Turns = Place(chat.Turns, asked, files, searched) },
@@ -46,8 +48,8 @@ public sealed class AttachmentStage(DocumentCache cache, ModelDirectory models, 
             IsPrivate = true,
         };
 
-        ValueTask NoteAsync(string name, string[] texts) =>
-            texts is [] ? default : context.Sink.WriteAsync(new AnswerEvent.Noted(name, JsonSerializer.SerializeToUtf8Bytes(texts)), cancellationToken);
+        ValueTask NoteAsync(string name, string[] texts) => texts is [] ? default
+            : context.Sink.WriteAsync(new AnswerEvent.Noted(name, JsonSerializer.SerializeToUtf8Bytes(texts)), cancellationToken);
     }
 
     private static bool HasFiles(InferenceContext context) => context.Request.Input is AnswerInput.Chat chat && SentFile.AreIn(chat.Turns);
@@ -58,7 +60,8 @@ public sealed class AttachmentStage(DocumentCache cache, ModelDirectory models, 
     /// The excerpts of an earlier turn's file stand before the question that they were chosen for. So the history stays in the prompt cache,
     /// and they are not dropped with it.
     /// </summary>
-    private static ChatTurn[] Place(IReadOnlyList<ChatTurn> turns, int asked, LoadedFile[] files, Dictionary<LoadedFile, List<Passage>> searched)
+    private static ChatTurn[] Place(
+        IReadOnlyList<ChatTurn> turns, int asked, LoadedFile[] files, Dictionary<LoadedFile, List<Passage>> searched)
     {
         var (loaded, moved) = (files.ToDictionary(file => file.Sent), new List<string>());
         return [.. turns.Select((turn, i) => FilePrompt.Place(turn, sent => TextOf(loaded[sent], i < asked), i == asked ? string.Concat(moved) : ""))];

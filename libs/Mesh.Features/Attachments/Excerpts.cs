@@ -19,7 +19,8 @@ internal static class Excerpts
     public static Dictionary<LoadedFile, List<Passage>> Choose(IReadOnlyList<LoadedFile> files, FileRoom room, string? question)
     {
         var (chosen, free) = (new Dictionary<LoadedFile, List<Passage>>(), room.Tokens);
-        var sizes = files.ToDictionary(file => file, file => room.IsFarTooLong(file.Document?.Text ?? "") ? int.MaxValue : room.Count(FilePrompt.Whole(file)));
+        var sizes = files.ToDictionary(
+            file => file, file => room.IsFarTooLong(file.Document?.Text ?? "") ? int.MaxValue : room.Count(FilePrompt.Whole(file)));
         if (sizes.Values.Sum(size => (long)size) <= free)
             return chosen;
         foreach (var (file, size) in sizes.OrderBy(one => one.Value))
@@ -41,7 +42,9 @@ internal static class Excerpts
         return chosen;
     }
 
-    /// <summary>Each file's first passage follows the best match, because it says what the file is. Without a match, all files are read from their start.</summary>
+    /// <summary>
+    /// Each file's first passage follows the best match, because it says what the file is. Without a match, all files are read from their start.
+    /// </summary>
     private static IEnumerable<Found> Ranked(Found[] all, string question)
     {
         Found[] matches = [.. PassageIndex.Rank(Array.ConvertAll(all, one => one.Passage), question).Select(place => all[place])];

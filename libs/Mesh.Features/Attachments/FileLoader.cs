@@ -94,8 +94,8 @@ internal sealed class FileLoader(DocumentCache cache, IDocuments stored, Request
     private void CheckTotals()
     {
         if (_bytes > MaxBytes || _characters > MaxCharacters)
-            throw new DocumentException(
-                $"The request's files are too large. Together they may have {MaxBytes >> 20} MiB, and {MaxCharacters / 1_000_000} million characters of text.");
+            throw new DocumentException("The request's files are too large. "
+                + $"Together they may have {MaxBytes >> 20} MiB, and {MaxCharacters / 1_000_000} million characters of text.");
     }
 
     /// <summary>The media type of a data URL is often wrong, and is ignored.</summary>

@@ -18,7 +18,7 @@ internal sealed class FileRoom
 
     public int Tokens { get; private set; }
 
-    /// <summary>Loads no model. It does not depend on the answer's limit, so that a count of tokens and reading ahead get the question's text.</summary>
+    /// <summary>Loads no model. It ignores the answer's limit, which a count of tokens does not know.</summary>
     /// <param name="turns">Without their files.</param>
     /// <param name="question">The index of the user's last turn.</param>
     /// <returns>Null: another server does not tell its context.</returns>
@@ -32,7 +32,8 @@ internal sealed class FileRoom
             return null;
         var room = new FileRoom(model.Tokenizer);
         var imageTokens = model.Cards.Min(card => card.Projector?.ImageTokens) ?? (model.Tokenizer is null ? ImageTokenLimits.Cpu : 0);
-        var free = window - Math.Clamp(UsualAnswer, window / 8, window / 4) - (request.Settings.Form.Tools?.Tools.Sum(tool => room.Count(tool.Definition)) ?? 0);
+        var free = window - Math.Clamp(UsualAnswer, window / 8, window / 4)
+            - (request.Settings.Form.Tools?.Tools.Sum(tool => room.Count(tool.Definition)) ?? 0);
         // The mesh's own tools add their definitions and results later.
         if (request.Hosted is { HasWork: true })
             free -= window / 4;
