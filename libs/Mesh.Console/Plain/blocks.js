@@ -2,4 +2,4 @@
 
 export { reader } from "./plain.js";
 
-export const notice = "Markdown and formulas are shown as written, and PDF files cannot be read: this router was built without npm.";
+export const notice = "Markdown and formulas are shown as written: this router was built without npm.";

@@ -47,7 +47,7 @@ public sealed class CompanySignInTests(Browser browser, TestProvider provider) :
         await Expect(page.Locator("#account")).ToContainTextAsync("ann@example.org Signed in as a user.");
         await Button(page, "Sign out").ClickAsync();
         await SignInAsync(page, "admin");
-        await Expect(page.Locator("#pages a:visible")).ToHaveCountAsync(9);
+        await Expect(page.Locator("#pages a:visible")).ToHaveCountAsync(10);
         Assert.StartsWith("401", await AccessTokenTests.AskAsync(router, session));
     }
 

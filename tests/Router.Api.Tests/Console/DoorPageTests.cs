@@ -26,7 +26,7 @@ public sealed class DoorPageTests(Browser browser) : ConsoleTest(browser)
         await Expect(page.Locator(":is(#halt, #sign-out, #experts li > button, a[href='#models']):visible")).ToHaveCountAsync(0);
         await Expect(page.Locator("#account")).ToContainTextAsync("machine sam");
         await page.Keyboard.PressAsync("Escape");
-        await Expect(page.Locator("#pages a:visible")).ToHaveTextAsync(["Chat", "Requests", "Memories"]);
+        await Expect(page.Locator("#pages a:visible")).ToHaveTextAsync(["Chat", "Documents", "Requests", "Memories"]);
         await page.Locator("#pages [href='#requests']").ClickAsync();
         await Expect(page.Locator("#request-list li")).ToHaveCountAsync(1);
         await page.Locator("#pages [href='#memories']").ClickAsync();

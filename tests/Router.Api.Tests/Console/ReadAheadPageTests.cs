@@ -55,7 +55,7 @@ public sealed class ReadAheadPageTests(Browser browser, ThinkingModel model) : C
     }
 
     private static string[] TextsOf(JsonElement request) =>
-        [.. request.GetProperty("messages").EnumerateArray().Select(message => message.GetProperty("content").GetString()!)];
+        [.. request.GetProperty("messages").EnumerateArray().Select(message => string.Concat(RecordedChats.PartsOf(message.GetProperty("content"))))];
 
     /// <summary>The texts that the page has read ahead after an act. The router must take the request.</summary>
     private static async Task<string[]> ReadAsync(IPage page, Func<Task> act)

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Text;
 using System.Text.Json;
 using Mesh.Testing;
 using Microsoft.AspNetCore.Builder;
@@ -17,7 +18,7 @@ internal sealed class RecordedChats
 
         """;
 
-    /// <summary>Of each request, the texts and the images' URLs in their order.</summary>
+    /// <summary>Of each request, the texts, the files and the images' URLs in their order.</summary>
     public ConcurrentQueue<string[]> Requests { get; } = [];
 
     public ConcurrentQueue<string[]> Counted { get; } = [];
@@ -56,6 +57,12 @@ internal sealed class RecordedChats
         await context.Response.WriteAsync(isChat ? Answer : """{"count":10}""", context.RequestAborted);
     });
 
-    private static IEnumerable<string> PartsOf(JsonElement content) => content.ValueKind == JsonValueKind.String ? [content.GetString()!] : content.EnumerateArray()
-        .Select(part => (part.GetProperty("type").ValueEquals("image_url") ? part.GetProperty("image_url").GetProperty("url") : part.GetProperty("text")).GetString()!);
+    /// <summary>A file is its name, a colon and its text.</summary>
+    public static IEnumerable<string> PartsOf(JsonElement content) =>
+        content.ValueKind == JsonValueKind.String ? [content.GetString()!] : content.EnumerateArray().Select(part =>
+            part.TryGetProperty("image_url", out var image) ? $"{image.GetProperty("url")}"
+            : part.TryGetProperty("file", out var file) ? $"{file.GetProperty("filename")}: {TextOf($"{file.GetProperty("file_data")}")}"
+            : $"{part.GetProperty("text")}");
+
+    private static string TextOf(string dataUrl) => Encoding.UTF8.GetString(Convert.FromBase64String(dataUrl.Split(',')[1]));
 }

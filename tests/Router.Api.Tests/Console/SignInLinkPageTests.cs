@@ -19,7 +19,7 @@ public sealed class SignInLinkPageTests(Browser browser, OwnedRouter owned) : Co
         Forget("429");
         var page = await OpenAsync(address: new($"{Router.Address}#key={Keys.Add("ann", limits: KeyLimits.None with { TokensPerDay = 1 })}"));
         await IsAsync(page, "ann");
-        await Expect(page.Locator("#pages a:visible")).ToHaveTextAsync(["Chat", "Requests", "Memories"]);
+        await Expect(page.Locator("#pages a:visible")).ToHaveTextAsync(["Chat", "Documents", "Requests", "Memories"]);
         await AskAsync(page, "Hi");
         await SendAsync(page, "Again");
         await Expect(page.Locator("#chat")).ToContainTextAsync("budget");

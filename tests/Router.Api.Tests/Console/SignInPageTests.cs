@@ -23,7 +23,7 @@ public sealed class SignInPageTests(Browser browser, OwnedRouter owned) : Consol
         await CheckAsync(page, "sign-in");
 
         await SignInAsync(page, $" {owned.Router.Address}#key={owned.UserKey} ");
-        await Expect(page.Locator("#pages a:visible")).ToHaveTextAsync(["Chat", "Requests", "Memories"]);
+        await Expect(page.Locator("#pages a:visible")).ToHaveTextAsync(["Chat", "Documents", "Requests", "Memories"]);
         await AskAsync(page, "Hi");
         var tab = await OpenTabAsync(page);
         await Button(tab, "Settings").ClickAsync();
@@ -50,7 +50,7 @@ public sealed class SignInPageTests(Browser browser, OwnedRouter owned) : Consol
         await SignInAsync(tab, owned.AdminKey);
         await Expect(page.Locator("#account-name")).ToHaveTextAsync("admin");
         Assert.StartsWith("admin:", await page.EvaluateAsync<string>(UserId));
-        await Expect(page.Locator("#pages a:visible")).ToHaveCountAsync(9);
+        await Expect(page.Locator("#pages a:visible")).ToHaveCountAsync(10);
     }
 
     [SkippableFact]
@@ -118,7 +118,7 @@ public sealed class SignInPageTests(Browser browser, OwnedRouter owned) : Consol
         var page = await VisitAsync("#key=sk-mesh-revoked");
         await Expect(page.Locator("#sign-in-failure")).ToContainTextAsync("no longer valid");
         await page.GotoAsync($"{owned.Router.Address}#owner={owned.NewLink()}");
-        await Expect(page.Locator("#pages a:visible")).ToHaveCountAsync(9);
+        await Expect(page.Locator("#pages a:visible")).ToHaveCountAsync(10);
         await page.ReloadAsync();
         await Button(page, "Settings").ClickAsync();
         await Expect(page.Locator("#account-name")).ToHaveTextAsync("Owner");

@@ -5,7 +5,7 @@ import { post } from "../page/client.js";
 import { $ } from "../page/dom.js";
 import { choiceOf } from "../tools/choice.js";
 import { attachedDocuments, attachedImages } from "./attachments.js";
-import { imagesOf, withFiles } from "./history.js";
+import { documentsOf, imagesOf, withFiles } from "./history.js";
 import { recount } from "./meter.js";
 import { requestFor } from "./request.js";
 import { conversation, isRunning, on } from "./session.js";
@@ -43,10 +43,12 @@ async function read() {
   const question = { role: "user", content: "", documents: attachedDocuments(), ...(images.length > 0 && { images }) };
   const request = requestFor({ id: chat.id, messages: [...chat.messages, question, answer] }, answer);
   if (images.length + question.documents.length === 0) request.messages.push({ role: "user", content: "" });
-  const characters = request.messages.reduce((sum, { content }) => sum + (content?.length ?? 0), 0);
+  const characters = [...request.messages, ...documentsOf(request.messages)]
+    .reduce((sum, { content, text }) => sum + ((content ?? text)?.length ?? 0), 0);
   if (!wasChosen && characters < minCharacters && imagesOf(request.messages).length === 0) return;
   const { signal } = reading = new AbortController();
-  if (question.documents.length > 0 && !await recount()) return;   // a file does not fit
+  // What the model reads of a file that does not fit depends on the question.
+  if ((!wasChosen && chat.messages.at(-1)?.searched) || (question.documents.length > 0 && !await recount())) return;
   const body = { ...request, messages: await withFiles(request.messages), mesh: { ...request.mesh, detach: undefined, read_ahead: true } };
   await (await post("/v1/chat/completions", body, signal)).text();
 }

@@ -101,7 +101,7 @@ function inTurn(work) {
 
 async function add(target, file) {
   set($("attaching"), `Reading ${file.name}…`);
-  const read = await isImageFile(file) ? await imageOf(file) : { name: file.name.slice(0, 255), ...await readDocument(file) };
+  const read = await isImageFile(file) ? await imageOf(file) : await readDocument(file);
   const images = [...target].filter(isImage);
   if (isImage(read)) checkTotal([...images, read]);
   else if (target.size - images.length >= maxDocuments) throw new Error(`A question takes at most ${maxDocuments} files.`);
@@ -128,5 +128,6 @@ function changed(edited) {
 function warn() {
   const model = modelOf($("model").value);
   const isTextOnly = attachedImages().length > 0 && model && !model.architecture?.input_modalities?.includes("image");
-  set($("text-only"), isTextOnly ? `${model.id} reads only text. Choose a model that reads images.` : "");
+  const gaps = attachedDocuments().filter(({ warning }) => warning).map(({ name, warning }) => `${name}: ${warning}`);
+  set($("text-only"), [...isTextOnly ? [`${model.id} reads only text. Choose a model that reads images.`] : [], ...gaps].join(" "));
 }

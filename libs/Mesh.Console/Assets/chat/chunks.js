@@ -16,6 +16,7 @@ export const finishOf = message => states.get(message).finish ?? "stop";
 /** Empties an answer, or takes it back to the one that it continues. */
 export function begin(message, model, earlier) {
   Object.assign(message, { model, content: earlier?.content ?? "", thought: earlier?.thought, id: undefined, calls: undefined, dropped: undefined });
+  delete message.searched;
   if (message.rounds) Object.assign(message, { rounds: message.kept ? message.rounds.slice(0, message.kept) : undefined, sharesRound: undefined });
   const pieces = piecesOf(earlier).filter(({ isEnd }) => !isEnd);
   if (pieces.length === 0 && message.content) pieces.push({ from: 0, to: message.content.length, tokens: [] });
@@ -41,6 +42,7 @@ export function take(message, chunk, request) {
   if (chunk.mesh?.consensus) message.consensus = chunk.mesh.consensus;
   if (chunk.mesh?.race) message.race = chunk.mesh.race;
   if (chunk.mesh?.memories) message.memories = chunk.mesh.memories;
+  if (chunk.mesh?.searched_files) message.searched = chunk.mesh.searched_files;
   if (!choice) return tokens;
 
   if (tokens.length > 0) state.since ??= performance.now();

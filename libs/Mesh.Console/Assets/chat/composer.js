@@ -1,12 +1,12 @@
 // The question box: Enter asks, Escape stops.
 
+import { unpickLost } from "../documents/picker.js";
 import { allExperts, expertOf } from "../experts/experts.js";
 import { $, announce, isComposing } from "../page/dom.js";
 import { openPicker } from "../tools/picker.js";
-import { attachedDocuments, attaching, hasAttachments, takeAttachments } from "./attachments.js";
+import { attaching, hasAttachments, takeAttachments } from "./attachments.js";
 import { startDrafts } from "./drafts.js";
 import { clear, fail } from "./failure.js";
-import { recount } from "./meter.js";
 import { answerAgain, ask, continueAnswer, conversation, isRunning, on, opening, startNew, stop } from "./session.js";
 import { canContinue, isAsking } from "./turns.js";
 
@@ -36,6 +36,8 @@ export function startComposer() {
     busy(false);
     const again = request.continue_final_message ? continueAnswer : answerAgain;
     const act = how => () => { how(message); $("question").focus(); };
+    if (failure?.code === "vector_store_not_found")
+      return unpickLost(conversation()).then(text => conversation().messages.includes(message) && fail(text, act(again)));
     const goesOn = again !== continueAnswer && (message.content || message.thought) && canContinue(message);
     const hasManyTools = failure?.code === "context_length_exceeded" && failure.param === "tools" && !$("pick-tools").hidden;
     // The cause may be an earlier question, which was refused too.
@@ -69,10 +71,8 @@ function showExamples() {
 async function submit() {
   if (attaching()) return await attaching() && submit();
   if (opening()) return opening().then(submit);
-  const asked = conversation();
-  if (attachedDocuments().length > 0 && !await recount({ isSent: true })) return fail("The question was not sent, because a file does not fit.");
   const content = $("question").value.trim();
-  if ((!content && !hasAttachments()) || asked !== conversation()) return;
+  if (!content && !hasAttachments()) return;
   if (isRunning()) return announce("An answer is running. Escape stops it.");
   $("question").value = "";
   $("question").dispatchEvent(new Event("input"));

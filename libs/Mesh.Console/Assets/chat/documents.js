@@ -1,14 +1,18 @@
-// An attached text, code or PDF file, { name, text, pages }: how the user and the model see it.
+// An attached document, { name, text, pages, warning }: how the user and the model see it.
 
+import { dataUrl } from "../images/files.js";
 import { $, announce, element, icon, iconButton } from "../page/dom.js";
 import { count } from "../page/format.js";
 
 const maxShown = 200_000;   // characters
 
-/** The fence is longer than any in the text, so the text cannot end it. */
-export function promptOf({ name, text }) {
-  const fence = "`".repeat((text.match(/`{3,}/g) ?? []).reduce((longest, run) => Math.max(longest, run.length), 2) + 1);
-  return `File: ${name.replace(/\s+/g, " ")}\n${fence}\n${text.replace(/\n$/, "")}\n${fence}\n\n`;
+/** The router reads a file by its name, and this one's text is already extracted. */
+export const partOf = async ({ name, text }) =>
+  ({ type: "file", file: { filename: `${name}.txt`, file_data: await dataUrl(new Blob([text], { type: "text/plain" })) } });
+
+export function searchedOf({ searched = [] }) {
+  const names = new Intl.ListFormat("en").format(searched.map(name => name.replace(/\.txt$/, "")));
+  return names && `${names} did not fit the model's context, so the model read only the passages that match the question best.`;
 }
 
 /** With onRemove, each has a button that takes it out of the row. */
@@ -27,9 +31,16 @@ export function chip(file, onRemove) {
   return item;
 }
 
-function preview({ name, text }) {
-  $("preview-title").textContent = name;
-  $("preview-text").textContent = text.slice(0, maxShown);
-  $("preview-note").textContent = text.length > maxShown ? "Only the start is shown. The model reads all of it." : "The model reads this text.";
+function preview({ name, text, warning }) {
+  const pages = text.slice(0, maxShown).split("\f");
+  const shown = pages.length > 1 ? pages.map((page, i) => `[Page ${i + 1}]\n${page.trim()}`).join("\n\n") : pages[0];
+  showText(name, shown, [text.length > maxShown ? "Only the start is shown." : "The model gets this text.", warning].filter(Boolean).join(" "));
+}
+
+export function showText(title, text, note, className = "") {
+  $("preview").className = className;
+  $("preview-title").textContent = title;
+  $("preview-text").textContent = text;
+  $("preview-note").textContent = note;
   $("preview").showModal();
 }

@@ -2,8 +2,8 @@
 
 import { dataUrlOf } from "../images/files.js";
 import { checkTotal } from "../images/read.js";
-import { tellRounds, wireOf } from "../tools/rounds.js";
-import { promptOf } from "./documents.js";
+import { tellRounds, wireOf, withoutFileSearches } from "../tools/rounds.js";
+import { partOf } from "./documents.js";
 
 /** An answer that was cut off inside of a call has none that could be told. */
 const callsOf = message => message.finish === "tool_calls" ? message.calls ?? [] : [];
@@ -16,27 +16,31 @@ export const untoldOf = message => message.calls?.length > callsOf(message).leng
 
 /** The system prompt and every question, also one that got no answer, and the answers with their calls and results. */
 export function historyOf(messages, system) {
-  const told = messages.flatMap(message => [...tellRounds(message), ...hasText(message) ? tell(message) : []]);
+  const question = messages.findLastIndex(({ role }) => role === "user");
+  const told = messages.flatMap((message, i) =>
+    [...tellRounds(i < question ? withoutFileSearches(message) : message), ...hasText(message) ? tell(message) : []]);
   return [...(system ? [{ role: "system", content: system }] : []), ...told];
 }
 
 export const imagesOf = messages => messages.flatMap(message => message.images ?? []);
 
-/** A history as it is sent: the files of each question's images, and then its text. */
+export const documentsOf = messages => messages.flatMap(message => message.documents ?? []);
+
+/** A history as it is sent: each question's images and documents, and then its text. */
 export function withFiles(history) {
   checkTotal(imagesOf(history));
-  return Promise.all(history.map(async ({ images, ...message }) => {
-    if (!images) return message;
-    const parts = (await Promise.all(images.map(dataUrlOf))).map(url => ({ type: "image_url", image_url: { url } }));
+  return Promise.all(history.map(async ({ images = [], documents = [], ...message }) => {
+    const pictures = (await Promise.all(images.map(dataUrlOf))).map(url => ({ type: "image_url", image_url: { url } }));
+    const parts = [...pictures, ...await Promise.all(documents.map(partOf))];
+    if (parts.length === 0) return message;
     return { ...message, content: message.content ? [...parts, { type: "text", text: message.content }] : parts };
   }));
 }
 
 function tell(message) {
-  const { role, images, documents = [] } = message;
-  const content = documents.map(promptOf).join("") + message.content;
+  const { role, content, images, documents } = message;
   const calls = callsOf(message);
-  if (calls.length === 0) return [{ role, content, images }];
+  if (calls.length === 0) return [{ role, content, images, documents }];
   const results = calls.filter(call => call.result !== undefined);
   return [
     { role, content, tool_calls: calls.map(wireOf) },

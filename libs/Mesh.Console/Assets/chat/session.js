@@ -6,7 +6,7 @@ import { list, load, migrate, onChange, rescue, save, usedImages } from "../conv
 import { keep, sweep } from "../images/files.js";
 import { readOwn, writeOwn } from "../page/spaces.js";
 import { choiceOf } from "../tools/choice.js";
-import { keptOf } from "../tools/rounds.js";
+import { keptOf, withoutFileSearches } from "../tools/rounds.js";
 import { startReleasing } from "./release.js";
 import { requestFor } from "./request.js";
 import { allRuns, followRun, runOf, startRun } from "./runs.js";
@@ -140,9 +140,10 @@ export function ask({ content, images, documents }, earlier) {
   return answer();
 }
 
-/** The earlier answer stays as a version, unless it is empty. Its calls do not run again: the new answer goes on from their results. */
-export const answerAgain = message =>
-  answer(message, { ...keptOf(message), ...message.content || message.thought || message.calls ? {} : { continues: message.key } });
+/** The earlier answer stays as a version, unless it is empty. Only collections are searched again: of other calls, it takes the results. */
+export const answerAgain = message => answer(message, {
+  ...keptOf(withoutFileSearches(message)), ...message.content || message.thought || message.calls ? {} : { continues: message.key },
+});
 
 export const continueAnswer = message => answer(message, { ...keptOf(message), ...textOf(message), continues: message.key });
 

@@ -1,5 +1,6 @@
 // One question or one answer in the log.
 
+import { openCitations, passageList } from "../documents/sources.js";
 import { thumbnails } from "../images/thumbnails.js";
 import { show } from "../markdown/view.js";
 import { copyButton } from "../page/clipboard.js";
@@ -9,11 +10,11 @@ import { areInstrumentsOpen } from "../page/panels.js";
 import { explore } from "../tokens/explore.js";
 import { markOf } from "../tokens/mark.js";
 import { undecidedIn } from "../tools/rounds.js";
-import { addressesOf, sourceList } from "../tools/steps.js";
+import { addressesOf, citableIn, sourceList } from "../tools/steps.js";
 import { callsOf } from "./calls.js";
 import { isMixed, piecesOf } from "./chunks.js";
 import { consensusOf } from "./consensus.js";
-import { chips } from "./documents.js";
+import { chips, searchedOf } from "./documents.js";
 import { edit, resumeEdit } from "./edit.js";
 import { thumbs } from "./feedback.js";
 import { untoldOf } from "./history.js";
@@ -51,6 +52,7 @@ export function answerTurn(message, question) {
   const notes = element("div", { className: "answer-notes" });
   const turn = element("article", { className: "turn" }, title, label, dropped, calls.steps, thoughts, answer, parts, calls.form, notes, tools);
   explore(answer, () => piecesOf(message));
+  openCitations(turn, message);
 
   const draw = () => {
     set(title, message.by ?? message.model ?? "mesh");
@@ -61,11 +63,11 @@ export function answerTurn(message, question) {
     answer.classList.toggle("tinted", isMixed(message) && $("tints").checked);
     answer.tabIndex = pieces.length > 0 ? 0 : -1;
     answer.ariaLabel = `Answer of ${title.textContent}.${pieces.length > 0 ? " Arrow keys move between tokens." : ""}`;
-    show(text, message.content, pieces, markOf(pieces), addressesOf(message));
+    show(text, message.content, pieces, markOf(pieces), addressesOf(message), citableIn(message));
     end.replaceChildren(...(areInstrumentsOpen() && pieces.at(-1)?.isEnd ? [markOf(pieces)(pieces.length - 1, "end")] : []));
     calls.draw();
-    set(dropped, droppedOf(message));
-    dropped.hidden = !message.dropped;
+    set(dropped, [searchedOf(message), droppedOf(message)].filter(Boolean).join(" "));
+    dropped.hidden = !dropped.textContent;
     label.textContent = labelOf(message);
     label.classList.toggle("quarantined", message.label === "quarantined");
   };
@@ -77,7 +79,7 @@ export function answerTurn(message, question) {
     parts.replaceChildren(...(parts.hidden ? [] : message.parts).map(part =>
       element("li", {}, element("b", { textContent: part.expert ?? "nobody" }), ` answered “${part.question}”`)));
     answer.hidden = (message.finish === "tool_calls" || Boolean(message.rounds)) && message.content === "";
-    notes.replaceChildren(...sourceList(message), ...warningsOf(message),
+    notes.replaceChildren(...passageList(message, turn), ...sourceList(message), ...warningsOf(message),
       ...fallbackOf(message), ...consensusOf(message), ...raceOf(message), ...memoriesOf(message));
     tools.replaceChildren(versions,
       ...(canContinue(message) ? [continueButton(message)] : []),

@@ -13,23 +13,27 @@ const listOf = check => value => Array.isArray(value) && value.every(check);
 const shape = checks => value => value?.constructor === Object && Object.entries(checks).every(([field, check]) => check(value[field]));
 
 const member = shape({ model: text, result: maybe(text), error: maybe(text), weight: maybe(number) });
+const webSource = shape({ url: text, title: maybe(text), number: maybe(number) });
+const passage = shape({ number, filename: text, page: maybe(number), heading: maybe(text), text });
 const call = shape({
   id: text, name: text, server: maybe(text), tool: maybe(text), arguments: text, status: text, output: maybe(text), isAllowed: maybe(flag),
-  sources: maybe(listOf(shape({ url: text, title: maybe(text), number: maybe(number) }))),
+  sources: maybe(listOf(source => webSource(source) || passage(source))),
 });
 // An approval names its call by the id.
 const calls = value => listOf(call)(value) && value.length > 0 && new Set(value.map(({ id }) => id)).size === value.length;
-export const isChoice = shape({ servers: listOf(shape({ name: text, tools: listOf(text) })), search: flag });
+export const isChoice = shape({
+  servers: listOf(shape({ name: text, tools: listOf(text) })), search: flag, collections: maybe(listOf(shape({ id: text, name: text }))),
+});
 const fields = Object.entries({
   role: value => value === "user" || value === "assistant",
   key: name, parent: name, continues: name, order: number,
   content: text, thought: text, model: text, by: text, id: text, finish: text, stop: text, label: text, reason: text, response: text,
   seconds: number, speed: number, limit: number, hasRoom: flag,
   images: listOf(isImage),
-  documents: listOf(shape({ name: text, text, pages: maybe(number) })),
+  documents: listOf(shape({ name: text, text, pages: maybe(number), warning: maybe(text) })),
   calls: listOf(shape({ id: text, name: text, arguments: text, result: maybe(text) })),
   rounds: listOf(shape({ content: text, thought: maybe(text), calls })), kept: number, sharesRound: flag,
-  picked: isChoice, warnings: listOf(text), context: number, dropped: number,
+  picked: isChoice, warnings: listOf(text), context: number, dropped: number, searched: listOf(text),
   usage: shape({ prompt_tokens: number, completion_tokens: number, total_tokens: maybe(number) }),
   override: shape({ member: text, reason: text }),
   fallback: shape({ leader: text, model: text }),
@@ -53,10 +57,11 @@ export function readRecord(record) {
   return new Conversation({ ...record, title: record.title.slice(0, maxTitle) || titleOf(messages[0]), messages });
 }
 
-/** A file gets no say in what runs: it neither picks tools nor allows a call. */
+/** A file gets no say in what runs: it neither picks tools nor allows a call. Its collections stay, since the router checks who may search them. */
 export function withoutConsent(conversation) {
   for (const message of conversation?.all ?? []) {
-    delete message.picked;
+    const collections = message.picked?.collections;
+    if (collections) message.picked = { servers: [], search: false, collections }; else delete message.picked;
     for (const call of message.rounds?.flatMap(({ calls }) => calls) ?? []) delete call.isAllowed;
   }
   return conversation;

@@ -1,6 +1,5 @@
 // Conversations to a file and back, with all versions and attachments: { format, version, chats: [record with `images` by id] }.
 
-import { decode } from "../documents/text.js";
 import { dataUrlOf, restore } from "../images/files.js";
 import { element } from "../page/dom.js";
 import { bytes, count } from "../page/format.js";
@@ -72,13 +71,18 @@ export async function importChats(file) {
   ].filter(Boolean).join(" ");
 }
 
+/** Unlike `file.text()`, it follows a byte order mark. Windows PowerShell saves files in UTF-16. */
+const textOf = file => new Promise((resolve, onerror) => {
+  Object.assign(new FileReader(), { onload: ({ target }) => resolve(target.result), onerror }).readAsText(file);
+});
+
 async function readFile(file) {
   const refuse = why => { throw new Error(`${file.name} ${why}`); };
   if (file.size > maxBytes) refuse(`is larger than the limit of ${bytes(maxBytes)}.`);
-  const data = new Uint8Array(await file.arrayBuffer().catch(() => refuse("cannot be read.")));
+  const text = await textOf(file).catch(() => refuse("cannot be read."));
   let content;
   try {
-    content = JSON.parse(decode(data));
+    content = JSON.parse(text);
   } catch {
     refuse("is not JSON, or is cut off.");
   }

@@ -61,14 +61,13 @@ export async function sweep(usedImages) {
   }
 }
 
-export async function dataUrlOf(image) {
-  const file = await fileOf(image);
-  return new Promise((done, fail) => {
-    const lost = () => fail(new Error(`This browser no longer has ${image.name}. Edit its question to remove it, or start a new chat.`));
-    if (!file) return lost();
-    Object.assign(new FileReader(), { onload: ({ target }) => done(target.result), onerror: lost }).readAsDataURL(file.blob);
-  });
-}
+export const dataUrl = blob => new Promise((done, onerror) => {
+  Object.assign(new FileReader(), { onload: ({ target }) => done(target.result), onerror }).readAsDataURL(blob);
+});
+
+export const dataUrlOf = async image => dataUrl((await fileOf(image))?.blob).catch(() => {
+  throw new Error(`This browser no longer has ${image.name}. Edit its question to remove it, or start a new chat.`);
+});
 
 /** Stores an exported image, unless it is here. False if the URL holds none. Rejects if there is no room. */
 export async function restore(image, dataUrl) {

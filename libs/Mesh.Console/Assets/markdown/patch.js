@@ -4,6 +4,8 @@
 //   { source, key, make }                      one node that stands for source; it is made again when key changes
 //   { tag, attributes, key, look, children }   an element; children(box) returns its outline, unless key and look are as before
 
+import { withCitations } from "./citations.js";
+
 const maxRestyledPerFrame = 250;
 
 /** An element on the page, and what it was drawn from. */
@@ -24,7 +26,7 @@ export class Box {
 
 /**
  * New text is always drawn. Old text that only gets other colours or token spans may have to wait: then box.isStale is true.
- * @param frame { cursor, mark, version, addresses, made }; what another version drew is drawn again, and made counts the new nodes
+ * @param frame { cursor, mark, version, addresses, citable, made }; what another version drew is drawn again, and made counts the new nodes
  */
 export function patch(box, outline, frame) {
   let count = 0;
@@ -34,7 +36,7 @@ export function patch(box, outline, frame) {
     if (old !== made) frame.made++;
     box.drawn[count++] = made;
   };
-  for (const wanted of outline) {
+  for (const wanted of frame?.citable.length > 0 ? withCitations(outline, box, frame.citable) : outline) {
     if (typeof wanted === "string") for (const part of frame.cursor.split(wanted)) place(text(box.drawn[count], part, frame));
     else if (wanted.tag) place(element(box.drawn[count], wanted, box, frame));
     else if (wanted.make) place(whole(box.drawn[count], wanted, frame));

@@ -14,10 +14,11 @@ const views = new WeakMap();   // container -> its view
  * @param pieces the ranges { from, to } of the text that get a span each, in order; keep the objects, since new ones redraw all
  * @param mark makes the span of a piece, from its number and a text
  * @param addresses if given, the only ones that become links
+ * @param citable the numbers whose citations, such as [1], become buttons
  */
-export function show(container, text, pieces, mark, addresses) {
+export function show(container, text, pieces, mark, addresses, citable = []) {
   if (!views.has(container)) views.set(container, new View(container));
-  views.get(container).show(text, pieces, mark, addresses);
+  views.get(container).show(text, pieces, mark, addresses, citable);
 }
 
 class View extends Box {
@@ -26,9 +27,10 @@ class View extends Box {
   version = 0;
   waiting = 0;
 
-  show(text, pieces, mark, addresses) {
+  show(text, pieces, mark, addresses, citable) {
     const format = $("markdown").checked ? markdown : plain;
-    const hasGrown = format === this.format && text.startsWith(this.text) && String(addresses) === String(this.addresses);
+    const hasSameSources = String(addresses) === String(this.addresses) && String(citable) === String(this.citable);
+    const hasGrown = format === this.format && text.startsWith(this.text) && hasSameSources;
     if (!hasGrown) this.read = format.reader();
     const { blocks, links } = this.read(text);
     if (!hasGrown) patch(this, []);
@@ -36,7 +38,7 @@ class View extends Box {
     const known = this.pieces.length;
     const hasOtherPieces = pieces[known - 1] !== this.pieces.at(-1) || pieces[known]?.from < this.text.length;
     if (hasOtherPieces || links !== this.links) this.version++;   // a definition changes the links before it
-    Object.assign(this, { format, text, pieces: [...pieces], mark, blocks, links, addresses });
+    Object.assign(this, { format, text, pieces: [...pieces], mark, blocks, links, addresses, citable });
     this.draw();
   }
 
@@ -44,8 +46,8 @@ class View extends Box {
     cancelAnimationFrame(this.nextFrame);
     this.nextFrame = 0;
     const focused = this.node.contains(document.activeElement) ? document.activeElement : null;
-    const { mark, version, addresses } = this;
-    patch(this, this.blocks, { cursor: new Cursor(this.text, this.pieces), mark, version, addresses, made: 0 });
+    const { mark, version, addresses, citable } = this;
+    patch(this, this.blocks, { cursor: new Cursor(this.text, this.pieces), mark, version, addresses, citable, made: 0 });
     if (focused && !focused.isConnected) this.node.querySelector(`[data-token="${focused.dataset.token}"]`)?.focus({ preventScroll: true });
     this.node.toggleAttribute("data-pending", this.isStale || this.waiting > 0);
     if (this.isStale) this.drawSoon();

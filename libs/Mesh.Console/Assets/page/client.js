@@ -24,6 +24,7 @@ export async function call(path, { type = "application/json", ...options } = {})
   onResponse(response);
   if (response.ok) return response;
   const error = new ApiError(response.status, await response.json().catch(() => null));
+  error.retryAfter = Number(response.headers.get("Retry-After"));
   if (error.status !== 401 && error.code !== "not_admitted") throw error;
   onRefused(key);
   // A reader goes on once its user has signed in again. An act is not repeated unasked.

@@ -3,9 +3,9 @@
 import { $ } from "./dom.js";
 import { currentUser } from "./user.js";
 
-const names = ["chat", "models", "governance", "selfprompt", "machines", "requests", "learning", "memories", "keys"];
+const names = ["chat", "documents", "models", "governance", "selfprompt", "machines", "requests", "learning", "memories", "keys"];
 
-const forUsers = ["chat", "requests", "memories"];
+const forUsers = ["chat", "documents", "requests", "memories"];
 
 /** A user has no tab for these, but links lead there: to their usage, their ratings, and a proposal. */
 const linked = ["keys", "learning", "governance"];

@@ -13,7 +13,7 @@ const rules = {
 };
 const policy = globalThis.trustedTypes?.createPolicy("console", rules) ?? rules;
 
-/** Runs one of the console's modules, such as "lib/pdf/pdf.worker.min.mjs", on its own thread. */
+/** Runs one of the console's modules, such as "markdown/code-worker.js", on its own thread. */
 export const startWorker = path => new Worker(policy.createScriptURL(new URL(path, root).href), { type: "module" });
 
 /** What an entity such as "&amp;" stands for. An unknown one stays as it is. */

@@ -1,5 +1,5 @@
-// The tools of a chat, { servers: [{ name, tools }], search }. Each answer has those that it was asked with, and so they are synced.
-// Until the next answer, a change stays in this browser, as a draft does.
+// The tools of a chat, { servers: [{ name, tools }], search, collections: [{ id, name }] }.
+// Each answer has those that it was asked with, and so they are synced. Until the next answer, a change stays in this browser, as a draft does.
 
 import { isChoice } from "../conversations/record.js";
 import { folderOf } from "../page/spaces.js";
@@ -30,8 +30,10 @@ export const toolsOf = (choice, server) => choice?.servers.find(({ name }) => na
 /** Sorted, so that the same choice makes the same prompt. */
 export function withTools(choice, server, tools) {
   const servers = [...choice?.servers.filter(({ name }) => name !== server) ?? [], { name: server, tools: [...new Set(tools)].sort() }];
-  return { search: choice?.search ?? false, servers: servers.filter(({ tools }) => tools.length > 0).sort((a, b) => a.name < b.name ? -1 : 1) };
+  return { search: false, ...choice, servers: servers.filter(({ tools }) => tools.length > 0).sort((a, b) => a.name < b.name ? -1 : 1) };
 }
+
+export const withCollections = (choice, collections) => ({ servers: [], search: false, ...choice, collections });
 
 let offered = [];
 
@@ -61,6 +63,8 @@ export function addTools(request, choice, waiting) {
     const id = approval && offeredAs(name).id;   // the server may have been replaced since the page asked
     (request.tools ??= []).push({ type: "mcp", server_label: name, server_id: id, allowed_tools: tools, require_approval: approval });
   }
+  const collections = choice?.collections?.map(({ id }) => id) ?? [];
+  if (collections.length > 0) (request.tools ??= []).push({ type: "file_search", vector_store_ids: collections });
   if (choice?.search) request.web_search_options = {};
   if (waiting.length > 0) request.mesh.approvals = Object.fromEntries(waiting.map(({ id, isAllowed }) => [id, isAllowed === true]));
 }

@@ -20,7 +20,7 @@ const serverNames = () => [...new Set([...offered.servers, ...choice()?.servers 
 
 export function startTools() {
   $("pick-tools").addEventListener("click", openPicker);
-  $("web-search").addEventListener("input", () => change({ servers: choice()?.servers ?? [], search: $("web-search").checked }));
+  $("web-search").addEventListener("input", () => change({ servers: [], ...choice(), search: $("web-search").checked }));
   for (const event of ["opened", "changed"]) on(event, draw);
   addEventListener("focus", refresh);   // the owner may have added a server in a terminal
   document.addEventListener("experts", () => hasFailed && refresh());
@@ -50,8 +50,10 @@ function draw() {
   $("pick-tools").classList.toggle("picked", picked > 0);
   $("web-search").checked = search;
   $("web-search").parentElement.hidden = !offered.search && !search;
-  $("picks").hidden = $("pick-tools").hidden && $("web-search").parentElement.hidden;
+  drawPicks();
 }
+
+export const drawPicks = () => { $("picks").hidden = [...$("picks").children].every(({ hidden }) => hidden); };
 
 export function openPicker() {
   $("tool-servers").replaceChildren(...serverNames().map(serverOf));

@@ -13,6 +13,18 @@ export const undecidedIn = message => waitingIn(message).filter(({ isAllowed }) 
 
 export const isSearch = ({ server, tool }) => !server && tool === "web_search";
 
+export const isFileSearch = ({ server, name }) => !server && name === "file_search";
+
+/** What the answer's searches of collections found. */
+export const passagesOf = message =>
+  callsIn(message).filter(isFileSearch).flatMap(({ sources }) => sources ?? []).filter(({ filename, text }) => filename && text);
+
+/** Each question searches anew. So old passages do not fill the context, and a removed file is not cited again. */
+export function withoutFileSearches(message) {
+  const rounds = message.rounds?.map(round => ({ ...round, calls: round.calls.filter(call => !isFileSearch(call)) }));
+  return { ...message, rounds: rounds?.filter(({ calls }) => calls.length > 0) };
+}
+
 /** Only such a source becomes a link. A file is on the computer of the tool that found it. */
 export const isOnWeb = url => /^https?:\/\//i.test(url);
 

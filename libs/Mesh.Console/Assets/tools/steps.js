@@ -5,7 +5,7 @@ import { isRunning } from "../chat/session.js";
 import { show } from "../markdown/view.js";
 import { element } from "../page/dom.js";
 import { setAlways } from "./choice.js";
-import { isOnWeb, isSearch, sourcesOf, undecidedIn } from "./rounds.js";
+import { isFileSearch, isOnWeb, isSearch, passagesOf, sourcesOf, undecidedIn } from "./rounds.js";
 import { inOrder, visible } from "./visible.js";
 
 const states = { running: "Running…", completed: "Done", failed: "Failed", denied: "Not allowed", interrupted: "Interrupted" };
@@ -21,7 +21,7 @@ export function stepsOf(message, onDecided) {
   };
   const draw = () => (message.rounds ?? []).forEach((round, i) => {
     const { node, text, calls } = shown[i] ??= roundOf(round, list);
-    show(text, round.content, [], null, addressesOf(message));
+    show(text, round.content, [], null, addressesOf(message), citableIn(message));
     round.calls.forEach((call, j) => {
       const old = calls[j], state = stateOf(call, message);
       if (old?.call === call && old.state === state) return;
@@ -36,6 +36,9 @@ export function stepsOf(message, onDecided) {
 
 /** The only addresses that may be links; undefined if the answer used no search. */
 export const addressesOf = message => sourcesOf(message)?.map(({ url }) => url).filter(isOnWeb);
+
+/** The numbers that may be citations. */
+export const citableIn = message => passagesOf(message).map(({ number }) => number);
 
 export function sourceList(message) {
   const items = (sourcesOf(message) ?? []).map(({ url, title, number }) => element("li", number ? { value: number } : {},
@@ -76,7 +79,8 @@ function queryOf(call) {
 const argumentsOf = call => element("pre", { dir: "ltr", textContent: visible(layOut(call.arguments)) });
 
 function callOf(call, state, open = false) {
-  const title = isSearch(call) ? `Search: “${visible(queryOf(call))}”` : titleOf(call);
+  const title = isSearch(call) ? `Search: “${visible(queryOf(call))}”`
+    : isFileSearch(call) ? `Search in documents: “${visible(queryOf(call))}”` : titleOf(call);
   return element("details", { className: "call", "data-state": state, open },
     element("summary", {}, element("b", { textContent: title }), " ", element("span", { className: "state" }, states[state] ?? "Waiting")),
     element("p", {}, "Arguments"), argumentsOf(call),

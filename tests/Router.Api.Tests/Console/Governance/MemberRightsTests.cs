@@ -20,7 +20,7 @@ public sealed class MemberRightsTests(Browser browser) : GovernanceTest(browser)
         await EnrollAsync(page, "bob", Role.Approver);
 
         await page.GotoAsync($"{router.Address}");
-        await Expect(page.Locator("#pages a:visible")).ToHaveTextAsync(["Chat", "Requests", "Memories", "Governance"]);
+        await Expect(page.Locator("#pages a:visible")).ToHaveTextAsync(["Chat", "Documents", "Requests", "Memories", "Governance"]);
         Governance.Propose("alice", new { kind = "set_ensemble", ensemble = new { k = 2 } }, "Less work a token.");
         await page.Locator("#pages [href='#governance']").ClickAsync();
         await Button(page, "Approve").ClickAsync();

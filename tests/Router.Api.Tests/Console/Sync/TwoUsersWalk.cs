@@ -46,7 +46,7 @@ public sealed class TwoUsersWalk(Browser browser) : SyncTest(browser)
         await page.GetByLabel("Key or sign-in link").FillAsync(LinkOf(user));
         await Screenshots.TakeAsync(page, "sign-in-390");
         await Button(page, "Sign in").ClickAsync();
-        await Expect(page.Locator("#pages a:visible")).ToHaveTextAsync(["Chat", "Requests", "Memories"]);
+        await Expect(page.Locator("#pages a:visible")).ToHaveTextAsync(["Chat", "Documents", "Requests", "Memories"]);
         return page;
     }
 
