@@ -6,6 +6,8 @@ namespace Router.Api.Tests.Console;
 [Trait("Suite", "Full")]
 public sealed class AttachedTextTests(Browser browser) : ConsoleTest(browser)
 {
+    private string Prompt => ScriptedWorkers.Tokenizer.DecodeWhole(Loop.Requests[^1].Prompt.Span);
+
     [SkippableFact]
     public async Task A_file_reaches_the_model_in_every_turn_and_stays_text()
     {
@@ -14,29 +16,29 @@ public sealed class AttachedTextTests(Browser browser) : ConsoleTest(browser)
         await AttachAsync(page, "<b>.md", Encoding.UTF8.GetBytes(Text));
         await AskAsync(page, "Read it");
         await page.ReloadAsync();
-        var first = (await AskAsync(page, "And?")).GetProperty("messages")[0].GetProperty("content").GetString();
-        Assert.Equal($"File: <b>.md\n````\n{Text}\n````\n\nRead it", first);
+        await AskAsync(page, "And?");
+        Assert.Contains(Text, Prompt);
+        Assert.Contains("<b>.md", Prompt);
         await page.GetByText("<b>.md").ClickAsync();
         await Expect(page.Locator("#preview-text")).ToHaveTextAsync(Text);
     }
 
-    [SkippableTheory, InlineData(1000), InlineData(1_000_000)]
-    public async Task A_file_that_does_not_fit_says_so_and_the_question_waits(int words)
+    [SkippableTheory, InlineData(1000), InlineData(200_000)]
+    public async Task A_file_that_does_not_fit_is_searched_and_the_page_says_so_before_and_after(int lines)
     {
         var page = await OpenAsync();
+        var filler = string.Concat(Enumerable.Repeat("A plain line.\n\n", lines / 2));
         await Expect(page.Locator("#meter")).ToBeVisibleAsync();
         await AttachAsync(page, "short.txt", [.. "A word."u8]);
-        await AttachAsync(page, "long.txt", Encoding.UTF8.GetBytes(string.Concat(Enumerable.Repeat("word ", words))));
-        await Question(page).FillAsync("Sum it up");
-        await Question(page).PressAsync("Enter");
-        await Expect(page.Locator("#too-long")).ToContainTextAsync("long.txt does not fit the context");
-        await Expect(page.Locator("#failure")).ToContainTextAsync("not sent");
-        Assert.Empty(Loop.Requests);
-
-        await Button(page, "Remove long.txt").ClickAsync();
+        await AttachAsync(page, "long.md", Encoding.UTF8.GetBytes($"{filler}The vault opens with 4711.\n\n{filler}"));
+        await Expect(page.Locator("#too-long")).ToContainTextAsync("long.md will not fit the model's context. The mesh will search it");
+        await AskAsync(page, "What opens the vault?");
+        await Expect(Answers(page)).ToHaveTextAsync(Loop.Answer);
+        Assert.Contains("A word.", Prompt);
+        Assert.Contains("4711", Prompt);
         await Expect(page.Locator("#too-long")).ToBeEmptyAsync();
-        await Button(page, "Send").ClickAsync();
-        await Expect(page.Locator(".you")).ToContainTextAsync("short.txt1 lineSum it up");
+        await page.ReloadAsync();
+        await Expect(page.Locator(".dropped")).ToContainTextAsync("long.md did not fit the model's context");
     }
 
     [SkippableFact]

@@ -53,9 +53,17 @@ public abstract class DocumentPageTest(Browser browser) : SyncTest(browser)
             await session.SendAsync("Input.dispatchDragEvent", new() { ["type"] = type, ["x"] = 200, ["y"] = 300, ["data"] = data });
     }
 
-    /// <summary>The model searches unless it has just been given passages, and then says this.</summary>
-    protected void Answer(string text) => Loop.Script = request =>
-        Encoding.UTF8.GetString([]) is var _ && Prompt(request).Split("<|im_start|>")[^2].Contains("<tool_response>") ? text : Search;
+    /// <summary>In turns, the model searches and says this.</summary>
+    protected void Answer(string text)
+    {
+        Loop.Answer = Search;
+        Loop.Before = (i, _) =>
+        {
+            if (i == 0)
+                Loop.Answer = Loop.Answer == Search ? text : Search;
+            return Task.CompletedTask;
+        };
+    }
 
     protected static ILocator Link(IPage page, string name) => page.GetByRole(AriaRole.Link, new() { Name = name, Exact = true });
 
