@@ -33,7 +33,8 @@ export function take(message, chunk, request) {
   message.id ??= chunk.id;
   const state = states.get(message);
   if (chunk.mesh?.call && takeCall(message, chunk.mesh.call)) Object.assign(state, { pieces: [], held: [], raw: "" });
-  if (chunk.mesh?.tool_warnings?.length > 0) message.warnings = chunk.mesh.tool_warnings;
+  const warnings = [...chunk.mesh?.file_warnings ?? [], ...chunk.mesh?.tool_warnings ?? []];
+  if (warnings.length > 0) message.warnings = [...new Set([...message.warnings ?? [], ...warnings])];
   if (chunk.mesh?.context_tokens) message.context = chunk.mesh.context_tokens;
   if (chunk.usage) measure(message, chunk.usage, state);
   if (chunk.mesh?.label) Object.assign(message, { label: chunk.mesh.label, override: chunk.mesh.override });

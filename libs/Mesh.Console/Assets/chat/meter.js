@@ -4,13 +4,14 @@ import { post } from "../page/client.js";
 import { $, set } from "../page/dom.js";
 import { requestOf } from "../settings/settings.js";
 import { allModels, contextLength, expertOf, isOnServer, modelOf } from "../experts/experts.js";
+import { choiceOf } from "../tools/choice.js";
 import { attachedDocuments } from "./attachments.js";
 import { contextOf } from "./chunks.js";
 import { documentsOf, historyOf, imagesOf } from "./history.js";
 import { conversation, isRunning, on } from "./session.js";
 
 const pause = 400, timeout = 30_000;   // ms without a key before the router is asked, and for its answer
-const answerRoom = 256, bytesPerToken = 4, maxError = 8;   // the guess from bytes is not off by more than this factor
+const usualAnswer = 2048, bytesPerToken = 4, maxError = 8;   // the guess from bytes is not off by more than this factor
 const numbers = new Intl.NumberFormat("en");
 const counted = new WeakMap();   // document -> { model, name, tokens, isGuess, isHuge }, so that it is uploaded once
 let timer = 0, frame = 0, counts = 0;
@@ -88,9 +89,11 @@ async function countFile(file, model, canCount) {
   return size;
 }
 
-/** The tokens of the files that fit after a history, and the files that the router will search instead. */
+/** The tokens of the files that fit after a history, and the files that the router will search instead. It follows the router's FileRoom. */
 function fit(history, sizes) {
-  const limit = contextLength($("model").value) ?? Infinity, room = limit - history - Math.min(answerRoom, Math.floor(limit / 8));
+  const limit = contextLength($("model").value), { servers, search, collections } = choiceOf(conversation()) ?? {};
+  const reserved = Math.min(Math.max(usualAnswer, limit / 8), limit / 4) + (servers?.length || search || collections?.length ? limit / 4 : 0);
+  const room = limit ? Math.max(limit - reserved - history, limit / 2) : Infinity;   // old messages give way
   const found = { tokens: 0, tooLong: [] };
   for (const size of sizes)
     if (found.tokens + size.tokens > room) found.tooLong.push(size); else found.tokens += size.tokens;
