@@ -6,7 +6,7 @@ import { isGuest } from "../page/pages.js";
 import { user } from "../page/user.js";
 
 const timeout = 60_000;   // ms
-const gone = "The collection was deleted, or is no longer shared with you.";
+const gone = "The collection was deleted, or is not shared with you.";
 let known = [], begun = 0;
 
 export const allCollections = () => known;

@@ -36,11 +36,11 @@ export function filesOf({ id, mesh: { own } }, onChange) {
     const query = new URLSearchParams({ limit: size, ...filter.value && { filter: filter.value }, ...cursors.length > 0 && { after: cursors.at(-1) } });
     const { data = [], has_more: hasMore, error } = await ask(`${pathOf(id)}/files?${query}`).catch(error => ({ error }));
     if (mine !== begun) return;
-    if (error && error.status !== 400 && error.status !== 404) return set(status, error.message);
-    if (data.length === 0 && cursors.pop()) return look();   // the files of this page, or the one before it, were removed
+    if (error) return set(status, error.message);
+    if (data.length === 0 && cursors.pop()) return look();   // this page's files were removed
     keep(list, data, file => file.id, () => element("li"), (row, file) => fill(row, file, () => partsOf(file)), title);
     [newer.hidden, older.hidden, next] = [cursors.length === 0, !hasMore, [...cursors, data.at(-1)?.id]];
-    set(status, error?.message ?? (data.length === 0 ? "None." : cursors.length > 0 || hasMore ? `Page ${cursors.length + 1}` : ""));
+    set(status, data.length === 0 ? "None." : cursors.length > 0 || hasMore ? `Page ${cursors.length + 1}` : "");
   }
 
   function partsOf({ id: fileId, status, last_error: error, mesh: { filename, bytes: length, passages, warning } }) {

@@ -3,6 +3,7 @@
 import { conversation, on, startNew } from "../chat/session.js";
 import { fill, keep } from "../governance/render.js";
 import { $, element, set } from "../page/dom.js";
+import { page } from "../page/pages.js";
 import { choiceOf, choose, withCollections } from "../tools/choice.js";
 import { drawPicks } from "../tools/picker.js";
 import { allCollections, factsOf, nameOf, refreshCollections } from "./collections.js";
@@ -21,6 +22,7 @@ export function startCollectionPicker() {
   for (const event of ["opened", "changed"]) on(event, draw);
   document.addEventListener("collections", draw);
   addEventListener("focus", refresh);   // the user may have added one in a terminal
+  addEventListener("hashchange", () => page() === "chat" && refresh());
   document.addEventListener("experts", () => hasFailed && refresh());
   refresh();
 }

@@ -80,7 +80,8 @@ class Upload {
     } catch (error) {
       const cause = signal.aborted ? signal.reason.message : reworded(error).message;
       this.#failed.push({ file, cause });
-      if ([401, 403, 404, 429].includes(error.status)) this.#end(cause);   // every other file would be refused too
+      // The other files would be refused too.
+      if ([401, 403, 404, 429].includes(error.status) || error.code === "quota_exceeded") this.#end(cause);
     }
   }
 

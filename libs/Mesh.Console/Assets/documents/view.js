@@ -5,7 +5,7 @@ import { failureLine, hint, section } from "../learning/parts.js";
 import { confirmed } from "../owner/confirm.js";
 import { $, element, set } from "../page/dom.js";
 import { page, wanted, whileShown } from "../page/pages.js";
-import { allCollections, ask, factsOf, nameOf, refreshCollections } from "./collections.js";
+import { allCollections, ask, factsOf, nameOf, pathOf, refreshCollections } from "./collections.js";
 import { detailOf } from "./detail.js";
 import { formOf } from "./forms.js";
 import { folderOf } from "./gather.js";
@@ -58,15 +58,24 @@ async function addToNew(found) {
 
 async function look() {
   const mine = ++begun, id = wanted();
-  const all = await refreshCollections().catch(error => error);
+  const { open, all = [open], fault = "", error } = await fetchWanted(id).catch(error => ({ error }));
   if (mine !== begun || id !== wanted()) return 0;
-  const open = all instanceof Error ? null : all.find(one => one.id === id);
-  set(failure, all.message ?? (id && !open ? "This collection was deleted, or is not shared with you." : ""));
-  if (all instanceof Error) return every;
+  set(failure, error?.message ?? fault);
+  if (error) return every;
   show(!open ? overview : shown?.id === id ? shown : detailOf(open, look));
   if (open) await shown.update(open); else drawList(all);
   if (id !== wanted()) return 0;
-  return (open ? [open] : all).some(one => one.file_counts.in_progress > 0 || uploadOf(one.id).isRunning) ? whileBusy : every;
+  return all.some(one => one.file_counts.in_progress > 0 || uploadOf(one.id).isRunning) ? whileBusy : every;
+}
+
+/** The collection of this id, or else all of them. */
+async function fetchWanted(id) {
+  try {
+    return id ? { open: await ask(pathOf(id)) } : { all: await refreshCollections() };
+  } catch (error) {
+    if (!id || error.status !== 404) throw error;
+    return { all: await refreshCollections(), fault: error.message };
+  }
 }
 
 function show(view) {
