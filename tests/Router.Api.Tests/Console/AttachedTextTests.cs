@@ -30,15 +30,15 @@ public sealed class AttachedTextTests(Browser browser) : ConsoleTest(browser)
         var filler = string.Concat(Enumerable.Repeat("A plain line.\n\n", lines / 2));
         await Expect(page.Locator("#meter")).ToBeVisibleAsync();
         await AttachAsync(page, "short.txt", [.. "A word."u8]);
-        await AttachAsync(page, "long.md", Encoding.UTF8.GetBytes($"{filler}The vault opens with 4711.\n\n{filler}"));
-        await Expect(page.Locator("#too-long")).ToContainTextAsync("long.md will not fit the model's context. The mesh will search it");
+        await AttachAsync(page, "long.csv", Encoding.UTF8.GetBytes($"{filler}The vault opens with 4711.\n\n{filler}"));
+        await Expect(page.Locator("#too-long")).ToContainTextAsync("long.csv will not fit the model's context. The mesh will search it");
         await AskAsync(page, "What opens the vault?");
         await Expect(Answers(page)).ToHaveTextAsync(Loop.Answer);
         Assert.Contains("A word.", Prompt);
         Assert.Contains("4711", Prompt);
         await Expect(page.Locator("#too-long")).ToBeEmptyAsync();
         await page.ReloadAsync();
-        await Expect(page.Locator(".dropped")).ToContainTextAsync("long.md did not fit the model's context");
+        await Expect(page.Locator(".dropped")).ToContainTextAsync("long.csv did not fit the model's context");
     }
 
     [SkippableFact]
@@ -47,6 +47,6 @@ public sealed class AttachedTextTests(Browser browser) : ConsoleTest(browser)
         var page = await OpenAsync();
         await page.EvaluateAsync("navigator.clipboard.writeText('A line.\\n'.repeat(20000))");
         await Question(page).PressAsync("ControlOrMeta+V");
-        await Expect(page.Locator("#attached")).ToHaveTextAsync("Pasted text20,000 lines");
+        await Expect(page.Locator("#attached")).ToHaveTextAsync("Pasted text.txt20,000 lines");
     }
 }

@@ -63,7 +63,7 @@ function paste(event) {
   // The box would cut a text that is too long for it, without a word.
   const { value, maxLength, selectionStart, selectionEnd } = $("question"), text = data.getData("text/plain");
   const isLong = value.length - (selectionEnd - selectionStart) + text.length > maxLength;
-  const files = isLong ? [new File([text], "Pasted text")] : isText ? [] : [...data.files];
+  const files = isLong ? [new File([text], "Pasted text.txt")] : isText ? [] : [...data.files];
   if (isElsewhere || files.length === 0) return;
   event.preventDefault();
   attach(files);

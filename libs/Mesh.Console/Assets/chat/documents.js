@@ -6,12 +6,16 @@ import { count } from "../page/format.js";
 
 const maxShown = 200_000;   // characters
 
-/** The router reads a file by its name, and this one's text is already extracted. */
+// The router would parse a file of such a name, but its text is already extracted.
+const parsed = /\.(pdf|docx?|xlsx?|pptx|csv|tsv|x?html?)$/i;
+const sentNameOf = name => parsed.test(name) ? `${name}.txt` : name;
+const shownNameOf = name => name.endsWith(".txt") && parsed.test(name.slice(0, -4)) ? name.slice(0, -4) : name;
+
 export const partOf = async ({ name, text }) =>
-  ({ type: "file", file: { filename: `${name}.txt`, file_data: await dataUrl(new Blob([text], { type: "text/plain" })) } });
+  ({ type: "file", file: { filename: sentNameOf(name), file_data: await dataUrl(new Blob([text], { type: "text/plain" })) } });
 
 export function searchedOf({ searched = [] }) {
-  const names = new Intl.ListFormat("en").format(searched.map(name => name.replace(/\.txt$/, "")));
+  const names = new Intl.ListFormat("en").format(searched.map(shownNameOf));
   return names && `${names} did not fit the model's context, so the model read only the passages that match the question best.`;
 }
 

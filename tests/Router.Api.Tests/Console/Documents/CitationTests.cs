@@ -59,7 +59,7 @@ public sealed class CitationTests(Browser browser) : DocumentPageTest(browser)
         await Button(page, "Documents").ClickAsync();
         await page.GetByRole(AriaRole.Checkbox, new() { Name = "handbook" }).CheckAsync();
         await Button(page, "Done").ClickAsync();
-        Answer("See [1].");
+        Loop.Answer = "See [1].";
         await AskAsync(page, "Train trips?");
         var download = await page.RunAndWaitForDownloadAsync(() => Button(page, "Export all").ClickAsync());
         await page.ReloadAsync();
@@ -91,7 +91,7 @@ public sealed class CitationTests(Browser browser) : DocumentPageTest(browser)
     {
         var page = await WithHandbookAsync(width);
         await Button(page, "Ask in a chat").ClickAsync();
-        Answer(answer);
+        Loop.Answer = answer;
         await AskAsync(page, "Which trips are by train?");
         return page;
     }

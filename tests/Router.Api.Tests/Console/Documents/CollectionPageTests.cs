@@ -14,7 +14,7 @@ public sealed class CollectionPageTests(Browser browser) : DocumentPageTest(brow
         await CheckAsync(page, "no collection");
         await Screenshots.TakeAsync(page, $"documents-none-{width}");
         var folder = Handbook();
-        Write("handbook/<img src=x>.pdf", "%PDF-1.7 and no more");
+        Write("handbook/<img src=x>.pdf", "%PDF-1.7\nand no more");
         await (await page.RunAndWaitForFileChooserAsync(() => Button(page, "Choose a folder").ClickAsync())).SetFilesAsync(folder);
         await Expect(Head(page)).ToContainTextAsync("handbook2 files indexed · 1 failed · private");
         await Expect(page.Locator(".upload")).ToContainTextAsync("Uploaded 3 files. Skipped as hidden, media or node_modules: 3.");

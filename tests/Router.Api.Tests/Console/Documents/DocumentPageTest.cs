@@ -9,8 +9,6 @@ public abstract class DocumentPageTest(Browser browser) : SyncTest(browser)
 {
     protected const string Trains = "Take the train for trips under six hours. <b>First class</b> needs approval.";
 
-    private const string Search = "<tool_call>\n{\"name\": \"file_search\", \"arguments\": {\"query\": \"train trips leave\"}}\n</tool_call>";
-
     protected string Handbook()
     {
         Write("handbook/travel.md", $"# Travel\n\n## Trains\n\n{Trains}\n");
@@ -51,18 +49,6 @@ public abstract class DocumentPageTest(Browser browser) : SyncTest(browser)
         var data = new { items = Array.Empty<object>(), files = paths, dragOperationsMask = 1 };
         foreach (var type in new[] { "dragEnter", "dragOver", "drop" })
             await session.SendAsync("Input.dispatchDragEvent", new() { ["type"] = type, ["x"] = 200, ["y"] = 300, ["data"] = data });
-    }
-
-    /// <summary>In turns, the model searches and says this.</summary>
-    protected void Answer(string text)
-    {
-        Loop.Answer = Search;
-        Loop.Before = (i, _) =>
-        {
-            if (i == 0)
-                Loop.Answer = Loop.Answer == Search ? text : Search;
-            return Task.CompletedTask;
-        };
     }
 
     protected static ILocator Link(IPage page, string name) => page.GetByRole(AriaRole.Link, new() { Name = name, Exact = true });

@@ -9,7 +9,9 @@ namespace Router.Api.Tests.Console.Text;
 [Trait("Suite", "Full")]
 public sealed class DocumentTests(Browser browser, NetworkRouter network) : TextTest(browser), IClassFixture<NetworkRouter>
 {
-    private static byte[] Pdf(string name) => File.ReadAllBytes(PathOf(name + ".pdf"));
+    private static string SampleOf(string name) => PathOf($"../../../Mesh.Documents.Tests/Extraction/Samples/{name}");
+
+    private static byte[] Pdf(string name) => File.ReadAllBytes(SampleOf(name + ".pdf"));
 
     private static async Task ReadsPdfAsync(IPage page)
     {
@@ -30,6 +32,15 @@ public sealed class DocumentTests(Browser browser, NetworkRouter network) : Text
         var prompt = ScriptedWorkers.Tokenizer.DecodeWhole(Loop.Requests[^1].Prompt.Span);
         Assert.Contains("Grüße from page one", prompt);
         Assert.Contains("Größe: 5 €", prompt);
+    }
+
+    [SkippableTheory, InlineData("travel.docx", "zweiter Klasse"), InlineData("costs.xlsx", "| München |"), InlineData("plan.pptx", "[Page 1]")]
+    public async Task An_Office_file_attaches(string name, string text)
+    {
+        var page = await OpenAsync();
+        await page.Locator("#files").SetInputFilesAsync(SampleOf(name));
+        await page.Locator(".document b").ClickAsync();
+        await Expect(page.Locator("#preview-text")).ToContainTextAsync(text);
     }
 
     [SkippableFact]
