@@ -44,9 +44,9 @@ export function sharingOf({ id, mesh }, onChange) {
   const users = element("input", { value: mesh.users.join(", "), autocomplete: "off", autocapitalize: "off", spellcheck: false });
   const fields = [
     element("label", { className: "check" }, everybody, "Everybody who is a user of this mesh"),
-    element("label", {}, "These users, separated by commas", users),
+    element("label", {}, "These users, with commas", users),
   ];
-  return section("collection-sharing", "Sharing", hint("They can search and read its files, but cannot change them."),
+  return section("collection-sharing", "Sharing", hint("Those with whom you share it can search and read its files, but not change them."),
     formOf(fields, "Save sharing", async () => {
       const body = { everybody: everybody.checked, users: users.value.split(",").map(name => name.trim()).filter(Boolean) };
       const { mesh: now } = await ask(`/mesh/collections/${encodeURIComponent(id)}/sharing`, "PUT", body);

@@ -48,7 +48,7 @@ public sealed class CitationTests(Browser browser) : DocumentPageTest(browser)
         await Expect(Files(page)).ToHaveCountAsync(1);
         await Link(page, "Chat").ClickAsync();
         await Button(page, "Answer again").ClickAsync();
-        await Expect(Sources(page)).ToHaveTextAsync(["[1] hr/leave.txt page 2 cited"]);
+        await Expect(Sources(page)).ToHaveTextAsync(["[2] hr/leave.txt page 2"]);   // the earlier answer has used [1]
     }
 
     [SkippableFact, Trait("Suite", "Full")]
