@@ -18,7 +18,8 @@ internal sealed record ChatRequest(string Model, double? Temperature = null, int
 
     public string? ReasoningEffort { get; init; }
 
-    public McpTool[]? Tools { get; init; }
+    /// <summary>Each is an <see cref="McpTool"/> or a <see cref="FileSearchTool"/>.</summary>
+    public object[]? Tools { get; init; }
 
     public JsonObject? WebSearchOptions { get; init; }
 
@@ -29,6 +30,8 @@ internal sealed record ChatRequest(string Model, double? Temperature = null, int
 
 /// <param name="AllowedTools">Null: all.</param>
 internal sealed record McpTool(string ServerLabel, string[]? AllowedTools, JsonNode? RequireApproval, string? ServerId, string Type = "mcp");
+
+internal sealed record FileSearchTool(string[] VectorStoreIds, string Type = "file_search");
 
 internal sealed record RequestMesh(Dictionary<string, bool>? Approvals = null, bool? ReadAhead = null);
 
@@ -51,7 +54,13 @@ internal sealed record ToolCall(
     public string Title => Server is null ? Tool : $"{Server}/{Tool}";
 }
 
-internal sealed record ToolSource(string Url, string? Title = null, int Number = 0);
+/// <summary>A web page, or a passage of a file.</summary>
+internal sealed record ToolSource(
+    string? Url = null, string? Title = null, int Number = 0, string? Filename = null, int? Page = null, string? Heading = null);
+
+internal sealed record Annotation(FileCitation? FileCitation = null);
+
+internal sealed record FileCitation(int Number);
 
 internal sealed record ToolOffer(OfferedServer[] Servers, bool Search = false);
 
@@ -66,7 +75,7 @@ internal sealed record UsedMemory(string Id, string? Question = null);
 
 internal sealed record ChunkChoice(ChunkDelta? Delta = null, string? FinishReason = null);
 
-internal sealed record ChunkDelta(string? Content = null, string? ReasoningContent = null);
+internal sealed record ChunkDelta(string? Content = null, string? ReasoningContent = null, Annotation[]? Annotations = null);
 
 internal sealed record CountRequest(string Model, Message[] Messages, bool AddGenerationPrompt = true);
 
@@ -82,6 +91,8 @@ internal sealed record ListedModels(ListedModel[] Data);
     PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
     RespectRequiredConstructorParameters = true, RespectNullableAnnotations = true)]
 [JsonSerializable(typeof(ChatRequest))]
+[JsonSerializable(typeof(McpTool))]
+[JsonSerializable(typeof(FileSearchTool))]
 [JsonSerializable(typeof(ChatChunk))]
 [JsonSerializable(typeof(CountRequest))]
 [JsonSerializable(typeof(CountAnswer))]

@@ -3,7 +3,7 @@ using Mesh.Tool.Client;
 
 namespace Mesh.Tool.Chat;
 
-/// <summary>The MCP tools and the search that a conversation uses. The router runs them.</summary>
+/// <summary>The MCP tools, the search and the documents that a conversation uses. The router runs them.</summary>
 internal sealed class ToolChoice(GovernanceClient router)
 {
     /// <summary>A server starts when its tools are listed.</summary>
@@ -18,7 +18,10 @@ internal sealed class ToolChoice(GovernanceClient router)
 
     public bool Searches { get; private set; }
 
-    public bool IsEmpty => _chosen is [] && !Searches;
+    /// <summary>The ids of those that it searches.</summary>
+    public string[] Collections { get; set; } = [];
+
+    public bool IsEmpty => _chosen is [] && !Searches && Collections is [];
 
     public string[] Names => [.. _chosen.Select(one => one.Tool is null ? one.Server : $"{one.Server}/{one.Tool}")];
 
@@ -66,7 +69,11 @@ internal sealed class ToolChoice(GovernanceClient router)
 
     public ChatRequest ApplyTo(ChatRequest request) => request with
     {
-        Tools = _chosen is [] ? null : [.. _chosen.GroupBy(one => one.Server, one => one.Tool).Select(same => ToolOf(same.Key, [.. same]))],
+        Tools = _chosen is [] && Collections is [] ? null :
+        [
+            .. _chosen.GroupBy(one => one.Server, one => one.Tool).Select(same => ToolOf(same.Key, [.. same])),
+            .. Collections is [] ? [] : new[] { new FileSearchTool(Collections) },
+        ],
         WebSearchOptions = Searches ? [] : null,
     };
 

@@ -25,10 +25,14 @@ internal sealed class GovernanceClient : IDisposable
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan MajorityTimeout = TimeSpan.FromSeconds(30), RetryInterval = TimeSpan.FromSeconds(1);
 
+    /// <summary>Rate limits count by the minute.</summary>
+    private static readonly TimeSpan BusyTimeout = TimeSpan.FromMinutes(5);
+
     /// <summary>Longest silence of a stream. A router sends comments while a model loads or reads a prompt.</summary>
     private static readonly TimeSpan StreamTimeout = TimeSpan.FromMinutes(15);
     private readonly HttpClient _http;
     private readonly Terminal _terminal;
+    private bool _hasToldBusy;
 
     public GovernanceClient(Uri url, string? apiKey, Terminal terminal)
     {
@@ -55,6 +59,9 @@ internal sealed class GovernanceClient : IDisposable
 
     /// <summary>Whether a request that is refused for lack of a majority is sent again for a while. A busy machine loses its majority for moments.</summary>
     public bool WaitsForMajority { get; set; } = true;
+
+    /// <summary>Whether a request that meets a rate limit is sent again for a while.</summary>
+    public bool WaitsWhenBusy { get; set; }
 
     /// <summary>False for a halt, which must reach a mesh of any protocol.</summary>
     public bool ChecksProtocol { get; init; } = true;
@@ -142,8 +149,12 @@ internal sealed class GovernanceClient : IDisposable
     public async Task<JsonElement> PostAsync(string path, string json, CancellationToken cancellationToken, TimeSpan more = default) =>
         Json((await SendAsync(HttpMethod.Post, path, () => new StringContent(json, Encoding.UTF8, "application/json"), more, cancellationToken))!);
 
-    public async Task<JsonElement> PutAsync(string path, byte[] bytes, CancellationToken cancellationToken) =>
-        Json((await SendAsync(HttpMethod.Put, path, () => new ByteArrayContent(bytes) { Headers = { ContentType = new("application/octet-stream") } }, default, cancellationToken))!);
+    public async Task<JsonElement> PutAsync(string path, string json, CancellationToken cancellationToken) =>
+        Json((await SendAsync(HttpMethod.Put, path, () => new StringContent(json, Encoding.UTF8, "application/json"), default, cancellationToken))!);
+
+    /// <param name="more">How much longer than usual the answer may take.</param>
+    public async Task<JsonElement> PutAsync(string path, byte[] bytes, CancellationToken cancellationToken, TimeSpan more = default) =>
+        Json((await SendAsync(HttpMethod.Put, path, () => new ByteArrayContent(bytes) { Headers = { ContentType = new("application/octet-stream") } }, more, cancellationToken))!);
 
     /// <param name="more">How much longer than usual the answer may take.</param>
     public async Task<JsonElement> DeleteAsync(string path, CancellationToken cancellationToken, TimeSpan more = default) =>
@@ -184,6 +195,11 @@ internal sealed class GovernanceClient : IDisposable
             {
                 if (isFirst)
                     _terminal.Say($"The mesh cannot decide at the moment ({refusal.Reason}). Retrying for up to {MajorityTimeout.TotalSeconds:0} s.");
+            }
+            catch (ToolException busy) when (WaitsWhenBusy && busy.Reason == "rate_limit_exceeded" && clock.GetElapsedTime(began) < BusyTimeout)
+            {
+                if (!Interlocked.Exchange(ref _hasToldBusy, true))
+                    _terminal.Say($"Waiting, because the mesh says: {busy.Message}");
             }
             await Task.Delay(RetryInterval, clock, cancellationToken);
         }

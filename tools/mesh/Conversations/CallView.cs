@@ -2,6 +2,7 @@ using System.Text;
 using Mesh.Hub.Progress;
 using Mesh.Platform.Status;
 using Mesh.Tool.Chat;
+using Mesh.Tool.Documents;
 
 namespace Mesh.Tool.Conversations;
 
@@ -11,6 +12,12 @@ internal sealed class CallView(Terminal terminal, ToolChoice tools)
     private const int MaxShown = 200, MaxReply = 16;
 
     private readonly List<string> _notes = [];
+
+    /// <summary>By number. An answer may cite a passage that an earlier question found.</summary>
+    private readonly Dictionary<int, ToolSource> _passages = [];
+
+    /// <summary>The numbers of this answer's passages, and whether it cites each.</summary>
+    private readonly SortedDictionary<int, bool> _isCited = [];
 
     /// <summary>Of the last call that has ended. Control characters are shown as their codes.</summary>
     public string? LastResult { get; private set; }
@@ -30,10 +37,21 @@ internal sealed class CallView(Terminal terminal, ToolChoice tools)
         {
             "denied" => "not allowed",
             "failed" => $"failed: {Cut(output)}",
+            _ when call is { Server: null, Name: "file_search" } => Requests.RecordWords.Count(call.Sources?.Length ?? 0, "passage"),
             _ => $"{Sizes.Of(Encoding.UTF8.GetByteCount(output))}",
         });
         foreach (var source in call.Sources ?? [])
-            _notes.Add($"[{source.Number}] {Cut(source.Title ?? "")} {source.Url}");
+            if (source.Filename is null)
+                _notes.Add($"[{source.Number}] {Cut(source.Title ?? "")} {source.Url}");
+            else
+                (_passages[source.Number], _isCited[source.Number]) = (source, false);
+    }
+
+    public void Cite(IEnumerable<Annotation> annotations)
+    {
+        foreach (var annotation in annotations)
+            if (annotation.FileCitation is { Number: var number } && _passages.ContainsKey(number))
+                _isCited[number] = true;
     }
 
     public void Warn(IEnumerable<string> warnings) => _notes.AddRange(warnings.Except(_notes).ToArray());
@@ -41,6 +59,14 @@ internal sealed class CallView(Terminal terminal, ToolChoice tools)
     /// <summary>Lists the sources and warnings that have gathered.</summary>
     public void End()
     {
+        if (_isCited.Count > 0)
+            Write("Sources:");
+        foreach (var (number, isCited) in _isCited)
+        {
+            var source = _passages[number];
+            Write($"[{number}] {new Place(source.Page, Cut(source.Heading ?? "")).In(source.Filename!)}{(isCited ? " (cited)" : "")}");
+        }
+        _isCited.Clear();
         _notes.ForEach(Write);
         _notes.Clear();
     }

@@ -4,6 +4,7 @@ using Mesh.Contracts.Experts;
 using Mesh.Platform.Files;
 using Mesh.Tool.Chat;
 using Mesh.Tool.Client;
+using Mesh.Tool.Documents;
 using Mesh.Tool.Parsing;
 using Mesh.Tool.Pulling;
 
@@ -27,6 +28,12 @@ internal sealed class ChatOptions
         Description = "Reasoning: --think alone, or --think=true, false, low, medium or high. Default: the model's.",
     };
     private readonly Option<string[]> _tools = new("--tools") { Description = "MCP servers or single tools, such as files,git/status.", HelpName = "names" };
+    private readonly Option<string[]> _docs = new("--docs")
+    {
+        Description = "Answer from this collection of `mesh docs`, with sources. Repeatable. The model may then be left out.",
+        HelpName = "name",
+    };
+    private readonly Argument<string?> _model;
     private readonly Option<bool> _search = new("--search") { Description = "Let the model search the web.", Arity = ArgumentArity.Zero };
     private readonly Option<bool> _allow = new("--allow") { Description = "Approve every call of these tools in advance.", Arity = ArgumentArity.Zero };
 
@@ -34,15 +41,35 @@ internal sealed class ChatOptions
     public ChatOptions(Verb verb, Terminal terminal)
     {
         (_terminal, verb.HandlesInterrupt) = (terminal, true);
+        _model = (Argument<string?>)verb.Arguments[0];
         verb.Arguments.Add(_words);
-        foreach (var option in new Option[] { _images, _system, _think, _tools, _search, _allow, _temperature, _maxTokens, _seed, _keepAlive })
+        foreach (var option in new Option[] { _images, _system, _think, _docs, _tools, _search, _allow, _temperature, _maxTokens, _seed, _keepAlive })
             verb.Options.Add(option);
+    }
+
+    /// <summary>Whether documents are asked without a model's name. The first word, if any, is then a question.</summary>
+    public bool TakesDefaultModel(ParseResult arguments) => arguments.GetValue(_docs) is [_, ..] && (arguments.GetValue(_model) is not { } word
+        || (word.Any(c => char.IsWhiteSpace(c) || c == '?' || !char.IsAscii(c)) && !Path.Exists(word)));
+
+    /// <summary>Comes before a download, so that a misspelt name costs none.</summary>
+    /// <exception cref="ToolException">A collection is unknown.</exception>
+    public async Task<ToolChoice> ChooseDocumentsAsync(ParseResult arguments, GovernanceClient router, CancellationToken cancellationToken)
+    {
+        var tools = new ToolChoice(router);
+        foreach (var name in arguments.GetValue(_docs) ?? [])
+        {
+            var collection = await new DocumentClient(router).FindAsync(name, cancellationToken);
+            DocsVerb.TellUnindexed(collection, _terminal);
+            tools.Collections = [.. tools.Collections.Union([collection.Id])];
+        }
+        return tools;
     }
 
     /// <exception cref="ToolException">An option is wrong.</exception>
     public ChatRequest Read(ParseResult arguments, string model)
     {
         RefuseUnknownOptions(arguments);
+        model = TakesDefaultModel(arguments) ? ChatModel.Default : model;
         var settings = new ChatRequest(model, arguments.GetValue(_temperature), arguments.GetValue(_maxTokens), arguments.GetValue(_seed), arguments.GetValue(_keepAlive));
         Check(settings);
         if (arguments.GetValue(_allow) && arguments.GetValue(_tools) is not [_, ..])
@@ -60,11 +87,13 @@ internal sealed class ChatOptions
     }
 
     /// <returns>The exit code.</returns>
-    public async Task<int> TalkAsync(ParseResult arguments, GovernanceClient router, ChatRequest settings, Attachments images, CancellationToken cancellationToken)
+    public async Task<int> TalkAsync(
+        ParseResult arguments, GovernanceClient router, ChatRequest settings, Attachments images, ToolChoice tools, CancellationToken cancellationToken)
     {
         var (conversation, pipe, given) = (new Conversation(arguments.GetValue(_system)), _terminal.Streams.Pipe, arguments.GetValue(_words) ?? []);
+        if (TakesDefaultModel(arguments) && arguments.GetValue(_model) is { } question)
+            given = [question, .. given];
         var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var tools = new ToolChoice(router);
         ChatSession session;
         using (_terminal.Streams.OnInterrupt(stop.Cancel))
         {

@@ -192,6 +192,7 @@ internal sealed class ChatSession(Terminal terminal, ChatModel model, ChatReques
                 }
                 if (chunk.Choices is not [{ } choice, ..])
                     continue;
+                Calls.Cite(choice.Delta?.Annotations ?? []);
                 if (choice.Delta is { Content.Length: > 0 } or { ReasoningContent.Length: > 0 })
                 {
                     await waiting.CancelAsync();

@@ -10,7 +10,7 @@ internal static class ChatVerb
 {
     public static Command Create(Terminal terminal)
     {
-        var name = new Argument<string>("model") { Description = "Model name.", DefaultValueFactory = _ => ChatModel.Default };
+        var name = new Argument<string?>("model") { Description = "Model name.", DefaultValueFactory = _ => ChatModel.Default };
         var verb = new Verb("chat", "Chat with a model of the running mesh.",
             "mesh chat\nmesh chat arithmetic 'What is 17 + 25?'\nmesh chat mesh 'Summarize this:' < notes.txt")
         { name };
@@ -22,7 +22,8 @@ internal static class ChatVerb
             var images = chat.ReadImages(arguments);
             using var router = await new MeshAccess(mesh, arguments, terminal).OpenRouterAsync(cancellationToken);
             router.Service = Problem.Router;
-            return await chat.TalkAsync(arguments, router, settings, images, cancellationToken);
+            var tools = await chat.ChooseDocumentsAsync(arguments, router, cancellationToken);
+            return await chat.TalkAsync(arguments, router, settings, images, tools, cancellationToken);
         });
         return verb;
     }

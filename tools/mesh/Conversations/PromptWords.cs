@@ -10,7 +10,7 @@ internal static class PromptWords
     public const string Think = "--think";
 
     /// <summary>Their values may have spaces. After another option, a space shows a sentence, as in "--seed=1 does what?".</summary>
-    private static readonly string[] TextOptions = ["--system", "--image", "--data"];
+    private static readonly string[] TextOptions = ["--system", "--image", "--data", "--docs"];
 
     /// <returns>The command, its options (also mistyped ones), and after <c>--</c> the model and the prompt.</returns>
     public static string[] Separate(IReadOnlyList<string> arguments, Command root, TextWriter notes)

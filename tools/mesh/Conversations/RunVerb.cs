@@ -12,7 +12,8 @@ internal static class RunVerb
     {
         var name = new Argument<string?>("model") { Description = $"{GivenModel.Forms} Without one, models that fit are suggested.", Arity = ArgumentArity.ZeroOrOne };
         var verb = new Verb("run", "Chat with a model. Downloads it, and starts the mesh if none runs.",
-            "mesh run\nmesh run qwen3.5:4b\nmesh run model.gguf 'Summarize this:' < notes.txt\nmesh run qwen3.5:4b --image photo.jpg 'What is this?'")
+            "mesh run\nmesh run qwen3.5:4b\nmesh run model.gguf 'Summarize this:' < notes.txt\nmesh run qwen3.5:4b --image photo.jpg 'What is this?'"
+            + "\nmesh run qwen3.5:4b --docs handbook 'How long is parental leave?'")
         { name };
         var chat = new ChatOptions(verb, terminal);
         var mesh = new MeshOptions(verb, terminal, hasJson: false);
@@ -24,14 +25,17 @@ internal static class RunVerb
             // Not disposed, since the signal may come at any time.
             var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
             using var interrupt = terminal.Streams.OnInterrupt(stop.Cancel);
-            if (arguments.GetValue(name) is not { } word)
+            if ((chat.TakesDefaultModel(arguments) ? settings.Model : arguments.GetValue(name)) is not { } word)
                 return await SuggestAsync(access, terminal, stop.Token);
             var model = GivenModel.Read(word, terminal.Variable);
             using var models = await access.OpenOrStartAsync(model, stop.Token);
+            var tools = await chat.ChooseDocumentsAsync(arguments, models.Router, stop.Token);
+            if (chat.TakesDefaultModel(arguments))
+                terminal.Say($"The mesh's default model answers. To choose one: mesh run MODEL --docs NAME");
             var ready = await ReadyModel.GetAsync(access, models, model, terminal, stop.Token);
             interrupt.Dispose();
             var code = await access.ExplainAsync(
-                () => chat.TalkAsync(arguments, models.Router, settings with { Model = ready.Name }, images, cancellationToken), stop.Token);
+                () => chat.TalkAsync(arguments, models.Router, settings with { Model = ready.Name }, images, tools, cancellationToken), stop.Token);
             await ready.WaitUntilKeptAsync(terminal, cancellationToken);
             return code;
         }));

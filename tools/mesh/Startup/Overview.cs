@@ -7,7 +7,7 @@ internal static class Overview
 {
     private static readonly (string Title, string Names)[] Groups =
     [
-        ("Everyday commands", "run open launch pull list ps stop rm serve down why doctor"),
+        ("Everyday commands", "run open docs launch pull list ps stop rm serve down why doctor"),
         ("Models and answers", "chat remember mcp experts models requests cache verify"),
         ("Hosting", "up service api-keys users usage backup restore"),
         ("Several machines", "join lend leave pair invite machines revoke fleet"),
