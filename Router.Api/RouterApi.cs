@@ -1,7 +1,6 @@
 using Mesh.Accounts.Keys;
 using Mesh.Accounts.Limits;
 using Mesh.Contracts.Requests;
-using Mesh.Documents.Extraction;
 using Mesh.Features.Audits;
 using Mesh.Features.Documents;
 using Mesh.Features.Embeddings;
@@ -89,7 +88,6 @@ public static class RouterApi
         services.AddTools();
         builder.AddToolServers();
         services.AddSingleton<ImageFetcher>().AddSingleton<ImageConverter>().AddSingleton<IImageLoader, ImageLoader>();
-        services.AddSingleton<Extractor>();
         services.AddAttachments();
         services.AddPipeline();
         services.AddSingleton<AnswerBuffers>().AddSingleton<RouterClock>().AddSingleton<ModelCalls>().AddSingleton<Responder>();

@@ -1,6 +1,5 @@
 using System.Globalization;
-using System.IO.Compression;
-using System.Text.Json;
+using Mesh.Documents.Unicode;
 
 namespace Mesh.Documents.Search;
 
@@ -9,7 +8,7 @@ internal static class Terms
 {
     private const int MaxLength = 48, GramLength = 4;
 
-    /// <summary>.NET normalizes only with the system's ICU, which the mesh does not ask for. <c>make-folding</c> writes the table.</summary>
+    /// <summary>By character. The digits of all scripts become ASCII's.</summary>
     private static readonly string?[] Folded = ReadFolding();
 
     private static readonly Kind[] Kinds = [.. Enumerable.Range(0, char.MaxValue + 1).Select(code => KindOf((char)code))];
@@ -68,8 +67,7 @@ internal static class Terms
 
     private static string?[] ReadFolding()
     {
-        using var json = new GZipStream(typeof(Terms).Assembly.GetManifestResourceStream("folding")!, CompressionMode.Decompress);
-        var table = JsonSerializer.Deserialize<Dictionary<int, string>>(json)!;
+        var table = Forms.Read().Folded;
         return [.. Enumerable.Range(0, char.MaxValue + 1).Select(code => char.IsDigit((char)code) && code > 0x7F
             ? $"{(int)char.GetNumericValue((char)code)}" : table.GetValueOrDefault(code))];
     }

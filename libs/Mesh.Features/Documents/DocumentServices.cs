@@ -13,7 +13,7 @@ public static class DocumentServices
     public static void AddDocuments(this IServiceCollection services)
     {
         services.TryAddSingleton(new DocumentLimits());
-        services.TryAddSingleton<Extractor>();
+        services.AddSingleton<Extractor>();
         services.AddSingleton<Quotas>().AddSingleton<ContentStore>().AddSingleton<FileStore>();
         services.AddSingleton<CollectionStore>().AddSingleton<CollectionFiles>();
         services.AddSingleton<IndexQueue>().AddSingleton<PassageWriter>().AddSingleton<VectorWriter>().AddHostedService<Indexer>();

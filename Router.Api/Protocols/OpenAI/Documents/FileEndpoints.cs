@@ -23,7 +23,8 @@ internal static class FileEndpoints
 
     public static void MapFiles(this IEndpointRouteBuilder app)
     {
-        app.MapPost(Path, UploadAsync).Describe(Tag, "Stores a file. The body is a form with `file`, `purpose` and optionally `expires_after[seconds]`.", 413);
+        app.MapPost(Path, UploadAsync)
+            .Describe(Tag, "Stores a file. The body is a form with `file`, `purpose` and optionally `expires_after[seconds]`.", 413);
         app.MapGet(Path, ListAsync).Describe(Tag, "Lists your files. It takes `purpose`, `limit`, `after` and `order`.");
         app.MapGet(Path + "/{id}", GetAsync).Describe(Tag, "Describes one of your files.", 404);
         app.MapGet(Path + "/{id}/content", DownloadAsync).Produces<Stream>(contentType: "application/octet-stream")

@@ -10,7 +10,7 @@ namespace Mesh.Documents.Extraction.Child;
 /// <summary>Child processes that parse one file at a time. They are reused, and end when they are idle. Safe for concurrent use.</summary>
 internal sealed class ParserPool(string program, int size, TimeSpan timeout, bool isBackground, TimeProvider time) : IDisposable
 {
-    private const int MaxHeapBytes = 1 << 30;
+    private const int MaxHeapBytes = 1 << 30, FullTimeBytes = 4 << 20;
 
     /// <summary>How .NET ends after a stack overflow, on Unix and on Windows.</summary>
     private const int Aborted = 134, StackOverflow = unchecked((int)0xC00000FD);
@@ -54,7 +54,9 @@ internal sealed class ParserPool(string program, int size, TimeSpan timeout, boo
 
     private async Task<Document> ParseAsync(Process child, FileFormat format, ReadOnlyMemory<byte> bytes, CancellationToken cancellationToken)
     {
-        using var deadline = new Deadline(timeout, time, cancellationToken, _disposed.Token);
+        // A small file that hangs its parser must not hold up the others for long.
+        var allowed = timeout * Math.Min(1, 0.25 + (double)bytes.Length / FullTimeBytes);
+        using var deadline = new Deadline(allowed, time, cancellationToken, _disposed.Token);
         var isReusable = true;
         try
         {
@@ -70,7 +72,7 @@ internal sealed class ParserPool(string program, int size, TimeSpan timeout, boo
             cancellationToken.ThrowIfCancellationRequested();
             throw (child.HasExited ? child.ExitCode : -1) switch
             {
-                _ when deadline.HasPassed => new DocumentException($"Reading the file took more than {timeout.TotalMinutes} minutes. Split it."),
+                _ when deadline.HasPassed => new DocumentException($"Reading the file took more than {allowed.TotalSeconds:0} seconds. Split it."),
                 ParserProgram.OutOfMemory => new DocumentException($"Reading the file takes more than {MaxHeapBytes >> 20} MiB of memory. Split it."),
                 Aborted or StackOverflow => Refusals.TooDeep(),
                 // Such as the signal that stops the mesh, which must not fail a file for good.

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Mesh.Documents.Unicode;
 using UglyToad.PdfPig.Content;
 
 namespace Mesh.Documents.Extraction.Formats;
@@ -18,11 +19,7 @@ internal static partial class PdfLines
 {
     private const double WordGap = 0.15, CellGap = 1, StretchedGap = 1.6, BaselineShift = 0.6;
 
-    /// <summary>Ligatures, Arabic's positional forms and look-alikes of Han characters. Without ICU, .NET cannot normalize them.</summary>
-    private static readonly Dictionary<char, string> PlainForms =
-        new StreamReader(typeof(PdfLines).Assembly.GetManifestResourceStream("plain-forms.txt")!)
-        .ReadToEnd().Split(['\r', '\n'], StringSplitOptions.RemoveEmptyEntries)
-        .Where(line => line[0] != '#').ToDictionary(line => line[0], line => line[1..]);
+    private static readonly Lazy<Dictionary<int, string>> PlainForms = new(() => Forms.Read().Plain);
 
     public static IEnumerable<PdfLine> Of(IEnumerable<Letter> letters)
     {
@@ -52,7 +49,7 @@ internal static partial class PdfLines
         var (cos, sin) = letter.TextOrientation == TextOrientation.Horizontal || length == 0
             ? (1, 0) : ((end.X - start.X) / length, (end.Y - start.Y) / length);
         var text = letter.Value.AsSpan().ContainsAnyInRange('\u2e80', '\uffff')
-            ? string.Concat(letter.Value.Select(sign => PlainForms.GetValueOrDefault(sign) ?? $"{sign}")) : letter.Value;
+            ? string.Concat(letter.Value.Select(sign => PlainForms.Value.GetValueOrDefault(sign) ?? $"{sign}")) : letter.Value;
         var left = start.X * cos + start.Y * sin;
         return new(text, left, left + length, start.X * sin - start.Y * cos, Math.Max(letter.PointSize, length / 2 / text.Length));
     }

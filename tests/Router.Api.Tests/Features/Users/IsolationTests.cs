@@ -10,6 +10,7 @@ using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.Routing.Patterns;
 using Microsoft.Extensions.DependencyInjection;
 using Router.Api.Http.Security;
+using Router.Api.Tests.Features.Documents;
 using Router.Api.Tests.Features.Memory;
 
 namespace Router.Api.Tests.Features.Users;
@@ -74,7 +75,7 @@ public sealed class IsolationTests : IDisposable
         public IEnumerable<string> Ids => _ids.Values;
 
         /// <summary>One for each kind of text. No request of another user has them.</summary>
-        public string[] Secrets => [.. ((string[])["memory", "input", "background", "comment", "chat", "title", "image"]).Select(SecretOf)];
+        public string[] Secrets => [.. ((string[])["memory", "input", "background", "comment", "chat", "title", "image", "document"]).Select(SecretOf)];
 
         public static bool Reads(RouteEndpoint route) => route.RoutePattern.RawText == "/mesh/chats/read";
 
@@ -94,6 +95,8 @@ public sealed class IsolationTests : IDisposable
             _ids["rated"] = (await _client.ChatAsync("Hello")).Id;
             await _client.CallAsync("/mesh/feedback", new { completion_id = _ids["rated"], vote = "up", comment = SecretOf("comment") });
             await LeaveChatAsync();
+            _ids["collection"] = await _client.CollectAsync(("notes.txt", SecretOf("document")));
+            _ids["file"] = (await _client.IdsAsync($"{CollectionCalls.Stores}/{_ids["collection"]}/files"))[0];
             _ids["user"] = (string)(await _client.GetFromJsonAsync<JsonNode>("/mesh/me"))!["id"]!;
             var (calls, call) = (router.Services.GetRequiredService<CallStore>(), new HostedCall(_ids["call"] = $"call_{Guid.NewGuid():n}", 1, "tool", "{}"));
             await calls.AddWaitingAsync(new(_ids["user"]), call, "server", default);
@@ -154,7 +157,7 @@ public sealed class IsolationTests : IDisposable
             var ask = $$"""
                 "model": "mesh", "max_tokens": 4, "max_output_tokens": 16, "stream": false, "options": {"num_predict": 4}
                 """;
-            string[] bodies = route.RoutePattern.Parameters.Count > 0 ? [$$"""{"into": "{{name}}"}"""] :
+            string[] bodies = route.RoutePattern.Parameters.Count > 0 ? [$$"""{"into": "{{name}}", "query": "document", "everybody": true}"""] :
             [
                 $$"""{ {{ask}}, "messages": [{"role": "user", "content": "{{MemoryCalls.Question}}"}] }""",
                 $$"""{ {{ask}}, "prompt": "{{MemoryCalls.Question}}", "n_predict": 4 }""",
@@ -164,6 +167,7 @@ public sealed class IsolationTests : IDisposable
                 $$"""{ "chats": [{"id": "{{_ids["chat"]}}"}] }""",
                 $$"""{ "answers": ["{{_ids["answer"]}}", "{{_ids["rated"]}}", "{{_ids["background"]}}"] }""",
                 $$"""{ "epoch": "{{_epoch}}" }""",
+                $$"""{ "file_ids": ["{{_ids["file"]}}"] }""",
                 $$"""{ "epoch": "{{epoch}}", "chats": [{"id": "{{_ids["chat"]}}", "deleted": true}] }""",
             ];
             return bodies.Select(body => ("", (string?)body));
