@@ -94,7 +94,7 @@ public sealed class ExtractorTests : IDisposable
         else
         {
             _time.Advance(TimeSpan.FromMinutes(2));
-            Assert.Contains("more than 30 seconds", (await Assert.ThrowsAsync<DocumentException>(() => stuck)).Message);
+            Assert.Contains("more than 60 seconds", (await Assert.ThrowsAsync<DocumentException>(() => stuck)).Message);
         }
         Assert.Equal("| a | b |\n\n", (await ExtractAsync()).Text);
     }

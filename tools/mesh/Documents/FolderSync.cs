@@ -54,7 +54,8 @@ internal sealed class FolderSync(DocumentClient client, KnownFolders known, Coll
 
     private async Task UploadAsync(Dictionary<string, string> files, ProgressContext progress, CancellationToken cancellationToken)
     {
-        var hashes = stored.Select(file => (file.Mesh.Filename, file.Mesh.Sha256)).ToHashSet();
+        // A file may have failed for a cause that has passed, such as a full quota.
+        var hashes = stored.Where(file => file.LastError is null).Select(file => (file.Mesh.Filename, file.Mesh.Sha256)).ToHashSet();
         var (failed, unchanged) = (new ConcurrentBag<FileNote>(), 0);
         var bar = files.Count == 0 ? null : progress.AddTask("Uploading", maxValue: files.Count);
         var options = new ParallelOptions { MaxDegreeOfParallelism = MaxUploads, CancellationToken = cancellationToken };
@@ -84,12 +85,12 @@ internal sealed class FolderSync(DocumentClient client, KnownFolders known, Coll
     private async Task WaitAsync(ProgressContext progress, CancellationToken cancellationToken)
     {
         ProgressTask? bar = null;
-        var (left, changed) = (0, 0L);
+        var (left, embedded, changed) = (0, 0L, 0L);
         for (var pause = FirstPoll; ; pause = pause * 2 < MaxPoll ? pause * 2 : MaxPoll)
         {
             report.Collection = await client.GetAsync(report.Collection, cancellationToken);
-            if (report.Collection.FileCounts.InProgress is var now && now != left)
-                (left, changed) = (now, terminal.Clock.GetTimestamp());
+            if ((report.Collection.FileCounts.InProgress, report.Collection.Mesh.Embedded) is var now && now != (left, embedded))
+                ((left, embedded), changed) = (now, terminal.Clock.GetTimestamp());
             bar?.Value = bar.MaxValue - left;
             if (left == 0)
                 return;
