@@ -28,8 +28,10 @@ public static class PassagePrompt
         return arranged;
     }
 
+    /// <summary>Told to cite right before the question, a small model writes only a list of numbers.</summary>
     private static string Preface(string output) => FileResults.IsGone(output) ? ""
         : FileResults.EntriesIn(output).Select(entry => entry.Source).FirstOrDefault() is { } first
-            ? $"{FileResults.WithoutIds(output)}\n\nAnswer from these passages, and cite them by number, such as [{first.Number}].\nQuestion: "
+            ? $"Use these passages, and cite them like [{first.Number}].\n\n{FileResults.WithoutIds(output)}\n\n"
+                + "Based on the passages above, answer this question: "
             : $"{output} Say so if the question needs them.\nQuestion: ";
 }

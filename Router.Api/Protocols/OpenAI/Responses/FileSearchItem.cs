@@ -53,8 +53,10 @@ internal static class FileSearchItem
     {
         // Some clients send back only the fields that OpenAI's item has.
         var (results, places) = (Listed(item, "results"), Listed(item.Object("mesh"), "sources"));
+        if (places is [] && item.Has("mesh"))
+            return FileResults.Nothing;
         if (results is [] || !readsPassages)
-            return FileResults.Gone(firstNumber + Math.Max(results.Length, places.Length) - 1);
+            return FileResults.Gone(firstNumber + Math.Max(0, Math.Max(results.Length, places.Length) - 1));
         return string.Join(FileResults.Gap, results.Select((result, i) => FileResults.Entry(
             new(result.RequiredText("file_id", 64), result.Text("filename") ?? "", result.Text("text") ?? "")
             {

@@ -66,7 +66,7 @@ public sealed partial class ToolMesh : IAsyncLifetime, IDisposable, ITokenLoop
     }
 
     public static string CallOf(string name, string text) =>
-        $"{Opening}\n{{\"name\": \"{name}\", \"arguments\": {{\"{(name == "web_search" ? "query" : "text")}\": \"{text}\"}}}}\n</tool_call>";
+        $"{Opening}\n{{\"name\": \"{name}\", \"arguments\": {{\"{(name is "web_search" or "file_search" ? "query" : "text")}\": \"{text}\"}}}}\n</tool_call>";
 
     /// <param name="fields">JSON without its braces. Single quotes stand for double ones.</param>
     public async Task<Answer> PostAsync(string path, string fields, string? key = null, params (string Name, string Value)[] headers)
