@@ -1,5 +1,4 @@
 using Mesh.Chat.Tools;
-using Mesh.Features.Labels;
 using Mesh.Platform.Keys;
 using Mesh.Serving.Requests;
 using Mesh.Templates;
@@ -12,6 +11,9 @@ namespace Mesh.Features.Memory.Recall;
 /// </summary>
 public sealed class PassagePrivacy(RecalledQuestions recalled)
 {
+    /// <summary>In bytes. Shorter messages recur in many conversations.</summary>
+    private const int MinOwnLength = 64;
+
     public AnswerRequest Apply(Caller caller, AnswerRequest request)
     {
         if (request.Input is not AnswerInput.Chat { Turns: var turns })
@@ -31,7 +33,7 @@ public sealed class PassagePrivacy(RecalledQuestions recalled)
         string? before = null;
         foreach (var part in turns.Where(turn => turn.Role == "user").Select(turn => RequestPart.Of(PartSource.People, turn.Content)))
         {
-            yield return $"{FileResults.Name}/{AnswerLabels.KeyOf(part.Hash, part.Length, before)}";
+            yield return $"{FileResults.Name}/{(part.Length < MinOwnLength ? before : null)}/{part.Hash}";
             before = part.Hash;
         }
     }
