@@ -27,7 +27,7 @@ public sealed class FileSearch(IDocuments documents, Caller caller, DocumentQuer
         if (turns.Where(turn => turn is { Role: "user" or "assistant", Calls: [] }).Reverse().SkipWhile(turn => turn.Role != "user").Reverse().ToArray()
             is not [.. var earlier, var last])
             return [];
-        var question = new StandaloneQuestion(last.Content, earlier.Select(turn => (turn.Role == "user", turn.Content)));
+        var question = new StandaloneQuestion(last.Words, earlier.Select(turn => (turn.Role == "user", turn.Words)));
         return [.. ((string[])[question.Text, question.Typed]).Where(text => text.Length > 0)
             .Select(text => string.Concat(text.EnumerateRunes().TakeLast(MaxQuestion))).Distinct()];
     }

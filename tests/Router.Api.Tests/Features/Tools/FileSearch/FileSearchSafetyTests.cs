@@ -76,6 +76,21 @@ public sealed class FileSearchSafetyTests(FileMesh files)
     }
 
     [Fact]
+    public async Task An_attached_file_is_no_part_of_the_query_and_its_excerpts_do_not_disguise_the_conversation()
+    {
+        var text = Convert.ToBase64String(System.Text.Encoding.UTF8.GetBytes(string.Concat(Enumerable.Repeat("Zebras graze.\n\n", 5000))));
+        var asked = $"{{'role':'user','content':[{{'type':'text','text':'My leave?'}},{{'type':'file','file':{{'filename':'a.txt','file_data':'{text}'}}}}]}}";
+        files.Says("Thirty.");
+        var first = await _mesh.PostAsync(Chat, $"'messages':[{asked}],{With(await files.CreateAsync())}");
+        Assert.Contains("My leave?", first["mesh.calls.0.arguments"]);
+        Assert.DoesNotContain("Zebras", first["mesh.calls.0.arguments"]);
+
+        _mesh.Prompts.Clear();
+        await _mesh.PostAsync(Chat, $"'model':'pat','messages':[{asked},{{'role':'assistant','content':'Thirty.'}},{Next}]");
+        Assert.Empty(_mesh.Prompts);
+    }
+
+    [Fact]
     public async Task An_untrusted_machine_gets_neither_passages_nor_the_answers_made_of_them()
     {
         const string Own = "{'role':'user','content':'Days of leave, please?'}", Said = "{'role':'assistant','content':'Thirty.'}";
