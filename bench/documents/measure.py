@@ -11,7 +11,6 @@ import shlex
 import socket
 import sqlite3
 import statistics
-import struct
 import subprocess
 import sys
 import tempfile
@@ -145,8 +144,8 @@ def scale() -> None:
 
 
 def plant_vectors(folder: str, embedder: str) -> None:
-    """The embedder would need an hour for so many, and a search takes as long with any values."""
-    vectors = [struct.pack(f"<{DIMENSIONS}e", *(random.gauss(0, DIMENSIONS**-0.5) for _ in range(DIMENSIONS))) for _ in range(1000)]
+    """The embedder would need hours for so many, and a search takes as long with any values."""
+    vectors = [bytes(random.randint(-127, 127) % 256 for _ in range(DIMENSIONS)) for _ in range(1000)]
     with contextlib.closing(sqlite3.connect(f"{folder}/nodes/mesh.db")) as database, database:
         database.create_function("any_vector", 0, lambda: random.choice(vectors))
         database.execute("UPDATE passages SET vector = any_vector()")

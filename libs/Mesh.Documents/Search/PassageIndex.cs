@@ -1,4 +1,3 @@
-using System.Numerics.Tensors;
 using Mesh.Contracts.Documents;
 
 namespace Mesh.Documents.Search;
@@ -10,12 +9,12 @@ public sealed class PassageIndex
     private const float HalfScore = 0.25f;
 
     private readonly WordIndex _words = new();
-    private readonly List<Half[]?> _vectors = [];
+    private readonly List<PackedVector> _vectors = [];
 
     public int Count => _words.Count;
 
     /// <summary>An estimate of its memory.</summary>
-    public long Bytes => _words.Bytes + _vectors.Sum(vector => 8 + 2L * (vector?.Length ?? 0));
+    public long Bytes => _words.Bytes + _vectors.Sum(vector => 40L + (vector.Values?.Length ?? 0));
 
     /// <summary>The places of the passages that have something in common with the question, the best first.</summary>
     public static int[] Rank(IReadOnlyList<Passage> passages, string question)
@@ -30,31 +29,24 @@ public sealed class PassageIndex
     /// <summary>What is searched of a passage. Its file and its heading often name a subject that its text only points to.</summary>
     public static string TextOf(string fileName, Passage passage) => $"{Path.ChangeExtension(fileName, null)}\n{passage.Heading}\n{passage.Text}";
 
-    /// <summary>Half the size costs a cosine nothing that matters.</summary>
-    public static Half[] Pack(float[] vector)
-    {
-        var length = Math.Max(TensorPrimitives.Norm<float>(vector), float.Epsilon);
-        return Array.ConvertAll(vector, value => (Half)(value / length));
-    }
-
     /// <summary>The passage gets the place <see cref="Count"/>.</summary>
     public void Add(string fileName, Passage passage)
     {
         _words.Add(TextOf(fileName, passage));
-        _vectors.Add(null);
+        _vectors.Add(default);
     }
 
-    /// <param name="vector">As <see cref="Pack"/> gives it.</param>
-    public void SetVector(int place, Half[]? vector) => _vectors[place] = vector;
+    /// <param name="vector">The default: it has none.</param>
+    public void SetVector(int place, PackedVector vector) => _vectors[place] = vector;
 
     /// <summary>A score from 0 to 1 for each passage.</summary>
     /// <param name="vector">Of the question. Empty: only words count.</param>
-    public float[] Score(string question, ReadOnlySpan<float> vector)
+    public float[] Score(string question, float[] vector)
     {
         var scores = new float[Count];
         _words.Score(question, scores);
-        if (!vector.IsEmpty)
-            AddSimilarities(vector, scores);
+        if (vector.Length > 0)
+            AddSimilarities(PackedVector.Of([vector]), scores);
         foreach (ref var score in scores.AsSpan())
             score /= score + HalfScore;
         return scores;
@@ -64,20 +56,12 @@ public sealed class PassageIndex
     /// Scores are added and not ranks, so that a question in another language is not outvoted by the chance matches of its words.
     /// Each model has its own cosine for unrelated texts, so the mean counts as nothing.
     /// </summary>
-    private void AddSimilarities(ReadOnlySpan<float> question, float[] scores)
+    private void AddSimilarities(PackedVector question, float[] scores)
     {
-        var (cosines, row, length) = (new float[Count], new float[question.Length], TensorPrimitives.Norm(question));
-        var (sum, count) = (0.0, 0);
+        var (cosines, sum, count) = (new float[Count], 0.0, 0);
         for (var place = 0; place < cosines.Length; place++)
-        {
-            cosines[place] = float.NaN;
-            if (_vectors[place] is not { } vector || vector.Length != row.Length)
-                continue;
-            TensorPrimitives.ConvertToSingle(vector, row);
-            cosines[place] = TensorPrimitives.Dot(question, row) / length;
-            if (float.IsFinite(cosines[place]))
+            if (float.IsFinite(cosines[place] = question.CosineTo(_vectors[place])))
                 (sum, count) = (sum + cosines[place], count + 1);
-        }
         // One unrelated text is counted in, or a collection of one passage could never be found.
         var mean = (float)(sum / (count + 1));
         for (var place = 0; place < cosines.Length; place++)

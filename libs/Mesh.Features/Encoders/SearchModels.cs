@@ -13,7 +13,7 @@ namespace Mesh.Features.Encoders;
 public sealed partial class SearchModels(
     ModelDirectory models, ExpertDirectory experts, IPoolRules rules, Residency residency, TimeProvider time, ILogger<SearchModels> log)
 {
-    private const int MaxEncoders = 2, MaxTokens = 256, MaxCharacters = 600, MaxPassageTokens = 512, MaxRankedQuestion = 300;
+    private const int MaxEncoders = 2, MaxTokens = 256, MaxCharacters = 600, MaxPairTokens = 512, MaxRankedQuestion = 300;
 
     private static readonly TimeSpan LoadWait = TimeSpan.FromSeconds(30);
 
@@ -34,8 +34,8 @@ public sealed partial class SearchModels(
             return null;
         var prompts = EmbeddingPrompts.ForSearch(prompt);
         return new(expert.Value, ValueHash.Of($"{expert}|{card.Weights?.Id ?? card.ModelPath}|{AdaptersOf(expert)}")[..16],
-            (questions, token) => EmbedAsync(expert, [.. questions.Select(text => prompts.Question + text)], MaxPassageTokens, default, token),
-            (passages, token) => EmbedAsync(expert, [.. passages.Select(text => prompts.Passage + text)], MaxPassageTokens, Idle, token));
+            (questions, token) => EmbedAsync(expert, prompts.Question, questions, default, token),
+            (passages, token) => EmbedAsync(expert, prompts.Passage, passages, Idle, token));
     }
 
     /// <returns>How well each text answers the question, from 0 to 1. Null: the mesh has no reranker that can do it now.</returns>
@@ -46,7 +46,7 @@ public sealed partial class SearchModels(
         question = string.Concat(question.EnumerateRunes().TakeLast(MaxRankedQuestion));
         var scores = await UseAsync(ranker, default, async lease => lease.Tokenizer is not { } tokenizer
             ? (await lease.EmbedAsync(new("", texts) { Query = question, Truncates = true }, cancellationToken)).Vectors
-            : await EncodeAsync(ranker, lease, texts.Select(text => tokenizer.EncodePair(question, text)), MaxPassageTokens, cancellationToken),
+            : await EncodeAsync(ranker, lease, texts.Select(text => tokenizer.EncodePair(question, text)), MaxPairTokens, cancellationToken),
             cancellationToken);
         // One class gives a logit, and several give probabilities.
         return scores?.Select(score => score is [var logit] ? 1 / (1 + MathF.Exp(-logit)) : Math.Clamp(score[0], 0, 1)).ToArray();
@@ -113,15 +113,17 @@ public sealed partial class SearchModels(
     private string AdaptersOf(ExpertId expert) => string.Join(',', experts.SpecOf(expert)?.Adapters ?? []);
 
     private VectorModel ModelOf(ExpertId expert, ModelCard card, string prompt) =>
-        new($"{expert}|{card.ModelPath}|{card.Weights?.Id}|{AdaptersOf(expert)}", (texts, cancellationToken) => EmbedAsync(
-            expert, [.. texts.Select(text => prompt + string.Concat(text.EnumerateRunes().Take(MaxCharacters)))], MaxTokens, default, cancellationToken));
+        new($"{expert}|{card.ModelPath}|{card.Weights?.Id}|{AdaptersOf(expert)}", (texts, token) => EmbedAsync(expert, prompt, texts, default, token));
 
     private Task<IReadOnlyList<float[]>?> EmbedAsync(
-        ExpertId encoder, string[] texts, int maxTokens, Requester requester, CancellationToken cancellationToken) =>
-        UseAsync(encoder, requester, async lease => lease.Tokenizer is not { } tokenizer
-            ? (await lease.EmbedAsync(new("", texts) { Truncates = maxTokens > MaxTokens }, cancellationToken)).Vectors
-            : await EncodeAsync(encoder, lease, texts.Select(text => tokenizer.Encode(text, addSpecial: true)), maxTokens, cancellationToken),
+        ExpertId encoder, string prompt, IEnumerable<string> whole, Requester requester, CancellationToken cancellationToken)
+    {
+        string[] texts = [.. whole.Select(text => prompt + string.Concat(text.EnumerateRunes().Take(MaxCharacters)))];
+        return UseAsync(encoder, requester, async lease => lease.Tokenizer is not { } tokenizer
+            ? (await lease.EmbedAsync(new("", texts), cancellationToken)).Vectors
+            : await EncodeAsync(encoder, lease, texts.Select(text => tokenizer.Encode(text, addSpecial: true)), MaxTokens, cancellationToken),
             cancellationToken);
+    }
 
     private async Task<IReadOnlyList<float[]>?> UseAsync(
         ExpertId expert, Requester requester, Func<ModelLease, Task<IReadOnlyList<float[]>?>> work, CancellationToken cancellationToken)

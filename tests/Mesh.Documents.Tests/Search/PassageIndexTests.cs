@@ -44,7 +44,7 @@ public sealed class PassageIndexTests
         foreach (var (text, vector) in new[] { ("The library closes at eight.", new[] { 1f, 0, 0 }), ("Die Hard is a film.", [0, 1, 0]), ("Other", [0, 0, 1]) })
         {
             index.Add("", new(text, 0, ""));
-            index.SetVector(index.Count - 1, PassageIndex.Pack(vector));
+            index.SetVector(index.Count - 1, PackedVector.Of([vector]));
         }
         Assert.Equal(0, Best("Wann schließt die Bücherei?"));
         Assert.Equal(1, Best("Die Hard film"));

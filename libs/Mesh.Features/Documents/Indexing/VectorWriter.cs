@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using Mesh.Contracts.Timing;
 using Mesh.Documents.Search;
 using Mesh.Features.Documents.Collections;
@@ -10,7 +9,7 @@ namespace Mesh.Features.Documents.Indexing;
 /// <summary>Stores the vectors of a file's passages, a few at a time, so that a kill loses little and other users get their turn.</summary>
 public sealed class VectorWriter(Database database, TimeProvider time)
 {
-    private const int PassagesAtOnce = 16;
+    private const int PassagesAtOnce = 16, WindowTokens = 128;
 
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2), RetryPause = TimeSpan.FromMinutes(10);
 
@@ -44,10 +43,7 @@ public sealed class VectorWriter(Database database, TimeProvider time)
                 """) == 0)
                 return;
             foreach (var (i, vector) in vectors.Index())
-                sql.Run($"""
-                    UPDATE passages SET vector = {MemoryMarshal.AsBytes<Half>(PassageIndex.Pack(vector)).ToArray()}
-                    WHERE entry = {job.Id} AND place = {first + i}
-                    """);
+                sql.Run($"UPDATE passages SET vector = {vector.Values} WHERE entry = {job.Id} AND place = {first + i}");
         }, cancellationToken);
         return true;
     }
@@ -55,12 +51,15 @@ public sealed class VectorWriter(Database database, TimeProvider time)
     private Task<int> EndAsync(IndexJob job, FormattableString due, CancellationToken cancellationToken) => database.WriteAsync(
         sql => sql.Run($"UPDATE collection_files SET status = {FileStatus.Completed}, due = {due} WHERE id = {job.Id}"), cancellationToken);
 
-    private async Task<IReadOnlyList<float[]>?> EmbedAsync(PassageEmbedder embedder, List<string> texts, CancellationToken cancellationToken)
+    /// <summary>Small models attend mostly to a text's start. So a passage's vector is the mean of those of its sentences.</summary>
+    private async Task<PackedVector[]?> EmbedAsync(PassageEmbedder embedder, List<string> texts, CancellationToken cancellationToken)
     {
+        var windows = texts.SelectMany((text, i) => Passages.Of(new(text, [new(0)]), WindowTokens).Select(one => (Passage: i, one.Text))).ToList();
         using var deadline = new Deadline(Timeout, time, cancellationToken);
         try
         {
-            return await embedder.EmbedPassagesAsync(texts, deadline.Token);
+            var vectors = await embedder.EmbedPassagesAsync(windows.Select(window => window.Text), deadline.Token);
+            return vectors?.Zip(windows).GroupBy(one => one.Second.Passage, one => one.First).Select(PackedVector.Of).ToArray();
         }
         catch (OperationCanceledException) when (deadline.HasPassed)
         {

@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using System.Text.Json;
 using Mesh.Contracts.Documents;
 using Mesh.Documents.Search;
@@ -102,7 +101,7 @@ public sealed class CollectionIndex(Database database, string collection)
             {
                 if (first + place == _index.Count)
                     _index.Add(entry.Name, row.Passage);
-                _index.SetVector(first + place, entry.HasVectors ? MemoryMarshal.Cast<byte, Half>(row.Vector.AsSpan()).ToArray() : null);
+                _index.SetVector(first + place, entry.HasVectors && row.Vector is { } vector ? new(vector) : default);
             }
             _files[entry.Id] = new(first, entry.Passages, JsonElement.Parse(entry.Attributes), (entry.Stamp, embedder));
         }
