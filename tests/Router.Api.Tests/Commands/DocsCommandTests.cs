@@ -162,12 +162,11 @@ public sealed class DocsCommandTests(ToolMesh mesh) : IDisposable
     public async Task An_answer_lists_its_sources_and_marks_the_cited_one_also_after_a_further_question()
     {
         await DocsAsync("add", Write("leave.md", Leave), Write("travel.md", Trains));
-        mesh.Reset().Say = prompt => prompt.Contains("Sure?") ? "Yes [1]."
-            : prompt.Contains("sixteen") ? "16 weeks [1]." : ToolMesh.CallOf("file_search", "parental leave weeks trains").Replace("\"text\"", "\"query\"");
-        var ran = await Cli(mesh.Admin, "Parental leave weeks and trains?\rSure?\r").RunAsync([], ["chat", "alpha", "--docs", _name]);
-        Assert.Equal((ExitCode.Ok, "16 weeks [1].\nYes [1].\n"), (ran.Code, ran.Output));
+        mesh.Reset().Say = prompt => prompt.Contains("so long?") ? "Yes [3]." : "16 weeks [1].";
+        var ran = await Cli(mesh.Admin, "Parental leave weeks and trains?\rIs leave so long?\r").RunAsync([], ["chat", "alpha", "--docs", _name]);
+        Assert.Equal((ExitCode.Ok, "16 weeks [1].\nYes [3].\n"), (ran.Code, ran.Output));
         Assert.Contains("Sources:\n[1] leave.md: Leave (cited)\n[2] travel.md: Travel > Trains\n", ran.Error);
-        Assert.Equal(2, ran.Error.AsSpan().Count("[1] leave.md: Leave (cited)"));
+        Assert.Contains("Sources:\n[3] leave.md: Leave (cited)\n", ran.Error);
         ran = await RunAsync(mesh.Admin, "run", "--docs", _name, "How long is leave?");
         Assert.Equal((ExitCode.Ok, "16 weeks [1].\n"), (ran.Code, ran.Output));
     }
