@@ -70,7 +70,8 @@ internal static class RequestLimits
     public static ApiException BodyTooLarge(HttpContext context, bool mayHaveImages) => new HttpException(
         StatusCodes.Status413PayloadTooLarge,
         $"The request body is too large. The limit is {Size(TextBytes(context))}, also after decompression. Mesh__Router__MaxBodyBytes sets it."
-        + (mayHaveImages && TakesImages(context) ? $" Images and files do not count: they may have {ImageLimits.RequestBytes >> 20} MiB together." : ""), code: "body_too_large");
+        + (mayHaveImages && TakesImages(context)
+            ? $" Images and files do not count: they may have {ImageLimits.RequestBytes >> 20} MiB together." : ""), code: "body_too_large");
 
     public static ApiException BodyTooSlow() => new HttpException(
         StatusCodes.Status408RequestTimeout, $"The request body arrived too slowly. The minimum is {MinBytesPerSecond} bytes a second.");

@@ -4,8 +4,8 @@ using Mesh.Platform.Keys;
 namespace Mesh.Features;
 
 /// <summary>
-/// The files and collections that a caller may read. Calls throw <see cref="Contracts.Requests.ApiException"/> for any other, as if it did not exist,
-/// and <see cref="Store.StateStoreException"/>.
+/// The files and collections that a caller may read. Calls throw <see cref="Contracts.Requests.ApiException"/> for any other, as if it did
+/// not exist, and <see cref="Store.StateStoreException"/>.
 /// </summary>
 public interface IDocuments
 {

@@ -3,7 +3,10 @@ using System.Text.Json;
 
 namespace Router.Api.Http.Json;
 
-/// <summary>Finds the images and files of a body that is over the limit for text. It builds no document, which could take many times the body's size.</summary>
+/// <summary>
+/// Finds the images and files of a body that is over the limit for text. It builds no document, which could take many times the body's
+/// size.
+/// </summary>
 internal static class BodyImages
 {
     /// <summary>Whether an image or a file may have begun in the first bytes of a body.</summary>

@@ -35,7 +35,8 @@ internal static class MessageEndpoints
             ?? responder.AnswerAsync(context, request, new MessagesFormat(context)));
     }
 
-    private static async Task CountAsync(HttpContext context, SettingsReader reader, ModelDirectory models, AnswerPlanner planner, AttachmentStage files)
+    private static async Task CountAsync(
+        HttpContext context, SettingsReader reader, ModelDirectory models, AnswerPlanner planner, AttachmentStage files)
     {
         var request = await IgnoredFields.ReadAsync(context, body => MessageRequest.Read(body, reader, new(context)));
         ModelAccess.Of(context)?.Check(request.Settings);

@@ -8,7 +8,9 @@ using Router.Api.Http.Origin;
 
 namespace Router.Api.Protocols.Reading;
 
-/// <summary>Reads the <c>mcp</c>, <c>web_search</c> and <c>file_search</c> tools of a request, as far as its caller has them. Others are left out.</summary>
+/// <summary>
+/// Reads the <c>mcp</c>, <c>web_search</c> and <c>file_search</c> tools of a request, as far as its caller has them. Others are left out.
+/// </summary>
 internal sealed class HostedReader(HttpContext context)
 {
     private const string Mcp = "mcp", Stores = "vector_store_ids";
@@ -77,7 +79,8 @@ internal sealed class HostedReader(HttpContext context)
         [] => null,
         [var tool] => Texts(tool, Stores, DocumentQuery.MaxCollections) is [_, ..] ids ? DocumentQuery.Read(tool, [.. ids.Distinct()])
             : throw ApiErrors.Missing(tool.Path(Stores)),
-        _ => throw ApiErrors.Invalid("tools", $"Invalid 'tools': it has more than one '{FileResults.Name}'. Name all collections in its '{Stores}'."),
+        _ => throw ApiErrors.Invalid(
+            "tools", $"Invalid 'tools': it has more than one '{FileResults.Name}'. Name all collections in its '{Stores}'."),
     };
 
     /// <summary>An entry that is left out is not checked.</summary>

@@ -52,7 +52,8 @@ public static partial class FileResults
     public static IEnumerable<int> In(IReadOnlyList<ChatTurn> turns)
     {
         var searches = turns.SelectMany(turn => turn.Calls).Where(call => call.Name == Name).Select(call => call.Id).ToHashSet();
-        return searches.Count == 0 ? [] : Enumerable.Range(0, turns.Count).Where(i => turns[i] is { CallId: { } id, Content: var output, Images: [] }
+        return searches.Count == 0 ? [] : Enumerable.Range(0, turns.Count)
+            .Where(i => turns[i] is { CallId: { } id, Content: var output, Images: [] }
             && searches.Contains(id) && (output == Nothing || IsGone(output) || Entries().IsMatch(output)));
     }
 

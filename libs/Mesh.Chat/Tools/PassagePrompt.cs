@@ -6,7 +6,9 @@ namespace Mesh.Chat.Tools;
 /// <summary>How a model reads the file searches of a conversation.</summary>
 public static class PassagePrompt
 {
-    /// <summary>A model that knows no calls would imitate their markup. It reads no call, and finds the passages before the user's question.</summary>
+    /// <summary>
+    /// A model that knows no calls would imitate their markup. It reads no call, and finds the passages before the user's question.
+    /// </summary>
     public static IReadOnlyList<ChatTurn> Arrange(IReadOnlyList<ChatTurn> turns, bool knowsCalls)
     {
         var results = FileResults.In(turns).ToHashSet();

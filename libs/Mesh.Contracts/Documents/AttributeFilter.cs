@@ -19,7 +19,8 @@ public sealed class AttributeFilter
 
         Func<JsonElement, bool> Parse(JsonFields one)
         {
-            var type = one.Name("type", "and", "or", "eq", "ne", "gt", "gte", "lt", "lte", "in", "nin") ?? throw ApiErrors.Missing(one.Path("type"));
+            var type = one.Name("type", "and", "or", "eq", "ne", "gt", "gte", "lt", "lte", "in", "nin")
+                ?? throw ApiErrors.Missing(one.Path("type"));
             var field = type is "and" or "or" ? "filters" : "value";
             JsonElement[] items = !one.TryGet(field, out var value) ? throw ApiErrors.Missing(one.Path(field))
                 : type is "and" or "or" or "in" or "nin" ? [.. one.Array(field, MaxTerms)!.Value.EnumerateArray()] : [value];
@@ -50,7 +51,8 @@ public sealed class AttributeFilter
         if (type is "eq" or "in" or "ne" or "nin")
             return (value is not null && wanted.Contains(value)) == (type is "eq" or "in");
         var limit = wanted.First();
-        int? order = value?.GetType() != limit.GetType() ? null : value is string text ? string.CompareOrdinal(text, (string)limit) : value.CompareTo(limit);
+        int? order = value?.GetType() != limit.GetType() ? null : value is string text ? string.CompareOrdinal(text, (string)limit)
+            : value.CompareTo(limit);
         return type switch { "gt" => order > 0, "gte" => order >= 0, "lt" => order < 0, _ => order <= 0 };
     };
 }

@@ -22,7 +22,8 @@ public readonly struct PackedVector(byte[] values)
         var sum = new float[vectors.First().Length];
         foreach (var vector in vectors)
             TensorPrimitives.MultiplyAdd<float>(vector, 1 / Math.Max(TensorPrimitives.Norm<float>(vector), 1e-30f), sum, sum);
-        var (values, scale) = (new byte[(sum.Length + BlockBytes - 1) / BlockBytes * BlockBytes], 127 / Math.Abs(TensorPrimitives.MaxMagnitude<float>(sum)));
+        var values = new byte[(sum.Length + BlockBytes - 1) / BlockBytes * BlockBytes];
+        var scale = 127 / Math.Abs(TensorPrimitives.MaxMagnitude<float>(sum));
         for (var i = 0; i < sum.Length; i++)
             values[i] = (byte)sbyte.CreateSaturating(MathF.Round(sum[i] * scale));
         return new(values);

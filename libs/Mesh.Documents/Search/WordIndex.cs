@@ -75,7 +75,8 @@ public sealed class WordIndex(int maxTerms = 1 << 21)
             score /= Math.Max(ideal, float.Epsilon);
     }
 
-    private ref List<int>? SharedOf(ReadOnlySpan<char> term) => ref (_shared ??= new List<int>?[maxTerms])[(uint)string.GetHashCode(term) % maxTerms];
+    private ref List<int>? SharedOf(ReadOnlySpan<char> term) =>
+        ref (_shared ??= new List<int>?[maxTerms])[(uint)string.GetHashCode(term) % maxTerms];
 
     private List<int> AddTerm(string term)
     {

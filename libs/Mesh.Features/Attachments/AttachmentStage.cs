@@ -64,7 +64,8 @@ public sealed class AttachmentStage(DocumentCache cache, ModelDirectory models, 
         IReadOnlyList<ChatTurn> turns, int asked, LoadedFile[] files, Dictionary<LoadedFile, List<Passage>> searched)
     {
         var (loaded, moved) = (files.ToDictionary(file => file.Sent), new List<string>());
-        return [.. turns.Select((turn, i) => FilePrompt.Place(turn, sent => TextOf(loaded[sent], i < asked), i == asked ? string.Concat(moved) : ""))];
+        return [.. turns.Select(
+            (turn, i) => FilePrompt.Place(turn, sent => TextOf(loaded[sent], i < asked), i == asked ? string.Concat(moved) : ""))];
 
         string TextOf(LoadedFile file, bool isEarlier)
         {

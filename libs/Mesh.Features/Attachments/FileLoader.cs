@@ -44,7 +44,8 @@ internal sealed class FileLoader(DocumentCache cache, IDocuments stored, Request
             }
             catch (Exception fault) when (fault is IOException or StateStoreException)
             {
-                throw new ApiException(ErrorKind.Unavailable, $"The file '{file.Name}' cannot be read now. {fault.Message}", code: "file_unavailable")
+                throw new ApiException(
+                    ErrorKind.Unavailable, $"The file '{file.Name}' cannot be read now. {fault.Message}", code: "file_unavailable")
                 {
                     RetryAfter = TimeSpan.FromSeconds(5),
                 };

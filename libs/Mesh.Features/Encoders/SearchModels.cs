@@ -84,14 +84,16 @@ public sealed partial class SearchModels(
     private static int[] Cut(int[] tokens, int max) => tokens.Length <= max ? tokens : [.. tokens[..(max - 1)], tokens[^1]];
 
     /// <summary>
-    /// The mesh's own come first, because another server may unload a model to make room. Among them the suggested one does, which knows many languages.
+    /// The mesh's own come first, because another server may unload a model to make room. Among them the suggested one does, which knows
+    /// many languages.
     /// </summary>
     private IEnumerable<(ExpertId Id, ModelCard Card, string Prompt)> Encoders() => !rules.MaySpeak ? [] : (
         from expert in experts.Experts
         let card = CardOf(expert)
         where card is { EmbeddingsOnly: true, Ranks: false }
         select (Id: expert, Card: card, Prompt: EmbeddingPrompts.Of($"{card.Weights?.Architecture} {card.Name} {expert}")))
-        .OrderBy(one => (one.Card.IsOnServer, one.Prompt != EmbeddingPrompts.Gemma)).ThenBy(one => one.Id.Value, StringComparer.Ordinal).Take(MaxEncoders);
+        .OrderBy(one => (one.Card.IsOnServer, one.Prompt != EmbeddingPrompts.Gemma)).ThenBy(one => one.Id.Value, StringComparer.Ordinal)
+        .Take(MaxEncoders);
 
     /// <summary>That of its first trusted replica, which stays while workers come and go. So the vectors stay too.</summary>
     private ModelCard? CardOf(ExpertId expert) => experts.Now.Groups.ServingReplicasOf(expert).TakeWhile(replica => !experts.IsUntrusted(replica))
@@ -113,7 +115,8 @@ public sealed partial class SearchModels(
     private string AdaptersOf(ExpertId expert) => string.Join(',', experts.SpecOf(expert)?.Adapters ?? []);
 
     private VectorModel ModelOf(ExpertId expert, ModelCard card, string prompt) =>
-        new($"{expert}|{card.ModelPath}|{card.Weights?.Id}|{AdaptersOf(expert)}", (texts, token) => EmbedAsync(expert, prompt, texts, default, token));
+        new($"{expert}|{card.ModelPath}|{card.Weights?.Id}|{AdaptersOf(expert)}", (texts, token) =>
+            EmbedAsync(expert, prompt, texts, default, token));
 
     private Task<IReadOnlyList<float[]>?> EmbedAsync(
         ExpertId encoder, string prompt, IEnumerable<string> whole, Requester requester, CancellationToken cancellationToken)
@@ -143,8 +146,10 @@ public sealed partial class SearchModels(
     }
 
     private async Task<IReadOnlyList<float[]>?> EncodeAsync(
-        ExpertId encoder, ModelLease lease, IEnumerable<int[]> texts, int maxTokens, CancellationToken cancellationToken) => await PreloadAsync(encoder)
-        ? await lease.EmbedAsync([.. texts.Select(text => Cut(text, Math.Min(maxTokens, lease.Card!.ContextLength)))], isRaw: false, cancellationToken)
+        ExpertId encoder, ModelLease lease, IEnumerable<int[]> texts, int maxTokens, CancellationToken cancellationToken) =>
+            await PreloadAsync(encoder)
+        ? await lease.EmbedAsync(
+            [.. texts.Select(text => Cut(text, Math.Min(maxTokens, lease.Card!.ContextLength)))], isRaw: false, cancellationToken)
         : null;
 
     [LoggerMessage(LogLevel.Information, "The search goes on without {Expert}: {Reason}")]

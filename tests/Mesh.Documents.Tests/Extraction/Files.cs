@@ -6,7 +6,9 @@ using Mesh.Documents.Extraction.Formats;
 
 namespace Mesh.Documents.Tests.Extraction;
 
-/// <summary>Makes files, and reads them in this process. LibreOffice wrote the samples of Office, <c>travel.pdf</c> and <c>columns.pdf</c>.</summary>
+/// <summary>
+/// Makes files, and reads them in this process. LibreOffice wrote the samples of Office, <c>travel.pdf</c> and <c>columns.pdf</c>.
+/// </summary>
 internal static class Files
 {
     static Files() => Encoding.RegisterProvider(CodePagesEncodingProvider.Instance);
@@ -27,8 +29,10 @@ internal static class Files
         return document;
     }
 
-    public static IEnumerable<(int Page, string Heading, bool IsTable, string Text)> Parts(this Document document) => document.Sections.Select((one, i) =>
-        (one.Page, one.Heading, one.IsTable, document.Text[one.Start..(i + 1 < document.Sections.Count ? document.Sections[i + 1].Start : document.Text.Length)]));
+    public static IEnumerable<(int Page, string Heading, bool IsTable, string Text)> Parts(this Document document) =>
+        document.Sections.Select((one, i) =>
+        (one.Page, one.Heading, one.IsTable,
+            document.Text[one.Start..(i + 1 < document.Sections.Count ? document.Sections[i + 1].Start : document.Text.Length)]));
 
     /// <summary>A sample of Office, or an empty archive, with these entries in place of its own.</summary>
     public static byte[] Zip(string? sample, params (string Name, string Text)[] entries)

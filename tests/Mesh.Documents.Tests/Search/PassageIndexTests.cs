@@ -9,7 +9,8 @@ public sealed class PassageIndexTests
     [
         .. new[]
         {
-            "Travel costs are refunded within ten days.", "Der Reisekostenantrag geht an die Buchhaltung.", "Библиотека закрывается в восемь часов.",
+            "Travel costs are refunded within ten days.", "Der Reisekostenantrag geht an die Buchhaltung.",
+                "Библиотека закрывается в восемь часов.",
             "图书馆晚上八点关门。", "会議室は三階にあります。", "ห้องสมุดปิดเวลาสองทุ่ม", "تُغْلَقُ المكتبة في الساعة الثامنة.", "पुस्तकालय आठ बजे बंद होता है।",
             "도서관은 여덟 시에 문을 닫습니다.", "Η βιβλιοθήκη κλείνει στις οκτώ.", "Kütüphanenin kapısı İstanbul yönündedir.", "Thư viện đóng cửa lúc tám giờ.",
             "The ﬁnal of\u00ADfice is in room ４７１１.", "Le résumé est prêt.", "Room 4712 has the max_retry_count.",
@@ -41,7 +42,8 @@ public sealed class PassageIndexTests
     public void A_near_vector_outweighs_a_chance_match_but_not_the_words_of_the_question()
     {
         var index = new PassageIndex();
-        foreach (var (text, vector) in new[] { ("The library closes at eight.", new[] { 1f, 0, 0 }), ("Die Hard is a film.", [0, 1, 0]), ("Other", [0, 0, 1]) })
+        foreach (var (text,
+            vector) in new[] { ("The library closes at eight.", new[] { 1f, 0, 0 }), ("Die Hard is a film.", [0, 1, 0]), ("Other", [0, 0, 1]) })
         {
             index.Add("", new(text, 0, ""));
             index.SetVector(index.Count - 1, PackedVector.Of([vector]));

@@ -34,13 +34,15 @@ public sealed class PassagesTests
     [Fact]
     public void Any_text_loses_only_white_space_and_no_passage_is_too_long_or_has_half_a_character()
     {
-        string[] parts = ["\n", "\n\n", "\f", " ", ". ", "。", "word", "字", "😀", new('x', 700), new(' ', 500), string.Concat(Enumerable.Repeat("😀", 300))];
+        string[] parts = ["\n", "\n\n", "\f", " ", ". ", "。", "word", "字", "😀", new('x', 700), new(' ', 500),
+            string.Concat(Enumerable.Repeat("😀", 300))];
         for (var seed = 0; seed < 200; seed++)
         {
             var random = new Random(seed);
             var text = string.Concat(random.GetItems(parts, random.Next(200)));
             var passages = Passages.Of(new(text, [new(0)]), maxTokens: 100);
-            Assert.Equal(text.Where(letter => !char.IsWhiteSpace(letter)), passages.SelectMany(one => one.Text).Where(letter => !char.IsWhiteSpace(letter)));
+            Assert.Equal(text.Where(letter => !char.IsWhiteSpace(letter)),
+                passages.SelectMany(one => one.Text).Where(letter => !char.IsWhiteSpace(letter)));
             Assert.All(passages, one => Assert.True(one.Text.Length is > 0 and <= 400 && !char.IsLowSurrogate(one.Text[0]), $"seed {seed}"));
         }
     }

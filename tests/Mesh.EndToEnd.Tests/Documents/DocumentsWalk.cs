@@ -17,7 +17,8 @@ public sealed class DocumentsWalk
         using var folder = new TemporaryFolder();
         for (var i = 0; i < Files; i++)
             folder.Write($"room{i}.md", $"# Room {i}\n\nThe password is heron{i}x.\n\n"
-                + string.Concat(Enumerable.Range(0, Paragraphs).Select(shelf => $"## Shelf {shelf}\n\nIt holds the folders of year {i + shelf}.\n\n")));
+                + string.Concat(
+                    Enumerable.Range(0, Paragraphs).Select(shelf => $"## Shelf {shelf}\n\nIt holds the folders of year {i + shelf}.\n\n")));
         string[] add = ["docs", "add", folder.Path, "--name", "rooms"];
 
         // Its list has only what is stored. The kill takes the whole tree of processes, with SIGKILL.
@@ -27,7 +28,8 @@ public sealed class DocumentsWalk
         {
             await mesh.SaysAsync("The mesh is up");
             adding = home.Start(add);
-            await Eventually.HoldsAsync(async () => (acknowledged = await FilesAsync()).Any(IsIndexed) && acknowledged.Count(file => !IsIndexed(file)) > 10,
+            await Eventually.HoldsAsync(
+                async () => (acknowledged = await FilesAsync()).Any(IsIndexed) && acknowledged.Count(file => !IsIndexed(file)) > 10,
                 "it indexes", Running.Limit, () => adding.Said);
         }
         Assert.Contains("Repeat the command", await adding.EndsAsync(3));
@@ -42,7 +44,8 @@ public sealed class DocumentsWalk
         Assert.StartsWith($"[1] {last}: Room", await home.RunAsync("docs", "search", "rooms", password));
 
         Assert.Contains($"{Files - kept.Length} uploaded, {kept.Length} unchanged", await home.RunAsync(add));
-        Assert.Contains($"Sources: [1] {last}: Room", await home.RunAsync("run", "--docs", "rooms", "--max-tokens", "8", $"Which room has {password}?"));
+        Assert.Contains(
+            $"Sources: [1] {last}: Room", await home.RunAsync("run", "--docs", "rooms", "--max-tokens", "8", $"Which room has {password}?"));
 
         File.Delete(Path.Combine(folder.Path, last));
         Assert.Contains($"{Files - 1} unchanged, 1 removed", await home.RunAsync("docs", "sync"));

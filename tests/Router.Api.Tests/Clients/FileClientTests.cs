@@ -16,7 +16,8 @@ public sealed class FileClientTests
     {
         await using var router = await RouterHost.StartAsync();
         var client = new OpenAIClient(new ApiKeyCredential("none"), new OpenAIClientOptions { Endpoint = new(router.Address, "v1") });
-        await client.GetChatClient("mesh").CompleteChatAsync(new UserChatMessage(ChatMessageContentPart.CreateFilePart(new("One"), "text/plain", "a.txt")));
+        await client.GetChatClient("mesh")
+            .CompleteChatAsync(new UserChatMessage(ChatMessageContentPart.CreateFilePart(new("One"), "text/plain", "a.txt")));
         Assert.Contains("File: a.txt\n```\nOne\n```", router.LastPrompt());
         var item = ResponseItem.CreateUserMessageItem([ResponseContentPart.CreateInputFilePart(new("Two"), "text/plain", "b.txt")]);
         await client.GetResponsesClient().CreateResponseAsync(new CreateResponseOptions("mesh", [item]));

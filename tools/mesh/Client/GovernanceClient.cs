@@ -150,11 +150,13 @@ internal sealed class GovernanceClient : IDisposable
         Json((await SendAsync(HttpMethod.Post, path, () => new StringContent(json, Encoding.UTF8, "application/json"), more, cancellationToken))!);
 
     public async Task<JsonElement> PutAsync(string path, string json, CancellationToken cancellationToken) =>
-        Json((await SendAsync(HttpMethod.Put, path, () => new StringContent(json, Encoding.UTF8, "application/json"), default, cancellationToken))!);
+        Json((await SendAsync(
+            HttpMethod.Put, path, () => new StringContent(json, Encoding.UTF8, "application/json"), default, cancellationToken))!);
 
     /// <param name="more">How much longer than usual the answer may take.</param>
     public async Task<JsonElement> PutAsync(string path, byte[] bytes, CancellationToken cancellationToken, TimeSpan more = default) =>
-        Json((await SendAsync(HttpMethod.Put, path, () => new ByteArrayContent(bytes) { Headers = { ContentType = new("application/octet-stream") } }, more, cancellationToken))!);
+        Json((await SendAsync(HttpMethod.Put, path, () =>
+            new ByteArrayContent(bytes) { Headers = { ContentType = new("application/octet-stream") } }, more, cancellationToken))!);
 
     /// <param name="more">How much longer than usual the answer may take.</param>
     public async Task<JsonElement> DeleteAsync(string path, CancellationToken cancellationToken, TimeSpan more = default) =>

@@ -88,7 +88,8 @@ internal sealed class ChatOptions
 
     /// <returns>The exit code.</returns>
     public async Task<int> TalkAsync(
-        ParseResult arguments, GovernanceClient router, ChatRequest settings, Attachments images, ToolChoice tools, CancellationToken cancellationToken)
+        ParseResult arguments, GovernanceClient router, ChatRequest settings, Attachments images, ToolChoice tools,
+        CancellationToken cancellationToken)
     {
         var (conversation, pipe, given) = (new Conversation(arguments.GetValue(_system)), _terminal.Streams.Pipe, arguments.GetValue(_words) ?? []);
         if (TakesDefaultModel(arguments) && arguments.GetValue(_model) is { } question)

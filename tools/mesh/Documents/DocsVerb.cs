@@ -46,9 +46,15 @@ internal static class DocsVerb
 
     private static Verb Search(Terminal terminal)
     {
-        var (name, words) = (DocsCall.Name(), new Argument<string[]>("words") { Description = "Words or a question.", Arity = ArgumentArity.OneOrMore });
-        var count = new Option<int>("--count") { Description = $"How many passages, up to {DocumentQuery.MostResults}.", DefaultValueFactory = _ => 5 };
-        var verb = new Verb("search", "Show the passages that suit a question best.", "mesh docs search handbook parental leave") { name, words, count };
+        var name = DocsCall.Name();
+        var words = new Argument<string[]>("words") { Description = "Words or a question.", Arity = ArgumentArity.OneOrMore };
+        var count = new Option<int>("--count")
+        {
+            Description = $"How many passages, up to {DocumentQuery.MostResults}.",
+            DefaultValueFactory = _ => 5,
+        };
+        var verb = new Verb(
+            "search", "Show the passages that suit a question best.", "mesh docs search handbook parental leave") { name, words, count };
         return DocsCall.Does(verb, terminal, async (call, cancellationToken) =>
         {
             if (call.Arguments.GetValue(count) is < 1 or > DocumentQuery.MostResults)
@@ -80,7 +86,8 @@ internal static class DocsVerb
     {
         var (name, users) = (DocsCall.Name(), new Argument<string[]>("user") { Description = "Names of users." });
         var all = new Option<bool>("--all") { Description = gives ? "Every user, but no guest." : "Make it private again." };
-        var verb = gives ? new Verb("share", "Let more users search a collection of yours.", "mesh docs share handbook ann ben") { name, users, all }
+        var verb = gives
+            ? new Verb("share", "Let more users search a collection of yours.", "mesh docs share handbook ann ben") { name, users, all }
             : new Verb("unshare", "Stop sharing a collection.", "mesh docs unshare handbook --all") { name, users, all };
         return DocsCall.Does(verb, terminal, async (call, cancellationToken) =>
         {
@@ -94,7 +101,8 @@ internal static class DocsVerb
                 throw ToolException.Refused($"'{collection.Name}' is shared with all users. Use --all, then share it with those who may keep it.");
             if (!gives && named.Except(before.Users).FirstOrDefault() is { } unknown)
                 throw ToolException.Usage($"'{collection.Name}' is not shared with {unknown}, but with {SharedWith(before)}.");
-            var sharing = gives ? new Sharing(before.Everybody || isAll, [.. before.Users.Union(named)]) : new(false, isAll ? [] : [.. before.Users.Except(named)]);
+            var sharing = gives ? new Sharing(before.Everybody || isAll, [.. before.Users.Union(named)])
+                : new(false, isAll ? [] : [.. before.Users.Except(named)]);
             collection = await client.ShareAsync(collection, sharing, cancellationToken);
             terminal.Print(call.IsJson ? JsonSerializer.Serialize(collection, DocumentWire.Default.Collection)
                 : Plain.Of($"'{collection.Name}' is shared with {SharedWith(collection.Mesh)}."));
@@ -113,8 +121,10 @@ internal static class DocsVerb
             var (client, named) = (await call.OpenAsync(cancellationToken), call.Arguments.GetValue(files)!);
             var collection = await client.FindOwnAsync(call.Arguments.GetValue(name)!, cancellationToken);
             var stored = named is [] ? [] : await client.FilesAsync(collection, cancellationToken);
-            var chosen = named.SelectMany(one => Array.FindAll(stored, file => file.Id == one || LocalFolder.IsAt(file.Mesh.Filename, one)) is [_, ..] found
-                ? found : throw ToolException.Usage($"'{collection.Name}' has no file '{one}'. `mesh docs list NAME` shows its files.")).ToHashSet();
+            var chosen = named.SelectMany(
+                one => Array.FindAll(stored, file => file.Id == one || LocalFolder.IsAt(file.Mesh.Filename, one)) is [_, ..] found
+                ? found : throw ToolException.Usage($"'{collection.Name}' has no file '{one}'. `mesh docs list NAME` shows its files."))
+                    .ToHashSet();
             var count = named is [] ? collection.FileCounts.Total : chosen.Count;
             var what = named is [] ? $"'{collection.Name}' with its {Count(count, "file")}" : $"{Count(count, "file")} from '{collection.Name}'";
             using var known = KnownFolders.Exist(call.Data, collection) ? new KnownFolders(call.Data, collection) : null;
@@ -139,7 +149,8 @@ internal static class DocsVerb
     [
         one.Name, Number(one.FileCounts.Total), Number(one.Mesh.Passages),
         (one.FileCounts.InProgress > 0 ? $"{one.FileCounts.InProgress} to index"
-            : one.Mesh is { Embedder: not null } && one.Mesh.Embedded < one.Mesh.Passages ? $"{100 * one.Mesh.Embedded / one.Mesh.Passages}% embedded"
+            : one.Mesh is { Embedder: not null } && one.Mesh.Embedded < one.Mesh.Passages
+                ? $"{100 * one.Mesh.Embedded / one.Mesh.Passages}% embedded"
             : "ready") + (one.FileCounts.Failed > 0 ? $", {one.FileCounts.Failed} failed" : ""),
         one.Mesh.Owner, SharedWith(one.Mesh), one.Id,
     ];

@@ -50,7 +50,8 @@ internal sealed class DocumentClient(GovernanceClient router)
         await router.PostAsync(Stores, new JsonObject { ["name"] = name }.ToJsonString(), cancellationToken), DocumentWire.Default.Collection);
 
     public async Task<Collection> ShareAsync(Collection collection, Sharing sharing, CancellationToken cancellationToken) => router.Read(
-        await router.PutAsync($"{OwnPathOf(collection)}/sharing", JsonSerializer.Serialize(sharing, DocumentWire.Default.Sharing), cancellationToken),
+        await router.PutAsync(
+            $"{OwnPathOf(collection)}/sharing", JsonSerializer.Serialize(sharing, DocumentWire.Default.Sharing), cancellationToken),
         DocumentWire.Default.Collection);
 
     public Task DeleteAsync(Collection collection, CancellationToken cancellationToken) =>

@@ -62,7 +62,8 @@ internal sealed partial class FolderScan(LocalFolder folder, SyncReport report, 
         catch (Exception fault) when (fault is IOException or UnauthorizedAccessException or InvalidDataException or RegexParseException)
         {
             _unread.Add(name);
-            report.Failed.Add(new(name, fault is RegexParseException ? "Its .gitignore has an invalid pattern, so nothing in it was read." : fault.Message));
+            report.Failed.Add(
+                new(name, fault is RegexParseException ? "Its .gitignore has an invalid pattern, so nothing in it was read." : fault.Message));
         }
     }
 

@@ -3,7 +3,9 @@ using Mesh.Platform.Files;
 
 namespace Mesh.Tool.Documents;
 
-/// <summary>The folders of one collection. They are kept on this computer, since no API call names a path. One command has them at a time.</summary>
+/// <summary>
+/// The folders of one collection. They are kept on this computer, since no API call names a path. One command has them at a time.
+/// </summary>
 internal sealed class KnownFolders : IDisposable
 {
     private readonly string _file;
@@ -95,5 +97,6 @@ internal sealed class KnownFolders : IDisposable
 
     public void Dispose() => _lock.Dispose();
 
-    private static string FileOf(string data, Collection collection) => Path.Combine(data, "docs-folders", $"{Uri.EscapeDataString(collection.Id)}.json");
+    private static string FileOf(string data, Collection collection) =>
+        Path.Combine(data, "docs-folders", $"{Uri.EscapeDataString(collection.Id)}.json");
 }

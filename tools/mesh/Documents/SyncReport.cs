@@ -34,7 +34,8 @@ internal sealed class SyncReport(Collection collection)
     {
         IEnumerable<string> lines =
         [
-            .. Skipped.GroupBy(note => note.Reason, note => note.File).Select(same => $"Skipped {same.Count()} ({same.Key}): {Plain.Some([.. same])}"),
+            .. Skipped.GroupBy(note => note.Reason, note => note.File)
+            .Select(same => $"Skipped {same.Count()} ({same.Key}): {Plain.Some([.. same])}"),
             .. Removed is [] ? [] : new[] { $"Removed: {Plain.Some([.. Removed])}" },
             .. Warnings.Select(note => $"Warning: {note.File}: {note.Reason}"),
             .. Failed.OrderBy(note => note.File, StringComparer.Ordinal).Select(note => $"Failed: {note.File}: {note.Reason}"),

@@ -17,7 +17,8 @@ internal static class SyncVerbs
         return DocsCall.Does(verb, terminal, async (call, cancellationToken) =>
         {
             string[] paths = [.. call.Arguments.GetValue(given)!.Select(Resolve)];
-            var name = call.Arguments.GetValue(named) ?? (paths.Select(KnownFolders.FolderOf).Distinct().ToArray() is [var one] ? Path.GetFileName(one) : "");
+            var name = call.Arguments.GetValue(named)
+                ?? (paths.Select(KnownFolders.FolderOf).Distinct().ToArray() is [var one] ? Path.GetFileName(one) : "");
             if (string.IsNullOrWhiteSpace(name))
                 throw ToolException.Usage("Name the collection for these paths: --name NAME");
             var client = await call.OpenAsync(cancellationToken, starts: true);
@@ -52,8 +53,16 @@ internal static class SyncVerbs
 
     public static Verb Sync(Terminal terminal)
     {
-        var name = new Argument<string?>("name") { Description = "Default: all that were added on this computer.", Arity = ArgumentArity.ZeroOrOne };
-        var place = new Argument<string?>("folder") { Description = "Only this folder, or the place that it has moved to.", Arity = ArgumentArity.ZeroOrOne };
+        var name = new Argument<string?>("name")
+        {
+            Description = "Default: all that were added on this computer.",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        var place = new Argument<string?>("folder")
+        {
+            Description = "Only this folder, or the place that it has moved to.",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
         var yes = DocsCall.Yes();
         var verb = new Verb("sync", "Upload what has changed in a collection's folders, and remove the files that are gone.",
             "mesh docs sync\nmesh docs sync handbook /mnt/share/handbook") { name, place, yes };
@@ -99,7 +108,8 @@ internal static class SyncVerbs
                     + "so its files stay. Mount it, name its new place with `mesh docs sync NAME FOLDER`, or use `mesh docs remove`."));
     }
 
-    private static async Task RunAsync(FolderSync sync, FolderScan[] scans, CollectionFile[] gone, Terminal terminal, CancellationToken cancellationToken)
+    private static async Task RunAsync(
+        FolderSync sync, FolderScan[] scans, CollectionFile[] gone, Terminal terminal, CancellationToken cancellationToken)
     {
         try
         {

@@ -35,7 +35,8 @@ internal static class HostedCallJson
         ? new
         {
             type = "file_citation",
-            file_citation = new { file_id = file.FileId, filename = file.FileName, number = file.Number, start_index = one.Start, end_index = one.End },
+            file_citation =
+                new { file_id = file.FileId, filename = file.FileName, number = file.Number, start_index = one.Start, end_index = one.End },
         }
         : new
         {

@@ -48,7 +48,8 @@ internal static class FileEndpoints
         if (context.Request.GetMultipartBoundary() is not { Length: > 0 and <= MaxField } boundary)
             throw ApiErrors.Invalid("file", "Send the file as 'multipart/form-data', with the fields 'file' and 'purpose'.");
         AllowUpload(context, limits.FileBytes);
-        var (form, fields, aborted) = (new MultipartReader(boundary, context.Request.Body), new Dictionary<string, string>(), context.RequestAborted);
+        var form = new MultipartReader(boundary, context.Request.Body);
+        var (fields, aborted) = (new Dictionary<string, string>(), context.RequestAborted);
         try
         {
             var file = await ReadToFileAsync(form, fields, aborted) ?? throw ApiErrors.Missing("file");
@@ -107,7 +108,8 @@ internal static class FileEndpoints
         var disposition = new ContentDispositionHeaderValue("attachment");
         disposition.SetHttpFileName(file.Name[(file.Name.LastIndexOf('/') + 1)..]);
         (response.ContentType, response.ContentLength) = ("application/octet-stream", file.Bytes);
-        (response.Headers.ContentDisposition, response.Headers.XContentTypeOptions, response.Headers.CacheControl) = ($"{disposition}", "nosniff", "no-store");
+        response.Headers.ContentDisposition = $"{disposition}";
+        (response.Headers.XContentTypeOptions, response.Headers.CacheControl) = ("nosniff", "no-store");
         await foreach (var part in contents.ReadAsync(file, context.RequestAborted))
             await response.Body.WriteAsync(part, context.RequestAborted);
     }

@@ -54,7 +54,8 @@ internal static class StoreFields
             given.Contains("metadata") ? metadata : old.Metadata, given.Contains("expires_after") ? days : old.IdleDays);
     }
 
-    public static Addition ReadFile(JsonFields body) => new(body.RequiredText("file_id", MaxId), ReadPairs(body, "attributes"), ReadMaxTokens(body));
+    public static Addition ReadFile(JsonFields body) =>
+        new(body.RequiredText("file_id", MaxId), ReadPairs(body, "attributes"), ReadMaxTokens(body));
 
     public static List<Addition> ReadFiles(JsonFields body)
     {
@@ -77,7 +78,8 @@ internal static class StoreFields
             foreach (var (key, value) in given.Fields())
                 pairs[key] = AttributeFilter.ValueOf(value, given.Path(StoredFile.Shown(key))) is var read and not string { Length: > MaxValue }
                     && key.Length <= MaxKey ? read
-                    : throw ApiErrors.Invalid(body.Path(name), $"Invalid '{body.Path(name)}': a key can have {MaxKey} characters, and a value {MaxValue}.");
+                    : throw ApiErrors.Invalid(
+                        body.Path(name), $"Invalid '{body.Path(name)}': a key can have {MaxKey} characters, and a value {MaxValue}.");
         return JsonSerializer.Serialize(pairs, Database.Json);
     }
 

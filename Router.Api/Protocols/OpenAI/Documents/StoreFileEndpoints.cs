@@ -20,7 +20,8 @@ internal static class StoreFileEndpoints
 
     public static void MapStoreFiles(this IEndpointRouteBuilder app)
     {
-        app.MapPost(Files, AddAsync).Describe<StoreFileRequest, VectorStoreFileView>(Tag, "Adds a file to a collection. It is indexed in the background.");
+        app.MapPost(Files, AddAsync)
+            .Describe<StoreFileRequest, VectorStoreFileView>(Tag, "Adds a file to a collection. It is indexed in the background.");
         app.MapGet(Files, ListAsync).Describe(Tag, "Lists a collection's files. It takes `filter`, `limit`, `after`, `before` and `order`.", 404);
         app.MapGet(Files + "/{file}", GetAsync).Describe(Tag, "Says whether a file is indexed, or why not.", 404);
         app.MapPost(Files + "/{file}", UpdateAsync).Describe<AttributesRequest, VectorStoreFileView>(Tag, "Replaces a file's attributes.");
@@ -80,34 +81,40 @@ internal static class StoreFileEndpoints
         HttpContext context, CollectionStore collections, CollectionFiles files, TimeProvider time, string id)
     {
         var (additions, batch) = (await IgnoredFields.ReadAsync(context, StoreFields.ReadFiles), Page.NewId("vsfb_", time.GetUtcNow()));
-        await files.AddAsync(Caller.Of(context), id, additions is [] ? throw ApiErrors.Missing("file_ids") : additions, batch, context.RequestAborted);
+        await files.AddAsync(
+            Caller.Of(context), id, additions is [] ? throw ApiErrors.Missing("file_ids") : additions, batch, context.RequestAborted);
         return await GetBatchAsync(context, collections, files, id, batch);
     }
 
     /// <summary>A batch is only a mark on its files.</summary>
-    private static async Task<FileBatchView> GetBatchAsync(HttpContext context, CollectionStore collections, CollectionFiles files, string id, string batch)
+    private static async Task<FileBatchView> GetBatchAsync(
+        HttpContext context, CollectionStore collections, CollectionFiles files, string id, string batch)
     {
         await collections.GetAsync(Caller.Of(context), id, context.RequestAborted);
         context.Response.Headers[PollHeader] = PollInterval;
         return await files.SumAsync(id, batch, null, context.RequestAborted) is [_, ..] sums
             ? new(batch, id, FileView.SecondsOf(sums.Min(sum => sum.FirstCreated))!.Value, FileCounts.Of(sums))
-            : throw ApiErrors.NotFound($"The collection has no files of a batch with the id '{StoredFile.Shown(batch)}'.", "batch_id", "batch_not_found");
+            : throw ApiErrors.NotFound(
+                $"The collection has no files of a batch with the id '{StoredFile.Shown(batch)}'.", "batch_id", "batch_not_found");
     }
 
     private static async Task<ListView<VectorStoreFileView>> ListBatchAsync(
         HttpContext context, CollectionStore collections, CollectionFiles files, string id, string batch, string? filter) =>
         await ReadListAsync(context, files, id, (await GetBatchAsync(context, collections, files, id, batch)).Id, filter);
 
-    private static async Task<FileBatchView> CancelAsync(HttpContext context, CollectionStore collections, CollectionFiles files, string id, string batch)
+    private static async Task<FileBatchView> CancelAsync(
+        HttpContext context, CollectionStore collections, CollectionFiles files, string id, string batch)
     {
         await files.CancelAsync(Caller.Of(context), id, batch, context.RequestAborted);
         return await GetBatchAsync(context, collections, files, id, batch);
     }
 
-    private static async Task<ListView<VectorStoreFileView>> ReadListAsync(HttpContext context, CollectionFiles files, string id, string? batch, string? filter)
+    private static async Task<ListView<VectorStoreFileView>> ReadListAsync(
+        HttpContext context, CollectionFiles files, string id, string? batch, string? filter)
     {
         var (items, hasMore) = await files.ListAsync(
-            Caller.Of(context), id, batch, ListQuery.OneOf("filter", filter, FileStatus.All), StoreFields.ReadPage(context.Request), context.RequestAborted);
+            Caller.Of(context), id, batch, ListQuery.OneOf("filter", filter, FileStatus.All), StoreFields.ReadPage(context.Request),
+            context.RequestAborted);
         return new(items.ConvertAll(VectorStoreFileView.Of), hasMore);
     }
 }

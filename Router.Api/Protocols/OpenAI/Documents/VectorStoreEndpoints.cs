@@ -23,18 +23,22 @@ internal static class VectorStoreEndpoints
     public static void MapVectorStores(this IEndpointRouteBuilder app)
     {
         app.MapPost(Path, CreateAsync).Describe<VectorStoreRequest, VectorStoreView>(Tag, "Makes a collection, which only you can read.");
-        app.MapGet(Path, ListAsync).Describe(Tag, "Lists your collections and those shared with you. It takes `limit`, `after`, `before` and `order`.");
+        app.MapGet(Path, ListAsync)
+            .Describe(Tag, "Lists your collections and those shared with you. It takes `limit`, `after`, `before` and `order`.");
         app.MapGet(Path + "/{id}", GetAsync).Describe(Tag, "Describes a collection, and how far it is indexed.", 404);
-        app.MapPost(Path + "/{id}", UpdateAsync).Describe<VectorStoreRequest, VectorStoreView>(Tag, "Changes a collection's name, metadata or expiry.");
+        app.MapPost(Path + "/{id}", UpdateAsync)
+            .Describe<VectorStoreRequest, VectorStoreView>(Tag, "Changes a collection's name, metadata or expiry.");
         app.MapDelete(Path + "/{id}", DeleteAsync).Describe(Tag, "Deletes a collection. Files from `/v1/files` stay.", 403, 404);
         app.MapPost(Path + "/{id}/search", SearchAsync).Describe<StoreSearchRequest, SearchResultsView>(Tag, "Finds passages, the best first.");
-        app.MapPut("/mesh/collections/{id}/sharing", ShareAsync).Describe<SharingRequest, VectorStoreView>(Tag, "Replaces those who may read a collection.");
+        app.MapPut("/mesh/collections/{id}/sharing", ShareAsync)
+            .Describe<SharingRequest, VectorStoreView>(Tag, "Replaces those who may read a collection.");
     }
 
     private static async Task<VectorStoreView> CreateAsync(HttpContext context, CollectionStore collections, CollectionFiles files)
     {
         var caller = Caller.Of(context);
-        var (settings, additions) = await IgnoredFields.ReadAsync(context, body => (StoreFields.ReadSettings(body)(new()), StoreFields.ReadFiles(body)));
+        var (settings, additions) = await IgnoredFields.ReadAsync(
+            context, body => (StoreFields.ReadSettings(body)(new()), StoreFields.ReadFiles(body)));
         return await ViewAsync(context, await collections.CreateAsync(
             caller, settings, (sql, id) => files.Add(sql, caller, id, additions, null), context.RequestAborted));
     }
@@ -81,7 +85,8 @@ internal static class VectorStoreEndpoints
     private static async Task<VectorStoreView> ShareAsync(HttpContext context, CollectionStore collections, UserList users, string id)
     {
         var (caller, aborted) = (Caller.Of(context), context.RequestAborted);
-        var (isForEverybody, names) = await IgnoredFields.ReadAsync(context, body => (body.Flag("everybody"), StoreFields.ReadTexts(body, "users", MaxReaders)));
+        var (isForEverybody, names) = await IgnoredFields.ReadAsync(
+            context, body => (body.Flag("everybody"), StoreFields.ReadTexts(body, "users", MaxReaders)));
         CollectionStore.RequireOwner(caller, await collections.GetAsync(caller, id, aborted));
         var known = names.Length == 0 ? [] : (await users.ReadAsync(aborted)).FindAll(user => user.Credentials.Count > 0);
         // A name can pass to somebody else. Clients send the whole list again, so a name that is on it still means the same user.

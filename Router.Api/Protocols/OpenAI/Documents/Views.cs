@@ -49,7 +49,8 @@ public sealed record FileCounts(long InProgress, long Completed, long Failed, lo
 public sealed record StoreExpiry(string Anchor, int Days);
 
 public sealed record StoreDetails(
-    bool Own, string Owner, bool Everybody, [property: Description("Those with whom it is shared. Only its owner is told.")] IReadOnlyList<string> Users,
+    bool Own, string Owner, bool Everybody,
+    [property: Description("Those with whom it is shared. Only its owner is told.")] IReadOnlyList<string> Users,
     long Passages, [property: Description("The passages that have a vector of `embedder`.")] long Embedded, string? Embedder);
 
 public sealed record VectorStoreView(
@@ -85,7 +86,8 @@ public sealed record FileBatchView(string Id, string VectorStoreId, long Created
 {
     public string Object => "vector_store.files_batch";
 
-    public string Status => FileCounts.InProgress > 0 ? FileStatus.InProgress : FileCounts.Cancelled > 0 ? FileStatus.Cancelled : FileStatus.Completed;
+    public string Status =>
+        FileCounts.InProgress > 0 ? FileStatus.InProgress : FileCounts.Cancelled > 0 ? FileStatus.Cancelled : FileStatus.Completed;
 }
 
 public sealed record PassageText(string Text)
@@ -100,13 +102,16 @@ public sealed record FileTextView(IReadOnlyList<PassageText> Data, bool HasMore 
 
 public sealed record PassagePlace(int? Page, string? Heading);
 
-public sealed record SearchResultView(string FileId, string Filename, double Score, JsonElement Attributes, PassageText[] Content, PassagePlace Mesh)
+public sealed record SearchResultView(
+    string FileId, string Filename, double Score, JsonElement Attributes, PassageText[] Content, PassagePlace Mesh)
 {
-    internal static SearchResultView Of(FoundPassage found) => new(found.FileId, found.FileName, found.Score, found.Attributes, [new(found.Passage.Text)],
+    internal static SearchResultView Of(FoundPassage found) =>
+        new(found.FileId, found.FileName, found.Score, found.Attributes, [new(found.Passage.Text)],
         new(found.Passage.Page > 0 ? found.Passage.Page : null, found.Passage.Heading is "" ? null : found.Passage.Heading));
 }
 
-public sealed record SearchResultsView(IReadOnlyList<string> SearchQuery, IReadOnlyList<SearchResultView> Data, bool HasMore = false, string? NextPage = null)
+public sealed record SearchResultsView(
+    IReadOnlyList<string> SearchQuery, IReadOnlyList<SearchResultView> Data, bool HasMore = false, string? NextPage = null)
 {
     public string Object => "vector_store.search_results.page";
 }

@@ -21,7 +21,9 @@ internal static class ItemImages
     /// <inheritdoc cref="IsTakenOut"/>
     public static bool IsUrl(ReadOnlySpan<byte> json) => ImageText.IsUrl(json[1..]);
 
-    /// <summary>Gives each part its <see cref="StoredImage.Index"/>. Files count down from -1, so images have the same index with and without them.</summary>
+    /// <summary>
+    /// Gives each part its <see cref="StoredImage.Index"/>. Files count down from -1, so images have the same index with and without them.
+    /// </summary>
     public static IEnumerable<(int Index, T Part)> Numbered<T>(IEnumerable<T> parts, Func<T, bool> isFile)
     {
         var (images, files) = (0, 0);
@@ -60,7 +62,8 @@ internal static class ItemImages
             return null;
         ArrayBufferWriter<byte>? json = null;
         var rest = JsonMarshal.GetRawUtf8Value(item);
-        foreach (var (index, part) in Numbered(parts.EnumerateArray().Where(part => SentImage.IsImage(AgentParts.TypeOf(part)) || IsFile(part)), IsFile))
+        foreach (var (index, part) in Numbered(
+            parts.EnumerateArray().Where(part => SentImage.IsImage(AgentParts.TypeOf(part)) || IsFile(part)), IsFile))
         {
             var (owner, name) = index < 0 ? SentFile.FieldOf(new(part)) : SentImage.FieldOf(new(part));
             if (!owner.TryGet(name, out var text) || text.ValueKind != JsonValueKind.String || replacement(index, text) is not { } other)

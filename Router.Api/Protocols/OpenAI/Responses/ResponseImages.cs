@@ -10,8 +10,8 @@ using Router.Api.Http;
 namespace Router.Api.Protocols.OpenAI.Responses;
 
 /// <summary>
-/// The images and files of stored responses. No two responses share one, so an image has the owner of its response, and ends with it. It is kept as it was sent, also for a
-/// model without a projector: the next turn may go to one that sees.
+/// The images and files of stored responses. No two responses share one, so an image has the owner of its response, and ends with it. It is
+/// kept as it was sent, also for a model without a projector: the next turn may go to one that sees.
 /// </summary>
 internal static class ResponseImages
 {
@@ -31,7 +31,8 @@ internal static class ResponseImages
                 var json = part.Source switch
                 {
                     DeferredImage earlier => (await earlier.ReadAsync(allowance, cancellationToken)).Json,
-                    SentFile file when await file.LoadAsync(allowance.Reserve, cancellationToken) is var data && ItemImages.IsTakenOut(data.Span) => data,
+                    SentFile file when await file.LoadAsync(allowance.Reserve, cancellationToken) is var data
+                        && ItemImages.IsTakenOut(data.Span) => data,
                     SentImage sent when ItemImages.IsTakenOut(sent.Json.Span) => sent.Json,
                     // A URL may expire, or show another image by the next turn.
                     SentImage { File: { } file } sent when ItemImages.IsUrl(sent.Json.Span) => JsonSerializer.SerializeToUtf8Bytes(file.Bytes),

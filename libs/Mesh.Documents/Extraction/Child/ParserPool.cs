@@ -73,7 +73,8 @@ internal sealed class ParserPool(string program, int size, TimeSpan timeout, boo
             throw (child.HasExited ? child.ExitCode : -1) switch
             {
                 _ when deadline.HasPassed => new DocumentException($"Reading the file took more than {allowed.TotalSeconds:0} seconds. Split it."),
-                ParserProgram.OutOfMemory => new DocumentException($"Reading the file takes more than {MaxHeapBytes >> 20} MiB of memory. Split it."),
+                ParserProgram.OutOfMemory =>
+                    new DocumentException($"Reading the file takes more than {MaxHeapBytes >> 20} MiB of memory. Split it."),
                 Aborted or StackOverflow => Refusals.TooDeep(),
                 // Such as the signal that stops the mesh, which must not fail a file for good.
                 var code => (Exception)new IOException($"The process that reads files ended with code {code}. Please try again.", fault),

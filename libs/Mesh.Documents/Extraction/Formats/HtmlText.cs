@@ -74,7 +74,8 @@ internal sealed partial class HtmlText
                 _document.Paragraph(element.TextContent);
                 break;
             // A table around headings or other tables only lays the page out.
-            case IHtmlTableElement table when table.QuerySelector("table, td h1, td h2, td h3") is null && table.Rows.Any(row => row.Cells.Length > 1):
+            case IHtmlTableElement table when table.QuerySelector("table, td h1, td h2, td h3") is null
+                && table.Rows.Any(row => row.Cells.Length > 1):
                 _document.Paragraph(table.Caption is { } caption ? Flatten(caption) : "");
                 _document.Table(RowsOf(table));
                 break;

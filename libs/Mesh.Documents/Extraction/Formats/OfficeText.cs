@@ -23,6 +23,7 @@ internal static class OfficeText
             : throw Refusals.Unsupported("in OpenDocument's or EPUB's format", "Save it as .docx, .xlsx, .pptx or PDF.");
 
         bool Has(string folder) =>
-            zip.GetEntry("[Content_Types].xml") is not null && zip.Entries.Any(entry => entry.FullName.StartsWith(folder, StringComparison.Ordinal));
+            zip.GetEntry("[Content_Types].xml") is not null
+                && zip.Entries.Any(entry => entry.FullName.StartsWith(folder, StringComparison.Ordinal));
     }
 }

@@ -29,7 +29,8 @@ internal sealed class WordText(MainDocumentPart main)
         foreach (var text in margins.Select(margin => word.TextOf(margin, isFlat: true)).Where(text => text.Any(char.IsLetter)).Distinct())
             word._document.Paragraph(text);
         word.Write(main.Document!.Body!);
-        return word._document.Build(main.AlternativeFormatImportParts.Any() ? "An embedded document was left out. Save the file anew in Word." : null);
+        return word._document.Build(
+            main.AlternativeFormatImportParts.Any() ? "An embedded document was left out. Save the file anew in Word." : null);
     }
 
     private void Write(OpenXmlElement container)

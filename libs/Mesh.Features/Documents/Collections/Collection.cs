@@ -16,7 +16,8 @@ public sealed record Collection(
     internal const string Columns = "c.*, (SELECT name FROM user_sign_ins WHERE id = c.owner)";
 
     internal static Collection Read(DbDataReader row) => new(
-        row.GetString(0), row.GetString(1), row[10] as string ?? (row.GetString(1) is var id && id == UserIds.Local ? UserIds.LocalName : Caller.NameOf(id)),
+        row.GetString(0), row.GetString(1),
+        row[10] as string ?? (row.GetString(1) is var id && id == UserIds.Local ? UserIds.LocalName : Caller.NameOf(id)),
         new(row.GetString(2), row[3] as string, row.GetString(4), row.IsDBNull(8) ? null : row.GetInt32(8)),
         row.GetBoolean(5), row.GetInt64(6), row.GetInt64(7), row.GetInt64(9));
 }
@@ -37,8 +38,8 @@ public sealed record FileSums(string Status, long Files, long Bytes, long Passag
 /// <param name="Note">Why it has failed, or else what was left out.</param>
 /// <param name="Bytes">Of its passages.</param>
 public sealed record CollectionFile(
-    string Collection, string FileId, string Name, JsonElement Attributes, int MaxTokens, long Created, string Status, string? ErrorCode, string? Note,
-    int Passages, long Bytes, string Hash, long FileBytes)
+    string Collection, string FileId, string Name, JsonElement Attributes, int MaxTokens, long Created, string Status, string? ErrorCode,
+    string? Note, int Passages, long Bytes, string Hash, long FileBytes)
 {
     internal const string Select = """
         SELECT e.collection, e.file, e.name, e.attributes, e.max_tokens, e.created, e.status, e.error_code, e.note, e.passages, e.bytes, f.hash, f.bytes
@@ -46,8 +47,8 @@ public sealed record CollectionFile(
         """;
 
     internal static CollectionFile Read(DbDataReader row) => new(
-        row.GetString(0), row.GetString(1), row.GetString(2), JsonElement.Parse(row.GetString(3)), row.GetInt32(4), row.GetInt64(5), row.GetString(6),
-        row[7] as string, row[8] as string, row.GetInt32(9), row.GetInt64(10), row.GetString(11), row.GetInt64(12));
+        row.GetString(0), row.GetString(1), row.GetString(2), JsonElement.Parse(row.GetString(3)), row.GetInt32(4), row.GetInt64(5),
+        row.GetString(6), row[7] as string, row[8] as string, row.GetInt32(9), row.GetInt64(10), row.GetString(11), row.GetInt64(12));
 }
 
 /// <summary>A file that is to be added to a collection.</summary>

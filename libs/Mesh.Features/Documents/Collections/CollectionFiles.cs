@@ -82,7 +82,8 @@ public sealed class CollectionFiles(Database database, CollectionStore collectio
             """, row => new FileSums(row.GetString(0), row.GetInt64(1), row.GetInt64(2), row.GetInt64(3), row.GetInt64(4), row.GetInt64(5))),
             cancellationToken);
 
-    public Task<CollectionFile> SetAttributesAsync(Caller caller, string collection, string file, string attributes, CancellationToken cancellationToken) =>
+    public Task<CollectionFile> SetAttributesAsync(
+        Caller caller, string collection, string file, string attributes, CancellationToken cancellationToken) =>
         collections.ChangeAsync(caller, collection, (sql, _) =>
         {
             SetAttributes(sql, collection, file, attributes);
@@ -110,7 +111,8 @@ public sealed class CollectionFiles(Database database, CollectionStore collectio
         return sql.Run($"DELETE FROM collection_files WHERE collection = {collection} AND file = {file}");
     }
 
-    private CollectionFile Get(Sql sql, string collection, string file) => Query(sql, $"e.collection = {collection} AND e.file = {file}") is [var found]
+    private CollectionFile Get(Sql sql, string collection, string file) =>
+        Query(sql, $"e.collection = {collection} AND e.file = {file}") is [var found]
         ? found : throw ApiErrors.NotFound($"The collection has no file with the id '{StoredFile.Shown(file)}'.", "file_id", "file_not_found");
 
     private List<CollectionFile> Query(Sql sql, FormattableString where) =>

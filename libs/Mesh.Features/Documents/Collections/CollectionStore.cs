@@ -20,7 +20,8 @@ public sealed class CollectionStore(Database database, ContentStore contents, Do
     public event Action<string>? Deleted;
 
     /// <param name="fill">Runs in the same transaction, with the new id.</param>
-    public async Task<Collection> CreateAsync(Caller caller, CollectionSettings settings, Action<Sql, string> fill, CancellationToken cancellationToken)
+    public async Task<Collection> CreateAsync(
+        Caller caller, CollectionSettings settings, Action<Sql, string> fill, CancellationToken cancellationToken)
     {
         var now = time.GetUtcNow();
         var id = Page.NewId("vs_", now);
@@ -44,7 +45,8 @@ public sealed class CollectionStore(Database database, ContentStore contents, Do
     public Task<(List<Collection> Items, bool HasMore)> ListAsync(Caller caller, Page page, CancellationToken cancellationToken) =>
         database.SearchAsync(sql => page.Read("c.id", rest => Query(sql, $"{ReadableBy(caller)} AND {rest}")), cancellationToken);
 
-    public Task<Collection> UpdateAsync(Caller caller, string id, Func<CollectionSettings, CollectionSettings> change, CancellationToken cancellationToken) =>
+    public Task<Collection> UpdateAsync(
+        Caller caller, string id, Func<CollectionSettings, CollectionSettings> change, CancellationToken cancellationToken) =>
         ChangeAsync(caller, id, (sql, collection) =>
         {
             Set(sql, id, change(collection.Settings));
@@ -103,7 +105,8 @@ public sealed class CollectionStore(Database database, ContentStore contents, Do
     }
 
     public static Collection RequireOwner(Caller caller, Collection collection) => caller.Ids.Contains(collection.Owner) ? collection
-        : throw new HttpException(StatusCodes.Status403Forbidden, $"Only its owner, {collection.OwnerName}, can change this collection.", "collection_read_only");
+        : throw new HttpException(
+            StatusCodes.Status403Forbidden, $"Only its owner, {collection.OwnerName}, can change this collection.", "collection_read_only");
 
     /// <summary>The condition for the collection <c>c</c>. Everybody is every user, but no guest, and nobody at an untrusted machine.</summary>
     internal FormattableString ReadableBy(Caller caller) => $"""
@@ -118,7 +121,8 @@ public sealed class CollectionStore(Database database, ContentStore contents, Do
         sql.Query($"SELECT {Sql.Raw(Collection.Columns)} FROM collections c WHERE {where}", Collection.Read);
 
     private Collection Get(Sql sql, Caller caller, string id) => Query(sql, $"c.id = {id} AND {ReadableBy(caller)}") is [var found] ? found
-        : throw ApiErrors.NotFound($"You have no collection with the id '{StoredFile.Shown(id)}', and none is shared with you.", "vector_store_id", "vector_store_not_found");
+        : throw ApiErrors.NotFound($"You have no collection with the id '{StoredFile.Shown(id)}', and none is shared with you.",
+            "vector_store_id", "vector_store_not_found");
 
     private void Set(Sql sql, string id, CollectionSettings settings) => sql.Run($"""
         UPDATE collections SET name = {settings.Name}, description = {settings.Description}, metadata = {settings.Metadata},

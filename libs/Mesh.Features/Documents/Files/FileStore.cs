@@ -39,7 +39,8 @@ public sealed class FileStore(Database database, ContentStore contents, Quotas q
     }
 
     internal StoredFile Get(Sql sql, Caller caller, string id) =>
-        sql.Query($"SELECT * FROM files WHERE id = {id} AND {OwnedBy(caller)}", StoredFile.Read) is [var file] ? file : throw StoredFile.NotFound(id);
+        sql.Query($"SELECT * FROM files WHERE id = {id} AND {OwnedBy(caller)}", StoredFile.Read) is [var file] ? file
+            : throw StoredFile.NotFound(id);
 
     internal static void Delete(Sql sql, FormattableString where)
     {

@@ -6,7 +6,8 @@ namespace Mesh.Features.Documents.Files;
 
 /// <param name="UserBytes">Of a user's files and their passages.</param>
 /// <param name="CollectionBytes">Of a collection's passages. It bounds the index in RAM.</param>
-public sealed record DocumentLimits(long FileBytes = 200 << 20, long UserBytes = 4L << 30, long CollectionBytes = 256 << 20, int Collections = 1000);
+public sealed record DocumentLimits(
+    long FileBytes = 200 << 20, long UserBytes = 4L << 30, long CollectionBytes = 256 << 20, int Collections = 1000);
 
 /// <summary>
 /// Counts what users store. A sum is read only now and then, or each file would cost as much as all before it. So several routers can

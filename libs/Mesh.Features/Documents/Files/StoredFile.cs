@@ -5,11 +5,13 @@ namespace Mesh.Features.Documents.Files;
 
 /// <summary>A row of <c>files</c>. Times are ticks.</summary>
 /// <param name="Expires"><see cref="long.MaxValue"/>: never.</param>
-public sealed record StoredFile(string Id, string Owner, string Name, string Purpose, string Content, string Hash, long Bytes, long Created, long Expires)
+public sealed record StoredFile(
+    string Id, string Owner, string Name, string Purpose, string Content, string Hash, long Bytes, long Created, long Expires)
 {
     public const int MaxName = 512;
 
-    public static ApiException NotFound(string id) => ApiErrors.NotFound($"You have no file with the id '{Shown(id)}'.", "file_id", "file_not_found");
+    public static ApiException NotFound(string id) =>
+        ApiErrors.NotFound($"You have no file with the id '{Shown(id)}'.", "file_id", "file_not_found");
 
     /// <summary>An id of a request, for a message.</summary>
     public static string Shown(string id) => id.Length <= 64 ? id : $"{id[..64]}...";

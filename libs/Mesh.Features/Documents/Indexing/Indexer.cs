@@ -12,7 +12,8 @@ public sealed partial class Indexer(
     Database database, CollectionStore collections, IndexQueue queue, PassageWriter passages, VectorWriter vectors, ContentStore contents,
     SearchModels encoders, ModelDirectory models, NodeSleep sleep, TimeProvider time, ILogger<Indexer> log) : BackgroundService
 {
-    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(2), SweepInterval = TimeSpan.FromMinutes(10), MaxRest = TimeSpan.FromSeconds(4);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(2), SweepInterval = TimeSpan.FromMinutes(10),
+        MaxRest = TimeSpan.FromSeconds(4);
 
     /// <summary>After the embedder has failed, files are completed without it for so long.</summary>
     private static readonly TimeSpan EmbedderPause = TimeSpan.FromSeconds(30);

@@ -25,7 +25,8 @@ public sealed class CollectionIndex(Database database, string collection)
     /// <param name="embedder">Only its vectors count.</param>
     /// <returns>The best, in any order.</returns>
     public async Task<List<Hit>> SearchAsync(
-        IReadOnlyList<(string Text, float[] Vector)> questions, string? embedder, AttributeFilter? filter, int count, CancellationToken cancellationToken)
+        IReadOnlyList<(string Text, float[] Vector)> questions, string? embedder, AttributeFilter? filter, int count,
+        CancellationToken cancellationToken)
     {
         await _turn.WaitAsync(cancellationToken);
         try
@@ -72,7 +73,8 @@ public sealed class CollectionIndex(Database database, string collection)
             _index = new();
         }
         var (batch, passages) = (new List<Entry>(), 0);
-        foreach (var entry in stored.Where(entry => _files.GetValueOrDefault(entry.Id) is not { } known || known.Version != (entry.Stamp, embedder)))
+        foreach (var entry in stored.Where(
+            entry => _files.GetValueOrDefault(entry.Id) is not { } known || known.Version != (entry.Stamp, embedder)))
         {
             batch.Add(entry);
             if (batch.Count == FilesAtOnce || (passages += entry.Passages) > PassagesAtOnce)
@@ -91,7 +93,8 @@ public sealed class CollectionIndex(Database database, string collection)
             return;
         var rows = (await database.SearchAsync(sql => sql.Query(
             $"SELECT entry, body, heading, vector FROM passages WHERE entry IN ({entries.Select(entry => entry.Id)}) ORDER BY entry, place",
-            row => (Entry: row.GetString(0), Passage: new Passage(row.GetString(1), 0, row.GetString(2)), Vector: row[3] as byte[])), cancellationToken))
+            row => (Entry: row.GetString(0), Passage: new Passage(row.GetString(1), 0, row.GetString(2)), Vector: row[3] as byte[])),
+                cancellationToken))
             .ToLookup(row => row.Entry);
         // One without all its rows was removed just now.
         foreach (var entry in entries.Where(entry => rows[entry.Id].Count() >= entry.Passages))

@@ -13,7 +13,8 @@ namespace Mesh.Features.Documents.Search;
 
 /// <summary>An index only proposes passages. Their text comes from the database, and only if the caller may read it at that moment.</summary>
 public sealed class DocumentSearch(
-    Database database, CollectionStore collections, FileStore files, ContentStore contents, IndexCache indexes, SearchModels encoders, TimeProvider time)
+    Database database, CollectionStore collections, FileStore files, ContentStore contents, IndexCache indexes, SearchModels encoders,
+    TimeProvider time)
     : IDocuments
 {
     /// <summary>In characters.</summary>
@@ -34,7 +35,8 @@ public sealed class DocumentSearch(
         Caller caller, DocumentQuery query, IReadOnlyList<string> questions, CancellationToken cancellationToken)
     {
         await RequireAsync(caller, query.Collections, cancellationToken);
-        questions = [.. questions.Where(text => !string.IsNullOrWhiteSpace(text)).Select(text => string.Concat(text.EnumerateRunes().TakeLast(MaxQuestion)))];
+        questions = [.. questions.Where(text => !string.IsNullOrWhiteSpace(text))
+            .Select(text => string.Concat(text.EnumerateRunes().TakeLast(MaxQuestion)))];
         if (questions.Count == 0)
             return [];
         var (embedder, count) = (encoders.ForPassages(), query.MaxResults ?? DefaultResults);
@@ -50,7 +52,8 @@ public sealed class DocumentSearch(
         return [.. found.Where(one => one.Score >= query.MinScore).Take(count)];
     }
 
-    public async Task<IReadOnlySet<string>> FindSearchableAsync(Caller caller, IReadOnlyCollection<string> fileIds, CancellationToken cancellationToken) =>
+    public async Task<IReadOnlySet<string>> FindSearchableAsync(
+        Caller caller, IReadOnlyCollection<string> fileIds, CancellationToken cancellationToken) =>
         await database.ReadAsync(sql => fileIds.Chunk(200).SelectMany(ids =>
             sql.Query($"SELECT e.file FROM {Searchable(caller)} AND e.file IN ({ids})", row => row.GetString(0))).ToHashSet(), cancellationToken);
 
@@ -58,7 +61,8 @@ public sealed class DocumentSearch(
     {
         var file = await files.GetAsync(caller, fileId, cancellationToken);
         return file.Bytes <= Document.MaxBytes ? (file.Name, await contents.ReadAllAsync(file, cancellationToken))
-            : throw ApiErrors.Invalid("file_id", $"The file '{file.Name}' has more than {Document.MaxBytes >> 20} MiB, which is the most that is read.");
+            : throw ApiErrors.Invalid(
+                "file_id", $"The file '{file.Name}' has more than {Document.MaxBytes >> 20} MiB, which is the most that is read.");
     }
 
     private FormattableString Searchable(Caller caller, string more = "") => $"""

@@ -35,10 +35,12 @@ public sealed partial record AskedQuestion(string Text, int Position, Standalone
     /// <summary>Null if that user turn is no question, or has an image or a file.</summary>
     public static AskedQuestion? At(IReadOnlyList<ChatTurn> turns, int position)
     {
-        if (IsRemark(turns, position) || turns[position] is not { Images: [], WithoutFiles: null } || string.IsNullOrWhiteSpace(turns[position].Content))
+        if (IsRemark(turns, position) || turns[position] is not { Images: [], WithoutFiles: null }
+            || string.IsNullOrWhiteSpace(turns[position].Content))
             return null;
         var earlier = turns.Take(position).Where(turn => turn is { Role: "user" or "assistant", Calls.Count: 0 });
-        return new(turns[position].Content, position, new(turns[position].Content, earlier.Select(turn => (turn.Role == "user", turn.WithoutFiles ?? turn.Content))));
+        return new(turns[position].Content, position,
+            new(turns[position].Content, earlier.Select(turn => (turn.Role == "user", turn.WithoutFiles ?? turn.Content))));
     }
 
     /// <summary>It moves the later questions, so those get their memories first.</summary>

@@ -31,7 +31,8 @@ public sealed class PassagePrivacy(RecalledQuestions recalled)
     private static IEnumerable<string> KeysOf(IReadOnlyList<ChatTurn> turns)
     {
         string? before = null;
-        foreach (var part in turns.Where(turn => turn.Role == "user").Select(turn => RequestPart.Of(PartSource.People, turn.WithoutFiles ?? turn.Content)))
+        foreach (var part in turns.Where(turn => turn.Role == "user")
+            .Select(turn => RequestPart.Of(PartSource.People, turn.WithoutFiles ?? turn.Content)))
         {
             yield return $"{FileResults.Name}/{(part.Length < MinOwnLength ? before : null)}/{part.Hash}";
             before = part.Hash;

@@ -19,12 +19,16 @@ public sealed class FileSearch(IDocuments documents, Caller caller, DocumentQuer
     private const int UsualResults = 5, MaxQuestion = 1000;
 
     /// <exception cref="ApiException">404: the caller may not search one of the collections.</exception>
-    public Task RequireAsync(CancellationToken cancellationToken) => AwaitAsync(documents.RequireAsync(caller, query.Collections, cancellationToken));
+    public Task RequireAsync(CancellationToken cancellationToken) =>
+        AwaitAsync(documents.RequireAsync(caller, query.Collections, cancellationToken));
 
-    /// <summary>The user's last message with the subject that it takes from earlier turns, and as it was typed. Only the end of a long one counts.</summary>
+    /// <summary>
+    /// The user's last message with the subject that it takes from earlier turns, and as it was typed. Only the end of a long one counts.
+    /// </summary>
     public static string[] QuestionsIn(IReadOnlyList<ChatTurn> turns)
     {
-        if (turns.Where(turn => turn is { Role: "user" or "assistant", Calls: [] }).Reverse().SkipWhile(turn => turn.Role != "user").Reverse().ToArray()
+        if (turns.Where(turn => turn is { Role: "user" or "assistant", Calls: [] }).Reverse().SkipWhile(turn => turn.Role != "user").Reverse()
+            .ToArray()
             is not [.. var earlier, var last])
             return [];
         var question = new StandaloneQuestion(last.Words, earlier.Select(turn => (turn.Role == "user", turn.Words)));
@@ -57,7 +61,8 @@ public sealed class FileSearch(IDocuments documents, Caller caller, DocumentQuer
 
     /// <summary>Gives the best passages that fit whole. If not even one does, it gives the start of the best.</summary>
     /// <inheritdoc cref="ContextRoom.Fits"/>
-    public async Task<HostedCall> RunAsync(HostedCall call, ContextRoom room, int sharers, List<string> warnings, CancellationToken cancellationToken)
+    public async Task<HostedCall> RunAsync(
+        HostedCall call, ContextRoom room, int sharers, List<string> warnings, CancellationToken cancellationToken)
     {
         var asked = query with { MaxResults = query.MaxResults ?? UsualResults };
         var found = call.Queries is [] ? [] : await AwaitAsync(documents.SearchAsync(caller, asked, call.Queries, cancellationToken));

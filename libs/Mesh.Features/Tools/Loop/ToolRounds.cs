@@ -73,7 +73,8 @@ public sealed class ToolRounds(
     }
 
     private bool HasFailedToSearch(List<HostedCall> ended) =>
-        IsForSearch && _hosted.Search is { EndsOnFailure: true } && !calls.HasFoundSources && ended.TrueForAll(call => call.Status == CallStatus.Failed)
+        IsForSearch && _hosted.Search is { EndsOnFailure: true } && !calls.HasFoundSources
+            && ended.TrueForAll(call => call.Status == CallStatus.Failed)
         && (sink.Ended is not null ? true : throw new ApiException(ErrorKind.Unavailable, ended[0].Output!, code: "search_failed"));
 
     /// <summary>Otherwise the model would make up what the tools that it lacks might have said.</summary>

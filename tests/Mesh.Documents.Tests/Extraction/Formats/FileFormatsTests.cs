@@ -44,7 +44,8 @@ public sealed class FileFormatsTests
     [InlineData("travel.docx", "travel.txt")]
     [InlineData("costs.xlsx", "costs.csv")]
     [InlineData("plan.pptx", "plan")]
-    public void The_content_decides_where_the_extension_is_wrong(string sample, string name) => Assert.Equal(Read(sample).Text, Read(name, Sample(sample)).Text);
+    public void The_content_decides_where_the_extension_is_wrong(string sample, string name) =>
+        Assert.Equal(Read(sample).Text, Read(name, Sample(sample)).Text);
 
     [Fact]
     public void A_page_is_parsed_under_the_name_of_a_workbook_but_not_under_that_of_source_code()

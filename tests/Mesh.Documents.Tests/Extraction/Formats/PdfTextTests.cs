@@ -46,7 +46,8 @@ public sealed class PdfTextTests
     public void So_are_columns_that_are_drawn_line_by_line()
     {
         var lines = Enumerable.Range(10, 24).Select(i => $"this is the line number {i} of one long text").ToList();
-        Assert.Equal(string.Join(' ', lines), Draw(Enumerable.Range(0, 12).SelectMany(i => new[] { (lines[i], 50, (double)i), (lines[i + 12], 300, i) })));
+        Assert.Equal(string.Join(' ', lines),
+            Draw(Enumerable.Range(0, 12).SelectMany(i => new[] { (lines[i], 50, (double)i), (lines[i + 12], 300, i) })));
     }
 
     [Fact]
@@ -55,7 +56,8 @@ public sealed class PdfTextTests
 
     [Fact]
     public void Short_lines_and_lists_keep_their_ends() =>
-        Assert.Equal("Ada\nMain Street\n1. Book\n2. Pay", Draw(("Ada", 50, 0), ("Main Street", 50, 1), ("1.", 50, 2), ("Book", 80, 2), ("2.", 50, 3), ("Pay", 80, 3)));
+        Assert.Equal("Ada\nMain Street\n1. Book\n2. Pay",
+            Draw(("Ada", 50, 0), ("Main Street", 50, 1), ("1.", 50, 2), ("Book", 80, 2), ("2.", 50, 3), ("Pay", 80, 3)));
 
     [Fact]
     public void A_first_cell_of_several_lines_stays_in_its_row() => Assert.Equal("| Item | Price |\n| A room with a view | 95 |", Draw(

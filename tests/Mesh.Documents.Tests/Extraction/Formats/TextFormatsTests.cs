@@ -11,7 +11,8 @@ public sealed class TextFormatsTests
         const string Written = "# Größe 文件\n\tif (head == '%PDF-1.7')  \n\n\n";
         foreach (var encoding in new[] { Encoding.UTF8, Encoding.Unicode, Encoding.BigEndianUnicode, Encoding.UTF32 })
             foreach (var end in new[] { "\r\n", "\r" })
-                Assert.Equal([(0, "", false, Written)], Read("a.py", [.. encoding.Preamble, .. encoding.GetBytes(Written.Replace("\n", end))]).Parts());
+                Assert.Equal(
+                    [(0, "", false, Written)], Read("a.py", [.. encoding.Preamble, .. encoding.GetBytes(Written.Replace("\n", end))]).Parts());
     }
 
     [Fact]
@@ -76,7 +77,8 @@ public sealed class TextFormatsTests
 
     [Fact]
     public void A_table_that_only_lays_out_a_page_keeps_its_headings() =>
-        Assert.Equal([(0, "", false, "Menu\n\n"), (0, "News", false, "News\n\nText\n\n")], Read("a.html", "<table><td>Menu<td><h1>News</h1>Text").Parts());
+        Assert.Equal([(0, "", false, "Menu\n\n"), (0, "News", false, "News\n\nText\n\n")],
+            Read("a.html", "<table><td>Menu<td><h1>News</h1>Text").Parts());
 
     [Theory]
     [InlineData(936)]

@@ -41,7 +41,8 @@ public sealed class CitationTests(Browser browser) : DocumentPageTest(browser)
     {
         var page = await AskedAsync("See [1].");
         var next = await AskAsync(page, "And by train?");
-        Assert.Equal(["user", "assistant", "user"], next.GetProperty("messages").EnumerateArray().Select(message => $"{message.GetProperty("role")}"));
+        Assert.Equal(
+            ["user", "assistant", "user"], next.GetProperty("messages").EnumerateArray().Select(message => $"{message.GetProperty("role")}"));
         await Link(page, "Documents").ClickAsync();
         await Link(page, "handbook").ClickAsync();
         await ConfirmAsync(page, "Remove travel.md", "Remove");

@@ -42,13 +42,15 @@ public sealed class AttachmentStageTests
     {
         await using var router = await RouterHost.StartAsync();
         var asked = User(Encoded(path, "a.pdf", "/home/ann/a.pdf"), "Why?");
-        var error = (await (await router.Client.PostAsJsonAsync(path, Body(path, asked))).Content.ReadFromJsonAsync<JsonElement>()).GetProperty("error");
+        var error = (await (await router.Client.PostAsJsonAsync(path, Body(path, asked))).Content.ReadFromJsonAsync<JsonElement>())
+            .GetProperty("error");
         Assert.Equal("invalid_request_error", error.GetProperty("type").GetString());
         Assert.StartsWith("The file 'a.pdf' cannot be read. It is not valid base64.", error.GetProperty("message").GetString());
 
         using var response = await router.Client.PostAsJsonAsync(path, Body(path, asked, Yes, User("And?")));
         Assert.Equal("ignored: files", response.EnsureSuccessStatusCode().Headers.GetValues("x-mesh-warning").Single());
-        Assert.StartsWith("a.pdf: The file is left out. It is not", Assert.Single((await response.Content.ReadFromJsonAsync<JsonElement>()).Note("file_warnings")));
+        Assert.StartsWith("a.pdf: The file is left out. It is not",
+            Assert.Single((await response.Content.ReadFromJsonAsync<JsonElement>()).Note("file_warnings")));
         Assert.Contains("File: a.pdf\n[The file is left out. It is not valid base64.", router.LastPrompt());
     }
 

@@ -15,7 +15,8 @@ public sealed class PdfAttachmentTests
     {
         await using var router = await RouterHost.StartAsync();
         var pdf = new { type = "document", source = new { type = "base64", media_type = "application/pdf", data = Pdf("One", null, "Three") } };
-        var answer = await router.AskAsync(Messages, Body(Messages, User(new { type = "tool_result", tool_use_id = "1", content = new[] { pdf } })));
+        var answer = await router.AskAsync(
+            Messages, Body(Messages, User(new { type = "tool_result", tool_use_id = "1", content = new[] { pdf } })));
         Assert.Matches(@"(?s)\[Page 1\]\nOne.*\[Page 3\]\nThree", router.LastPrompt());
         Assert.Matches("^document: .*scans.*2", Assert.Single(answer.Note("file_warnings")));
     }

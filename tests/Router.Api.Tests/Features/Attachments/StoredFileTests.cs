@@ -42,7 +42,8 @@ public sealed class StoredFileTests
         var keys = new ApiKeyFile(Path.Combine(data.Path, "api-keys"));
         var (ann, bob) = (keys.Add("ann"), keys.Add("bob"));
         await using var router = await RouterHost.StartAsync(settings: $"--Mesh:ApiKeysFile={keys.FilePath}");
-        using var form = new MultipartFormDataContent { { new StringContent("user_data"), "purpose" }, { new StringContent("Secret."), "file", "a.txt" } };
+        using var form = new MultipartFormDataContent { { new StringContent("user_data"), "purpose" }, { new StringContent(
+            "Secret."), "file", "a.txt" } };
         var id = (await (await router.As(ann).PostAsync("/v1/files", form)).Content.ReadFromJsonAsync<JsonElement>()).GetProperty("id").GetString();
         var asked = User(new { type = "file", file = new { file_id = id } });
         await router.AskAsync(Chat, Body(Chat, asked));

@@ -8,7 +8,8 @@ namespace Router.Api.Tests.Features.Documents;
 internal static class CollectionCalls
 {
     public const string Stores = "/v1/vector_stores";
-    public const string Trains = "Second class tickets for trains are refunded within ten days.", Leave = "Everybody has thirty days of leave each year.";
+    public const string Trains = "Second class tickets for trains are refunded within ten days.",
+        Leave = "Everybody has thirty days of leave each year.";
 
     extension(HttpClient client)
     {
@@ -59,7 +60,8 @@ internal static class CollectionCalls
 
         public Task<JsonNode> RemoveAsync(string path) => JsonOfAsync(client.DeleteAsync(path));
 
-        public async Task<string[]> IdsAsync(string path) => [.. (await client.JsonAsync(path))["data"]!.AsArray().Select(item => (string)item!["id"]!)];
+        public async Task<string[]> IdsAsync(string path) =>
+            [.. (await client.JsonAsync(path))["data"]!.AsArray().Select(item => (string)item!["id"]!)];
     }
 
     public static async Task<JsonNode> JsonOfAsync(Task<HttpResponseMessage> call)

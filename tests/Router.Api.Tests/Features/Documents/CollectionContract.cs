@@ -56,7 +56,8 @@ public abstract class CollectionContract(PostgresServer? server) : IAsyncLifetim
         Assert.Equal("collection_read_only", await other.Client.TryPutFileAsync(id, "a.txt", Leave).CodeAsync(403));
         Assert.Equal("collection_read_only", await other.Client.DeleteAsync($"{Stores}/{id}/files/{file}").CodeAsync(403));
         Assert.Equal("collection_read_only", await other.Client.DeleteAsync($"{Stores}/{id}").CodeAsync(403));
-        Assert.Equal("collection_read_only", await other.Client.PutAsJsonAsync($"/mesh/collections/{id}/sharing", new { everybody = true }).CodeAsync(403));
+        Assert.Equal("collection_read_only",
+            await other.Client.PutAsJsonAsync($"/mesh/collections/{id}/sharing", new { everybody = true }).CodeAsync(403));
         Assert.Equal("file_not_found", await other.Client.PostAsJsonAsync(Stores, new { file_ids = new[] { file } }).CodeAsync(404));
         await HiddenAsync(_admin);
 
@@ -71,7 +72,8 @@ public abstract class CollectionContract(PostgresServer? server) : IAsyncLifetim
             Assert.Empty(await client.IdsAsync(Stores));
             Assert.Empty(await client.IdsAsync("/v1/files"));
             await client.PostAsJsonAsync($"{Stores}/{id}/search", new { query = "trains" }).CodeAsync(404);
-            foreach (var path in (string[])[$"{Stores}/{id}", $"{Stores}/{id}/files", $"{Stores}/{id}/files/{file}/content", $"/v1/files/{file}/content"])
+            foreach (var path in (string[])[$"{Stores}/{id}", $"{Stores}/{id}/files", $"{Stores}/{id}/files/{file}/content",
+                $"/v1/files/{file}/content"])
                 await client.GetAsync(path).CodeAsync(404);
         }
     }
@@ -82,7 +84,8 @@ public abstract class CollectionContract(PostgresServer? server) : IAsyncLifetim
         var router = await StartAsync();
         var id = await router.As(_ann).CollectAsync(("travel.txt", Trains));
         await router.Client.ShareAsync(id, false, "bob");
-        Assert.Equal("user_not_found", await router.Client.PutAsJsonAsync($"/mesh/collections/{id}/sharing", new { users = (string[])["bo"] }).CodeAsync(400));
+        Assert.Equal("user_not_found",
+            await router.Client.PutAsJsonAsync($"/mesh/collections/{id}/sharing", new { users = (string[])["bo"] }).CodeAsync(400));
         Keys.Revoke("bob");
         var next = Keys.Add("bob");
         router.Services.GetRequiredService<ApiKeys>().Reload();
@@ -170,7 +173,8 @@ public abstract class CollectionContract(PostgresServer? server) : IAsyncLifetim
     {
         var first = await StartAsync(services => services.Remove(services.Single(one => one.ImplementationType == typeof(Indexer))));
         var id = (await first.As(_ann).CallAsync(Stores, new { })).Id;
-        await first.Client.PutFileAsync(id, "long.txt", string.Concat(Enumerable.Range(0, 700).Select(i => $"Rule {i}. {new string('x', 450)}\n\n")));
+        await first.Client.PutFileAsync(
+            id, "long.txt", string.Concat(Enumerable.Range(0, 700).Select(i => $"Rule {i}. {new string('x', 450)}\n\n")));
         await first.Database.ChangeAsync("INSERT INTO passages SELECT id, 0, 0, '', 'Half written', NULL FROM collection_files");
         Assert.Empty(await first.Client.FindAsync(id, "half written"));
 
@@ -186,7 +190,8 @@ public abstract class CollectionContract(PostgresServer? server) : IAsyncLifetim
         RouterHost[] routers = [await StartAsync(), await StartAsync()];
         var id = (await routers[0].As(_ann).CallAsync(Stores, new { })).Id;
         routers[1].As(_ann);
-        await Task.WhenAll(Enumerable.Range(0, 20).Select(i => routers[i % 2].Client.PutFileAsync(id, $"{i % 10}.txt", $"Room {i % 10} is upstairs.")));
+        await Task.WhenAll(
+            Enumerable.Range(0, 20).Select(i => routers[i % 2].Client.PutFileAsync(id, $"{i % 10}.txt", $"Room {i % 10} is upstairs.")));
         Assert.Equal(10, (int)(await routers[0].Client.IndexedAsync(id))["file_counts"]!["completed"]!);
         Assert.Equal((10, 10), (await routers[0].Database.CountAsync("passages"), await routers[0].Database.CountAsync("files")));
     }
@@ -215,7 +220,8 @@ public abstract class CollectionContract(PostgresServer? server) : IAsyncLifetim
     public async Task A_filter_follows_the_attributes_as_they_change()
     {
         var client = (await StartAsync()).As(_ann);
-        var (id, trains, leave) = (await client.CollectAsync(), await client.UploadAsync("a.txt", Trains), await client.UploadAsync("b.txt", Leave));
+        var (id, trains, leave) = (await client.CollectAsync(), await client.UploadAsync("a.txt", Trains),
+            await client.UploadAsync("b.txt", Leave));
         object[] files = [new { file_id = trains, attributes = new { year = 2024 } }, new { file_id = leave, attributes = new { year = 2026 } }];
         var batch = (await client.CallAsync($"{Stores}/{id}/file_batches", new { files })).Id;
         await client.IndexedAsync(id);
@@ -229,7 +235,8 @@ public abstract class CollectionContract(PostgresServer? server) : IAsyncLifetim
     [SkippableFact]
     public async Task A_file_that_cannot_be_read_or_does_not_fit_is_named_with_its_cause_and_the_others_go_on()
     {
-        var router = await StartAsync(services => services.AddSingleton(new DocumentLimits(1 << 20, 2 << 20, CollectionBytes: 1000, Collections: 1)));
+        var router = await StartAsync(
+            services => services.AddSingleton(new DocumentLimits(1 << 20, 2 << 20, CollectionBytes: 1000, Collections: 1)));
         var id = await router.As(_ann).CollectAsync(("empty.txt", " "), ("long.txt", new('x', 2000)), ("travel.txt", Trains));
         var failed = (await router.Client.JsonAsync($"{Stores}/{id}/files?filter=failed"))["data"]!.AsArray();
         Assert.Equal(["long.txt", "empty.txt"], failed.Select(file => (string?)file!["mesh"]!["filename"]));

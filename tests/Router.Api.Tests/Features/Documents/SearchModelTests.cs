@@ -15,7 +15,8 @@ public sealed class SearchModelTests
     public async Task An_embedder_that_arrives_indexes_old_files_and_then_other_languages_are_found()
     {
         var path = TestData.Need("models/minilm-multilingual.gguf");
-        await using var model = await LlamaExpert.LoadAsync(new() { Id = ExpertId.Parse("minilm"), ModelPath = path, Threads = 1 }, new(), NullLogger.Instance);
+        await using var model = await LlamaExpert.LoadAsync(
+            new() { Id = ExpertId.Parse("minilm"), ModelPath = path, Threads = 1 }, new(), NullLogger.Instance);
         await using var router = await RouterHost.StartAsync();
         var id = await router.Client.CollectAsync(("a.txt", Trains), ("b.txt", "The canteen serves lunch from noon."));
         Assert.Empty(await router.Client.FindAsync(id, "Вернут ли деньги за билет на поезд?"));
@@ -84,6 +85,7 @@ public sealed class SearchModelTests
     }
 
     private static Task EmbeddedAsync(RouterHost router, string id, string embedder, int count) => Eventually.AnswersAsync(
-        async () => (await router.Client.JsonAsync($"{Stores}/{id}"))["mesh"] is { } mesh && (string?)mesh["embedder"] == embedder && (int)mesh["embedded"]! == count,
+        async () => (await router.Client.JsonAsync($"{Stores}/{id}"))["mesh"] is { } mesh && (string?)mesh["embedder"] == embedder
+            && (int)mesh["embedded"]! == count,
         "its passages have vectors");
 }

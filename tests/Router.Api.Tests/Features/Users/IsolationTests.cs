@@ -75,7 +75,8 @@ public sealed class IsolationTests : IDisposable
         public IEnumerable<string> Ids => _ids.Values;
 
         /// <summary>One for each kind of text. No request of another user has them.</summary>
-        public string[] Secrets => [.. ((string[])["memory", "input", "background", "comment", "chat", "title", "image", "document"]).Select(SecretOf)];
+        public string[] Secrets =>
+            [.. ((string[])["memory", "input", "background", "comment", "chat", "title", "image", "document"]).Select(SecretOf)];
 
         public static bool Reads(RouteEndpoint route) => route.RoutePattern.RawText == "/mesh/chats/read";
 

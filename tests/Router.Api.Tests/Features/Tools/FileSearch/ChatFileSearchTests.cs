@@ -20,8 +20,10 @@ public sealed class ChatFileSearchTests(FileMesh files)
         var prompt = Assert.Single(_mesh.Prompts);
         Assert.Matches($@"(?s)cite them like \[1\].*\[1\] hr/leave.md, Holidays\n> .*{Leave}\n\n.*{Question}", prompt);
         Assert.DoesNotMatch("tool|file_search|file-", prompt);
-        var source = Assert.Single(JsonNode.Parse(streams ? answer["mesh.call.sources"]["[]".Length..] : answer["mesh.calls.0.sources"])!.AsArray())!;
-        Assert.Equal((1, "hr/leave.md", null, "Holidays"), ((int)source["number"]!, $"{source["filename"]}", source["page"], $"{source["heading"]}"));
+        var source = Assert.Single(
+            JsonNode.Parse(streams ? answer["mesh.call.sources"]["[]".Length..] : answer["mesh.calls.0.sources"])!.AsArray())!;
+        Assert.Equal(
+            (1, "hr/leave.md", null, "Holidays"), ((int)source["number"]!, $"{source["filename"]}", source["page"], $"{source["heading"]}"));
         Assert.Contains(Leave, $"{source["text"]}");
         var cited = Assert.Single(JsonNode.Parse(answer[$"choices.0.{(streams ? "delta" : "message")}.annotations"])!.AsArray())!;
         Assert.Equal(
@@ -54,7 +56,8 @@ public sealed class ChatFileSearchTests(FileMesh files)
     [Fact]
     public async Task A_follow_up_finds_its_subject_and_a_small_model_reads_only_the_new_passages()
     {
-        var id = await files.CreateAsync(("van.txt", "The blue van stands in the yard. Ada drives the blue van."), ("bus.txt", "Bob drives. He drives a bus."));
+        var id = await files.CreateAsync(
+            ("van.txt", "The blue van stands in the yard. Ada drives the blue van."), ("bus.txt", "Bob drives. He drives a bus."));
         files.Says("In the yard [1].");
         var first = await _mesh.PostAsync(Chat, $"'messages':[{{'role':'user','content':'Where is the blue van?'}}],{With(id)}");
 
@@ -97,7 +100,8 @@ public sealed class ChatFileSearchTests(FileMesh files)
         Assert.Equal("[]", first["choices.0.message.annotations"]);
         Assert.DoesNotMatch(@"[\n\u2028]\[[23]\]", _mesh.Prompts.Last());
         var second = await _mesh.PostAsync(Chat, $"'messages':[{Exchange(first).Replace("[2].", ".")},{Asked}],{With(id, "caller")}");
-        Assert.Equal(("2", "a.txt"), (second.Each("mesh.calls.0.sources", "number"), second["choices.0.message.annotations.0.file_citation.filename"]));
+        Assert.Equal(
+            ("2", "a.txt"), (second.Each("mesh.calls.0.sources", "number"), second["choices.0.message.annotations.0.file_citation.filename"]));
     }
 
     [Fact]

@@ -35,7 +35,8 @@ public sealed class FileClientTests(FileMesh files)
     {
         var client = new OpenAIClient(new ApiKeyCredential(_mesh.Admin), new OpenAIClientOptions { Endpoint = new(_mesh.Router.Address, "v1") });
         var (uploads, stores, responses) = (client.GetOpenAIFileClient(), client.GetVectorStoreClient(), client.GetResponsesClient());
-        var (leave, old, trains) = (await UploadAsync("leave.md", Leave), await UploadAsync("old.txt", "Once, leave was short."), await UploadAsync("a.txt", Trains));
+        var (leave, old, trains) = (await UploadAsync("leave.md", Leave), await UploadAsync("old.txt", "Once, leave was short."),
+            await UploadAsync("a.txt", Trains));
         var id = (await stores.CreateVectorStoreAsync(new VectorStoreCreationOptions { Name = "team", FileIds = { old } })).Value.Id;
         await stores.AddFileToVectorStoreAsync(id, leave);
         var batch = (await stores.AddFileBatchToVectorStoreAsync(id, [trains])).Value.BatchId;
@@ -44,9 +45,11 @@ public sealed class FileClientTests(FileMesh files)
         Assert.Equal(VectorStoreFileStatus.Completed, (await stores.GetVectorStoreFileAsync(id, leave)).Value.Status);
         var listed = await stores.GetVectorStoreFilesAsync(id, new VectorStoreFileCollectionOptions { PageSizeLimit = 1 }).ToListAsync();
         Assert.Equal(new[] { leave, old, trains }.Order(), listed.Select(file => file.FileId).Order());
-        Assert.Contains(await stores.GetVectorStoresAsync(new VectorStoreCollectionOptions { PageSizeLimit = 2 }).ToListAsync(), store => store.Id == id);
+        Assert.Contains(
+            await stores.GetVectorStoresAsync(new VectorStoreCollectionOptions { PageSizeLimit = 2 }).ToListAsync(), store => store.Id == id);
         Assert.Contains((await uploads.GetFilesAsync()).Value, file => file is { Filename: "leave.md" });
-        await stores.UpdateVectorStoreFileAttributesAsync(id, leave, new Dictionary<string, BinaryData> { ["year"] = BinaryData.FromString("2026") });
+        await stores.UpdateVectorStoreFileAttributesAsync(
+            id, leave, new Dictionary<string, BinaryData> { ["year"] = BinaryData.FromString("2026") });
 
         files.Says("Thirty [1].");
         var updates = await (await responses.CreateResponseStreamingAsync(Options(streams: true, """{"type":"eq","key":"year","value":2026}"""))).ToListAsync();
@@ -58,7 +61,8 @@ public sealed class FileClientTests(FileMesh files)
         Assert.Equal((leave, "leave.md", 7), (cited.FileId, cited.Filename, cited.Index));
 
         Assert.True((await stores.RemoveFileFromVectorStoreAsync(id, leave)).Value.Removed);
-        var later = (await responses.CreateResponseAsync(Options(streams: false, null, [ResponseItem.CreateUserMessageItem(Question), .. items]))).Value;
+        var later = (await responses.CreateResponseAsync(
+            Options(streams: false, null, [ResponseItem.CreateUserMessageItem(Question), .. items]))).Value;
         Assert.Equal(old, ((FileSearchCallResponseItem)later.OutputItems[0]).Results.Single().FileId);
         Assert.Empty(((MessageResponseItem)later.OutputItems[1]).Content[0].OutputTextAnnotations);
         Assert.True((await uploads.DeleteFileAsync(leave)).Value.Deleted);

@@ -15,7 +15,8 @@ public sealed class FileMesh : IAsyncLifetime, IDisposable
     public const string Leave = "Everybody gets thirty days of leave.", Trains = "Trains are booked in second class.";
     public const string Question = "How many days of leave do I get?", Asked = $"{{'role':'user','content':'{Question}'}}";
 
-    private const string Template = "{% for tool in tools or [] %}{{ tool | tojson }}\n{% endfor %}{% for m in messages %}{{ m.role }}: {{ m.content or '' }}"
+    private const string Template =
+        "{% for tool in tools or [] %}{{ tool | tojson }}\n{% endfor %}{% for m in messages %}{{ m.role }}: {{ m.content or '' }}"
         + "{% for c in m.tool_calls or [] %}<tool_call>\n{\"name\": \"{{ c.function.name }}\", \"arguments\": {{ c.function.arguments | tojson }}}\n</tool_call>"
         + "{% endfor %}{{ eos_token }}\n{% endfor %}{% if add_generation_prompt %}assistant: {% endif %}";
 
@@ -37,12 +38,14 @@ public sealed class FileMesh : IAsyncLifetime, IDisposable
         var id = (await Mesh.PostAsync("/v1/vector_stores", "'name':'team'"))["id"];
         foreach (var (name, text) in files is [] ? [("hr/leave.md", $"# Holidays\n\n{Leave}"), ("travel.txt", Trains)] : files)
             await SendAsync(HttpMethod.Put, $"/mesh/collections/{id}/files?name={Uri.EscapeDataString(name)}", text, "application/octet-stream");
-        await Eventually.AnswersAsync(async () => (int)(await Mesh.GetAsync($"/v1/vector_stores/{id}"))["file_counts"]!["in_progress"]! == 0, "the index");
+        await Eventually.AnswersAsync(
+            async () => (int)(await Mesh.GetAsync($"/v1/vector_stores/{id}"))["file_counts"]!["in_progress"]! == 0, "the index");
         return id;
     }
 
     public Task ShareAsync(string id, bool everybody) =>
-        SendAsync(HttpMethod.Put, $"/mesh/collections/{id}/sharing", new JsonObject { ["everybody"] = everybody, ["users"] = new JsonArray() }.ToJsonString());
+        SendAsync(HttpMethod.Put, $"/mesh/collections/{id}/sharing",
+            new JsonObject { ["everybody"] = everybody, ["users"] = new JsonArray() }.ToJsonString());
 
     public Task RemoveAsync(string id, string file) => SendAsync(HttpMethod.Delete, $"/v1/vector_stores/{id}/files/{file}", "");
 

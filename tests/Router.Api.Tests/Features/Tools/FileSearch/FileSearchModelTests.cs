@@ -48,7 +48,8 @@ public sealed class FileSearchModelTests
     public async Task A_bundled_model_has_room_for_its_answer()
     {
         await using var router = await RouterHost.StartRealAsync(["generalist"]);
-        var id = await router.Client.CollectAsync(("handbook.md", string.Join(' ', Enumerable.Repeat("The blue van is parked in the north yard.", 200))));
+        var id = await router.Client.CollectAsync(
+            ("handbook.md", string.Join(' ', Enumerable.Repeat("The blue van is parked in the north yard.", 200))));
 
         var answer = await AskAsync(router, id, [new { role = "user", content = "Where is the blue van parked?" }]);
 

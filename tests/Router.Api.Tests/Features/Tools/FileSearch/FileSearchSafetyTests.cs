@@ -50,7 +50,8 @@ public sealed class FileSearchSafetyTests(FileMesh files)
 
         await files.ShareAsync(id, false);
         var second = await _mesh.PostAsync(
-            Responses, $"'input':[{Next}],'previous_response_id':'{first["id"]}',{(hasTool ? With(other, "caller") : "'model':'caller'")}", _mesh.User);
+            Responses, $"'input':[{Next}],'previous_response_id':'{first["id"]}',{(hasTool ? With(other, "caller") : "'model':'caller'")}",
+                _mesh.User);
 
         Assert.Equal(200, second.Status);
         Assert.DoesNotContain("file_citation", second.Text);

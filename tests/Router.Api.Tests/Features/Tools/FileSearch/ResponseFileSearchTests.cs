@@ -61,7 +61,8 @@ public sealed class ResponseFileSearchTests(FileMesh files)
         const string Next = "{'role':'user','content':'Which class do we book for trains to Rome?'}";
 
         var second = await _mesh.PostAsync(Responses,
-            isStored ? $"'input':[{Next}],'previous_response_id':'{first["id"]}',{with}" : $"'input':[{Asked},{first.Inside("output")},{Next}],{with}");
+            isStored ? $"'input':[{Next}],'previous_response_id':'{first["id"]}',{with}"
+                : $"'input':[{Asked},{first.Inside("output")},{Next}],{with}");
 
         Assert.Equal(includes ? "hr/leave.md travel.txt" : "travel.txt", second.Each("output.1.content.0.annotations", "filename"));
         Assert.Equal(includes, _mesh.Prompts.Last().Contains("[1] hr/leave.md, Holidays"));
