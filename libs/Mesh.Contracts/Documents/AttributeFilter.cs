@@ -8,16 +8,19 @@ public sealed class AttributeFilter
 {
     private const int MaxTerms = 1000;
 
-    private readonly Func<JsonElement, bool> _matches;
+    private readonly string _type, _key;
+    private readonly IReadOnlyList<Value> _values;
+    private readonly IReadOnlyList<AttributeFilter> _parts;
 
-    private AttributeFilter(Func<JsonElement, bool> matches) => _matches = matches;
+    private AttributeFilter(string type, string key, Value[] values, AttributeFilter[] parts) =>
+        (_type, _key, _values, _parts) = (type, key, values, parts);
 
     public static AttributeFilter Read(JsonFields filter)
     {
         var terms = 0;
-        return new(Parse(filter));
+        return Parse(filter);
 
-        Func<JsonElement, bool> Parse(JsonFields one)
+        AttributeFilter Parse(JsonFields one)
         {
             var type = one.Name("type", "and", "or", "eq", "ne", "gt", "gte", "lt", "lte", "in", "nin")
                 ?? throw ApiErrors.Missing(one.Path("type"));
@@ -26,15 +29,14 @@ public sealed class AttributeFilter
                 : type is "and" or "or" or "in" or "nin" ? [.. one.Array(field, MaxTerms)!.Value.EnumerateArray()] : [value];
             if ((terms += items.Length) > MaxTerms)
                 throw ApiErrors.Invalid(one.Path(field), $"Invalid '{one.Path(field)}': a filter can have at most {MaxTerms} terms.");
-            if (field == "value")
-                return Comparison(type, one.RequiredText("key", 256), [.. items.Select(item => ValueOf(item, one.Path(field)))]);
-            var parts = items.Select((item, i) => Parse(one.Within(item, one.Path($"filters[{i}]")))).ToArray();
-            return type == "and" ? attributes => parts.All(part => part(attributes)) : attributes => parts.Any(part => part(attributes));
+            return field == "value"
+                ? new(type, one.RequiredText("key", 256), [.. items.Select(item => Value.Of(item, one.Path(field)))], [])
+                : new(type, "", [], [.. items.Select((item, i) => Parse(one.Within(item, one.Path($"filters[{i}]"))))]);
         }
     }
 
     /// <summary>What an attribute may be: a string, a number or a boolean.</summary>
-    public static IComparable ValueOf(JsonElement value, string path) => value.ValueKind switch
+    public static object ValueOf(JsonElement value, string path) => value.ValueKind switch
     {
         JsonValueKind.String => JsonFields.TextOf(value, path),
         JsonValueKind.Number when value.GetDouble() is var number && double.IsFinite(number) => number,
@@ -43,16 +45,28 @@ public sealed class AttributeFilter
     };
 
     /// <param name="attributes">An object.</param>
-    public bool Matches(JsonElement attributes) => _matches(attributes);
-
-    private static Func<JsonElement, bool> Comparison(string type, string key, HashSet<IComparable> wanted) => attributes =>
+    public bool Matches(JsonElement attributes)
     {
-        var value = attributes.TryGetProperty(key, out var found) ? ValueOf(found, key) : null;
-        if (type is "eq" or "in" or "ne" or "nin")
-            return (value is not null && wanted.Contains(value)) == (type is "eq" or "in");
-        var limit = wanted.First();
-        int? order = value?.GetType() != limit.GetType() ? null : value is string text ? string.CompareOrdinal(text, (string)limit)
-            : value.CompareTo(limit);
-        return type switch { "gt" => order > 0, "gte" => order >= 0, "lt" => order < 0, _ => order <= 0 };
-    };
+        if (_type is "and" or "or")
+            return _type == "and" ? _parts.All(part => part.Matches(attributes)) : _parts.Any(part => part.Matches(attributes));
+        var value = attributes.TryGetProperty(_key, out var found) ? Value.Of(found, _key) : default;
+        if (_type is "eq" or "in" or "ne" or "nin")
+            return _values.Contains(value) == (_type is "eq" or "in");
+        var order = value.CompareTo(_values[0]);
+        return _type switch { "gt" => order > 0, "gte" => order >= 0, "lt" => order < 0, _ => order <= 0 };
+    }
+
+    /// <summary>One of the three is set. None is for a missing attribute.</summary>
+    private readonly record struct Value(string? Text, double? Number, bool? Truth)
+    {
+        public static Value Of(JsonElement element, string path)
+        {
+            var value = ValueOf(element, path);
+            return new(value as string, value as double?, value as bool?);
+        }
+
+        /// <returns>Null: they are not both texts or both numbers.</returns>
+        public int? CompareTo(Value other) => Text is not null && other.Text is not null ? string.CompareOrdinal(Text, other.Text)
+            : other.Number is { } number ? Number?.CompareTo(number) : null;
+    }
 }

@@ -44,8 +44,7 @@ internal static class FileSearchItem
     }
 
     public static string ArgumentsOf(JsonFields item) => JsonSerializer.Serialize(
-        new { query = item.Array("queries", 32)?.EnumerateArray().Select(
-            query => JsonFields.TextOf(query, item.Path("queries"))).FirstOrDefault() },
+        new { query = item.Array("queries", 32)?.EnumerateArray().Select(one => JsonFields.TextOf(one, item.Path("queries"))).FirstOrDefault() },
         EarlierCall.Readable);
 
     /// <summary>What the model reads of an item that comes back.</summary>
