@@ -117,6 +117,8 @@ public sealed class SignInLinkPageTests(Browser browser, OwnedRouter owned) : Co
         await Expect(page.Locator("#pages a:visible")).ToHaveTextAsync(["Chat"]);
         await Expect(page.Locator("#sync-state")).ToHaveTextAsync("Only in this browser");
         await Expect(page.Locator(":is(button.correct, #sync-switch, [aria-label='Good answer']):visible")).ToHaveCountAsync(0);
+        // Before its router, which it would go on asking.
+        await page.CloseAsync();
     }
 
     private static Task IsAsync(IPage page, string name) => Expect(page.Locator("#account:not([hidden]) #account-name")).ToHaveTextAsync(name);
