@@ -23,6 +23,7 @@ using Router.Api.Protocols.Grpc;
 using Router.Api.Protocols.LlamaServer;
 using Router.Api.Protocols.Ollama;
 using Router.Api.Protocols.OpenAI;
+using Router.Api.Protocols.OpenAI.Batches;
 using Router.Api.Protocols.OpenAI.Chat;
 using Router.Api.Protocols.OpenAI.Completions;
 using Router.Api.Protocols.OpenAI.Documents;
@@ -79,6 +80,7 @@ internal static class Routes
         data.MapLabs();
         data.MapMemories();
         data.MapFiles();
+        data.MapBatches();
         data.MapVectorStores();
         data.MapStoreFiles();
         // Syncing has a limit of its own.

@@ -11,7 +11,10 @@ internal static class OwnMachines
     public const string Field = "own_machines";
 
     /// <exception cref="ApiException">The field or the header is no boolean.</exception>
-    public static bool AreDemanded(in JsonFields body, HttpRequest request) => AreDemanded(request) | (body.Object("mesh")?.Flag(Field) ?? false);
+    public static bool AreDemanded(in JsonFields body, HttpRequest request) => AreDemanded(request) | AreDemanded(body);
+
+    /// <summary>By the field alone.</summary>
+    public static bool AreDemanded(in JsonFields body) => body.Object("mesh")?.Flag(Field) ?? false;
 
     /// <summary>By the header alone. It may be repeated.</summary>
     /// <exception cref="ApiException">It is no boolean.</exception>

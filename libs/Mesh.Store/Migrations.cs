@@ -177,6 +177,21 @@ public static class Migrations
             entry TEXT NOT NULL REFERENCES collection_files ON DELETE CASCADE, place INTEGER NOT NULL, page INTEGER NOT NULL,
             heading TEXT NOT NULL, body TEXT NOT NULL, vector BYTEA, PRIMARY KEY (entry, place))
         """,
+        // Format 51. A batch's `record` is JSON, and its other columns serve queries. `LineQueue` says what a line's `due` means.
+        """
+        CREATE TABLE batches (
+            id TEXT PRIMARY KEY, owner TEXT NOT NULL, due BIGINT, bytes BIGINT NOT NULL, untold BOOLEAN NOT NULL, expires BIGINT NOT NULL,
+            record TEXT NOT NULL);
+        CREATE INDEX batches_by_owner ON batches (owner, id);
+        CREATE INDEX batches_by_due ON batches (due) WHERE due IS NOT NULL;
+        CREATE INDEX batches_untold ON batches (id) WHERE untold;
+        CREATE INDEX batches_by_expiry ON batches (expires);
+        CREATE TABLE batch_lines (
+            batch TEXT NOT NULL REFERENCES batches ON DELETE CASCADE, place INTEGER NOT NULL, custom_id TEXT NOT NULL, model TEXT NOT NULL,
+            sort_key TEXT NOT NULL, attempts INTEGER NOT NULL, due BIGINT, failed BOOLEAN NOT NULL, body TEXT NOT NULL, result TEXT NOT NULL,
+            PRIMARY KEY (batch, place));
+        CREATE INDEX batch_lines_by_due ON batch_lines (batch, due, sort_key, place) WHERE due IS NOT NULL
+        """,
     ];
 
     public static int Count => All.Length;

@@ -86,6 +86,8 @@ public static class Tables
         new("usage_writers", "router", Owner.Nobody, Expiry.At, InBackup.No) { StaysBehind = true },
         ToolCalls,
         .. Documents,
+        new("batches", "id", Owner.User("batches") with { Export = "record" }, Expiry.At, InBackup.Yes) { HasText = true },
+        new("batch_lines", "batch, place", Owner.OfParent, Expiry.Never, InBackup.Yes) { HasText = true },
     ];
 
     /// <summary>A join must number their changes anew.</summary>

@@ -58,7 +58,7 @@ public sealed class RoomTests
     };
 
     /// <summary>The features that others are built on, and those that are built on others.</summary>
-    private static readonly string[] LowerFeatures = ["Apps", "Encoders"], UpperFeatures = ["Status", "Embeddings", "Imports"];
+    private static readonly string[] LowerFeatures = ["Apps", "Encoders"], UpperFeatures = ["Status", "Embeddings", "Imports", "Batches"];
 
     public static TheoryData<string> LibraryNames => [.. Libraries.Keys];
 

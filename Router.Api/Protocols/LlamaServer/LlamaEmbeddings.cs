@@ -17,8 +17,8 @@ internal static class LlamaEmbeddings
             SettingsReader.ReadNeeds(ModelUse.Embed, body, context.Request)));
         var (vectors, _, halted) = await calls.ReadAsync(context.Origin, name, needs, (model, token) =>
         {
-            EmbeddingInputs.Warn(context, model, inputs.Cut);
-            return inputs.EmbedAsync(model, isRaw, context.Response, token);
+            EmbeddingInputs.Warn(context.Response.Headers, model, inputs.Cut);
+            return inputs.EmbedAsync(model, isRaw, context.Response.Headers, token);
         }, context.RequestAborted);
         await buffers.SendWholeAsync(new HttpChannel(context), json =>
         {

@@ -71,11 +71,11 @@ internal sealed class OllamaEmbeddings(ModelDirectory models, ModelCalls calls, 
         var (origin, inputs, loadedAt) = (context.Origin, request.Inputs, 0L);
         var (vectors, tokens, halted) = await calls.ReadAsync<IReadOnlyList<float[]>>(origin, request.Model, request.Needs, async (model, token) =>
         {
-            EmbeddingInputs.Warn(context, model, inputs.Cut);
+            EmbeddingInputs.Warn(context.Response.Headers, model, inputs.Cut);
             loadedAt = time.GetTimestamp();
             if (model.Tokenizer is null && inputs.Texts.Count > 0)
             {
-                var (served, read) = await EmbeddingInputs.AskServerAsync(model, inputs.ForServer() with { IsRaw = mayBeRaw }, context.Response, token);
+                var (served, read) = await EmbeddingInputs.AskServerAsync(model, inputs.ForServer() with { IsRaw = mayBeRaw }, context.Response.Headers, token);
                 return (served, read);
             }
             var texts = Encode(inputs, model, context.Response);
@@ -92,7 +92,7 @@ internal sealed class OllamaEmbeddings(ModelDirectory models, ModelCalls calls, 
     {
         try
         {
-            return inputs.Encode(model, response);
+            return inputs.Encode(model, response.Headers);
         }
         catch (ApiException error) when (error.Overflow is { } overflow)
         {

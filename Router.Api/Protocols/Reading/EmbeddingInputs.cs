@@ -58,14 +58,14 @@ internal sealed record EmbeddingInputs(string Field, IReadOnlyList<RawText> Text
     };
 
     /// <exception cref="ApiException">Invalid: a text has no tokens or too many, or the answer would be too large.</exception>
-    public int[][] Encode(ModelLease model, HttpResponse response)
+    public int[][] Encode(ModelLease model, IHeaderDictionary headers)
     {
         if (model.Card!.Weights is { Width: > 0 and var width } && Texts.Count > MaxNumbers / width)
             throw ApiErrors.Invalid(Field, $"Invalid '{Field}': this model embeds at most {MaxNumbers / width} texts in one request.", "array_above_max_length");
         int[][] whole = [.. Texts.Select(text => Encode(text, model))];
         var texts = Array.ConvertAll(whole, text => Cut?.Apply(text, model.RequireTokenizer(), model.Card.ContextLength) ?? text);
         Check(model, texts, Field);
-        NameTruncated(response, whole, texts);
+        NameTruncated(headers, whole, texts);
         return texts;
     }
 
@@ -73,36 +73,36 @@ internal sealed record EmbeddingInputs(string Field, IReadOnlyList<RawText> Text
     /// <param name="isRaw">By <see cref="ReadIsRaw"/>.</param>
     /// <exception cref="ApiException">The texts are refused, or nobody could embed them.</exception>
     public async Task<(IReadOnlyList<float[]> Vectors, int Tokens)> EmbedAsync(
-        ModelLease model, bool isRaw, HttpResponse response, CancellationToken cancellationToken)
+        ModelLease model, bool isRaw, IHeaderDictionary headers, CancellationToken cancellationToken)
     {
-        if (model.Tokenizer is not null && Encode(model, response) is var texts)
+        if (model.Tokenizer is not null && Encode(model, headers) is var texts)
             return (await model.EmbedAsync(texts, isRaw, cancellationToken), texts.Sum(text => text.Length));
         if (isRaw)
             throw ApiErrors.Unsupported("embd_normalize", "Unsupported value for 'embd_normalize': a model on another server gives only normalised vectors.");
         var forServer = ForServer();
-        var (vectors, tokens) = await AtServerAsync(AskServerAsync(model, forServer, response, cancellationToken), forServer.Texts, Field);
+        var (vectors, tokens) = await AtServerAsync(AskServerAsync(model, forServer, headers, cancellationToken), forServer.Texts, Field);
         return (vectors, tokens);
     }
 
     /// <summary>Has another server embed or rank texts, and tells the client how many were cut.</summary>
-    public static async Task<ServerVectors> AskServerAsync(ModelLease model, ServerTexts texts, HttpResponse response, CancellationToken cancellationToken)
+    public static async Task<ServerVectors> AskServerAsync(ModelLease model, ServerTexts texts, IHeaderDictionary headers, CancellationToken cancellationToken)
     {
         var vectors = await model.EmbedAsync(texts, cancellationToken);
-        LossHeaders.Set(response.Headers, LossHeaders.TruncatedInputs, vectors.Truncated);
+        LossHeaders.Set(headers, LossHeaders.TruncatedInputs, vectors.Truncated);
         return vectors;
     }
 
     /// <summary>Tells the client how many texts were cut.</summary>
-    public static void NameTruncated(HttpResponse response, int[][] whole, int[][] read) =>
-        LossHeaders.Set(response.Headers, LossHeaders.TruncatedInputs, whole.Zip(read).Count(text => text.Second.Length < text.First.Length));
+    public static void NameTruncated(IHeaderDictionary headers, int[][] whole, int[][] read) =>
+        LossHeaders.Set(headers, LossHeaders.TruncatedInputs, whole.Zip(read).Count(text => text.Second.Length < text.First.Length));
 
     /// <exception cref="ApiException">Invalid: they have token ids.</exception>
     public ServerTexts ForServer() =>
         new("", [.. Texts.Select(text => text.ToText() is { Length: > 0 } some ? some : " ")]) { Truncates = Cut is not null };
 
     /// <summary>Names the limits that this model's server will not keep.</summary>
-    public static void Warn(HttpContext context, ModelLease model, TextCut? cut) =>
-        WarningHeader.Add(context.Response.Headers, model.Tokenizer is null ? cut?.NotForServers ?? [] : []);
+    public static void Warn(IHeaderDictionary headers, ModelLease model, TextCut? cut) =>
+        WarningHeader.Add(headers, model.Tokenizer is null ? cut?.NotForServers ?? [] : []);
 
     private static TooLongException Naming(ApiException error, string path, string fault) =>
         new(error, $"'{path}' {fault}. Set 'truncate' to true to have it cut.") { Overflow = error.Overflow };

@@ -4,6 +4,7 @@ using Mesh.Contracts.Documents;
 using Mesh.Contracts.Requests;
 using Mesh.Features.Tools.Grants;
 using Mesh.Serving.Hosted;
+using Mesh.Serving.Requests;
 using Router.Api.Http.Origin;
 
 namespace Router.Api.Protocols.Reading;
@@ -11,18 +12,20 @@ namespace Router.Api.Protocols.Reading;
 /// <summary>
 /// Reads the <c>mcp</c>, <c>web_search</c> and <c>file_search</c> tools of a request, as far as its caller has them. Others are left out.
 /// </summary>
-internal sealed class HostedReader(HttpContext context)
+internal sealed class HostedReader(ToolOffer offer, RequestOrigin origin)
 {
     private const string Mcp = "mcp", Stores = "vector_store_ids";
     private const int MaxLabel = 256, MaxDomains = 100;
 
-    private ToolOffer Offer => context.RequestServices.GetRequiredService<ToolOffer>();
+    public HostedReader(HttpContext context) : this(context.RequestServices.GetRequiredService<ToolOffer>(), context.Origin)
+    {
+    }
 
-    public bool HasSearch => Offer.HasSearch(context.Origin);
+    public bool HasSearch => offer.HasSearch(origin);
 
     /// <summary>Whether the mesh runs this entry of OpenAI's <c>tools</c>.</summary>
     public bool Serves(JsonFields tool) =>
-        LabelOf(tool) is { } label ? Offer.HasServer(context.Origin, label) : IsFileSearch(tool) || ServesSearch(tool);
+        LabelOf(tool) is { } label ? offer.HasServer(origin, label) : IsFileSearch(tool) || ServesSearch(tool);
 
     /// <summary>Codex sends <c>external_web_access: false</c>, which allows only a cache. The mesh has none.</summary>
     public bool ServesSearch(JsonFields tool) => IsSearch(tool) && HasSearch && tool.Flag("external_web_access", otherwise: true);

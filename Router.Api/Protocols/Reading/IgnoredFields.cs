@@ -53,8 +53,10 @@ internal static class IgnoredFields
     /// <summary>The body of a request that is read in several steps. <see cref="Warn"/> comes after the last.</summary>
     public static JsonFields Watch(JsonDocument document) => new(document.RootElement) { Use = new() };
 
-    public static void Warn(HttpContext context, in JsonFields body) =>
-        WarningHeader.Add(context.Response.Headers, Unread(body, Groups).Concat(body.Use!.Ignored));
+    public static void Warn(HttpContext context, in JsonFields body) => Warn(context.Response.Headers, body);
+
+    public static void Warn(IHeaderDictionary headers, in JsonFields body) =>
+        WarningHeader.Add(headers, Unread(body, Groups).Concat(body.Use!.Ignored));
 
     /// <summary>For a field whose wrong values are not refused: released clients send them and get an answer. They are warned of.</summary>
     public static T? Tolerate<T>(Field field, Func<Field, T> read)

@@ -152,11 +152,12 @@ internal sealed class SettingsReader(ModelDirectory models, IOptions<RouterOptio
     public static bool ReadProgress(in JsonFields body) => Switches.Read(body, "return_progress") ?? false;
 
     /// <summary>Of a request that embeds or ranks.</summary>
-    public static ModelNeeds ReadNeeds(ModelUse use, in JsonFields body, HttpRequest request) => new(use, KeepAlive: ReadKeepAlive(body))
-    {
-        OwnMachines = OwnMachines.AreDemanded(body, request),
-        Requester = RequesterOf(request.HttpContext, ReadTier(body)),
-    };
+    public static ModelNeeds ReadNeeds(ModelUse use, in JsonFields body, HttpRequest request) =>
+        ReadNeeds(use, body, RequesterOf(request.HttpContext, ReadTier(body)), OwnMachines.AreDemanded(request));
+
+    /// <param name="ownMachines">A header demands them.</param>
+    public static ModelNeeds ReadNeeds(ModelUse use, in JsonFields body, Requester requester, bool ownMachines) =>
+        new(use, KeepAlive: ReadKeepAlive(body)) { OwnMachines = OwnMachines.AreDemanded(body) | ownMachines, Requester = requester };
 
     /// <summary>For a lease that the route takes itself.</summary>
     public static Requester RequesterOf(HttpContext context, ServiceTier tier = default) => new(Caller.Of(context).Id, tier == ServiceTier.Flex);

@@ -38,13 +38,19 @@ internal sealed class Responder(InferencePipeline pipeline, AnswerBuffers buffer
             BackgroundRequests.Mark(context);
         if (readsAhead)
             rates.CountAsReadAhead(context);
-        var runsTools = request.Hosted is { HasWork: true };
         // A machine that took the stream over would have to run its calls again.
-        if (runsTools || readsAhead)
+        if (request.Hosted is { HasWork: true } || readsAhead)
             DoorRequests.ForbidTakeover(context);
         var journal = request.Settings.Stream ? JournalReplay.For(context) ?? (IStreamJournal?)JournalRecorder.For(context) : null;
         if (journal is JournalReplay replay)
             request = request with { Begun = replay.Begun };
+        return Prepare(request, journal, precondition);
+    }
+
+    /// <summary>For a request that has no connection.</summary>
+    public ReplyWriter Prepare(AnswerRequest request, IStreamJournal? journal = null, InferenceStep? precondition = null)
+    {
+        var runsTools = request.Hosted is { HasWork: true };
         var least = runsTools ? Label.External : Label.Trusted;
         return (origin, format, channel) =>
         {

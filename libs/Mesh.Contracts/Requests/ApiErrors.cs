@@ -44,8 +44,8 @@ public static class ApiErrors
         return new(ErrorKind.Invalid, overflow.ForOpenAI(parameter), parameter, TooLong) { Overflow = overflow };
     }
 
-    public static ApiException NoExperts(string message, bool isModelFault = false) =>
-        new(ErrorKind.Unavailable, message, code: NoneReady) { RetryAfter = TimeSpan.FromSeconds(5), IsModelFault = isModelFault };
+    public static ApiException NoExperts(string message, bool isModelFault = false, bool hasBegun = false) =>
+        new(ErrorKind.Unavailable, message, code: NoneReady) { RetryAfter = TimeSpan.FromSeconds(5), IsModelFault = isModelFault, HasBegun = hasBegun };
 
     /// <summary>For a request with <c>mesh.spare_only</c>.</summary>
     public static ApiException NoRoom() =>

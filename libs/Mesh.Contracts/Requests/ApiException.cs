@@ -31,6 +31,9 @@ public class ApiException(ErrorKind kind, string message, string? parameter = nu
     /// <summary>The model is loaded, but fails to compute.</summary>
     public bool IsModelFault { get; init; }
 
+    /// <summary>A worker failed while it had the request, which may therefore be the cause.</summary>
+    public bool HasBegun { get; init; }
+
     /// <summary>Set where the prompt is too long.</summary>
     public Overflow? Overflow { get; init; }
 

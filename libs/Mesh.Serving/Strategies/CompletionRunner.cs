@@ -72,7 +72,7 @@ internal sealed class CompletionRunner(IAnswerSource source, MemoryPlanner memor
     private static ApiException? Describe(Exception fault, AnswerRun run) => fault switch
     {
         ApiException api => api,
-        NoExpertException none => ApiErrors.NoExperts(none.Message, none.IsModelFault),
+        NoExpertException none => ApiErrors.NoExperts(none.Message, none.IsModelFault, hasBegun: true),
         ContextLengthException length => ApiErrors.ContextLength(
             run.Plan.Request.Input.Field, length.PromptTokens, length.Limit, PromptLimits.CauseOf(run.Writers)),
         ImageException image => ImagePlanner.ErrorOf(image, run.Plan.Request.Input.Field),

@@ -31,7 +31,7 @@ internal static class ChatEndpoints
             await write(context.Origin, format, new HttpChannel(context));
     }
 
-    private static AnswerRequest Read(in JsonFields body, SettingsReader reader, HostedReader tools)
+    public static AnswerRequest Read(in JsonFields body, SettingsReader reader, HostedReader tools)
     {
         var hosted = ReadHosted(body, tools);
         var turns = ChatMessages.Read(body);

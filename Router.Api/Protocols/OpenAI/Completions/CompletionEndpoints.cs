@@ -31,7 +31,7 @@ internal static class CompletionEndpoints
         }
     }
 
-    private static AnswerRequest Read(in JsonFields body, SettingsReader reader)
+    public static AnswerRequest Read(in JsonFields body, SettingsReader reader)
     {
         var echo = body.Flag("echo");
         var settings = reader.Read(body, leastTokens: echo ? 0 : 1) with

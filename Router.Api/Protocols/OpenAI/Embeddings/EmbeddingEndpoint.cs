@@ -5,6 +5,7 @@ using System.Text.Json;
 using Mesh.Contracts.Requests;
 using Mesh.Features.Embeddings;
 using Mesh.Pools;
+using Mesh.Serving.Requests;
 using Router.Api.Http;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
@@ -13,6 +14,8 @@ using Router.Api.Http.Sending;
 using Router.Api.Protocols.Reading;
 
 namespace Router.Api.Protocols.OpenAI.Embeddings;
+
+internal sealed record EmbeddingJob(bool IsBase64, int Dimensions, string Model, EmbeddingInputs Inputs, bool IsRaw, ModelNeeds Needs);
 
 /// <summary><c>POST /v1/embeddings</c>: normalised vectors of a named expert, or of the generalist for <c>mesh</c>.</summary>
 internal static class EmbeddingEndpoint
@@ -23,21 +26,30 @@ internal static class EmbeddingEndpoint
         app.MapPost("/v1/embeddings", EmbedAsync).Describe<EmbeddingRequest, EmbeddingResponse>("OpenAI",
             "Returns normalised embeddings of texts, using the model's pooling type.");
 
+    public static EmbeddingJob Read(in JsonFields body, SettingsReader reader, ModelNeeds needs) => new(
+        body.HasSome("encoding_format") && body.Name("encoding_format", "float", "base64") == "base64",
+        (int)(body.Integer("dimensions", 0, int.MaxValue) ?? 0),
+        reader.ReadModel(body), EmbeddingInputs.Read(body, "input"), EmbeddingInputs.ReadIsRaw(body), needs);
+
     private static async Task EmbedAsync(HttpContext context, SettingsReader reader, ModelCalls calls, AnswerBuffers buffers)
     {
-        var (base64, dimensions, name, inputs, isRaw, needs) = await IgnoredFields.ReadAsync(context, body => (
-            body.HasSome("encoding_format") && body.Name("encoding_format", "float", "base64") == "base64", (int)(body.Integer("dimensions", 0, int.MaxValue) ?? 0),
-            reader.ReadModel(body), EmbeddingInputs.Read(body, "input"), EmbeddingInputs.ReadIsRaw(body), SettingsReader.ReadNeeds(ModelUse.Embed, body, context.Request)));
-        var (whole, tokens, halted) = await calls.ReadAsync(context.Origin, name, needs, (model, token) =>
+        var job = await IgnoredFields.ReadAsync(context, body => Read(body, reader, SettingsReader.ReadNeeds(ModelUse.Embed, body, context.Request)));
+        await AnswerAsync(job, context.Origin, new HttpChannel(context), calls, buffers);
+    }
+
+    public static async Task AnswerAsync(EmbeddingJob job, RequestOrigin origin, IReplyChannel channel, ModelCalls calls, AnswerBuffers buffers)
+    {
+        var (base64, dimensions, name, inputs, isRaw, needs) = job;
+        var (whole, tokens, halted) = await calls.ReadAsync(origin, name, needs, (model, token) =>
         {
-            EmbeddingInputs.Warn(context, model, inputs.Cut);
-            return inputs.EmbedAsync(model, isRaw, context.Response, token);
-        }, context.RequestAborted);
+            EmbeddingInputs.Warn(channel.Headers, model, inputs.Cut);
+            return inputs.EmbedAsync(model, isRaw, channel.Headers, token);
+        }, channel.Aborted);
         if (dimensions > whole[0].Length)
-            WarningHeader.Add(context.Response.Headers, ["dimensions"]);
+            WarningHeader.Add(channel.Headers, ["dimensions"]);
         float[][] vectors = [.. whole.Select(vector => Shorten(vector, dimensions, isRaw))];
 
-        using var answer = buffers.Bounded(new HttpChannel(context), JsonResponse.ContentType, halted);
+        using var answer = buffers.Bounded(channel, JsonResponse.ContentType, halted);
         var sending = answer.SendAsync();
         try
         {

@@ -51,7 +51,7 @@ internal static class RerankEndpoint
         }
         var (scores, tokens, halted) = await calls.ReadAsync(context.Origin, name, needs, (model, token) =>
         {
-            EmbeddingInputs.Warn(context, model, cut);
+            EmbeddingInputs.Warn(context.Response.Headers, model, cut);
             return model.Tokenizer is null
                 ? EmbeddingInputs.AtServerAsync(
                     ScoreAtServerAsync(model, query, documents, raw, cut is not null, context.Response, token), documents, field)
@@ -76,7 +76,7 @@ internal static class RerankEndpoint
         if (!ranks)
             model.CheckInputs(texts[..1], "query");
         EmbeddingInputs.Check(model, ranks ? texts : texts[1..], field);
-        EmbeddingInputs.NameTruncated(response, whole, texts);
+        EmbeddingInputs.NameTruncated(response.Headers, whole, texts);
         var vectors = await model.EmbedAsync(texts, isRaw: false, cancellationToken);
         return (documents.Select((_, i) => ranks ? Relevance(vectors[i], raw) : Score(vectors[0], vectors[i + 1], raw)), texts.Sum(text => text.Length));
     }
@@ -88,13 +88,13 @@ internal static class RerankEndpoint
         try
         {
             var (scores, tokens) = await EmbeddingInputs.AskServerAsync(
-                model, new("", documents) { Query = query, Truncates = truncates }, response, cancellationToken);
+                model, new("", documents) { Query = query, Truncates = truncates }, response.Headers, cancellationToken);
             return (scores.Select(score => score[0]), tokens);
         }
         catch (ApiException refusal) when (refusal is { Code: ApiErrors.UnsupportedValue } or { Kind: ErrorKind.NotSupported })
         {
             var (vectors, tokens) = await EmbeddingInputs.AskServerAsync(
-                model, new("", [query, .. documents]) { Truncates = truncates }, response, cancellationToken);
+                model, new("", [query, .. documents]) { Truncates = truncates }, response.Headers, cancellationToken);
             return (vectors.Skip(1).Select(vector => Score(vectors[0], vector, raw)), tokens);
         }
     }

@@ -1,7 +1,4 @@
-using Mesh.Contracts.Requests;
-using Mesh.Features.Responses;
-using Mesh.Serving.Requests;
-using Router.Api.Detached;
+using Mesh.Platform.Keys;
 using Router.Api.Http.OpenApi;
 using Router.Api.Http.Origin;
 using Router.Api.Http.Security;
@@ -21,22 +18,9 @@ internal static class ResponseEndpoints
     }
 
     private static async Task CreateAsync(
-        HttpContext context, SettingsReader reader, Responder responder, ResponseHistory history, ResponseStore store, DetachedResponses detached,
-        AnswerBuffers buffers, TimeProvider time)
+        HttpContext context, SettingsReader reader, Responder responder, ResponseAnswers answers, DetachedResponses detached)
     {
         var request = await IgnoredFields.ReadAsync(context, body => ResponseRequest.Read(body, reader, new(context)));
-        var owner = ResponseOwner.Of(context);
-        var past = await history.LoadAsync(request.PreviousId, owner, context.RequestAborted);
-        var input = await history.ResolveAsync(request.Input, owner, context.RequestAborted);
-        var hosted = new HostedItems([.. past.Items, .. input], readsAll: request.Hosted.HasWork, readsPassages: request.Hosted.Files is not null)
-        {
-            IncludesResults = request.IncludesResults,
-        };
-        var turns = Conversation.Turns(request.Instructions, hosted.Items);
-        if (turns.Count == 0)
-            throw ApiErrors.Invalid("input", "Invalid 'input': it is empty.", "empty_input");
-        var lacksImages = past.Items.Concat(input).Any(item => ItemImages.HasNote(item.Source));
-        var chat = new AnswerInput.Chat("input", turns, Truncates: request.Truncate);
         var (id, isStreamed) = (request.IsDetached ? ItemIds.NewResponse() : null, request.Settings.Stream);
         if (id is not null)
         {
@@ -44,22 +28,7 @@ internal static class ResponseEndpoints
             // A door's machine must not go on with the stream: the id would then name two answers.
             DoorRequests.ForbidTakeover(context);
         }
-        var write = request.LacksSearch ? null : responder.Prepare(context, new(ItemIds.Prefix, chat, request.Settings)
-        {
-            Id = id,
-            LeavesOutImages = lacksImages,
-            Parts = Conversation.Parts(request.Instructions, hosted.Items),
-            Hosted = request.Hosted with { Approvals = hosted.Approvals },
-        });
-        await (id is null ? AnswerAsync(context.Origin, new HttpChannel(context)) : detached.CreateAsync(context, id, isStreamed, AnswerAsync));
-
-        Task AnswerAsync(RequestOrigin origin, IReplyChannel channel)
-        {
-            var format = new ResponsesFormat(request, input, past.Responses, hosted, owner, store, new(origin.ReserveBytes), time)
-            {
-                Detached = (channel as DetachedChannel)?.Answer,
-            };
-            return write?.Invoke(origin, format, channel) ?? format.SendFailedSearchAsync(channel, buffers);
-        }
+        var answer = await answers.PrepareAsync(request, id, Caller.Of(context), one => responder.Prepare(context, one), context.RequestAborted);
+        await (id is null ? answer(context.Origin, new HttpChannel(context)) : detached.CreateAsync(context, id, isStreamed, answer));
     }
 }

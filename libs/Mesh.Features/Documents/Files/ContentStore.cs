@@ -7,7 +7,8 @@ using Mesh.Store;
 namespace Mesh.Features.Documents.Files;
 
 /// <summary>A file's bytes on their way in. All parts but the last are stored, so a small file takes one transaction.</summary>
-public sealed record Upload(string Id, string Owner, string Hash, long Bytes, int Parts, byte[] LastPart);
+/// <param name="IsCounted">The user's quota has taken these bytes in another form, so it cannot refuse them.</param>
+public sealed record Upload(string Id, string Owner, string Hash, long Bytes, int Parts, byte[] LastPart, bool IsCounted);
 
 /// <summary>The bytes of files, once for each user and hash. They lie in parts, so no file is ever whole in RAM or in one transaction.</summary>
 public sealed class ContentStore(Database database, Quotas quotas, TimeProvider time)
@@ -21,7 +22,8 @@ public sealed class ContentStore(Database database, Quotas quotas, TimeProvider 
         new HttpException(StatusCodes.Status413PayloadTooLarge, $"The file is too large. The limit is {maxBytes >> 20} MiB.", "file_too_large");
 
     /// <summary>Reads the body, and lets <paramref name="keep"/> make a file of it with <see cref="Commit"/>. Otherwise nothing stays.</summary>
-    public async Task<T> ReceiveAsync<T>(string owner, Stream body, long maxBytes, Func<Upload, Task<T>> keep, CancellationToken cancellationToken)
+    public async Task<T> ReceiveAsync<T>(
+        string owner, Stream body, long maxBytes, Func<Upload, Task<T>> keep, CancellationToken cancellationToken, bool isCounted = false)
     {
         var (id, bytes, parts) = ($"{Guid.CreateVersion7(time.GetUtcNow()):n}", 0L, 0);
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
@@ -36,9 +38,9 @@ public sealed class ContentStore(Database database, Quotas quotas, TimeProvider 
                 var part = buffer.Memory[..read].ToArray();
                 hash.AppendData(part);
                 if (read < PartBytes)
-                    return await keep(new(id, owner, Convert.ToHexStringLower(hash.GetHashAndReset()), bytes, parts, part));
+                    return await keep(new(id, owner, Convert.ToHexStringLower(hash.GetHashAndReset()), bytes, parts, part, isCounted));
                 var place = parts++;
-                await database.WriteAsync(sql => AddPart(sql, id, owner, place, part), cancellationToken);
+                await database.WriteAsync(sql => AddPart(sql, id, owner, place, part, isCounted), cancellationToken);
             }
         }
         finally
@@ -56,7 +58,7 @@ public sealed class ContentStore(Database database, Quotas quotas, TimeProvider 
         Lock(sql, upload.Owner);
         if (sql.Query($"SELECT id FROM contents WHERE owner = {upload.Owner} AND hash = {upload.Hash}", row => row.GetString(0)) is [var same, ..])
             return same;
-        AddPart(sql, upload.Id, upload.Owner, upload.Parts, upload.LastPart);
+        AddPart(sql, upload.Id, upload.Owner, upload.Parts, upload.LastPart, upload.IsCounted);
         sql.Run($"UPDATE contents SET hash = {upload.Hash}, holds = 0 WHERE id = {upload.Id}");
         return upload.Id;
     }
@@ -108,9 +110,10 @@ public sealed class ContentStore(Database database, Quotas quotas, TimeProvider 
         return all;
     }
 
-    private void AddPart(Sql sql, string id, string owner, int place, byte[] part)
+    private void AddPart(Sql sql, string id, string owner, int place, byte[] part, bool isCounted)
     {
-        quotas.TakeOfUser(sql, owner, part.Length);
+        if (!isCounted)
+            quotas.TakeOfUser(sql, owner, part.Length);
         if (place == 0)
             sql.Run($"INSERT INTO contents VALUES ({id}, {owner}, '', 0, 0)");
         if (sql.Run($"UPDATE contents SET bytes = bytes + {part.Length}, holds = {(time.GetUtcNow() + HoldTime).UtcTicks} WHERE id = {id}") == 0)

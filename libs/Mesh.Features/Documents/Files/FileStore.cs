@@ -28,7 +28,8 @@ public sealed class FileStore(Database database, ContentStore contents, Quotas q
     internal StoredFile Add(Sql sql, Upload upload, string name, string purpose, TimeSpan? lifetime, string? collection)
     {
         var now = time.GetUtcNow();
-        quotas.TakeOfUser(sql, upload.Owner, Quotas.RowBytes);
+        if (!upload.IsCounted)
+            quotas.TakeOfUser(sql, upload.Owner, Quotas.RowBytes);
         var file = new StoredFile(Page.NewId("file-", now), upload.Owner, name, purpose, contents.Commit(sql, upload), upload.Hash, upload.Bytes,
             now.UtcTicks, (now + lifetime)?.UtcTicks ?? long.MaxValue);
         sql.Run($"""

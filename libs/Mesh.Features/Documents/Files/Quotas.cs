@@ -26,8 +26,9 @@ public sealed class Quotas(DocumentLimits limits, TimeProvider time) : IDisposab
     /// <exception cref="ApiException">They do not fit.</exception>
     public void TakeOfUser(Sql sql, string owner, long bytes) => Take(owner, bytes, limits.UserBytes, () => sql.Number($"""
         SELECT CAST((SELECT COALESCE(SUM(bytes), 0) FROM contents WHERE owner = {owner}) + (SELECT COUNT(*) * {RowBytes} FROM files WHERE owner = {owner})
-            + (SELECT COALESCE(SUM(bytes + {RowBytes}), 0) FROM collection_files WHERE owner = {owner}) AS BIGINT)
-        """), $"Your files and their passages may take {limits.UserBytes >> 20:N0} MiB together. Delete some first.");
+            + (SELECT COALESCE(SUM(bytes + {RowBytes}), 0) FROM collection_files WHERE owner = {owner})
+            + (SELECT COALESCE(SUM(bytes + {RowBytes}), 0) FROM batches WHERE owner = {owner}) AS BIGINT)
+        """), $"Your files, their passages and your batches may take {limits.UserBytes >> 20:N0} MiB together. Delete some first.");
 
     /// <inheritdoc cref="TakeOfUser"/>
     public void TakeOfCollection(Sql sql, string collection, long bytes) => Take(collection, bytes, limits.CollectionBytes,

@@ -72,7 +72,7 @@ public sealed class RoutePolicyTests : IDisposable
                 : Is(OfServices) && !Is(["GET /chorus/halt"]) ? "in in in in"
                 : Is(OfOwnersBrowser) ? "403 403 403 401"
                 : Is(OfAdmins) ? "in 403 403 401"
-                : Is([.. OfGuests, "GET /chorus/halt"]) && !Is(["/v1/files*", "/v1/vector_stores*"]) ? "in in in 401"
+                : Is([.. OfGuests, "GET /chorus/halt"]) && !Is(["/v1/files*", "/v1/vector_stores*", "/v1/batches*"]) ? "in in in 401"
                 : "in in 403 401";
             var came = new List<string>();
             foreach (var client in (HttpClient[])[router.Client, user, guest, stranger])
