@@ -1,43 +1,52 @@
-// The files that were dropped or chosen, as { files: [{ path, read }], skipped }. A path begins with the name of the folder, if it was in one.
+// The files that were dropped or chosen, as { files: [{ path, read }], skipped: [{ path, cause }] }.
+// A path begins with the name of the folder, if it was in one. An entry is a file { name, read } or a folder { name, list }.
+
+import { ruleOf, whyNotSent, whyNotVisited } from "./skip.js";
 
 const maxEntries = 100_000, maxDepth = 64;
-const media = /\.(png|jpe?g|gif|webp|bmp|ico|svg|tiff?|heic|avif|psd|mp3|m4a|wav|flac|ogg|aac|mp4|m4v|mov|avi|mkv|webm|ttf|otf|woff2?)$/i;
 
-const isSkippedFolder = name => name.startsWith(".") || name === "node_modules";
-
-/** Office keeps a file "~$…" beside an open document. */
-const isSkippedFile = name => name.startsWith(".") || name.startsWith("~$") || media.test(name);
-
-/** Only what lies in a folder is skipped. A file that was chosen by itself gets the router's answer. */
-export function chosen(list) {
-  const files = [], skipped = new Set();
-  for (const file of list) {
-    const path = file.webkitRelativePath || file.name, names = path.split("/");
-    const at = names.findIndex((name, i) => i > 0 && (i < names.length - 1 ? isSkippedFolder : isSkippedFile)(name));
-    if (at < 0) files.push({ path, read: () => file }); else skipped.add(names.slice(0, at + 1).join("/"));
-  }
-  return { files, skipped: skipped.size };
-}
+export const chosen = list => gather(treeOf([...list], 0));
 
 /** Call it during the event: the browser then takes the items away. */
-export async function dropped({ items, files }) {
+export function dropped({ items, files }) {
   const entries = [...items].filter(({ kind }) => kind === "file").map(item => item.webkitGetAsEntry());
-  if (!entries.some(entry => entry?.isDirectory)) return chosen(files);
-  const found = { files: [], skipped: 0 };
+  return entries.some(entry => entry?.isDirectory) ? gather(entries.filter(Boolean).map(entryOf)) : chosen(files);
+}
+
+function treeOf(files, depth) {
+  const groups = Map.groupBy(files, file => file.webkitRelativePath.split("/").slice(0, -1)[depth]);
+  return [...groups].flatMap(([name, inside]) => name ? { name, list: () => treeOf(inside, depth + 1) }
+    : inside.map(file => ({ name: file.name, read: () => file })));
+}
+
+function entryOf(entry) {
+  const ask = start => new Promise((resolve, reject) => start(resolve, () => reject(new Error(`${entry.fullPath.slice(1)} cannot be read.`))));
+  return entry.isFile ? { name: entry.name, read: () => ask(entry.file.bind(entry)) } : { name: entry.name, list };
+
+  async function list() {
+    const reader = entry.createReader(), all = [];
+    for (let batch; all.length <= maxEntries && (batch = await ask(reader.readEntries.bind(reader))).length > 0;) all.push(...batch);
+    return all.map(entryOf);
+  }
+}
+
+async function gather(roots) {
+  const found = { files: [], skipped: [] };
   let seen = 0;
-  for (const entry of entries.filter(Boolean)) await walk(entry, 0);
+  await walk(roots, "", [], 0);
   return found;
 
-  async function walk(entry, depth) {
-    if (++seen > maxEntries || depth > maxDepth) throw new Error("The folder has too many files or levels. Add its parts one at a time.");
-    const path = entry.fullPath.slice(1);
-    if (depth > 0 && (entry.isFile ? isSkippedFile : isSkippedFolder)(entry.name)) found.skipped++;
-    else if (entry.isFile) found.files.push({ path, read: () => new Promise((resolve, reject) => entry.file(resolve, reject)) });
-    else {
-      const reader = entry.createReader();
-      const next = () => new Promise((resolve, reject) => reader.readEntries(resolve, () => reject(new Error(`${path} cannot be read.`))));
-      for (let batch; (batch = await next()).length > 0;)
-        for (const child of batch) await walk(child, depth + 1);
+  async function walk(entries, folder, rules, depth) {
+    if ((seen += entries.length) > maxEntries || depth > maxDepth)
+      throw new Error("The folder has too many files or levels. Add its parts one at a time.");
+    const gitignore = entries.find(({ name, read }) => read && name === ".gitignore");
+    if (gitignore) rules = [...rules, await ruleOf(folder, gitignore)];
+    for (const entry of entries) {
+      const path = folder + entry.name + (entry.list ? "/" : "");
+      const cause = (folder && whyNotVisited(entry, path, rules)) || (entry.read && await whyNotSent(entry, folder).catch(() => "unreadable"));
+      if (cause) found.skipped.push({ path, cause });
+      else if (entry.read) found.files.push({ path, read: entry.read });
+      else await walk(await entry.list(), path, rules, depth + 1);
     }
   }
 }

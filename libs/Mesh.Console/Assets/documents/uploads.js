@@ -22,17 +22,18 @@ class Upload {
   #waiting = 0;
   #total = 0;
   #sent = 0;
-  #skipped = 0;
+  #skipped = [];   // { path, cause }
   #bar = element("progress", { ariaLabel: "Upload" });
   #tally = element("span", { className: "hint" });
   #status = element("p", { role: "status", tabIndex: -1 });
   #causes = element("ul", { className: "bad" });
+  #skips = element("ul", { className: "hint" });
   #stop = element("button", { type: "button", className: "small", textContent: "Stop", onclick: () => this.#end("The upload was stopped.") });
   #again = element("button", { type: "button", className: "small", textContent: "Try again", onclick: () => this.#retry() });
 
   /** Shows its progress, and sends the event "uploaded" when it begins and ends. */
   node = element("div", { className: "upload", hidden: true },
-    this.#status, this.#causes, element("div", { className: "row" }, this.#bar, this.#tally, this.#stop, this.#again));
+    this.#status, this.#causes, this.#skips, element("div", { className: "row" }, this.#bar, this.#tally, this.#stop, this.#again));
 
   constructor(id) {
     this.#id = id;
@@ -49,15 +50,16 @@ class Upload {
   }
 
   #retry() {
-    this.#start(this.#failed.map(({ file }) => file), 0);
+    this.#start(this.#failed.map(({ file }) => file), []);
   }
 
   #start(files, skipped) {
-    if (!this.isRunning) [this.#failed, this.#total, this.#sent, this.#skipped] = [[], 0, 0, 0];
+    if (!this.isRunning) [this.#failed, this.#total, this.#sent, this.#skipped] = [[], 0, 0, []];
     if (!this.isRunning || this.#controller.signal.aborted) this.#controller = new AbortController();
     this.#queue = files.toReversed().concat(this.#queue);
     this.#total += files.length;
-    this.#skipped += skipped;
+    this.#skipped = this.#skipped.concat(skipped);
+    this.#skips.replaceChildren(...causesOf(this.#skipped));
     while (this.#workers < atOnce && this.#queue.length > 0) this.#work();
     this.#draw();
     this.node.dispatchEvent(new Event("uploaded", { bubbles: true }));
@@ -101,14 +103,17 @@ class Upload {
       isRunning ? this.#waiting > 0 ? "The mesh asks for a pause. The upload goes on by itself." : "Uploading… Keep this tab open."
         : `Uploaded ${count(this.#sent, "file")}.`,
       !isRunning && failed.length > 0 && `Not uploaded: ${failed.length.toLocaleString("en")}.`,
-      this.#skipped > 0 && `Skipped as hidden, media or node_modules: ${this.#skipped.toLocaleString("en")}.`,
+      this.#skipped.length > 0 && `Skipped: ${this.#skipped.length.toLocaleString("en")}.`,
     ].filter(Boolean).join(" "));
-    if (!isRunning) this.#causes.replaceChildren(...[...Map.groupBy(failed, ({ cause }) => cause)].map(causeOf));
+    if (!isRunning) this.#causes.replaceChildren(...causesOf(failed.map(({ file, cause }) => ({ path: file.path, cause }))));
     if (hadFocus && document.activeElement.hidden) this.#status.focus();
   }
 }
 
+/** A line for each cause, with the first paths. */
+export const causesOf = notes => [...Map.groupBy(notes, ({ cause }) => cause)].map(causeOf);
+
 function causeOf([cause, failures]) {
-  const names = failures.slice(0, maxNames).map(({ file }) => file.path).join(", "), more = failures.length - maxNames;
+  const names = failures.slice(0, maxNames).map(({ path }) => path).join(", "), more = failures.length - maxNames;
   return element("li", {}, element("bdi", {}, names), more > 0 ? ` and ${more.toLocaleString("en")} more` : "", `: ${cause}`);
 }

@@ -3,6 +3,7 @@
 import { failureLine } from "../learning/parts.js";
 import { element, set } from "../page/dom.js";
 import { chosen, dropped } from "./gather.js";
+import { causesOf } from "./uploads.js";
 
 /** Returns { node, drop }. @param take gets what was gathered, and may throw with a cause */
 export function zoneOf(text, take) {
@@ -22,7 +23,8 @@ export function zoneOf(text, take) {
     set(reading, "Looking for files…");
     try {
       const found = await gathering;
-      if (found.files.length === 0) throw new Error("There is no document in it. Hidden files, media and node_modules are skipped.");
+      const skips = causesOf(found.skipped).map(line => ` Skipped ${line.textContent}.`).join("");
+      if (found.files.length === 0) throw new Error(`There is no document in it.${skips}`);
       await take(found);
     } catch (error) {
       set(failure, error.message);

@@ -17,7 +17,7 @@ public sealed class CollectionPageTests(Browser browser) : DocumentPageTest(brow
         Write("handbook/<img src=x>.pdf", "%PDF-1.7\nand no more");
         await (await page.RunAndWaitForFileChooserAsync(() => Button(page, "Choose a folder").ClickAsync())).SetFilesAsync(folder);
         await Expect(Head(page)).ToContainTextAsync("handbook2 files indexed · 1 failed · private");
-        await Expect(page.Locator(".upload")).ToContainTextAsync("Uploaded 3 files. Skipped as hidden, media or node_modules: 3.");
+        await Expect(page.Locator(".upload")).ToContainTextAsync("Uploaded 3 files. Skipped: 3.");
 
         await page.GetByLabel("Question or words").FillAsync("days of leave");
         await Button(page, "Search").ClickAsync();
@@ -43,7 +43,7 @@ public sealed class CollectionPageTests(Browser browser) : DocumentPageTest(brow
     public async Task A_folder_that_is_dropped_again_replaces_its_files_and_another_keeps_its_name()
     {
         var page = await WithHandbookAsync();
-        await Expect(page.Locator(".upload")).ToContainTextAsync("Uploaded 2 files. Skipped as hidden, media or node_modules: 3.");
+        await Expect(page.Locator(".upload")).ToContainTextAsync("Uploaded 2 files. Skipped: 3.");
         Write("handbook/travel.md", "Fly.");
         Write("minutes/may.txt", "We met.");
         await DropAsync(page, Path.Combine(Data, "handbook"));
@@ -72,7 +72,7 @@ public sealed class CollectionPageTests(Browser browser) : DocumentPageTest(brow
         });
         await DropAsync(page, Path.Combine(Data, "notes"));
         await Expect(page.Locator(".upload")).ToContainTextAsync("Uploaded 119 files. Not uploaded: 1.");
-        await Expect(page.Locator(".upload li")).ToContainTextAsync(".txt: The router cannot be reached.");
+        await Expect(page.Locator(".upload .bad li")).ToContainTextAsync(".txt: The router cannot be reached.");
         await Button(page, "Try again").ClickAsync();
         await Expect(Head(page)).ToContainTextAsync("120 files indexed");
 
@@ -98,7 +98,7 @@ public sealed class CollectionPageTests(Browser browser) : DocumentPageTest(brow
         await CheckAsync(page, "uploading");
         await Button(page, "Stop").ClickAsync();
         await Expect(page.Locator(".upload")).ToContainTextAsync("Uploaded 0 files. Not uploaded: 2.");
-        await Expect(page.Locator(".upload li")).ToContainTextAsync("The upload was stopped.");
+        await Expect(page.Locator(".upload .bad li")).ToContainTextAsync("The upload was stopped.");
     }
 
     [SkippableFact]
