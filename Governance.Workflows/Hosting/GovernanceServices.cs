@@ -114,6 +114,7 @@ internal static class GovernanceServices
         app.MapChecks();
         app.MapHalts();
         app.MapNotifications();
+        app.MapBatchEnds();
         app.MapSelf();
         app.MapLabels();
         app.MapAudits();

@@ -30,7 +30,8 @@ internal sealed record Backlog(IReadOnlyList<Milestone> Due, long? NextReminder)
         var mine = view.Milestones.Recent.Where(one => one.Index >= state.Cursor && one.Time >= state.Since).ToArray();
         var cursor = mine.FirstOrDefault(one => !settled.Contains(Wording.IdOf(one)))?.Index ?? view.State.Size;
         var uncovered = mine.Where(one => one.Index >= cursor).Concat(Reminders(view.State, TimeSpan.Zero));
-        return state with { Cursor = cursor, Settled = [.. uncovered.Select(Wording.IdOf).Where(settled.Contains)] };
+        var batches = state.Batches with { Waiting = [.. state.Batches.Waiting.Where(one => Wording.IdOf(one) != id)] };
+        return state with { Cursor = cursor, Settled = [.. uncovered.Select(Wording.IdOf).Where(settled.Contains)], Batches = batches };
     }
 
     private static IEnumerable<Reminder> Reminders(GovernanceState state, TimeSpan after) =>

@@ -3,7 +3,7 @@ using Mesh.Platform.Files;
 
 namespace Governance.Workflows.Notifications;
 
-/// <summary>How far one receiver has been told; format 28. The messages themselves follow from the ledger. Times are unix ms.</summary>
+/// <summary>How far one receiver has been told; format 28. All but batches follows from the ledger. Times are unix ms.</summary>
 /// <param name="Since">When the receiver was set. It hears of nothing earlier.</param>
 /// <param name="Cursor">The messages of all entries before this index are settled.</param>
 /// <param name="Settled">Ids of delivered or dropped messages that the cursor does not cover: later ones, and reminders of open proposals.</param>
@@ -17,6 +17,8 @@ internal sealed record DeliveryState(long Since, long Cursor, string[] Settled, 
         RespectNullableAnnotations = true,
         RespectRequiredConstructorParameters = true,
     };
+
+    public BatchQueue Batches { get; init; } = new([], []);
 
     /// <returns>Null: there is no such file.</returns>
     /// <exception cref="JsonException">It is damaged.</exception>

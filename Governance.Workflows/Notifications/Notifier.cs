@@ -14,7 +14,7 @@ public sealed record ReceiverResult(string Receiver, bool Delivered, string? Cau
 /// <param name="Receivers">Empty if none is set.</param>
 public sealed record NotifyTestAnswer(IReadOnlyList<ReceiverResult> Receivers);
 
-/// <summary>Tells people of votes, rollbacks and halts. Each receiver has an <see cref="Outbox"/> of its own, so none delays another.</summary>
+/// <summary>Tells people of votes, halts and batches. Each receiver has its own <see cref="Outbox"/>, so none delays another.</summary>
 internal sealed partial class Notifier : BackgroundService
 {
     /// <summary>In the data folder. A backup leaves it out, because its files are named by hashes of secrets.</summary>
@@ -55,6 +55,9 @@ internal sealed partial class Notifier : BackgroundService
             return new ReceiverResult(outbox.Name, attempt.Result == AttemptResult.Delivered, attempt.Cause);
         })));
     }
+
+    /// <returns>False: not every receiver has it on disk.</returns>
+    public bool Add(EndedBatch batch) => _outboxes.Values.Count(outbox => outbox.Add(batch)) == _outboxes.Count;
 
     protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
         Task.WhenAll(_outboxes.Values.Select(outbox => Task.Run(() => outbox.RunAsync(stoppingToken), stoppingToken)));

@@ -5,11 +5,14 @@ using Governance.Workflows.Notifications.Receivers;
 
 namespace Governance.Workflows.Notifications;
 
-/// <summary>Delivers one receiver's messages, at least once each. It wakes only for a commit, a retry or a reminder, and nothing waits for it.</summary>
+/// <summary>Delivers one receiver's messages, at least once each. It wakes only for news, a retry or a reminder. Nothing waits for it.</summary>
 /// <param name="path">Of its <see cref="DeliveryState"/>.</param>
 internal sealed partial class Outbox(
     Receiver receiver, string path, GovernanceLedger ledger, Wording wording, TimeSpan reminder, TimeProvider time, ILogger log)
 {
+    /// <summary>Of batches, a burst goes out at once, and then one per interval. More would use up a service's quota for a halt.</summary>
+    public const int BatchBurst = 10, BatchIntervalMs = 600_000;
+
     private static readonly TimeSpan MaxRetryAfter = TimeSpan.FromDays(1);
 
     /// <summary>A timer does not count the time for which a computer is suspended.</summary>
@@ -19,6 +22,8 @@ internal sealed partial class Outbox(
     private readonly Lock _gate = new();
     private volatile DeliveryState _state = null!;
     private volatile TaskCompletionSource _reached = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile TaskCompletionSource? _added;
+    private long _nextBatch;   // unix ms
 
     public string Name => receiver.Name;
 
@@ -50,6 +55,7 @@ internal sealed partial class Outbox(
         while (true)
         {
             var (commit, reached) = (ledger.NextCommit, _reached.Task);
+            _added = new(TaskCreationOptions.RunContinuationsAsynchronously);
             long? wake;
             try
             {
@@ -63,7 +69,7 @@ internal sealed partial class Outbox(
             }
             var wait = wake is { } at ? TimeSpan.FromMilliseconds(Math.Clamp(at - Now, 0, MaxWait.TotalMilliseconds)) : Timeout.InfiniteTimeSpan;
             using var timer = CancellationTokenSource.CreateLinkedTokenSource(stop);
-            await Task.WhenAny(commit, reached, Task.Delay(wait, time, timer.Token));
+            await Task.WhenAny(commit, reached, _added.Task, Task.Delay(wait, time, timer.Token));
             await timer.CancelAsync();
             stop.ThrowIfCancellationRequested();
             if (reached.IsCompleted)
@@ -86,6 +92,14 @@ internal sealed partial class Outbox(
         return attempt;
     }
 
+    /// <returns>False: it is not on disk.</returns>
+    public bool Add(EndedBatch batch)
+    {
+        var isSaved = _state.IsDisabled || Update(state => state with { Batches = state.Batches.With(batch) });
+        _added?.TrySetResult();
+        return isSaved;
+    }
+
     /// <returns>When there is more to do, unix ms; null: after the next commit.</returns>
     private async Task<long?> StepAsync(CancellationToken stop)
     {
@@ -98,9 +112,11 @@ internal sealed partial class Outbox(
             LogOverflow(Name, Milestones.MaxCount);
             Update(state => state with { Cursor = lost.Index + 1 });
         }
+        _nextBatch = Math.Clamp(_nextBatch, Now - (BatchBurst - 1) * BatchIntervalMs, Now + BatchIntervalMs);
         var backlog = Backlog.Of(view, committed, _state, reminder, Now);
-        if (_retries.Choose(backlog.Due) is not { } message)
-            return backlog.NextReminder;
+        // Batches come last, so that no vote or halt waits for them.
+        if (_retries.Choose([.. backlog.Due, .. _nextBatch <= Now ? _state.Batches.Waiting : []]) is not { } message)
+            return _state.Batches.Waiting is [] ? backlog.NextReminder : Math.Min(_nextBatch, backlog.NextReminder ?? _nextBatch);
         if (Math.Max(_retries.NotBefore, _state.NotBefore) is var notBefore && notBefore > Now)
             return Math.Min(notBefore, backlog.NextReminder ?? notBefore);
         var notice = wording.Of(message, view.State.Configuration!.Mesh);
@@ -113,6 +129,7 @@ internal sealed partial class Outbox(
         if (attempt.Result == AttemptResult.Delivered)
         {
             _retries.OnDelivered();
+            _nextBatch += message is EndedBatch ? BatchIntervalMs : 0;
             Update(state => Backlog.Settle(ledger.View, state, id));
             return;
         }
@@ -134,16 +151,18 @@ internal sealed partial class Outbox(
     }
 
     /// <summary>Messages go on without a disk. A restart then repeats some.</summary>
-    private void Update(Func<DeliveryState, DeliveryState> change)
+    private bool Update(Func<DeliveryState, DeliveryState> change)
     {
         lock (_gate)
             try
             {
                 (_state = change(_state)).Write(path);
+                return true;
             }
             catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
             {
                 LogNotSaved(Name, fault.Message);
+                return false;
             }
     }
 

@@ -1,6 +1,6 @@
 namespace Governance.Workflows.Settings;
 
-/// <summary>Who is told of votes, rollbacks and halts; section <c>Mesh:Notify</c>. Addresses and the secret must never be shown.</summary>
+/// <summary>Who is told of votes, rollbacks, halts and batches; section <c>Mesh:Notify</c>. Never show an address or the secret.</summary>
 internal sealed class NotifyOptions
 {
     public const string Section = "Mesh:Notify";

@@ -35,6 +35,7 @@ namespace Mesh.Governance;
 [JsonSerializable(typeof(ContributionRequest))]
 [JsonSerializable(typeof(ContributionStatement))]
 [JsonSerializable(typeof(CheckRequest))]
+[JsonSerializable(typeof(BatchEnd))]
 [JsonSerializable(typeof(Ruling))]
 [JsonSerializable(typeof(AnswerStatement))]
 [JsonSerializable(typeof(ValueOverride))]

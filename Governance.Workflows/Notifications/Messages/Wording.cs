@@ -15,6 +15,9 @@ namespace Governance.Workflows.Notifications.Messages;
 /// <summary>A proposal still waits. No entry says so: the index is the proposal's, and the time is when the reminder is due.</summary>
 internal sealed record Reminder(ProposalMilestone Waiting) : Milestone(Waiting.Index, Waiting.Time);
 
+/// <summary>No entry says so either. <paramref name="LeftOut"/> counts the batches after it that get no message.</summary>
+internal sealed record EndedBatch(BatchEnd Batch, int LeftOut = 0) : Milestone(0, Batch.Ended * 1000);
+
 /// <summary>Puts milestones into words.</summary>
 /// <param name="publicUrl">The router's, without a slash at its end.</param>
 internal sealed class Wording(string publicUrl)
@@ -22,6 +25,7 @@ internal sealed class Wording(string publicUrl)
     private const int MaxReasonBytes = 1200, MaxChangeBytes = 900, MaxCauseBytes = 800, MaxChanges = 20, ShortHash = 12;
 
     private static readonly JsonSerializerOptions Readable = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+    private static readonly JsonSerializerOptions SnakeCase = new() { PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower };
 
     private string Page => $"{publicUrl}/#governance";
 
@@ -30,6 +34,7 @@ internal sealed class Wording(string publicUrl)
     {
         Reminder reminder => reminder.Waiting.Proposal.Hash[..24],
         ProposalMilestone about => about.Proposal.Hash[..24],
+        EndedBatch ended => ended.Batch.Id,
         _ => milestone.Time.ToString(CultureInfo.InvariantCulture),
     };
 
@@ -38,12 +43,13 @@ internal sealed class Wording(string publicUrl)
         Reminder reminder => OfProposal(reminder, reminder.Waiting, mesh),
         ProposalMilestone about => OfProposal(about, about, mesh),
         HaltMilestone halt => OfHalt(halt, mesh),
+        EndedBatch ended => OfBatch(ended, ended.Batch, mesh),
         _ => OfResume((ResumeMilestone)milestone, mesh),
     };
 
     public Notice Test(string mesh, DateTimeOffset now) => new(
         $"msg_test_{RandomNumberGenerator.GetHexString(24, lowercase: true)}", NoticeTypes.Test, now, $"[{mesh}] Test message",
-        [new("Test", "Messages about votes, rollbacks and halts will arrive here.")], Page, new() { ["mesh"] = mesh, ["url"] = Page });
+        [new("Test", "Messages about votes, halts and batches will arrive here.")], Page, new() { ["mesh"] = mesh, ["url"] = Page });
 
     private static string TypeOf(Milestone milestone) => milestone switch
     {
@@ -52,6 +58,7 @@ internal sealed class Wording(string publicUrl)
         ProposalMilestone { Proposal.Status: ProposalStatus.Undone } => NoticeTypes.RolledBack,
         ProposalMilestone about => $"proposal.{about.Proposal.Status.ToString().ToLowerInvariant()}",
         HaltMilestone => NoticeTypes.Halted,
+        EndedBatch ended => $"batch.{ended.Batch.Status}",
         _ => NoticeTypes.Resumed,
     };
 
@@ -126,11 +133,22 @@ internal sealed class Wording(string publicUrl)
             new() { ["halts"] = ArrayOf(resume.Act.Halts), ["signers"] = ArrayOf(signers), ["reason"] = resume.Act.Reason, ["halted"] = milestone.Remaining > 0 });
     }
 
-    private static Notice Create(Milestone milestone, string mesh, string title, List<Fact> facts, string command, string link, JsonObject data)
+    private Notice OfBatch(EndedBatch ended, BatchEnd batch, string mesh)
+    {
+        var (counts, took) = ($"{batch.Completed} of {batch.Total} completed, {batch.Failed} failed", TimeSpan.FromSeconds(batch.Seconds));
+        List<Fact> facts = [Fact.Of("User", batch.User), new("Requests", counts), new("Duration", $"{took}")];
+        if (ended.LeftOut > 0)
+            facts.Add(new("Later batches without a message", $"{ended.LeftOut}"));
+        var data = new { batch.Id, batch.User, batch.Total, batch.Completed, batch.Failed, batch.Seconds, ended.LeftOut };
+        return Create(ended, mesh, $"Batch {batch.Status}: {batch.Id}", facts, null, $"{publicUrl}/#requests",
+            JsonSerializer.SerializeToNode(data, SnakeCase)!.AsObject());
+    }
+
+    private static Notice Create(Milestone milestone, string mesh, string title, List<Fact> facts, string? command, string link, JsonObject data)
     {
         (data["mesh"], data["title"], data["url"], data["command"]) = (mesh, title, link, command);
-        return new(
-            IdOf(milestone), TypeOf(milestone), DateTimeOffset.FromUnixTimeMilliseconds(milestone.Time), $"[{mesh}] {title}", [.. facts, new("Command", command)], link, data);
+        return new(IdOf(milestone), TypeOf(milestone), DateTimeOffset.FromUnixTimeMilliseconds(milestone.Time), $"[{mesh}] {title}",
+            command is null ? facts : [.. facts, new("Command", command)], link, data);
     }
 
     /// <summary>A promoted or withdrawn proposal still has the reason of its approval, which is no cause.</summary>

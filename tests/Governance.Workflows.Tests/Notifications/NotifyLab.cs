@@ -28,10 +28,18 @@ internal sealed class NotifyLab : IAsyncDisposable
     public const string PublicUrl = "https://mesh.example.org/team";
     private const string MeshName = "lab";
 
-    private readonly SigningKey _log = SigningKey.Create($"mesh/{MeshName}"), _node = SigningKey.Create("router");
+    private readonly SigningKey _log = SigningKey.Create($"mesh/{MeshName}");
     private readonly MemoryLedgerStore _store = new();
     private readonly TemporaryFolder _data = new();
     private Notifier? _notifier;
+
+    public SigningKey Router { get; } = SigningKey.Create("router");
+
+    /// <summary>Of a fleet of routers.</summary>
+    public SigningKey Routers { get; } = SigningKey.Create("routers");
+
+    /// <summary>Of a fleet of workers.</summary>
+    public SigningKey Gpus { get; } = SigningKey.Create("gpus");
 
     public TestClock Clock { get; } = new(new(2027, 1, 4, 12, 0, 0, TimeSpan.Zero));
 
@@ -75,7 +83,12 @@ internal sealed class NotifyLab : IAsyncDisposable
             Mesh = MeshName,
             Version = 1,
             Members = [Person("ada", Role.Approver, Role.Admin), Person("ben", Role.Approver), Person("cleo", Role.Approver), Person("agent", Role.Deployer)],
-            Nodes = [new("router", _node.Verifier.As(KeyKind.Cosignature).Text, NodeKind.Router)],
+            Nodes = [new("router", Router.Verifier.As(KeyKind.Cosignature).Text, NodeKind.Router)],
+            Fleets =
+            [
+                new("routers", NodeKind.Router, [Routers.Verifier.Text], DataFormat.Fleets),
+                new("gpus", NodeKind.Worker, [Gpus.Verifier.Text], DataFormat.Fleets),
+            ],
         }, _log.Verifier.Text));
 
         static Member Person(string name, params Role[] roles) => new(name, People[name].Verifier.Text, roles);
@@ -131,7 +144,7 @@ internal sealed class NotifyLab : IAsyncDisposable
         using var watch = SignalSources.Watch(_data.Path);
         await Signals.UntilAsync(() => Files.Where(file => file.EndsWith(".json")).Select(DeliveryState.Read).All(state =>
             Backlog.Of(Ledger.View, Ledger.Committed, state!, new ServiceOptions().Reminder, Clock.GetUtcNow().ToUnixTimeMilliseconds())
-                .Due.Count == 0));
+                .Due.Count == 0 && state!.Batches.Waiting is []));
     }
 
     /// <summary>Waits until an outbox pauses, and moves to the end of that pause.</summary>
@@ -144,18 +157,19 @@ internal sealed class NotifyLab : IAsyncDisposable
     {
         await StopAsync();
         _data.Dispose();
-        _log.Dispose();
-        _node.Dispose();
+        foreach (var key in new[] { _log, Router, Routers, Gpus })
+            key.Dispose();
     }
 
-    private bool IsOfOutbox(TimeSpan pause) => pause != Receiver.AttemptTimeout && pause != new LedgerLogOptions(_log, "governance").Deadline;
-
-    private async Task StopAsync()
+    public async Task StopAsync()
     {
         if (_notifier is null)
             return;
         await _notifier.StopAsync(default);
         _notifier.Dispose();
+        _notifier = null;
         await Ledger.DisposeAsync();
     }
+
+    private bool IsOfOutbox(TimeSpan pause) => pause != Receiver.AttemptTimeout && pause != new LedgerLogOptions(_log, "governance").Deadline;
 }
