@@ -5,7 +5,7 @@ using Governance.Workflows.Notifications.Receivers;
 
 namespace Governance.Workflows.Notifications;
 
-/// <summary>Delivers one receiver's messages, at least once each. It wakes only for news, a retry or a reminder. Nothing waits for it.</summary>
+/// <summary>Delivers one receiver's messages, at least once each. It wakes only for news, a retry or a reminder.</summary>
 /// <param name="path">Of its <see cref="DeliveryState"/>.</param>
 internal sealed partial class Outbox(
     Receiver receiver, string path, GovernanceLedger ledger, Wording wording, TimeSpan reminder, TimeProvider time, ILogger log)

@@ -7,5 +7,6 @@ public static class BatchServices
     {
         services.AddSingleton<BatchStore>().AddSingleton<SenderCheck>().AddSingleton<LineQueue>();
         services.AddSingleton<BatchValidator>().AddSingleton<BatchRunner>().AddSingleton<BatchFinisher>().AddHostedService<BatchScheduler>();
+        services.AddHostedService<BatchReporter>();
     }
 }

@@ -134,7 +134,7 @@ public sealed class BatchTests : NotifyFacts
     {
         await StartAsync();
         var blocker = Directory.CreateDirectory($"{Assert.Single(Lab.Files)}.new");
-        Assert.All(await PostAsync((End(1), Lab.Router), (End(1), Lab.Router)), one => Assert.Equal(HttpStatusCode.ServiceUnavailable, one));
+        Assert.Equal([503, 503], (await PostAsync((End(1), Lab.Router), (End(1), Lab.Router))).Select(status => (int)status));
         await Inbox.TakenAsync(1);
 
         blocker.Delete();

@@ -1,6 +1,11 @@
+using System.Net;
+using System.Net.Http.Json;
+using System.Text.Json;
 using Mesh.Contracts.Experts;
 using Mesh.EndToEnd.Tests.Halting;
+using Mesh.Governance.Acts;
 using Mesh.Governance.Operations;
+using Mesh.Ledger.Signing;
 using Mesh.Testing;
 using Mesh.Testing.Governance;
 
@@ -62,6 +67,41 @@ public sealed class NotificationsUnderServe : IDisposable
         var later = await back.TakenAsync(3);
         Assert.Equal(["mesh.halted", "proposal.rolled_back", "mesh.resumed"], later.Select(post => post.Type));
         Assert.Equal(hash, later[1].Data("proposal"));
+    }
+
+    [Fact]
+    public async Task The_channel_hears_of_a_batch_that_ends_right_after_the_first_start()
+    {
+        await using var inbox = await Inbox.StartAsync();
+        using var router = new HttpClient { BaseAddress = new($"http://127.0.0.1:{_port}") };
+        await using var serve = Start($"Mesh__Notify__Webhook={inbox.Url}", $"Mesh__Notify__WebhookSecret={Inbox.Secret}");
+        await serve.UpAsync("router", router, MeshRun.Limit);
+        const string Line = """
+            {"custom_id":"private","method":"POST","url":"/v1/completions","body":{"model":"arithmetic","prompt":"1+1=","max_tokens":4}}
+            """;
+        using var form = new MultipartFormDataContent
+        {
+            { new StringContent("batch"), "purpose" }, { new StringContent(Line), "file", "private.jsonl" },
+        };
+        var file = await IdAsync(router.PostAsync("/v1/files", form));
+        var id = await IdAsync(
+            router.PostAsJsonAsync("/v1/batches", new { input_file_id = file, endpoint = "/v1/completions", completion_window = "24h" }));
+
+        await Eventually.HoldsAsync(() => inbox.Taken.Length > 0, limit: MeshRun.Limit, seen: () => serve.Said);
+        var post = Assert.Single(inbox.Taken);
+        Assert.Equal(("batch.completed", id, "local", "1"), (post.Type, post.Data("id"), post.Data("user"), post.Data("completed")));
+        Assert.DoesNotContain("private", post.Body);
+
+        // The router forwards its owner's requests, but does not sign them.
+        using var key = SigningKey.Create("router");
+        var forged = new BatchEnd(post.Data("mesh"), "router", "batch_1", "failed", "sam", 1, 0, 1, 1, 1);
+        using var note = new StringContent(SignedAct.Sign(forged, key).Note.ToString());
+        using var refused = await router.PostAsync("/governance/notifications/batches", note);
+        Assert.Equal(HttpStatusCode.Forbidden, refused.StatusCode);
+        Assert.Contains("Only a router", await refused.Content.ReadAsStringAsync());
+
+        static async Task<string> IdAsync(Task<HttpResponseMessage> answer) =>
+            (await (await answer).EnsureSuccessStatusCode().Content.ReadFromJsonAsync<JsonElement>()).GetProperty("id").GetString()!;
     }
 
     [Fact]
