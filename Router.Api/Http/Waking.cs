@@ -13,7 +13,7 @@ internal static class Waking
     /// <summary>An open page reads these again and again. With <c>wake=false</c> it gets what is known, and the mesh may sleep.</summary>
     private static readonly string[] Watched =
     [
-        "/mesh/status", "/mesh/experts", "/mesh/machines", "/mesh/map", "/mesh/observations",
+        "/mesh/status", "/mesh/experts", "/mesh/machines", "/mesh/map", "/mesh/observations", "/v1/batches",
         "/governance/machines", "/governance/pairing", "/governance/owner",
     ];
 
@@ -96,7 +96,7 @@ internal static class Waking
         }
     }
 
-    private static bool OnlyWatches(HttpRequest request) =>
+    public static bool OnlyWatches(HttpRequest request) =>
         HttpMethods.IsGet(request.Method) && request.Query["wake"] == "false"
         && (Watched.Contains(request.Path.Value) || IsAmong(request.Path, Followed));
 

@@ -24,7 +24,8 @@ internal sealed class RequestWatch(RequestDelegate next, RecentAccess access)
     }
 
     private static bool ReadsRecords(HttpContext context) =>
-        context.Request.Path.Value is "/mesh/requests" or "/mesh/requests/running" or "/mesh/why" or "/mesh/demand" or "/mesh/chats" or "/mesh/chats/exchange"
+        (context.Request.Path.Value is "/mesh/requests" or "/mesh/requests/running" or "/mesh/why" or "/mesh/demand" or "/mesh/chats"
+            or "/mesh/chats/exchange" || (context.Request.Path == "/v1/batches" && Waking.OnlyWatches(context.Request)))
         && context.Response.StatusCode == StatusCodes.Status200OK;
 
     private static string? KindOf(ApiException error) => error switch

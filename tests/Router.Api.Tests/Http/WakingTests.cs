@@ -27,6 +27,7 @@ public sealed class WakingTests : IAsyncLifetime
     [Theory, InlineData("/health"), InlineData("/alive"), InlineData("/metrics")]
     [InlineData("/mesh/requests"), InlineData("/mesh/requests/running"), InlineData("/mesh/observations?wake=false")]
     [InlineData("/mesh/map?wake=false"), InlineData("/mesh/machines?wake=false"), InlineData("/mesh/status?wake=false")]
+    [InlineData("/v1/batches?wake=false")]
     public async Task A_probe_is_answered_in_the_sleep(string path)
     {
         using var answer = await _router.Client.GetAsync(path);

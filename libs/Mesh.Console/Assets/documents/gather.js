@@ -20,7 +20,7 @@ function treeOf(files, depth) {
 }
 
 function entryOf(entry) {
-  const ask = start => new Promise((resolve, reject) => start(resolve, () => reject(new Error(`${entry.fullPath.slice(1)} cannot be read.`))));
+  const ask = start => new Promise(start).catch(() => { throw new Error(`${entry.fullPath.slice(1)} cannot be read.`); });
   return entry.isFile ? { name: entry.name, read: () => ask(entry.file.bind(entry)) } : { name: entry.name, list };
 
   async function list() {
@@ -43,7 +43,8 @@ async function gather(roots) {
     if (gitignore) rules = [...rules, await ruleOf(folder, gitignore)];
     for (const entry of entries) {
       const path = folder + entry.name + (entry.list ? "/" : "");
-      const cause = (folder && whyNotVisited(entry, path, rules)) || (entry.read && await whyNotSent(entry, folder).catch(() => "unreadable"));
+      const cause = (folder && whyNotVisited(entry, path, rules))
+        || (entry.read && await whyNotSent(entry, folder).catch(() => "unreadable"));
       if (cause) found.skipped.push({ path, cause });
       else if (entry.read) found.files.push({ path, read: entry.read });
       else await walk(await entry.list(), path, rules, depth + 1);

@@ -20,8 +20,8 @@ let first = null, experts = [], models = [], status = null;
 let listedFor = "", listedAt = -Infinity;   // the experts as they were when the models were asked for, and when that was
 let begun = 0, shown = 0;   // numbers of looks
 
-/** The picture of the mesh may stay open all day, so the header lets the mesh sleep there. */
-const quietly = sign => page() === "machines" ? `${sign}wake=false` : "";
+/** The picture of the mesh and the list of batches may stay open all day, so the header lets the mesh sleep there. */
+const quietly = sign => ["machines", "requests"].includes(page()) ? `${sign}wake=false` : "";
 
 /** One page of experts, each followed by its first replicas. */
 export const askExperts = query =>

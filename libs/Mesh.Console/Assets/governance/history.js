@@ -1,6 +1,6 @@
 // What was applied, newest first: before, after, who voted, and the proof that the ledger has it.
 
-import { $, element } from "../page/dom.js";
+import { $, element, saveAs } from "../page/dom.js";
 import { get, getText, words } from "./api.js";
 import { anchored } from "./anchor.js";
 import { utf8 } from "./bytes.js";
@@ -45,7 +45,7 @@ async function prove(entry, button, result) {
   result.className = "result";
   try {
     const [proof, text] = await Promise.all([getText(`/ledger/proof/${entry.id.split("/").map(encodeURIComponent).join("/")}`), getText(`/ledger/entry/${entry.index}`)]);
-    download(proof, `${entry.id.replaceAll("/", "-")}.tlog-proof`);
+    saveAs(new Blob([proof], { type: "text/plain" }), `${entry.id.replaceAll("/", "-")}.tlog-proof`);
     const found = await verified(entry, proof, JSON.parse(text));
     result.textContent = found.isVerified ? `Verified here: entry ${found.index} of ${found.size}, cosigned by ${found.cosigned} (${found.needed} needed). ${believed}` : `Not verified: ${found.fault}`;
     result.classList.add(found.isVerified ? "good" : "bad");
@@ -61,10 +61,4 @@ async function verified({ id, after }, proof, logged) {
   if (logged.id !== id) return { fault: "The ledger returned a different entry." };
   if (canonical(logged.body?.configuration) !== canonical(after)) return { fault: "The entry's configuration differs from the one shown here." };
   return check(proof, utf8(canonical(logged)), { log: anchored(state.status), witnesses: state.configuration.nodes.map(node => node.key), liars: state.configuration.policy.witness_liars });
-}
-
-function download(text, name) {
-  const url = URL.createObjectURL(new Blob([text], { type: "text/plain" }));
-  element("a", { href: url, download: name }).click();
-  setTimeout(() => URL.revokeObjectURL(url), 10_000);
 }

@@ -4,7 +4,7 @@ import { words } from "../governance/api.js";
 import { fill } from "../governance/render.js";
 import { ask, failureLine, section } from "../learning/parts.js";
 import { call, get } from "../page/client.js";
-import { element, set } from "../page/dom.js";
+import { element, saveAs, set } from "../page/dom.js";
 import { count } from "../page/format.js";
 import { pager } from "../page/pager.js";
 import { page, whileShown } from "../page/pages.js";
@@ -93,8 +93,6 @@ function draw() {
 async function download() {
   const response = await call(`${path}?${query()}&format=csv`);
   const name = /filename=([\w.-]+)/.exec(response.headers.get("Content-Disposition"))?.[1] ?? "usage.csv";
-  const href = URL.createObjectURL(await response.blob());
-  element("a", { href, download: name }).click();
-  setTimeout(() => URL.revokeObjectURL(href), 60_000);
+  saveAs(await response.blob(), name);
   return `Downloaded as ${name}.`;
 }

@@ -6,7 +6,7 @@ import { failureLine, hint, section } from "../learning/parts.js";
 import { confirmed } from "../owner/confirm.js";
 import { isOwner } from "../owner/session.js";
 import { call, get, post } from "../page/client.js";
-import { $, element, set } from "../page/dom.js";
+import { $, element, saveAs, set } from "../page/dom.js";
 import { page } from "../page/pages.js";
 import { user as me } from "../page/user.js";
 
@@ -104,9 +104,8 @@ function joinForm(user, name, address) {
 }
 
 async function save(name, address) {
-  const href = URL.createObjectURL(await (await call(`${address}/export`)).blob()), download = `${name.replace(/[^\w.@-]+/g, "-")}.json`;
-  element("a", { href, download }).click();
-  setTimeout(() => URL.revokeObjectURL(href), 60_000);
+  const download = `${name.replace(/[^\w.@-]+/g, "-")}.json`;
+  saveAs(await (await call(`${address}/export`)).blob(), download);
   return `Downloaded as ${download}.`;
 }
 

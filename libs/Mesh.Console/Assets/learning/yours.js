@@ -2,7 +2,7 @@
 
 import { releaseThumbs } from "../chat/feedback.js";
 import { call, get } from "../page/client.js";
-import { $, element } from "../page/dom.js";
+import { $, element, saveAs } from "../page/dom.js";
 import { count } from "../page/format.js";
 import { ask, failureLine, hint, section } from "./parts.js";
 
@@ -20,9 +20,7 @@ export const showYours = ({ yours }) => { $("yours").textContent = `${count(your
 
 /** A plain link would not carry the API key. */
 async function download() {
-  const href = URL.createObjectURL(await (await call(route)).blob());
-  element("a", { href, download: "feedback.jsonl" }).click();
-  setTimeout(() => URL.revokeObjectURL(href), 60_000);
+  saveAs(await (await call(route)).blob(), "feedback.jsonl");
   return "Downloaded as feedback.jsonl.";
 }
 

@@ -60,4 +60,10 @@ export const drawIcons = () => document.querySelectorAll("[data-icon]").forEach(
 export const iconButton = (name, label, onclick, properties = {}) =>
   element("button", { type: "button", className: "quiet", ariaLabel: label, title: label, onclick, ...properties }, icon(name));
 
+export function saveAs(blob, name) {
+  const href = URL.createObjectURL(blob);
+  element("a", { href, download: name }).click();
+  setTimeout(() => URL.revokeObjectURL(href), 60_000);
+}
+
 export const announce = text => { $("announce").textContent = text; };

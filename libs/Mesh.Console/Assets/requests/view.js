@@ -7,6 +7,7 @@ import { $, element, set } from "../page/dom.js";
 import { pager } from "../page/pager.js";
 import { whileShown } from "../page/pages.js";
 import { table } from "../page/tables.js";
+import { startBatches } from "./batches.js";
 import { causesOf } from "./causes.js";
 import { rowOf } from "./rows.js";
 import { startRunning } from "./running.js";
@@ -26,7 +27,7 @@ export function startRequests() {
     ...Object.entries(phases).map(([phase, name]) => element("span", {}, element("span", { "data-phase": phase }), name)));
   const filters = element("div", { className: "filters" }, element("label", {}, "Period", period), element("label", {}, "Order", order), legend);
   $("requests").append(element("h2", { className: "hidden", textContent: "Requests" }), failure,
-    element("div", { className: "part" }, startRunning(),
+    element("div", { className: "part" }, startBatches(), startRunning(),
       section("causes", "Why requests waited", causes), section("request-list", "Recent requests", filters, list, status, paging)),
     element("div", { className: "part" }, section("days", "Tokens by key and day", days,
       element("p", { className: "only-user not-at-door more" }, element("a", { href: "#keys", textContent: "Your usage by model" })))));

@@ -109,6 +109,15 @@ public sealed class ObservationTests : IDisposable
         _folder.Dispose();
     }
 
+    [Fact]
+    public async Task A_page_that_follows_batches_is_no_use_of_its_key()
+    {
+        await using var router = await RouterHost.StartToysAsync(null, $"--Mesh:ApiKeysFile={_keys.File}", $"--Mesh:Data={_folder.Path}");
+        foreach (var path in new[] { "/v1/batches?wake=false", "/v1/batches?wake=false", "/v1/batches" })
+            (await router.Client.SendAsync(Request(_keys.Key, path, HttpMethod.Get))).EnsureSuccessStatusCode();
+        Assert.Equal(1, Assert.Single((await ReadAsync(router, _keys.Key)).Seen.Keys).Requests);
+    }
+
     private static HttpRequestMessage Request(string? key, string path, HttpMethod method)
     {
         var request = new HttpRequestMessage(method, path);
