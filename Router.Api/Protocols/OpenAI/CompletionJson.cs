@@ -23,7 +23,8 @@ internal static class CompletionJson
             WriteTier(json, completion.Settings.Tier);
     }
 
-    public static void WriteTier(Utf8JsonWriter json, ServiceTier tier) => json.WriteString("service_tier"u8, tier == ServiceTier.Flex ? "flex"u8 : "default"u8);
+    public static void WriteTier(Utf8JsonWriter json, ServiceTier tier) =>
+        json.WriteString("service_tier"u8, tier is ServiceTier.Flex or ServiceTier.Batch ? "flex"u8 : "default"u8);
 
     /// <summary>Ends what <see cref="WriteHead"/> began, for a chunk: its usage is null where it is asked for at the end.</summary>
     public static void WriteChunkTail(Utf8JsonWriter json, Completion completion)

@@ -27,6 +27,9 @@ public enum CacheKind : byte
     /// <summary>It does not leave the cells, and goes first when room is short.</summary>
     Background = 0xFC,
 
+    /// <summary>A line of the Batch API. It is kept as background work is, and rests while a person computes on its machine.</summary>
+    Batch = 0xFD,
+
     /// <summary>Background work that gets <see cref="StepStatus.Busy"/> where it would need the room of a person's text.</summary>
     Spare = 0xFE,
 }
@@ -44,7 +47,9 @@ public readonly record struct CacheScope(ulong Owner, int PrivateFrom, CacheKind
     /// <summary>The numbers of real owners are odd.</summary>
     private const ulong Anybody = 2;
 
-    public bool IsBackground => Kind is CacheKind.Background or CacheKind.Spare;
+    public bool IsBackground => Kind is CacheKind.Background or CacheKind.Batch or CacheKind.Spare;
+
+    public bool IsBatch => Kind == CacheKind.Batch;
 
     public bool IsSpare => Kind == CacheKind.Spare;
 
@@ -79,7 +84,7 @@ public readonly record struct CacheScope(ulong Owner, int PrivateFrom, CacheKind
         : Math.Min(PublicLength, other.PublicLength);
 
     /// <summary>Whether an owner's deletion takes the text. It also takes what may be theirs.</summary>
-    public bool IsDeletedWith(ulong owner) => Owner == owner || Owner is 0 or Anybody || SharedKind == CacheKind.Salted;
+    public bool IsDeletedWith(ulong owner) => Owner == owner || Owner is 0 or Anybody || SharedKind is CacheKind.Salted or CacheKind.Batch;
 
     /// <summary>All is private, and nothing is saved or copied. Texts without an owner still share with each other.</summary>
     public CacheScope InMemory() => new(Owner == 0 ? Anybody : Owner, 0, CacheKind.InMemory);

@@ -78,7 +78,9 @@ internal sealed class Asking(
         if (request.TokenCount > LongStep || (ShowsProgress && round.Number == 1))
             request.OnProgress = lane.Step.OnProgress;
         var expected = lane.Pace.Expected(request.TokenCount, request.Continuation).Ticks;
-        var patience = Math.Max(routing.Options.MinimumDeadline.Ticks, (long)(expected * routing.Options.DeadlineFactor));
+        // Nobody waits for a line of a batch, so its mixture loses no expert that rests.
+        var least = scope.IsBatch ? routing.Options.TokenTimeout : routing.Options.MinimumDeadline;
+        var patience = Math.Max(least.Ticks, (long)(expected * routing.Options.DeadlineFactor));
         if (extends)
             round.Extend(now + patience);
         var timeout = (long)Math.Min(routing.Options.TokenTimeout.Ticks * Math.Max(1, (double)request.TokenCount / TokensPerTimeout), long.MaxValue / 4);

@@ -84,8 +84,8 @@ internal sealed partial class Collecting(
             var (load, compute) = (lane.Peer.Load, TimeSpan.FromMicroseconds(reply.ComputeMicroseconds));
             // The last step of a crowd has waited for sessions that are gone when it ends.
             var others = Math.Max(lane.Step.Others, load.AllSessions - 1);
-            // The time of an encoder says nothing of the next prompt.
-            if (ImageCells.End(request.Tokens) <= reply.Cached)
+            // The time of an encoder says nothing of the next prompt, and a line may have rested.
+            if (ImageCells.End(request.Tokens) <= reply.Cached && !request.Scope.IsBatch)
                 lane.Pace.Record(asking.WorkOf(lane), elapsed, compute, load.Outstanding == 0, others);
             lane.Answer(round.Number);
             // The prompt's scores wait for the end of the first round, when its mixture is known.
@@ -96,6 +96,8 @@ internal sealed partial class Collecting(
         // It must not count as a failure of the replica, which would send people's conversations elsewhere.
         if (reply.Status == StepStatus.Busy && request.Scope.IsSpare && !lane.Peer.IsUntrusted)
             throw ApiErrors.NoRoom();
+        if (reply.Status == StepStatus.Busy && request.Scope.IsBatch)
+            throw ApiErrors.Busy("Other requests need the model's machine.", TimeSpan.Zero, isBackground: true);
         if (reply.Status == StepStatus.Busy && !request.Scope.IsBackground)
             roster.OnCrowded();
         var isBehind = reply.Status == StepStatus.NeedFrom && reply.NeedFrom >= 0 && reply.NeedFrom < request.Position;

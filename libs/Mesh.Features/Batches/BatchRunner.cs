@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Threading.Channels;
 using Mesh.Contracts.Requests;
 using Mesh.Governance.Http;
@@ -15,21 +16,32 @@ internal sealed class BatchRunner(LineQueue queue, SenderCheck senders, ILineRou
     /// <summary>So soon it sees a cancellation and new replicas.</summary>
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
 
+    /// <summary>A model that has not answered for so long may lack the memory that another batch's model has.</summary>
+    private static readonly TimeSpan TurnTime = TimeSpan.FromMinutes(1);
+
+    /// <summary>The batches that run here, with the time of their last result.</summary>
+    private readonly ConcurrentDictionary<string, (string Model, long At)> _progress = [];
+
     /// <summary>Returns when this router has none of its lines left. If the router stops, they go back to the queue.</summary>
     /// <returns>True: the batch has closed.</returns>
     public async Task<bool> RunAsync(Batch batch, CancellationToken stopping)
     {
         using var abort = CancellationTokenSource.CreateLinkedTokenSource(stopping);
         var (attempts, running, unsaved) = (Channel.CreateUnbounded<Attempt>(), new Dictionary<int, Task>(), new List<Attempt>());
-        var (model, renewedAt) = (batch.Model!, time.GetTimestamp());
+        var (model, begunAt) = (batch.Model!, time.GetTimestamp());
+        var (renewedAt, answeredAt) = (begunAt, begunAt);
         try
         {
             do
             {
                 while (attempts.Reader.TryRead(out var ended) && running.Remove(ended.Line.Place))
                     unsaved.Add(ended);
+                _progress[batch.Id] = (model, answeredAt = unsaved.Count > 0 ? time.GetTimestamp() : answeredAt);
+                // Once its lines have ended, its model is idle, and the other one can be loaded.
+                var givesWay = time.GetElapsedTime(begunAt) > TurnTime
+                    && _progress.Any(other => other.Value.Model != model && time.GetElapsedTime(other.Value.At) > TurnTime);
                 // A paused batch tries one line at a time.
-                var width = stopping.IsCancellationRequested || !node.MaySpeak ? 0 : batch.Paused is null ? WidthOf(model) : 1;
+                var width = stopping.IsCancellationRequested || !node.MaySpeak || givesWay ? 0 : batch.Paused is null ? WidthOf(model) : 1;
                 var renews = time.GetElapsedTime(renewedAt) > LineQueue.LeaseTime / 4;
                 try
                 {
@@ -56,6 +68,7 @@ internal sealed class BatchRunner(LineQueue queue, SenderCheck senders, ILineRou
         }
         finally
         {
+            _progress.TryRemove(batch.Id, out _);
             await abort.CancelAsync();
             await Task.WhenAll(running.Values);
         }

@@ -46,6 +46,8 @@ public sealed class RequestRecorder(
             Alone = origin is { IsAlone: true },
             DoorId = origin?.Home?.Id ?? (door is null ? null : origin?.DoorId),
             Owner = origin?.Caller.Id ?? "",
+            // Those have a limit of their own, so a batch pushes out no record of a person's request.
+            Background = origin is { IsBatch: true },
         };
         var recording = new Recording(blank, origin?.ShowsId ?? true, Keep, experts, residency, _history, time)
         {

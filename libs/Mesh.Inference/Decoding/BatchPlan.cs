@@ -117,8 +117,9 @@ internal sealed class BatchPlan
     private void AddPrompts(List<StepWork> running, Pending pending, StepWork first)
     {
         var steps = SharesBatch(first) ? Math.Min(pending.StepTokens, _capacity / 2) : 0;
-        // Whoever comes while a prompt is read ahead may have to wait for the end of its batch.
-        var othersWait = pending.StepTokens > 0 || (pending.Pauses && Share.ExpectsStep) || first.Request.Scope.IsAhead;
+        // Whoever comes while a prompt is read ahead may have to wait for the end of its batch. So it is with a line that no abort reaches.
+        var othersWait = pending.StepTokens > 0 || (pending.Pauses && Share.ExpectsStep) || first.Request.Scope.IsAhead
+            || (first.Request.Scope.IsBatch && (_memory.IsRecurrent || _cost != BatchCost.Proportional));
         var size = _alone || first.Chunk is { Shape.IsCausal: false }
             ? _capacity
             : PromptChunk.Size(_cost, _speed.Speed.Prompt * _options.PromptShare.TotalSeconds, othersWait, steps, _capacity);

@@ -66,6 +66,7 @@ internal sealed class DecodeLane : IDisposable
         _loop = new(_context, _abort, sequences, batches, answer, plan.ContextLength, Policy, spec.Id.Value, logger)
         {
             Faults = _faults,
+            Options = options,
             Images = images,
             Stage = stage is null ? null
                 : new(stage, stage.Facts.IsFirst ? TokenTable.Open(plan.File) : null, batches.Batch, plan.IsExact, model.HasGridPositions),

@@ -12,8 +12,9 @@ internal sealed partial class DecodeLoop
 
     private bool IsWantedByPeople() => _sequences.IsAnyoneAtWork() || _waiting.Exists(static work => IsPersons(work.Request.Scope));
 
-    private bool IsExpendable() => !_context.Memory.IsRecurrent && Stage is null && _batch.Image is null
-        && _running.TrueForAll(static work => work.Request.Scope.IsAhead);
+    private bool IsAbortable => !_context.Memory.IsRecurrent && Stage is null && _batch.Image is null;
+
+    private bool IsExpendable() => IsAbortable && Ready.TrueForAll(static work => work.Request.Scope.IsAhead);
 
     /// <summary>For any thread, before the step is queued. Afterwards, the abort could hit the step's own batch.</summary>
     private void AbortReadingAhead(StepRequest step)

@@ -25,7 +25,7 @@ internal sealed partial class DecodeLoop
     {
         if (Images is not null && AskForImages(Images))
             return;
-        _plan.Build(Stage?.Ready ?? _running, _context.BatchTokens);
+        _plan.Build(Ready, _context.BatchTokens);
         if (_sequences.NewestSpare() is { } spare && !_sequences.TryReserveSpare(_plan.Coming))
         {
             Displace(spare);
@@ -45,7 +45,9 @@ internal sealed partial class DecodeLoop
         var begun = DecodeMetrics.Begin();
         _plan.Share.OnBegun();
         _isBatchExpendable = IsExpendable();
+        _abort.YieldTo(IsAbortable && Ready.TrueForAll(IsLine) ? Options.Precedence : null);
         var result = Compute();
+        _abort.YieldTo(null);
         _isBatchExpendable = false;
         Stage?.OnComputed();
         foreach (var work in _running)
@@ -64,6 +66,8 @@ internal sealed partial class DecodeLoop
                 break;
             case DecodeResult.NoRoom when _sequences.NewestSpare() is { } newest:
                 Displace(newest);
+                break;
+            case DecodeResult.NoRoom when TryDisplaceLine():
                 break;
             case DecodeResult.NoRoom:
                 LogNoRoom(_logger, _batch.Count);

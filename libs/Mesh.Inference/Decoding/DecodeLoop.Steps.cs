@@ -13,6 +13,7 @@ internal sealed partial class DecodeLoop
 
     private void Admit()
     {
+        _hasHeldLine = false;
         DropCancelled(_waiting);
         DropCancelled(_running);
         for (var i = 0; i < _waiting.Count; i++)
@@ -35,6 +36,7 @@ internal sealed partial class DecodeLoop
         }
         _sequences.Loader?.Sweep(_waiting);
         _sequences.Saving?.Proceed();
+        SetLinesAside();
     }
 
     private void Forget(ulong owner, TaskCompletionSource done)
@@ -70,10 +72,10 @@ internal sealed partial class DecodeLoop
             _sequences.Rewinder.DropDrafts(sequence);
     }
 
-    /// <summary>False when it must wait for an earlier step of the same session, for a new context, or to read ahead.</summary>
+    /// <summary>False when it must wait for an earlier step of the same session, for a new context, or for people.</summary>
     private bool TryAdmit(StepWork work)
     {
-        if (_context.HasFailed || (work.Request.Scope.IsAhead && IsWantedByPeople()))
+        if (_context.HasFailed || (work.Request.Scope.IsAhead && IsWantedByPeople()) || (IsLine(work) && MustWait(work.Request)))
             return false;
         StepStatus? admitted;
         try
@@ -84,6 +86,8 @@ internal sealed partial class DecodeLoop
             admitted = work.Request is { Position: 0, Scope.IsAhead: true } && !_sequences.HasRoomAhead(work.Request)
                 ? StepStatus.Busy
                 : _admission.Admit(work, acceptNewSessions: !_draining && !_stopping);
+            if (admitted == StepStatus.Busy && IsPersons(work.Request.Scope) && TryDisplaceLine())
+                return TryAdmit(work);
         }
         catch (Exception fault)
         {
@@ -107,7 +111,7 @@ internal sealed partial class DecodeLoop
         }
     }
 
-    /// <summary>Ends a session that may use only spare room.</summary>
+    /// <summary>Ends a session that may use only spare room, or a line of the Batch API.</summary>
     private void Displace(Sequence spare)
     {
         if (_running.FindIndex(work => work.Sequence == spare) is >= 0 and var index)

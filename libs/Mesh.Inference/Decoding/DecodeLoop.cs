@@ -68,7 +68,8 @@ internal sealed partial class DecodeLoop : IDisposable
     public bool IsIdle => Volatile.Read(ref _pending) == 0;
 
     /// <summary>How long the steps under way have not moved, as seen by those who asked before.</summary>
-    public TimeSpan Stalled => _stall.Of((_abort.Pulse + _sequences.Pulse, DecodedTokens), IsIdle || Stage is { IsStarved: true });
+    public TimeSpan Stalled => _stall.Of((_abort.Pulse + _sequences.Pulse, DecodedTokens),
+        IsIdle || (_linesRest && _others.Count == 0) || Stage is { IsStarved: true });
 
     public void Start() => _thread.Start();
 
@@ -82,6 +83,8 @@ internal sealed partial class DecodeLoop : IDisposable
         work.Stage = stage;
         AbortReadingAhead(request);
         Interlocked.Increment(ref _pending);
+        if (IsPersons(request.Scope))
+            Options.Precedence.OnBegun();
         return work.Begin(this, request, reply, cancellationToken);
     }
 
@@ -111,7 +114,12 @@ internal sealed partial class DecodeLoop : IDisposable
 
     internal void Enqueue(StepWork work) => _inbox.Enqueue(work);
 
-    internal void OnEnded() => Interlocked.Decrement(ref _pending);
+    internal void OnEnded(StepRequest step)
+    {
+        if (IsPersons(step.Scope))
+            Options.Precedence.OnEnded(Options.Time);
+        Interlocked.Decrement(ref _pending);
+    }
 
     internal void Return(StepWork work) => _pool.Enqueue(work);
 
@@ -150,6 +158,8 @@ internal sealed partial class DecodeLoop : IDisposable
                     Admit();
                 if (_context.HasFailed)
                     Recover();
+                else if (_linesRest && _others.Count == 0)
+                    _inbox.Signal.WaitOne(Precedence.Grace / 3);
                 else if (_running.Count == 0)
                     _inbox.Signal.WaitOne();
                 else if (!Waits() && !WaitsForAnswer())
@@ -172,12 +182,12 @@ internal sealed partial class DecodeLoop : IDisposable
     }
 
     private bool Waits() =>
-        Stage?.Waits(_running, _sequences.Active, _inbox.Signal) ?? (!_draining && _policy?.Waits(_running, _inbox.Signal) is true);
+        Stage?.Waits(_running, _sequences.Active, _inbox.Signal) ?? (!_draining && _policy?.Waits(Ready, _inbox.Signal) is true);
 
     private bool WaitsForAnswer()
     {
         _plan.Share.Stages = Stage?.Stages ?? 1;
-        if (_plan.TimeToWait(Stage?.Ready ?? _running) is not { Ticks: > 0 } wait)
+        if (_plan.TimeToWait(Ready) is not { Ticks: > 0 } wait)
             return false;
         BatchPolicy.Pause(_inbox.Signal, wait);
         return true;

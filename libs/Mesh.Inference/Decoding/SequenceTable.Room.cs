@@ -39,6 +39,9 @@ internal sealed partial class SequenceTable
         return null;
     }
 
+    /// <summary>The session of the Batch API that has the fewest tokens.</summary>
+    public Sequence? FindLine() => _sessions.Values.Where(static one => one.Scope.IsBatch).MinBy(static one => one.Length);
+
     /// <summary>Whether a person has a session that its router has not abandoned.</summary>
     public bool IsAnyoneAtWork() => Array.Exists(_sequences,
         one => IsPersonAtWork(one) && (one.IsBusy || _options.Time.GetElapsedTime(one.LastUseTime) < _options.SessionIdle));

@@ -150,7 +150,7 @@ internal sealed class StepWork : IValueTaskSource, IThreadPoolWorkItem
     {
         (Sequence, Chunk, _image) = (null, null, null);
         _wasCancelled = cancelled;
-        _loop!.OnEnded();
+        _loop!.OnEnded(Request);
         // The caller of a stream only queues the reply and the next step. Done here, that step is in time for the next batch.
         if (!cancelled && Request.Credit > 0 && Reply.Status == StepStatus.Ok)
             _source.SetResult(true);

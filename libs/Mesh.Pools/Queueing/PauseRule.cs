@@ -21,13 +21,13 @@ internal static class PauseRule
         var evensSlots = holder.Running - running.Places >= waiter.Running + next.Count;
         var isNewcomer = next is { Starts: 0, HasSiblings: false };
         return (evensSlots || isNewcomer || running.Slice >= FullSlice)
-            && !all.Exists(static other => other is { IsFlex: true, IsStepping: true, IsPausing: false });
+            && !all.Exists(static other => other is { IsFlex: true, IsStepping: true, IsPausing: false, Arrival.Requester.IsBatch: false });
     }
 
     /// <summary>Whether a request that has just come can expect a pause, so that it needs no place in the queue.</summary>
     public static bool StartsSoon(Ticket newcomer, List<Ticket> all)
     {
-        var pausable = all.FindAll(one => one.Arrival.CanPause);
+        var pausable = all.FindAll(one => one.Arrival is { CanPause: true, Requester.IsBatch: false });
         var ofFlex = pausable.Sum(one => one.IsFlex ? one.Places : 0);
         return !newcomer.IsFlex && (newcomer.Share!.Line.Sum(one => one.Count) <= ofFlex || (!newcomer.HasSiblings && pausable.Count > 0));
     }

@@ -5,7 +5,11 @@ namespace Mesh.Pools.Queueing;
 /// <summary>Whose turn a request takes. A caller's flex requests take turns apart from its others, so idle room costs it nothing.</summary>
 /// <param name="Caller">The opaque id of a user. Null: the mesh itself.</param>
 /// <param name="IsFlex">It takes only room that nobody else wants.</param>
-public readonly record struct Requester(string? Caller, bool IsFlex = false);
+public readonly record struct Requester(string? Caller, bool IsFlex = false)
+{
+    /// <summary>It is flex, and its worker lets it rest for other requests. So they need not wait for its slot.</summary>
+    public bool IsBatch { get; init; }
+}
 
 /// <summary>What the queue knows of a request, beside the number of its answers.</summary>
 public readonly record struct Arrival(Requester Requester)

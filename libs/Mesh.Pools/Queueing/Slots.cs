@@ -16,7 +16,7 @@ internal sealed class Slots(QueueLimits limits, IExpertPool? replicas, TimeProvi
     private readonly CancellationTokenSource _stop = new();
     private volatile Known _known = new(default, limits);
     private volatile int _running, _waiting;
-    private int _pausing;
+    private int _pausing, _ofLines;
     private long _number;
     private bool _isWatching;
 
@@ -83,7 +83,8 @@ internal sealed class Slots(QueueLimits limits, IExpertPool? replicas, TimeProvi
             if (ticket.State != TicketState.Running || ticket.IsPausing)
                 return ticket.State != TicketState.Away;
             var most = Limits.MaxConcurrent;
-            if (_line.Next is not { } next || Math.Min(next.Count, most) <= most - _running + _pausing || !PauseRule.GivesWay(ticket, next, _holders))
+            if (_line.Next is not { } next || LinePlaces(ticket) > 0 || Math.Min(next.Count, most) <= most - _running + _ofLines + _pausing
+                || !PauseRule.GivesWay(ticket, next, _holders))
                 return false;
             _pausing += ticket.Places;
             return ticket.IsPausing = true;
@@ -171,7 +172,7 @@ internal sealed class Slots(QueueLimits limits, IExpertPool? replicas, TimeProvi
         else if (ticket.State == TicketState.Running)
         {
             _holders.Remove(ticket);
-            _running -= ticket.Places;
+            (_running, _ofLines) = (_running - ticket.Places, _ofLines - LinePlaces(ticket));
             _pausing -= ticket.IsPausing ? ticket.Places : 0;
             ticket.Share!.Running -= ticket.Places;
             ticket.Held += time.GetElapsedTime(ticket.Since);
@@ -195,6 +196,7 @@ internal sealed class Slots(QueueLimits limits, IExpertPool? replicas, TimeProvi
             }
             next.IsStepping = false;
             (next.State, next.Places, next.Slice, next.Since) = (TicketState.Running, places, 0, time.GetTimestamp());
+            _ofLines += LinePlaces(next);
             // The request goes on at once on another thread, and must no longer count as waiting there.
             _waiting = _line.Waiting;
             next.Turn!.SetResult(true);
@@ -204,7 +206,10 @@ internal sealed class Slots(QueueLimits limits, IExpertPool? replicas, TimeProvi
     }
 
     /// <summary>A flex request that cannot be paused, such as one on another server, leaves half of the slots to others.</summary>
-    private int KeptFrom(Ticket ticket, int most) => ticket is { IsFlex: true, Arrival.CanPause: false } && _running > 0 ? most / 2 : 0;
+    /// <returns>Negative: so many slots of resting lines count as free.</returns>
+    private int KeptFrom(Ticket ticket, int most) => !ticket.IsFlex ? -_ofLines : !ticket.Arrival.CanPause && _running > 0 ? most / 2 : 0;
+
+    private static int LinePlaces(Ticket ticket) => ticket.Arrival is { Requester.IsBatch: true, CanPause: true } ? ticket.Places : 0;
 
     /// <summary>Lets waiting requests start when replicas come. It ends with the first change that finds nobody waiting.</summary>
     private async Task WatchAsync(IExpertPool pool)

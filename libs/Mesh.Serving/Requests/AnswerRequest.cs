@@ -18,7 +18,10 @@ public sealed record AnswerRequest(string IdPrefix, AnswerInput Input, Completio
     /// <inheritdoc cref="Requester.Caller"/>
     public string? Caller { get; init; }
 
-    public Requester Requester => new(Caller, Settings is { Tier: ServiceTier.Flex } or { Kind: RequestKind.ReadAhead });
+    public Requester Requester => new(Caller, Settings is { Tier: ServiceTier.Flex or ServiceTier.Batch } or { Kind: RequestKind.ReadAhead })
+    {
+        IsBatch = Settings.Tier == ServiceTier.Batch,
+    };
 
     /// <summary>The values that the input is made of, for their labels. Prompts without a conversation are added as the model reads them.</summary>
     public IReadOnlyList<RequestPart> Parts { get; init; } = [];

@@ -25,6 +25,8 @@ public enum ServiceTier
     Default,
     /// <summary>Takes only room that nobody else wants.</summary>
     Flex,
+    /// <summary>A line of the Batch API: flex, and nobody continues or rates its answer.</summary>
+    Batch,
 }
 
 /// <summary>The limits that a Modelfile can set.</summary>

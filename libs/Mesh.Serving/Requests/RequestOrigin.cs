@@ -29,6 +29,9 @@ public sealed record RequestOrigin(MeshIdentity Identity)
     /// <summary>Another mesh asks, for all its users with one key.</summary>
     public bool IsOtherMesh { get; init; }
 
+    /// <summary>It is a line of a batch.</summary>
+    public bool IsBatch { get; init; }
+
     /// <summary>The client's own name for the request, which is the same in each attempt.</summary>
     public string? IdempotencyKey { get; init; }
 

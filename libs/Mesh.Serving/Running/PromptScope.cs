@@ -25,10 +25,13 @@ internal static class PromptScope
             { Settings.Caching: PromptCaching.Off } => new(CacheScope.OwnerOf(run.Plan.Id), 0, CacheKind.Salted),
             { Settings.CacheSalt: not null } => new(request.SaltedOwner, 0, CacheKind.Salted),
             { CacheOwner: 0, Settings.Caching: PromptCaching.Saved, IsPrivate: false } => default,
-            { CacheOwner: 0 } or { Settings.Kind: RequestKind.Background } => new CacheScope(request.CacheOwner, 0).InMemory(),
+            { CacheOwner: 0 } or { Settings: { Kind: RequestKind.Background } or { Tier: ServiceTier.Batch } } =>
+                new CacheScope(request.CacheOwner, 0).InMemory(),
             _ => new(request.CacheOwner, PublicLength(request.Input, settings, run.Model, run.Model.RequireTokenizer(), prompt), KindOf(request)),
         };
-        return settings.Kind == RequestKind.Background ? scope.InBackground(settings.SpareOnly) : scope;
+        return settings.Kind == RequestKind.Background ? scope.InBackground(settings.SpareOnly)
+            : settings.Tier == ServiceTier.Batch ? scope.InMemory() with { Kind = CacheKind.Batch }
+            : scope;
     }
 
     /// <summary>Only the template knows where the first turn begins. So it writes the system prompt and the tools again, before another question.</summary>

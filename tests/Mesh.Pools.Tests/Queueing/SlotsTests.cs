@@ -61,6 +61,18 @@ public sealed class SlotsTests
         Assert.InRange(served.Max() - served.Min(), 0, 2 * most * (MaxPrompt + MaxTokens));
     }
 
+    [Fact]
+    public void The_lines_of_a_batch_keep_no_person_waiting_and_begin_only_in_free_slots()
+    {
+        using var traffic = new Traffic(most: 2, queued: 10);
+        var (random, batch) = (new Random(1), new Requester("ann", IsFlex: true) { IsBatch = true });
+        foreach (var requester in (Requester[])[batch, batch, batch, new("bob"), new("bob"), new("bob")])
+            traffic.Add(requester, random, 1, canPause: true);
+        Assert.Equal([1, 1, 0, 1, 1, 0], traffic.Open.Select(one => one.Ticket.Places));
+        traffic.End(traffic.Open[0].Ticket);
+        Assert.Equal([1, 0, 1, 1, 0], traffic.Open.Select(one => one.Ticket.Places));
+    }
+
     private sealed class Traffic(int most, int queued) : IDisposable
     {
         public Slots Slots { get; } = new(new(most, queued, TimeSpan.FromMinutes(1), 0.1), null, TimeProvider.System);

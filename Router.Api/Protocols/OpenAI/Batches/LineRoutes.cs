@@ -9,6 +9,7 @@ using Mesh.Governance.Http;
 using Mesh.Platform.Keys;
 using Mesh.Pools;
 using Mesh.Pools.Experts;
+using Mesh.Pools.Queueing;
 using Mesh.Serving.Requests;
 using Mesh.Store.Settings;
 using Microsoft.Extensions.Options;
@@ -58,7 +59,7 @@ internal sealed partial class LineRoutes(
             share.Add(line.Body.Length);
             await Read(batch, new(sender)
             {
-                RequestId = channel.Id, Machine = batch.Sender.Machine, BodyBytes = line.Body.Length, ReserveBytes = share.Add,
+                RequestId = channel.Id, IsBatch = true, Machine = batch.Sender.Machine, BodyBytes = line.Body.Length, ReserveBytes = share.Add,
                 // A line that has called a tool is refused after a kill, rather than call it twice.
                 IdempotencyKey = line.Id, MayBeRepeated = true,
             }, JsonElement.Parse(line.Body), channel)();
@@ -86,8 +87,8 @@ internal sealed partial class LineRoutes(
         switch (batch.Endpoint)
         {
             case Embeddings:
-                var texts = EmbeddingEndpoint.Read(body, reader, SettingsReader.ReadNeeds(ModelUse.Embed, body, new(origin.Caller.Id, IsFlex: true),
-                    batch.Sender.OwnMachines));
+                var requester = new Requester(origin.Caller.Id, IsFlex: true) { IsBatch = true };
+                var texts = EmbeddingEndpoint.Read(body, reader, SettingsReader.ReadNeeds(ModelUse.Embed, body, requester, batch.Sender.OwnMachines));
                 answer = () => EmbeddingEndpoint.AnswerAsync(texts, origin, channel, calls, buffers);
                 break;
             case Responses:
@@ -114,8 +115,8 @@ internal sealed partial class LineRoutes(
         : settings.Kind != RequestKind.User ? throw ApiErrors.Unsupported("mesh", "Unsupported value: a batch cannot read ahead or run background work.")
         : settings with
         {
-            Tier = ServiceTier.Flex,
-            // Nobody continues a line, so it must not push conversations off the disk.
+            Tier = ServiceTier.Batch,
+            // The agent is shown none of its text.
             Caching = settings.Caching == PromptCaching.Saved ? PromptCaching.InMemory : settings.Caching,
             SkipsMemory = settings.SkipsMemory || batch.Sender.SkipsMemory,
             Ensemble = batch.Sender.OwnMachines ? (settings.Ensemble ?? new()) with { OwnMachines = true } : settings.Ensemble,

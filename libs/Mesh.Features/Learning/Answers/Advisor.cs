@@ -44,7 +44,7 @@ public sealed class Advisor(Learners learners, Regressions regressions, Decision
             var guidance = await AdviseAsync(run, question, cancellationToken);
             if (!guidance.IsNeutral)
                 run.AmendRouting(guidance.AddTo);
-            if (settings.Kind == RequestKind.User)
+            if (settings is { Kind: RequestKind.User, Tier: not ServiceTier.Batch })
                 run.AddObserver(new Observer(this, run.Plan.Request.Caller ?? UserIds.Local, guidance), guidance.Basis);
         }
     }

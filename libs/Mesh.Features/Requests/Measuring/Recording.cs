@@ -117,7 +117,7 @@ public sealed class Recording(
                 Key = _record.Key,
                 User = User,
                 Door = _record.Door,
-                Background = Kind == RequestKind.Background,
+                Background = _record.Background || Kind == RequestKind.Background,
                 Seconds = Math.Round(time.GetElapsedTime(_arrived).TotalSeconds, 3),
                 PromptTokens = _record.PromptTokens,
                 CompletionTokens = _choices.Keys.Sum(choice => choice.TokenCount),
@@ -155,7 +155,7 @@ public sealed class Recording(
             keep(new(_record.Owner!, WithAbsences(WithAnswer(error) with
             {
                 Model = name,
-                Background = Kind == RequestKind.Background,
+                Background = _record.Background || Kind == RequestKind.Background,
                 Outcome = outcome,
                 Error = error?.Code ?? error?.Type,
                 LoadSeconds = load,

@@ -10,8 +10,10 @@ using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.Routing.Patterns;
 using Microsoft.Extensions.DependencyInjection;
 using Router.Api.Http.Security;
+using Router.Api.Tests.Features.Batches;
 using Router.Api.Tests.Features.Documents;
 using Router.Api.Tests.Features.Memory;
+using Router.Api.Tests.State;
 
 namespace Router.Api.Tests.Features.Users;
 
@@ -76,7 +78,7 @@ public sealed class IsolationTests : IDisposable
 
         /// <summary>One for each kind of text. No request of another user has them.</summary>
         public string[] Secrets =>
-            [.. ((string[])["memory", "input", "background", "comment", "chat", "title", "image", "document"]).Select(SecretOf)];
+            [.. ((string[])["memory", "input", "background", "comment", "chat", "title", "image", "document", "batch"]).Select(SecretOf)];
 
         public static bool Reads(RouteEndpoint route) => route.RoutePattern.RawText == "/mesh/chats/read";
 
@@ -98,6 +100,9 @@ public sealed class IsolationTests : IDisposable
             await LeaveChatAsync();
             _ids["collection"] = await _client.CollectAsync(("notes.txt", SecretOf("document")));
             _ids["file"] = (await _client.IdsAsync($"{CollectionCalls.Stores}/{_ids["collection"]}/files"))[0];
+            _ids["batch"] = await _client.SubmitAsync([BatchCalls.Question(SecretOf("batch"))]);
+            _ids["results"] = (string)(await _client.EndedAsync(_ids["batch"]))["output_file_id"]!;
+            await Eventually.AnswersAsync(async () => await router.Database.CountAsync("batches WHERE due IS NOT NULL") == 0, "its lines are deleted");
             _ids["user"] = (string)(await _client.GetFromJsonAsync<JsonNode>("/mesh/me"))!["id"]!;
             var (calls, call) = (router.Services.GetRequiredService<CallStore>(), new HostedCall(_ids["call"] = $"call_{Guid.NewGuid():n}", 1, "tool", "{}"));
             await calls.AddWaitingAsync(new(_ids["user"]), call, "server", default);
