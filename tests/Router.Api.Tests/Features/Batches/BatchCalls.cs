@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Mesh.Testing;
+using Microsoft.Extensions.DependencyInjection;
 using Router.Api.Tests.Features.Documents;
 using static Router.Api.Tests.Features.Documents.CollectionCalls;
 
@@ -21,11 +22,20 @@ internal static class BatchCalls
     public static (int Total, int Completed, int Failed) CountsOf(JsonNode batch) =>
         batch["request_counts"]! is var counts ? ((int)counts["total"]!, (int)counts["completed"]!, (int)counts["failed"]!) : default;
 
-    /// <summary>Moves the date past each pause, until the batch has ended.</summary>
-    public static Task RunThroughPausesAsync(this RouterHost router, string id) => router.Client.UntilAsync(id, now =>
+    public static void MoveDate(this RouterHost router, TimeSpan by)
     {
-        router.Clock.DateOffset += TimeSpan.FromSeconds(now["mesh"]!["paused"] is null ? 0 : 5);
-        return now["completed_at"] is not null;
+        if (router.Services.GetRequiredService<TimeProvider>() is RunningClock running)
+            running.Ahead += by;
+        else
+            router.Clock.DateOffset += by;
+    }
+
+    /// <summary>Moves the date past each pause.</summary>
+    /// <param name="holds">Null: until the batch is complete.</param>
+    public static Task RunThroughPausesAsync(this RouterHost router, string id, Func<JsonNode, bool>? holds = null) => router.Client.UntilAsync(id, now =>
+    {
+        router.MoveDate(TimeSpan.FromSeconds(now["mesh"]!["paused"] is null ? 0 : 5));
+        return holds?.Invoke(now) ?? now["completed_at"] is not null;
     });
 
     extension(HttpClient client)

@@ -43,7 +43,9 @@ public abstract class BatchContract(PostgresServer? server) : IAsyncLifetime, ID
     {
         var router = await StartAsync();
         var gate = new Gate(router.Loop);
-        var id = await router.Client.SubmitAsync([Question("first"), Line("wrong", new { model = "mesh" }), "", Question("long", new('x', 900_000)), Question("last")]);
+        var id = await router.Client.SubmitAsync([
+            Question("first"), Line("wrong", new { model = "mesh" }), "", Question("long", string.Join(' ', Enumerable.Range(0, 1000))), Question("last"),
+        ]);
         var begun = await router.Client.UntilAsync(id, now => (string?)now["status"] == "in_progress");
         Assert.Equal((2, "messages"), ((int)begun["errors"]!["data"]![0]!["line"]!, (string?)begun["errors"]!["data"]![0]!["param"]));
         gate.Open();
@@ -87,7 +89,7 @@ public abstract class BatchContract(PostgresServer? server) : IAsyncLifetime, ID
         var id = await router.Client.SubmitAsync(Questions(5));
         await router.Client.UntilAsync(id, now => CountsOf(now).Completed == 2);
         await router.Node.HaltAsync("halt", default);
-        router.Clock.DateOffset = TimeSpan.FromHours(25);
+        router.MoveDate(TimeSpan.FromHours(25));
 
         var batch = await router.Client.EndedAsync(id, "expired");
         Assert.Equal(2, (await router.Client.ResultsAsync(batch)).Length);
@@ -140,7 +142,7 @@ public abstract class BatchContract(PostgresServer? server) : IAsyncLifetime, ID
         var other = await StartAsync();
         await other.Client.UntilAsync(id, now => CountsOf(now).Completed == 60 - 24);
         var late = new Gate(other.Loop, passing: 8);
-        other.Clock.DateOffset = TimeSpan.FromMinutes(1);
+        other.MoveDate(TimeSpan.FromMinutes(1));
         await late.HoldsAsync(16);
         gate.Open();
         await other.Client.AnsweredAsync(id, 60);

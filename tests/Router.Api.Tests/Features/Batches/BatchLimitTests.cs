@@ -75,20 +75,14 @@ public sealed class BatchLimitTests : IDisposable
         Assert.DoesNotContain(router.Loop.Requests.Skip(60), request => request.MaxTokens == 3);
     }
 
-    [Fact]
-    public async Task A_batch_waits_for_its_model_and_its_other_models_do_not()
+    [Theory, InlineData("alpha"), InlineData("beta")]
+    public async Task A_batch_waits_for_its_model_and_its_other_models_do_not(string away)
     {
         await using var router = await RouterHost.StartAsync();
-        var gate = new Gate(router.Loop);
-        await router.PutAsync("beta", ExpertState.Unreachable, "The machine is off.");
+        await router.PutAsync(away, ExpertState.Refused, "The file is gone.");
         var id = await router.Client.SubmitAsync([.. Enumerable.Range(1, 80).Select(i => Question($"row {i}", model: i % 2 == 0 ? "alpha" : "beta"))]);
-        gate.Open();
-        await router.Client.UntilAsync(id, now =>
-        {
-            router.Clock.DateOffset += TimeSpan.FromSeconds(now["mesh"]!["paused"] is null ? 0 : 5);
-            return CountsOf(now) == (80, 40, 0) && $"{now["mesh"]!["paused"]}".Contains("beta");
-        });
-        await router.PutAsync("beta", ExpertState.Ready);
+        await router.RunThroughPausesAsync(id, now => CountsOf(now) == (80, 40, 0) && $"{now["mesh"]!["paused"]}".Contains(away));
+        await router.PutAsync(away, ExpertState.Ready);
         await router.RunThroughPausesAsync(id);
         await router.Client.AnsweredAsync(id, 80);
     }
