@@ -56,7 +56,7 @@ public sealed class BatchView(Batch batch, Caller reader, bool isHalted, long no
     public RequestCounts RequestCounts => new(batch.Total, batch.Completed, batch.Failed);
     public BatchTokens Usage => new(batch.Usage.Input, new(batch.Usage.Cached), batch.Usage.Output, new(batch.Usage.Reasoning));
 
-    public BatchDetails Mesh => new(Caller.NameOf(batch.Owner), _isOwn, _isOwn ? batch.Filename : null,
+    public BatchDetails Mesh => new(batch.Sender.Name ?? UserIds.LocalName, _isOwn, _isOwn ? batch.Filename : null,
         isHalted && batch.IsOpen ? "The mesh is halted. The batch goes on when it resumes." : batch.Paused,
         isHalted ? null : (long?)batch.TimeLeft(now)?.TotalSeconds);
 

@@ -43,9 +43,9 @@ public abstract class BatchContract(PostgresServer? server) : IAsyncLifetime, ID
     {
         var router = await StartAsync();
         var gate = new Gate(router.Loop);
-        var id = await router.Client.SubmitAsync([
-            Question("first"), Line("wrong", new { model = "mesh" }), "", Question("long", string.Join(' ', Enumerable.Range(0, 1000))), Question("last"),
-        ]);
+        // Only its model can tell that the token does not exist.
+        var late = Question("late").Replace("\"max_tokens\":4", "\"logit_bias\":{\"999999\":1}");
+        var id = await router.Client.SubmitAsync([Question("first"), Line("wrong", new { model = "mesh" }), "", late, Question("last")]);
         var begun = await router.Client.UntilAsync(id, now => (string?)now["status"] == "in_progress");
         Assert.Equal((2, "messages"), ((int)begun["errors"]!["data"]![0]!["line"]!, (string?)begun["errors"]!["data"]![0]!["param"]));
         gate.Open();
@@ -55,8 +55,8 @@ public abstract class BatchContract(PostgresServer? server) : IAsyncLifetime, ID
         var answers = await router.Client.ResultsAsync(batch);
         Assert.Equal([("first", 1), ("last", 5)], answers.Select(one => ((string)one["custom_id"]!, (int)one["line"]!)));
         Assert.Equal(answers.Sum(one => (long)one["response"]!["body"]!["usage"]!["total_tokens"]!), (long)batch["usage"]!["total_tokens"]!);
-        Assert.Equal([(400, "missing_required_parameter"), (400, "context_length_exceeded")], (await router.Client.ResultsAsync(batch, "error"))
-            .Select(one => ((int)one["response"]!["status_code"]!, (string)one["response"]!["body"]!["error"]!["code"]!)));
+        Assert.Equal([(400, "messages"), (400, "logit_bias")], (await router.Client.ResultsAsync(batch, "error"))
+            .Select(one => ((int)one["response"]!["status_code"]!, (string)one["response"]!["body"]!["error"]!["param"]!)));
         await Eventually.AnswersAsync(async () => await router.Database.CountAsync("batch_lines") == 0, "its lines are deleted");
     }
 
