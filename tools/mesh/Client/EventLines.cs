@@ -10,7 +10,7 @@ internal static class EventLines
 
     /// <returns>Null at the end.</returns>
     /// <exception cref="IOException">The connection broke, or a line is too long.</exception>
-    public static async Task<byte[]?> ReadAsync(PipeReader reader, CancellationToken cancellationToken)
+    public static async Task<byte[]?> ReadAsync(PipeReader reader, CancellationToken cancellationToken, int maxLine = MaxLine)
     {
         while (true)
         {
@@ -21,8 +21,8 @@ internal static class EventLines
                 reader.AdvanceTo(read.Buffer.GetPosition(1, end));
                 return line;
             }
-            if (read.Buffer.Length > MaxLine)
-                throw new IOException($"An event has more than {MaxLine >> 20} MiB.");
+            if (read.Buffer.Length > maxLine)
+                throw new IOException($"An event has more than {maxLine >> 20} MiB.");
             reader.AdvanceTo(read.Buffer.Start, read.Buffer.End);
             if (read.IsCompleted)
                 return null;

@@ -63,6 +63,9 @@ internal sealed class GovernanceClient : IDisposable
     /// <summary>Whether a request that meets a rate limit is sent again for a while.</summary>
     public bool WaitsWhenBusy { get; set; }
 
+    /// <summary>For a command that outlasts a restart, which ends the owner's token.</summary>
+    public Func<string?>? RenewedKey { get; set; }
+
     /// <summary>False for a halt, which must reach a mesh of any protocol.</summary>
     public bool ChecksProtocol { get; init; } = true;
 
@@ -95,7 +98,7 @@ internal sealed class GovernanceClient : IDisposable
 
     /// <summary>Posts a request, and returns each line of the answer as it comes.</summary>
     public IAsyncEnumerable<byte[]> LinesAsync(string path, string json, CancellationToken cancellationToken) =>
-        PiecesAsync(path, json, EventLines.ReadAsync, cancellationToken);
+        PiecesAsync(path, json, (reader, token) => EventLines.ReadAsync(reader, token), cancellationToken);
 
     /// <summary>Gets an answer of any size, a piece at a time.</summary>
     public IAsyncEnumerable<byte[]> DownloadAsync(string path, CancellationToken cancellationToken) => PiecesAsync(path, null, async (reader, token) =>
@@ -105,6 +108,9 @@ internal sealed class GovernanceClient : IDisposable
         reader.AdvanceTo(read.Buffer.End);
         return piece is [] && read.IsCompleted ? null : piece;
     }, cancellationToken);
+
+    public IAsyncEnumerable<byte[]> DownloadLinesAsync(string path, CancellationToken cancellationToken) =>
+        PiecesAsync(path, null, (reader, token) => EventLines.ReadAsync(reader, token, MostBytes), cancellationToken);
 
     /// <param name="json">Null for a GET.</param>
     /// <param name="read">Returns null at the end.</param>
@@ -148,6 +154,9 @@ internal sealed class GovernanceClient : IDisposable
     /// <param name="more">How much longer than usual the answer may take.</param>
     public async Task<JsonElement> PostAsync(string path, string json, CancellationToken cancellationToken, TimeSpan more = default) =>
         Json((await SendAsync(HttpMethod.Post, path, () => new StringContent(json, Encoding.UTF8, "application/json"), more, cancellationToken))!);
+
+    public async Task<JsonElement> PostAsync(string path, Func<HttpContent> content, TimeSpan more, CancellationToken cancellationToken) =>
+        Json((await SendAsync(HttpMethod.Post, path, content, more, cancellationToken))!);
 
     public async Task<JsonElement> PutAsync(string path, string json, CancellationToken cancellationToken) =>
         Json((await SendAsync(
@@ -236,6 +245,7 @@ internal sealed class GovernanceClient : IDisposable
     {
         if (ChecksProtocol)
             request.Headers.Add(MeshProtocol.Header, MeshProtocol.Text);
+        request.Headers.Authorization = RenewedKey?.Invoke() is { } key ? new("Bearer", key) : null;
         var response = await _http.SendAsync(request, completion, cancellationToken);
         var number = MeshProtocol.Of(response);
         // A proxy's error names no protocol either, but only a router sends both ids.

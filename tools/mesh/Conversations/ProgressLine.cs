@@ -24,7 +24,7 @@ internal sealed class ProgressLine(TextWriter terminal) : IDisposable
             Write("");
     }
 
-    private void Write(string line)
+    public void Write(string line)
     {
         terminal.Write($"{line.PadRight(_width)}\r");
         terminal.Flush();

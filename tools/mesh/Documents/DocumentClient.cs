@@ -78,12 +78,12 @@ internal sealed class DocumentClient(GovernanceClient router)
         return (router.Read(found, DocumentWire.Default.ListingSearchResult).Data, found.GetProperty("data"));
     }
 
-    private async Task<List<T>> AllAsync<T>(string path, JsonTypeInfo<Listing<T>> type, CancellationToken cancellationToken)
+    public async Task<List<T>> AllAsync<T>(string path, JsonTypeInfo<Listing<T>> type, CancellationToken token, string order = "asc")
     {
         List<T> all = [];
         for (var after = ""; ;)
         {
-            var page = await router.GetAsync($"{path}?limit=100&order=asc{after}", type, cancellationToken);
+            var page = await router.GetAsync($"{path}?limit=100&order={order}{after}", type, token);
             all.AddRange(page.Data);
             if (page is not { HasMore: true, LastId: { } last })
                 return all;

@@ -43,7 +43,7 @@ internal static class MeshCommand
             StopVerb.Create(terminal), RemoveVerb.Create(terminal), ServeVerb.Create(terminal), DownVerb.Create(terminal),
             LeaveVerb.Create(terminal), LaunchVerb.Create(terminal),
             ChatVerb.Create(terminal), RememberVerb.Create(terminal), Documents.DocsVerb.Create(terminal), DoctorVerb.Create(terminal),
-            OpenVerb.Create(terminal), RequestsVerb.Create(terminal), WhyVerb.Create(terminal),
+            OpenVerb.Create(terminal), RequestsVerb.Create(terminal), WhyVerb.Create(terminal), Batches.BatchVerb.Create(terminal),
             InitVerb.Create(terminal), KeysVerb.Create(terminal), SignVerb.Create(terminal), MemberVerb.Create(terminal),
             ProposeVerb.Create(terminal), WaitingVerb.Create(terminal), ShowVerb.Create(terminal), VoteVerb.Approve(terminal), VoteVerb.Reject(terminal), WithdrawVerb.Create(terminal),
             StatusVerb.Create(terminal), PhaseVerb.Create(terminal), HaltVerb.Create(terminal), ResumeVerb.Create(terminal), OverrideVerb.Create(terminal), LedgerVerb.Create(terminal),
