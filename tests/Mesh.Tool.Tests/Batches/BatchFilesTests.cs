@@ -128,7 +128,8 @@ public sealed class BatchFilesTests : IDisposable
         return File.ReadAllBytes(path);
 
         static JsonNode? ResultOf(string answer) => JsonNode.Parse($$"""
-            {"response": {"status_code": 200, "body": {"choices": [{"message": {"content": {{JsonValue.Create(answer).ToJsonString()}} } }] } } }
+            {"response": {"status_code": 200,
+                "body": {"choices": [{"message": {"content": {{JsonValue.Create(answer).ToJsonString()}} } }] } } }
             """);
     }
 }

@@ -104,7 +104,8 @@ public sealed class BatchCommandTests : IAsyncLifetime
         var output = Path.ChangeExtension(Output, "jsonl");
         Assert.Contains("in.jsonl, line 1: ", (await RunAsync(ExitCode.Refused, "batch", input, "--out", output)).Error);
         Assert.Equal(["z 400", "a 200"],
-            File.ReadLines(output).Select(line => JsonNode.Parse(line)!).Select(one => $"{one["custom_id"]} {one["response"]!["status_code"]}"));
+            File.ReadLines(output).Select(line => JsonNode.Parse(line)!)
+                .Select(one => $"{one["custom_id"]} {one["response"]!["status_code"]}"));
     }
 
     [Theory]
@@ -116,7 +117,8 @@ public sealed class BatchCommandTests : IAsyncLifetime
     public async Task Mistakes_are_found_before_any_upload(string output, string prompt, string cause)
     {
         Directory.CreateDirectory(Path.Combine(_folder.Path, "folder.csv"));
-        var ran = await Cli().RunAsync("batch", _folder.Write("in.csv", "text\na\n"), "--prompt", prompt, "--out", Path.Combine(_folder.Path, output));
+        var input = _folder.Write("in.csv", "text\na\n");
+        var ran = await Cli().RunAsync("batch", input, "--prompt", prompt, "--out", Path.Combine(_folder.Path, output));
         Assert.NotEqual(ExitCode.Ok, ran.Code);
         Assert.Contains(cause, ran.Error);
         Assert.Empty(await ListAsync("files"));
@@ -162,7 +164,8 @@ public sealed class BatchCommandTests : IAsyncLifetime
         return ran.Error;
     }
 
-    private async Task<JsonArray> ListAsync(string what) => JsonNode.Parse(await _router.Client.GetStringAsync($"/v1/{what}"))!["data"]!.AsArray();
+    private async Task<JsonArray> ListAsync(string what) =>
+        JsonNode.Parse(await _router.Client.GetStringAsync($"/v1/{what}"))!["data"]!.AsArray();
 
     /// <summary>Shortens the command's pause between two polls.</summary>
     private sealed class Hurry(Action? onPause = null) : TimeProvider

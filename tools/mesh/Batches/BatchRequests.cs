@@ -8,7 +8,8 @@ namespace Mesh.Tool.Batches;
 /// <summary>What is asked for each row, and how its answer is read. Without a prompt, the rows are OpenAI's requests already.</summary>
 internal sealed partial record BatchRequests(RowFile Input, string? Prompt, string? System, JsonObject Settings)
 {
-    public string[]? Properties => Settings["json_schema"]?["properties"] is JsonObject { Count: > 0 } all ? [.. all.Select(p => p.Key)] : null;
+    public string[]? Properties =>
+        Settings["json_schema"]?["properties"] is JsonObject { Count: > 0 } all ? [.. all.Select(one => one.Key)] : null;
     public string Endpoint => Prompt is null ? Input.Read().First().Cell("url") : "/v1/chat/completions";
     private string ColumnList => $"The columns are {string.Join(", ", Input.Columns.Take(100).Select(name => $"{{{name}}}"))}.";
 

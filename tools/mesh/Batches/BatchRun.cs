@@ -1,13 +1,12 @@
 using System.Text.Json.Nodes;
 using Mesh.Tool.Client;
-using Mesh.Tool.Documents;
 
 namespace Mesh.Tool.Batches;
 
 /// <summary>Finds or submits the batch of these requests, and waits for it. All its state is in the batches' metadata.</summary>
 internal sealed class BatchRun(GovernanceClient router, BatchRequests requests, Terminal terminal, CancellationToken stop)
 {
-    private const string HashKey = "requests_sha256", RetryKey = "retry_of";
+    private const string Route = "v1/batches", HashKey = "requests_sha256", RetryKey = "retry_of";
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(2), Timeout = TimeSpan.FromHours(1);
     private readonly string _hash = requests.Hash();
     private readonly List<Batch> _batches = [];   // the first one and its retries
@@ -16,7 +15,7 @@ internal sealed class BatchRun(GovernanceClient router, BatchRequests requests, 
     public async Task<string?> RunAsync(ResultFile output, bool retries)
     {
         output.Check();
-        foreach (var batch in await new DocumentClient(router).AllAsync("v1/batches", BatchWire.Default.ListingBatch, stop, "desc"))
+        foreach (var batch in await new Documents.DocumentClient(router).AllAsync(Route, BatchWire.Default.ListingBatch, stop, "desc"))
             if (batch.Status != "failed" && batch.Metadata?.GetValueOrDefault(HashKey) == _hash
                 && (_batches is [] || batch.Id == _batches[0].Metadata![RetryKey]))
                 _batches.Insert(0, batch);
@@ -50,7 +49,7 @@ internal sealed class BatchRun(GovernanceClient router, BatchRequests requests, 
         }, Timeout, stop)).GetProperty("id").GetString();
         var batch = new JsonObject { ["input_file_id"] = file, ["endpoint"] = requests.Endpoint, ["completion_window"] = "24h" };
         batch["metadata"] = new JsonObject { [HashKey] = _hash, [RetryKey] = _batches.LastOrDefault()?.Id ?? "" };
-        return router.Read(await router.PostAsync("v1/batches", batch.ToJsonString(), stop), BatchWire.Default.Batch);
+        return router.Read(await router.PostAsync(Route, batch.ToJsonString(), stop), BatchWire.Default.Batch);
     }
 
     private async Task<string?> WaitAsync(ResultFile output)
@@ -60,7 +59,7 @@ internal sealed class BatchRun(GovernanceClient router, BatchRequests requests, 
         for (; ; await Task.Delay(PollInterval, terminal.Clock, stop))
             try
             {
-                var batch = _batches[^1] = await router.GetAsync($"v1/batches/{_batches[^1].Id}", BatchWire.Default.Batch, stop);
+                var batch = _batches[^1] = await router.GetAsync($"{Route}/{_batches[^1].Id}", BatchWire.Default.Batch, stop);
                 line.Dispose();
                 if (!isValidated && batch.Status != "validating")
                     await EndValidationAsync(batch);
