@@ -90,7 +90,9 @@ public sealed class BatchCommandTests : IAsyncLifetime
             Assert.Matches(@"(?s)^Submitted.*\.csv, row 2: .*nobody.*no row has run",
                 (await RunAsync(ExitCode.Usage, [.. Command, "--model", "nobody"])).Error);
         Assert.Empty(await ListAsync("files"));
-        Assert.Matches("row 2, row 4, row 5: .*temperature", (await RunAsync(ExitCode.Refused, [.. Command, "--temperature", "-1"])).Error);
+        var schema = _folder.Write("format.json", """{"name":"as OpenAI wraps it","schema":{"type":"objekt"}}""");
+        Assert.Matches("row 2, row 4, row 5: .*objekt", (await RunAsync(ExitCode.Refused, [.. Command, "--schema", schema])).Error);
+        Assert.Contains("no batch", (await RunAsync(ExitCode.Refused, "batch", "cancel", "batch_nobody")).Error);
     }
 
     [Fact]
@@ -135,6 +137,23 @@ public sealed class BatchCommandTests : IAsyncLifetime
         _loop.Release.SetResult();
         Assert.Contains("was changed meanwhile", (await running).Error);
         Assert.Equal([Input], Directory.GetFiles(_folder.Path));
+    }
+
+    [Fact]
+    [Trait("Suite", "Full")]
+    public async Task The_command_outlasts_a_restart_of_the_router()
+    {
+        var (cli, address, pauses) = (Cli(), _router.Address, 0);
+        (_loop.Held, cli.Clock) = ("two", new Hurry(() => Interlocked.Increment(ref pauses)));
+        var running = cli.RunAsync(Command);
+        await Eventually.HoldsAsync(() => running.IsCompleted || (pauses > 0 && _loop.Holding.Task.IsCompleted));
+        await _router.DisposeAsync();
+        var before = pauses;
+        await Eventually.HoldsAsync(() => running.IsCompleted || pauses > before + 1);
+        _loop.Release.SetResult();
+        _router = await RouterHost.StartAsync(_loop, null, $"--Mesh:Data={_data.Path}", $"--urls={address}", RunningClock.Setting);
+        Assert.Contains("Trying again", (await running).Error);
+        Assert.Equal("id,text,answer,error\r\n1,one,one,\r\n2,two,two,\r\n3,three,three,\r\n", File.ReadAllText(Output));
     }
 
     public async Task DisposeAsync()

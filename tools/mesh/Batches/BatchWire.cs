@@ -1,17 +1,17 @@
 using System.Net;
 using System.Text.Json.Serialization;
-using Mesh.Tool.Documents;
+using static Mesh.Tool.Requests.RecordWords;
 
 namespace Mesh.Tool.Batches;
 
 internal sealed record Batch(
     string Id, string Status, RequestCounts RequestCounts, BatchDetails Mesh, string InputFileId, string? OutputFileId, string? ErrorFileId,
-    Listing<LineError>? Errors, Dictionary<string, string>? Metadata)
+    Documents.Listing<LineError>? Errors, Dictionary<string, string>? Metadata)
 {
     public bool HasEnded => Status is "completed" or "failed" or "expired" or "cancelled";
     public IEnumerable<string> Results => new[] { OutputFileId, ErrorFileId }.OfType<string>();
-    public string Progress => $"{Status.Replace('_', ' ')}: {RequestCounts.Completed:N0} of {RequestCounts.Total:N0} answered, "
-        + $"{RequestCounts.Failed:N0} failed{(Mesh.SecondsLeft is { } left ? $", {Requests.RecordWords.Time(left)} left" : "")}";
+    public string Progress => RequestCounts is not ( > 0 and var total, var done, var failed) ? Status : $"{Status.Replace('_', ' ')}: "
+        + $"{done:N0} of {total:N0} answered, {failed:N0} failed{(Mesh.SecondsLeft is > 0 and var s ? $", {Time(s)} left" : "")}";
 }
 
 internal sealed record RequestCounts(int Total, int Completed, int Failed);
@@ -19,7 +19,7 @@ internal sealed record BatchDetails(string? Filename, string? Paused, double? Se
 internal sealed record LineError(string Message, int? Line);
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower)]
-[JsonSerializable(typeof(Listing<Batch>))]
+[JsonSerializable(typeof(Documents.Listing<Batch>))]
 internal sealed partial class BatchWire : JsonSerializerContext;
 
 /// <summary>Sends lines as they are made, so that prompts need neither memory nor a temporary file.</summary>

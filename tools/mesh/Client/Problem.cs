@@ -50,7 +50,7 @@ internal static class Problem
         if ((int)status >= 500)
             return new(ExitCode.Unreachable, $"{char.ToUpperInvariant(service[0])}{service[1..]} does not answer at {url}: {detail ?? $"status {(int)status}"}") { Reason = code };
         if (status == HttpStatusCode.NotFound && code is not ("request_not_found" or "user_not_found" or "model_not_found")
-            && code is not ("vector_store_not_found" or "file_not_found")
+            && code is not ("vector_store_not_found" or "file_not_found" or "batch_not_found")
             && (code is null || service != Governance))
             return new(ExitCode.Unreachable, $"There is no {service} at {url}.{(service == Governance ? " Is Mesh:Governance enabled there?" : "")}");
         return new(ExitCode.Refused, detail ?? $"{url} refused the request with status {(int)status}.") { Reason = code };
