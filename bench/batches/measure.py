@@ -8,7 +8,6 @@ import os
 import random
 import re
 import shlex
-import signal
 import socket
 import statistics
 import subprocess
@@ -34,6 +33,7 @@ ARTICLES = [json.loads(line) for line in gzip.decompress((DATA / "cases/articles
 SENTENCES = sorted({sentence for one in ARTICLES if one["language"] == "en" for paragraph in one["paragraphs"]
                     for sentence in re.split(r"(?<=\.) ", paragraph) if 40 < len(sentence) < 200})
 NUMBERS = itertools.count()
+RUNNING: list[subprocess.Popen[bytes]] = []
 
 
 def make_rows(count: int, **fields: object) -> list[dict[str, object]]:
@@ -55,12 +55,12 @@ def call(port: int, path: str, body: object = None, kind: str = "application/jso
 
 def until(holds: Callable[[], Any]) -> Any:
     deadline = time.monotonic() + TIMEOUT_SECONDS
-    while time.monotonic() < deadline:
+    while time.monotonic() < deadline and all(process.poll() is None for process in RUNNING):
         with contextlib.suppress(OSError):
             if found := holds():
                 return found
         time.sleep(0.25)
-    sys.exit("It took too long.")
+    sys.exit("A server has ended, or it took too long.")
 
 
 def submit(port: int, rows: list[dict[str, object]]) -> str:
@@ -96,12 +96,14 @@ def free_port() -> int:
 
 @contextlib.contextmanager
 def start(command: list[str], settings: dict[str, str]) -> Iterator[int]:
-    """Yields the id of its process, which leads a group."""
-    with subprocess.Popen(command, env=os.environ | settings, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, process_group=0) as process:
+    """Yields the id of its process."""
+    with subprocess.Popen(command, env=os.environ | settings, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as process:
+        RUNNING.append(process)
         try:
             yield process.pid
         finally:
-            os.killpg(process.pid, signal.SIGTERM)
+            RUNNING.remove(process)
+            process.terminate()
 
 
 @contextlib.contextmanager
@@ -109,7 +111,7 @@ def serve(model: str = MODEL, before: tuple[str, ...] = ()) -> Iterator[tuple[in
     """Yields its port, its process and its settings, once it is warm and its late services have started."""
     with tempfile.TemporaryDirectory() as folder:
         port, gateway = free_port(), free_port()
-        settings = {"Mesh__Data": folder, "Mesh__Port": f"{port}", "Mesh__Gateway__Address": f"127.0.0.1:{gateway}"}
+        settings = {"Mesh__Data": folder, "Mesh__Port": f"{port}", "Mesh__Gateway__Address": "127.0.0.1", "Mesh__Gateway__Port": f"{gateway}"}
         with start([*before, *MESH, "serve", model], settings) as process:
             until(lambda: call(port, "/governance/status"))
             batch_rate(port, make_rows(100))
