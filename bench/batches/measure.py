@@ -24,7 +24,7 @@ CHECKOUT = Path(__file__).resolve().parents[2]
 DATA = CHECKOUT / "artifacts/test-data"
 MESH = shlex.split(os.environ.get("MESH", "")) or ["dotnet", str(CHECKOUT / "tools/mesh/bin/Debug/net11.0/mesh.dll")]
 MODEL = os.environ.get("MESH_BENCH_MODEL") or str(DATA / "models/smollm2-135m-instruct.Q4_1.gguf")
-ROWS, PAIRS, TIMEOUT_SECONDS, CHAT = int(os.environ.get("ROWS", "1000")), 2, 1800, "/v1/chat/completions"
+ROWS, TIMEOUT_SECONDS, CHAT = 1000, 1800, "/v1/chat/completions"
 TOPICS = ["history", "science", "sport", "politics", "culture", "other"]
 INSTRUCTION = ("You sort sentences from an encyclopedia for a library's catalogue. Read the sentence, and choose the one topic that fits it best. "
                f"The topics are {', '.join(TOPICS)}. Choose other only if no other topic fits. Answer in JSON, and explain nothing.")
@@ -119,11 +119,11 @@ def serve(model: str = MODEL, before: tuple[str, ...] = ()) -> Iterator[tuple[in
 
 
 @contextlib.contextmanager
-def peer(slots: int, options: str) -> Iterator[int]:
+def peer(slots: int) -> Iterator[int]:
     port, command = free_port(), shlex.split(os.environ.get("MESH_PEER", "llama-server"))
-    with start([*command, "-m", MODEL, "--port", f"{port}", "-np", f"{slots}", "-c", f"{512 * slots}", *options.split()], {}):
+    with start([*command, "-m", MODEL, "--port", f"{port}", "-np", f"{slots}", "-c", f"{512 * slots}", "--cache-ram", "0"], {}):
         until(lambda: call(port, "/health"))
-        peer_rate(port, make_rows(slots), slots)
+        peer_rate(port, make_rows(slots, max_tokens=1), slots)
         yield port
 
 
@@ -133,20 +133,19 @@ def table(*rows: list[object]) -> None:
 
 
 def speed() -> None:
-    """llama-server's best setting is found on a few rows. Then both get the same rows, and take turns at going first."""
-    rates: dict[tuple[int, str], float] = {}
-    for slots, options in [(4, ""), (8, ""), (16, ""), (32, ""), (16, "--kv-unified")]:
-        with peer(slots, f"--cache-ram 0 {options}") as port:
-            rates[slots, options] = peer_rate(port, make_rows(96), slots + 2)
-    table(["llama-server's slots", "options", "rows/s"], *([*setting, rate] for setting, rate in rates.items()))
-    slots, options = max(rates, key=lambda setting: rates[setting])
-    with serve() as (ours, _, _), peer(slots, f"--cache-ram 0 {options}") as theirs:
-        pairs: list[list[object]] = []
-        for pair in range(PAIRS):
-            rows = make_rows(ROWS)
-            rate = {port: batch_rate(port, rows) if port == ours else peer_rate(port, rows, slots + 2) for port in [ours, theirs][::(-1) ** pair]}
-            pairs.append([ROWS, rate[ours], rate[theirs], rate[ours] / rate[theirs]])
-        table(["rows", "mesh, rows/s", "llama-server, rows/s", "ratio"], *pairs)
+    """llama-server gets 64 rows for each number of slots, once each slot has the instruction. The mesh runs between two of those."""
+    forms: dict[str, dict[str, object]] = {"under a schema": {}, "four free tokens": {"response_format": None, "max_tokens": 4}}
+    theirs: dict[tuple[int, str], float] = {}
+    ours: dict[str, float] = {}
+    with serve() as (mesh, _, _):
+        for slots, turn in itertools.zip_longest([8, 16, 32], forms):
+            with peer(slots) as port:
+                theirs |= {(slots, form): peer_rate(port, make_rows(64, **fields), slots + 2) for form, fields in forms.items()}
+            if turn:
+                ours[turn] = batch_rate(mesh, make_rows(ROWS, **forms[turn]))
+    table(["llama-server's slots", "answer", "rows/s"], *([*setting, rate] for setting, rate in theirs.items()))
+    best = {form: max(rate for (_, one), rate in theirs.items() if one == form) for form in forms}
+    table(["answer", "mesh, rows/s", "llama-server's best", "ratio"], *([form, ours[form], best[form], ours[form] / best[form]] for form in forms))
 
 
 def ask(port: int, sentences: int) -> tuple[float, float]:
@@ -180,32 +179,31 @@ def chat() -> None:
 
 
 def machines() -> None:
-    """Each machine is one core. The first also runs the router. The second joins and leaves in turns."""
+    """Each machine is one core. The first also runs the router. One machine is timed before and after the two."""
     first, second = (("taskset", "-c", f"{core}") for core in sorted(os.sched_getaffinity(0))[:2])
     with serve(before=first) as (port, _, settings), tempfile.TemporaryDirectory() as folder:
-        said = subprocess.check_output([*MESH, "invite", "--name", "second", "--own"], env=os.environ | settings, text=True)
-        token, pairs = [max(said.split(), key=len)], list[list[object]]()
-        for _ in range(PAIRS):
-            until(lambda: len(ready(port)) == 1)
-            one = batch_rate(port, make_rows(ROWS // 2))
-            with start([*second, *MESH, "join", *token, "--models", MODEL, "--data", folder], {"Mesh__Port": f"{free_port()}"}):
-                until(lambda: len(ready(port)) == 2)
-                batch_rate(port, make_rows(100))
-                two, token = batch_rate(port, make_rows(ROWS)), []
-            pairs.append([one, two, two / one])
-        table(["one machine, rows/s", "two", "ratio"], *pairs)
+        said = subprocess.check_output([*MESH, "invite", "--name", "second", "--own"], env=os.environ | settings, text=True, stderr=subprocess.DEVNULL)
+        join = [*second, *MESH, "join", max(said.split(), key=len), "--models", MODEL, "--data", folder]
+        before = batch_rate(port, make_rows(ROWS // 4))
+        with start(join, {"Mesh__Port": f"{free_port()}"}):
+            until(lambda: len(ready(port)) == 2)
+            batch_rate(port, make_rows(100))
+            two = batch_rate(port, make_rows(ROWS))
+        until(lambda: len(ready(port)) == 1)
+        after = batch_rate(port, make_rows(ROWS // 4))
+        table(["one machine before, rows/s", "two machines", "one after", "ratio"], [before, two, after, 2 * two / (before + after)])
 
 
 def ready(port: int) -> list[Any]:
-    return [expert for expert in call(port, "/mesh/experts")["data"] if expert["state"] == "ready"]
+    return [expert for expert in call(port, "/mesh/experts")["experts"] if expert["state"] == "ready"]
 
 
 def memory() -> None:
-    """The most resident memory of a new `mesh serve` and its children. The model is tiny, and writes one token."""
+    """The most resident memory of a new `mesh serve` and its children. The model is tiny, reads a few tokens and writes one."""
     rows: list[list[object]] = []
     for count in (5_000, 50_000):
         with serve(str(CHECKOUT / "models/generalist.gguf")) as (port, process, _):
-            rate = batch_rate(port, make_rows(count, max_tokens=1, response_format=None))
+            rate = batch_rate(port, [{"messages": [{"role": "user", "content": f"Row {row}"}], "max_tokens": 1} for row in range(count)])
             children = [int(child) for task in Path(f"/proc/{process}/task").iterdir() for child in (task / "children").read_text().split()]
             peaks = [int(Path(f"/proc/{one}/status").read_text().split("VmHWM:")[1].split()[0]) >> 10 for one in [process, *children]]
             rows.append([count, rate, peaks[0], sum(peaks[1:])])

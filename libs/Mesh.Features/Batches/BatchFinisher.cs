@@ -19,8 +19,13 @@ internal sealed class BatchFinisher(Database database, BatchStore store, FileSto
         return ReceiveAsync(failed: false, output => ReceiveAsync(failed: true, errors => store.ChangeAsync(batch.Id, (sql, old) =>
             old.Ended is not null || old.Owner != batch.Owner ? old : old with
             {
-                Status = status, Ended = time.GetUtcNow().UtcTicks, Due = 0, Bytes = 0, Failed = old.Total - old.Completed,
-                OutputFile = Keep(sql, output, "output"), ErrorFile = Keep(sql, errors, "error"),
+                Status = status,
+                Ended = time.GetUtcNow().UtcTicks,
+                Due = 0,
+                Bytes = 0,
+                Failed = old.Total - old.Completed,
+                OutputFile = Keep(sql, output, "output"),
+                ErrorFile = Keep(sql, errors, "error"),
             }, cancellationToken)));
 
         string? Keep(Sql sql, Upload upload, string kind) =>

@@ -32,8 +32,14 @@ internal sealed class BatchValidator(
             : found.Fatal is [_, ..] ? old with { Status = BatchStatus.Failed, Errors = found.Fatal, Ended = now, Due = 0, Paused = null }
             : old with
             {
-                Status = BatchStatus.InProgress, Errors = found.Refusals, Started = now, Due = 0, Paused = null,
-                Model = found.Model, Total = found.Total, Failed = found.Refused,
+                Status = BatchStatus.InProgress,
+                Errors = found.Refusals,
+                Started = now,
+                Due = 0,
+                Paused = null,
+                Model = found.Model,
+                Total = found.Total,
+                Failed = found.Refused,
             }, cancellationToken);
     }
 

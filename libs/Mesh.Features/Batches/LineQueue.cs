@@ -65,16 +65,19 @@ internal sealed class LineQueue(BatchStore store, Quotas quotas, TimeProvider ti
         return batch;
     }, cancellationToken);
 
+    /// <summary>One line at a time: for a list of places, SQLite would read the whole index of due lines.</summary>
+    internal static FormattableString Unanswered(string id, int place) => $"batch = {id} AND place = {place} AND due IS NOT NULL";
+
     private static void Schedule(Sql sql, string id, IEnumerable<int> places, long due)
     {
-        foreach (var some in places.Cast<object>().Chunk(500))
-            sql.Run($"UPDATE batch_lines SET due = {due} WHERE batch = {id} AND place IN ({some}) AND due IS NOT NULL");
+        foreach (var place in places)
+            sql.Run($"UPDATE batch_lines SET due = {due} WHERE {Unanswered(id, place)}");
     }
 
     private static Batch Store(Sql sql, Batch batch, Attempt attempt, long now)
     {
         var (line, result, obstacle) = attempt;
-        FormattableString open = $"batch = {batch.Id} AND place = {line.Place} AND due IS NOT NULL";
+        var open = Unanswered(batch.Id, line.Place);
         if (result is null)
         {
             // The batch's other models need not wait for this one.

@@ -59,9 +59,14 @@ internal sealed partial class LineRoutes(
             share.Add(line.Body.Length);
             await Read(batch, new(sender)
             {
-                RequestId = channel.Id, IsBatch = true, Machine = batch.Sender.Machine, BodyBytes = line.Body.Length, ReserveBytes = share.Add,
+                RequestId = channel.Id,
+                IsBatch = true,
+                Machine = batch.Sender.Machine,
+                BodyBytes = line.Body.Length,
+                ReserveBytes = share.Add,
                 // A line that has called a tool is refused after a kill, rather than call it twice.
-                IdempotencyKey = line.Id, MayBeRepeated = true,
+                IdempotencyKey = line.Id,
+                MayBeRepeated = true,
             }, JsonElement.Parse(line.Body), channel)();
             cancellationToken.ThrowIfCancellationRequested();
             return channel.ToReply();

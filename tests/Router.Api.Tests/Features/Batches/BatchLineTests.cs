@@ -1,6 +1,8 @@
 using System.Text;
+using Mesh.Features.Batches;
 using Router.Api.Tests.Features.Documents;
 using Router.Api.Tests.Features.Memory;
+using Router.Api.Tests.State;
 using Router.Api.Tests.Workers;
 using static Router.Api.Tests.Features.Batches.BatchCalls;
 
@@ -79,6 +81,15 @@ public sealed class BatchLineTests
         var run = router.Loop.Requests.Select(request => ScriptedWorkers.Tokenizer.Decode(request.Prompt.ToArray())).ToList()
             .ConvertAll(prompt => (prompt.Contains("Sort"), int.Parse(string.Concat(prompt.Where(char.IsAsciiDigit)), null) % 3 == 0));
         Assert.Equal(3, run.Zip(run.Skip(1)).Count(pair => pair.First != pair.Second));
+    }
+
+    [Fact]
+    public async Task A_lease_reads_only_its_own_row()
+    {
+        using var store = new TestStore();
+        var plan = await store.ReadAsync(sql => sql.Query(
+            $"EXPLAIN QUERY PLAN SELECT body FROM batch_lines WHERE {LineQueue.Unanswered("a", 1)}", row => row.GetString(3)), default);
+        Assert.EndsWith("(batch=? AND place=?)", Assert.Single(plan));
     }
 
     [Theory]
