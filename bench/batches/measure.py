@@ -129,7 +129,8 @@ def peer(slots: int) -> Iterator[int]:
 
 def table(*rows: list[object]) -> None:
     lines: list[list[object]] = [rows[0], ["---" for _ in rows[0]], *rows[1:]]
-    print(*("| " + " | ".join(f"{cell:.2f}" if isinstance(cell, float) else f"{cell}" for cell in line) + " |" for line in lines), "", sep="\n", flush=True)
+    texts = [" | ".join(f"{cell:.2f}" if isinstance(cell, float) else f"{cell}" for cell in line) for line in lines]
+    print(*(f"| {text} |" for text in texts), "", sep="\n", flush=True)
 
 
 def speed() -> None:
@@ -165,12 +166,12 @@ def chat() -> None:
         for is_beside in [False, True] * 3:
             if is_beside:
                 path = submit(port, make_rows(ROWS))
-                until(lambda: call(port, path)["request_counts"]["completed"])  # noqa: B023
+                until(lambda: call(port, path)["request_counts"]["completed"])
             for sentences in [1, 12] * 6:
                 times.setdefault((sentences, is_beside), []).append(ask(port, sentences))
             if is_beside:
                 call(port, f"{path}/cancel", {})
-                until(lambda: call(port, path)["cancelled_at"])  # noqa: B023
+                until(lambda: call(port, path)["cancelled_at"])
     rows: list[list[object]] = []
     for sentences, (index, token) in itertools.product([1, 12], enumerate(["first", "last"])):
         alone, beside = (statistics.median(one[index] for one in times[sentences, key]) for key in (False, True))
@@ -182,7 +183,8 @@ def machines() -> None:
     """Each machine is one core. The first also runs the router. One machine is timed before and after the two."""
     first, second = (("taskset", "-c", f"{core}") for core in sorted(os.sched_getaffinity(0))[:2])
     with serve(before=first) as (port, _, settings), tempfile.TemporaryDirectory() as folder:
-        said = subprocess.check_output([*MESH, "invite", "--name", "second", "--own"], env=os.environ | settings, text=True, stderr=subprocess.DEVNULL)
+        invite = [*MESH, "invite", "--name", "second", "--own"]
+        said = subprocess.check_output(invite, env=os.environ | settings, text=True, stderr=subprocess.DEVNULL)
         join = [*second, *MESH, "join", max(said.split(), key=len), "--models", MODEL, "--data", folder]
         before = batch_rate(port, make_rows(ROWS // 4))
         with start(join, {"Mesh__Port": f"{free_port()}"}):

@@ -121,7 +121,7 @@ public sealed record InferenceOptions
     internal TimeProvider Time { get; init; } = TimeProvider.System;
 
     /// <summary>Copies of these options share it.</summary>
-    internal Decoding.Precedence Precedence { get; init; } = new();
+    internal Precedence Precedence { get; init; } = new();
 
     /// <summary>The size of a batch that memory is planned for, in tokens.</summary>
     public int PlannedBatch() => BatchTokens ?? 512;

@@ -45,7 +45,8 @@ internal sealed class BatchRunner(LineQueue queue, SenderCheck senders, ILineRou
                 var renews = time.GetElapsedTime(renewedAt) > LineQueue.LeaseTime / 4;
                 try
                 {
-                    var (now, lines) = await queue.ExchangeAsync(batch.Id, unsaved, renews ? running.Keys : [], width - running.Count, CancellationToken.None);
+                    var (now, lines) = await queue.ExchangeAsync(
+                        batch.Id, unsaved, renews ? running.Keys : [], width - running.Count, CancellationToken.None);
                     if (now is not { Status: BatchStatus.InProgress })
                         return true;
                     (batch, unsaved, renewedAt) = (now, [], renews ? time.GetTimestamp() : renewedAt);

@@ -1,5 +1,4 @@
 using Mesh.Contracts.Steps;
-using Mesh.Inference.Decoding;
 using Mesh.Testing;
 using Mesh.Testing.Models;
 

@@ -4,7 +4,7 @@ using Mesh.Tool.Client;
 
 namespace Mesh.Tool.Notifications;
 
-/// <summary><c>mesh notify</c>: the receivers that are told of votes, rollbacks and halts.</summary>
+/// <summary><c>mesh notify</c>: the receivers that are told of votes, halts and batches.</summary>
 internal static class NotifyVerb
 {
     private const string NoReceiver = "No receiver is set. Start the mesh with Mesh__Notify__Slack=URL, Mesh__Notify__Teams=URL, Mesh__Notify__Ntfy=URL, "

@@ -60,5 +60,6 @@ internal static class BatchEndpoints
         ViewOf(context, await store.CancelAsync(Authentication.AdminRefusal(context) is null ? null : Caller.Of(context), id, context.RequestAborted));
 
     private static BatchView ViewOf(HttpContext context, Batch batch) => new(batch, Caller.Of(context),
-        !context.RequestServices.GetRequiredService<IMeshNode>().MaySpeak, context.RequestServices.GetRequiredService<TimeProvider>().GetUtcNow().UtcTicks);
+        !context.RequestServices.GetRequiredService<IMeshNode>().MaySpeak,
+        context.RequestServices.GetRequiredService<TimeProvider>().GetUtcNow().UtcTicks);
 }

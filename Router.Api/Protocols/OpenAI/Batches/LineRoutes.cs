@@ -84,7 +84,8 @@ internal sealed partial class LineRoutes(
     private Func<Task> Read(Batch batch, RequestOrigin origin, JsonElement given, LineChannel channel)
     {
         var body = new JsonFields(given) { Use = new() };
-        var (reader, tools) = (new SettingsReader(models, options, ModelAccess.Of(origin.Identity.Key, experts, models)), new HostedReader(offer, origin));
+        var reader = new SettingsReader(models, options, ModelAccess.Of(origin.Identity.Key, experts, models));
+        var tools = new HostedReader(offer, origin);
         _ = reader.ReadModel(body);
         foreach (var name in ((string[])["stream", "background"]).Where(name => body.Flag(name)))
             throw ApiErrors.Unsupported(name, $"Unsupported value: '{name}' cannot be true in a batch.");

@@ -96,5 +96,6 @@ public sealed class BatchLimitTests : IDisposable
         Assert.Equal("quota_exceeded", await router.Client.TryUploadAsync("more.txt", [1]).CodeAsync(400));
     }
 
-    private Task<RouterHost> StartAsync() => RouterHost.StartAsync(new ScriptedWorkers("alpha", "beta"), new ScriptedLoop(), $"--Mesh:Data={_data.Path}", $"--Mesh:ApiKeysFile={Keys.FilePath}");
+    private Task<RouterHost> StartAsync() => RouterHost.StartAsync(
+        new ScriptedWorkers("alpha", "beta"), new ScriptedLoop(), $"--Mesh:Data={_data.Path}", $"--Mesh:ApiKeysFile={Keys.FilePath}");
 }

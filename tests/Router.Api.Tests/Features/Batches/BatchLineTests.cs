@@ -74,7 +74,8 @@ public sealed class BatchLineTests
     [Fact]
     public async Task Lines_with_one_model_and_one_beginning_run_together()
     {
-        await using var router = await RouterHost.StartAsync(new ScriptedWorkers("alpha", "beta"), new ScriptedLoop(), "--Mesh:Router:MaxConcurrent=1", "--Mesh:Router:MaxChoices=1", "--Mesh:Router:MaxQueued=0");
+        await using var router = await RouterHost.StartAsync(new ScriptedWorkers("alpha", "beta"), new ScriptedLoop(),
+            "--Mesh:Router:MaxConcurrent=1", "--Mesh:Router:MaxChoices=1", "--Mesh:Router:MaxQueued=0");
         string[] starts = [string.Concat(Enumerable.Repeat("Sort this. ", 12)), string.Concat(Enumerable.Repeat("Rate that. ", 12))];
         await router.Client.EndedAsync(await router.Client.SubmitAsync(
             [.. Enumerable.Range(0, 24).Select(i => Question($"{i}", starts[i % 2] + i, i % 3 == 0 ? "alpha" : "beta"))]));

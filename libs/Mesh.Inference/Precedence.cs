@@ -1,8 +1,8 @@
 using System.Runtime.InteropServices;
 
-namespace Mesh.Inference.Decoding;
+namespace Mesh.Inference;
 
-/// <summary>Whether people use any model of a runner. Its models share the processor, so batch work rests at all of them. Safe for concurrent use.</summary>
+/// <summary>Whether people use any model of a runner. They share the processor, so lines of a batch rest at all of them.</summary>
 internal sealed class Precedence
 {
     /// <summary>An answer's next step comes within this time, also from a distant router.</summary>
