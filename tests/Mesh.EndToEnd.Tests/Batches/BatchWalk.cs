@@ -1,4 +1,5 @@
 using Mesh.EndToEnd.Tests.Household;
+using Mesh.EndToEnd.Tests.Pairing;
 using Mesh.Testing;
 
 namespace Mesh.EndToEnd.Tests.Batches;
@@ -24,7 +25,9 @@ public sealed class BatchWalk
 
         await home.RunAsync("halt", "--reason", "for a test", "--as", "ben", "--yes");
         await home.RunAsync("down");
-        await home.Start(serve).SaysAsync("The mesh is up");
+        home.Start(serve);
+        await Eventually.HoldsAsync(async () => (await home.AskAsync("/governance/status")).StartsWith("200", StringComparison.Ordinal),
+            "governance is up", Running.Limit);
         Assert.Contains("The mesh is halted", await home.AskAsync("/v1/batches"));
         await home.RunAsync("resume", "--reason", "done", "--as", "ada", "--as", "cleo", "--yes");
         await batch.EndsWholeAsync();
