@@ -131,26 +131,6 @@ public abstract class BatchContract(PostgresServer? server) : IAsyncLifetime, ID
     }
 
     [SkippableFact]
-    public async Task Routers_share_a_batch_and_the_lines_of_a_frozen_one_are_counted_once()
-    {
-        Skip.If(server is null, "A router with SQLite is alone.");
-        var frozen = await StartAsync();
-        var gate = new Gate(frozen.Loop);
-        var id = await frozen.Client.SubmitAsync(Questions(60));
-        await gate.HoldsAsync(16);
-
-        var other = await StartAsync();
-        await other.Client.UntilAsync(id, now => CountsOf(now).Completed == 60 - 24);
-        var late = new Gate(other.Loop, passing: 8);
-        other.MoveDate(TimeSpan.FromMinutes(1));
-        await late.HoldsAsync(16);
-        gate.Open();
-        await other.Client.AnsweredAsync(id, 60);
-        await late.HoldsAsync(0);
-        Assert.Equal(2, (await other.Client.IdsAsync("/v1/files")).Length);
-    }
-
-    [SkippableFact]
     public async Task A_line_that_always_crashes_its_worker_fails_alone()
     {
         var router = await StartAsync();
@@ -174,7 +154,7 @@ public abstract class BatchContract(PostgresServer? server) : IAsyncLifetime, ID
         Assert.Equal((0, 0), (await router.Database.CountAsync("batches"), await router.Database.CountAsync("batch_lines")));
     }
 
-    private async Task<RouterHost> StartAsync()
+    private protected async Task<RouterHost> StartAsync()
     {
         var database = server is null ? null : _postgres ??= await server.CreateAsync();
         _routers.Add(await RouterHost.StartAsync(new ScriptedWorkers("alpha", "beta"), new ScriptedLoop(),
@@ -188,4 +168,24 @@ public abstract class BatchContract(PostgresServer? server) : IAsyncLifetime, ID
 public sealed class LoneBatchTests() : BatchContract(null);
 
 [Collection(nameof(PostgresServer)), Trait("Suite", "Full")]
-public sealed class SharedBatchTests(PostgresServer server) : BatchContract(server);
+public sealed class SharedBatchTests(PostgresServer server) : BatchContract(server)
+{
+    [SkippableFact]
+    public async Task Routers_share_a_batch_and_the_lines_of_a_frozen_one_are_counted_once()
+    {
+        var frozen = await StartAsync();
+        var gate = new Gate(frozen.Loop);
+        var id = await frozen.Client.SubmitAsync(Questions(60));
+        await gate.HoldsAsync(16);
+
+        var other = await StartAsync();
+        await other.Client.UntilAsync(id, now => CountsOf(now).Completed == 60 - 24);
+        var late = new Gate(other.Loop, passing: 8);
+        other.MoveDate(TimeSpan.FromMinutes(1));
+        await late.HoldsAsync(16);
+        gate.Open();
+        await other.Client.AnsweredAsync(id, 60);
+        await late.HoldsAsync(0);
+        Assert.Equal(2, (await other.Client.IdsAsync("/v1/files")).Length);
+    }
+}
