@@ -52,8 +52,13 @@ public sealed record Batch(
     public int Completed { get; init; }
     public int Failed { get; init; }
     public BatchUsage Usage { get; init; }
+
+    /// <summary>The pace is measured from here.</summary>
     public Progress? Earlier { get; init; }
+
+    /// <summary>It replaces <see cref="Earlier"/> after <see cref="PaceInterval"/>.</summary>
     public Progress? Later { get; init; }
+
     public long? Started { get; init; }
 
     /// <summary>From then on no result is taken.</summary>

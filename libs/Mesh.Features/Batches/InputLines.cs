@@ -87,7 +87,7 @@ internal sealed class InputLines(Batch batch)
         catch (JsonException fault)
         {
             throw ApiErrors.Invalid(null,
-                $"The line is no valid JSON from byte {fault.BytePositionInLine + 1} on. Each line needs one whole object.", "invalid_json_line");
+                $"The line is not valid JSON at byte {fault.BytePositionInLine + 1}. Each line needs one whole object.", "invalid_json_line");
         }
     }
 }

@@ -34,7 +34,7 @@ internal static class BatchVerb
                 ["temperature"] = given.GetValue(temperature),
                 ["max_tokens"] = given.GetValue(maxTokens),
                 ["json_schema"] = given.GetValue(schema) is not { } name ? null : Row.Parse(Files.ReadText(name)) is JsonObject json
-                    ? (json["schema"] as JsonObject ?? json).DeepClone() : throw ToolException.Usage($"{name} is no valid JSON object."),
+                    ? (json["schema"] as JsonObject ?? json).DeepClone() : throw ToolException.Usage($"{name} is not a valid JSON object."),
             });
             var failure = await new BatchRun(router, requests, terminal, stop).RunAsync(new(target, requests), given.GetValue(retry));
             terminal.Print(failure is null ? $"Wrote {target}." : throw ToolException.Refused($"Wrote {target}. {failure}"));
