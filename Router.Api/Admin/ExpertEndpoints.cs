@@ -11,6 +11,7 @@ using Router.Api.Http;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
 using Router.Api.Http.Security;
+using Router.Api.Protocols.Ollama;
 using Router.Api.Protocols.Reading;
 
 namespace Router.Api.Admin;
@@ -31,7 +32,7 @@ internal static class ExpertEndpoints
             .Describe(tag, "Adds an expert and starts loading it.", StatusCodes.Status403Forbidden, StatusCodes.Status422UnprocessableEntity)
             .ForAdmins().RegistersExperts(_ => "mesh propose admit-expert <name> --model <path>");
         group.MapDelete("{id}", RemoveAsync).Describe(tag, "Unloads and removes an expert.", StatusCodes.Status403Forbidden, StatusCodes.Status404NotFound)
-            .ForAdmins().RegistersExperts(context => $"mesh propose remove-expert {(ExpertId.TryParse(context.Request.RouteValues["id"] as string ?? "", out var id) ? id.Value : "<name>")}");
+            .ForAdmins().RegistersExperts(RemovalOf);
         group.MapPost("{id}/keep", KeepAsync).Produces<ExpertView>()
             .Describe(tag, "Keeps an expert of Mesh__Models after a restart with other models.", StatusCodes.Status403Forbidden, StatusCodes.Status404NotFound)
             .ForAdmins().RegistersExperts(_ => "mesh propose admit-expert <name> --model <path>");
@@ -58,8 +59,17 @@ internal static class ExpertEndpoints
             : throw new HttpException(StatusCodes.Status422UnprocessableEntity, $"The expert '{spec.Id}' was refused: {status.Reason}", code: "expert_refused");
     }
 
-    private static async Task<NoContent> RemoveAsync(string id, ExpertDirectory experts, CancellationToken cancellationToken) =>
-        IdOf(id, experts) is { } expert && await ReachAsync(() => experts.RemoveAsync(expert, cancellationToken)) ? TypedResults.NoContent() : throw Unknown(id);
+    /// <summary>The name of a created model removes that model, and not the expert whose weights it shares.</summary>
+    private static async Task<NoContent> RemoveAsync(string id, HttpContext context, ExpertDirectory experts, OllamaCreate created) =>
+        await created.RemoveAsync(context, Uri.UnescapeDataString(id))
+        || (IdOf(id, experts) is { } expert && await ReachAsync(() => experts.RemoveAsync(expert, context.RequestAborted)))
+            ? TypedResults.NoContent()
+            : throw Unknown(id);
+
+    private static string RemovalOf(HttpContext context) => (context.Request.RouteValues["id"] as string ?? "") is var name
+        && context.RequestServices.GetRequiredService<ExpertDirectory>().FindNamed(Uri.UnescapeDataString(name)) is { } entry
+            ? $"mesh propose remove-model {entry.Model.Name}"
+            : $"mesh propose remove-expert {(ExpertId.TryParse(name, out var id) ? id.Value : "<name>")}";
 
     private static Task<JsonHttpResult<ExpertView>> KeepAsync(string id, ExpertDirectory experts, ExpertViews views, CancellationToken cancellationToken) =>
         ChangeAsync(id, experts, views, expert => experts.KeepAsync(expert, cancellationToken));

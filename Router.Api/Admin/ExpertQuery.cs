@@ -37,7 +37,9 @@ internal sealed class ExpertQuery
         known = known.Where(status => access?.Allows(status.Id) != false);
         var groups = known.Where(status => words.Length == 0 || WordSearch.Matches(words, TextsOf(status))).GroupBy(status => experts.ExpertOf(status.Id)).ToList();
         var page = groups.Skip(offset).Take(limit).SelectMany(group => group.Where(e => e.Id == group.Key).Concat(group.Where(e => e.Id != group.Key).Take(replicas)));
-        return new(views.WithRoles(page)) { Total = groups.Count, Complete = isComplete };
+        var created = experts.NamedModels.Where(entry => access?.Allows(entry.Expert) != false).Select(entry => new CreatedModelView(
+            entry.Model.Name, entry.Model.Parent ?? entry.Model.Expert.Value, experts.Find(entry.Expert)?.Id.Value));
+        return new(views.WithRoles(page)) { Total = groups.Count, Complete = isComplete, Created = [.. created] };
 
         ExpertStatus? Find(string name) => (ExpertId.TryParse(name, out var id) ? experts.Find(id) : null) ?? experts.Named(name)?.Expert;
 

@@ -52,7 +52,8 @@ internal sealed class MeshFacts(MeshClient mesh, DateTimeOffset now)
     {
         var report = await WhyAsync($"id={Uri.EscapeDataString(id)}", stop);
         Learn(report.Request!);
-        return $"{Describe(report.Request!)}\n{CausesOf(report)}";
+        var why = string.Concat(report.Request!.Why?.Select(reason => $"{Handles.Hide(reason)}\n") ?? []);
+        return $"{Describe(report.Request)}\n{why}{CausesOf(report)}";
     }
 
     public async Task<string> RequestsAsync(Period? period, bool isNewest, CancellationToken stop)

@@ -169,6 +169,8 @@ internal sealed class ModelChooser(
         _ when experts.Now.IsListing => StillLoading(),
         { Server.Fault: { } fault } server => ApiErrors.NoExperts($"The server '{server.Id}' cannot be asked. {fault}"),
         { } server => ApiErrors.NotFound($"'{server.Id}' is a server. Name one of its models; GET /v1/models lists them.", "model", "model_not_found"),
+        _ when experts.FindNamed(model)?.Model is { } made => ApiErrors.NotFound(
+            $"'{made.Name}' was made from '{made.Expert}', which the mesh does not have now. Add that model again.", "model", "model_not_found"),
         _ when experts.WithFile(model) is { Count: > 1 } alike => ApiErrors.NotFound(
             $"'{Short(model)}' can mean several models. Name one: {string.Join(", ", alike.Take(8).Select(experts.NameOf))}.",
             "model", "model_not_found"),
@@ -188,7 +190,7 @@ internal sealed class ModelChooser(
     /// <param name="lineup">Null: the whole family takes part.</param>
     private IEnumerable<ExpertId> NamesBy(Lineup? lineup) => lineup?.Leader is { Id: var leader }
         ? experts.Experts.Where(name => name != leader && lineup.IsMember(name)).Prepend(leader)
-        : experts.Experts;
+        : experts.Experts.Where(name => !experts.IsVariant(name));
 
     private ModelChoice Mixture(Lineup? lineup)
     {

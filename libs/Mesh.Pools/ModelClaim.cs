@@ -74,6 +74,8 @@ internal sealed class ModelClaim(
 
     private ExpertId? Only => Choice.IsAlone ? Members[0].Id : null;
 
+    public string NameOf(ExpertId expert) => experts.NameOf(expert);
+
     /// <inheritdoc cref="ModelChooser.Draw"/>
     public void Draw(int[] prompt, ulong owner, IEnumerable<string> named, int readers, ulong? key)
     {

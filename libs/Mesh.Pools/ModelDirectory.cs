@@ -62,7 +62,7 @@ public sealed class ModelDirectory(
     [
         Describe(new ModelTarget(null, null)),
         .. experts.Ensembles.Where(_chooser.CanAnswer).Select(ensemble => Describe(new ModelTarget(null, ensemble))),
-        .. experts.List().Where(expert => withUnlisted || !experts.IsUnlisted(expert.Id))
+        .. experts.List().Where(expert => withUnlisted || !experts.IsUnlisted(expert.Id) || experts.HasNamedModels(expert.Id))
             .Where(expert => !IsFurtherServer(expert.Id) && experts.Now.Find(new(expert.Id))?.FleetWorker is null && _chooser.Replicas.CanAnswer(expert.Id))
             .Select(expert => Describe(new ModelTarget(expert, null))),
     ];

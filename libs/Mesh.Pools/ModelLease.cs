@@ -102,6 +102,9 @@ public sealed class ModelLease : IDisposable
     /// <inheritdoc cref="ModelNeeds.Meter"/>
     public IRequestMeter? Meter => _watch?.Meter;
 
+    /// <inheritdoc cref="ExpertDirectory.NameOf"/>
+    public string NameOf(ExpertId expert) => _claim.NameOf(expert);
+
     /// <summary>For work that cannot be done without token ids.</summary>
     /// <exception cref="ApiException">Invalid: the model has no <see cref="Tokenizer"/>.</exception>
     public ITokenizer RequireTokenizer() => Tokenizer ?? throw ApiErrors.NoTokenizer("model");

@@ -37,6 +37,7 @@ public sealed class RoleReports
     private (MemberRole, string) Outside(ExpertId expert) => _experts.Find(expert) switch
     {
         _ when _experts.IsUnlisted(expert) => (MemberRole.None, $"It is a bundled model, and {Leader} has taken its place."),
+        _ when _experts.IsVariant(expert) => (MemberRole.None, "It was made with a Modelfile, so it answers only by name."),
         { IsTooLarge: true } or { MissingBytes: > 0 } => (MemberRole.None, "It does not fit into memory."),
         { Model.EmbeddingsOnly: true } => (MemberRole.None, "It is for embeddings only."),
         var status when status?.Model is null || !_chooser.Replicas.CanAnswer(expert) => (MemberRole.None, "It cannot answer now."),

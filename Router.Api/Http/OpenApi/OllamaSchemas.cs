@@ -69,6 +69,15 @@ public sealed record OllamaPullRequest
     [DefaultValue(true)] public bool? Stream { get; init; }
 }
 
+public sealed record OllamaCreateRequest(
+    string Model, string From, string? System = null, string? Template = null, string? License = null,
+    IReadOnlyDictionary<string, JsonElement>? Parameters = null, IReadOnlyList<OllamaMessage>? Messages = null,
+    [property: Description("File names, each with the digest under which it was sent to /api/blobs.")]
+    IReadOnlyDictionary<string, string>? Adapters = null,
+    [property: Description("Creates nothing, and returns the `operation` for a proposal.")] bool DryRun = false, bool Stream = true);
+
+public sealed record OllamaCopyRequest(string Source, string Destination);
+
 public sealed record OllamaMessage(
     string Role, string? Content = null, string? Thinking = null, IReadOnlyList<OllamaCall>? ToolCalls = null, string? ToolName = null, string? ToolCallId = null,
     [property: Description("Base64. Each replaces an `[img]` of the content, or stands before it.")] IReadOnlyList<string>? Images = null);

@@ -8,11 +8,18 @@ using Router.Api.Http.Json;
 namespace Router.Api.Protocols.Ollama;
 
 /// <summary><c>DELETE /api/delete</c>: removes an expert and its download, whole or not. People's own files stay.</summary>
-internal sealed class OllamaDelete(ExpertDirectory experts, DownloadOrders orders)
+internal sealed class OllamaDelete(ExpertDirectory experts, DownloadOrders orders, OllamaCreate created)
 {
     public async Task DeleteAsync(HttpContext context)
     {
         var name = await RequestBody.ReadAsync(context, body => OllamaFields.ReadName(body));
+        if (!await created.RemoveAsync(context, name))
+            await DeleteExpertAsync(context, name);
+        await PullProgress.SendSuccessAsync(context);
+    }
+
+    private async Task DeleteExpertAsync(HttpContext context, string name)
+    {
         var path = experts.Named(name) is null ? OllamaPull.HubPathOf(name) : null;
         var known = experts.Named(path ?? name);
         if (known is { Expert: null })
@@ -21,7 +28,6 @@ internal sealed class OllamaDelete(ExpertDirectory experts, DownloadOrders order
             await RemoveAsync(context, expert.Id);
         else if (path is null || !await DiscardAsync(context, new() { Id = PulledNames.IdOf(path, name), ModelPath = path }))
             throw ApiErrors.NotFound($"model '{name}' not found", "model", "model_not_found");
-        await PullProgress.SendSuccessAsync(context);
     }
 
     private async Task RemoveAsync(HttpContext context, ExpertId id)

@@ -1,4 +1,5 @@
 using Mesh.Contracts.Requests;
+using Router.Api.Http;
 using Router.Api.Http.OpenApi;
 using Router.Api.Http.Security;
 
@@ -14,7 +15,8 @@ internal static class OllamaEndpoints
 
     public static IServiceCollection AddOllama(this IServiceCollection services) =>
         services.AddSingleton<OllamaAnswers>().AddSingleton<OllamaEmbeddings>().AddSingleton<OllamaModels>().AddSingleton<OllamaPull>().AddSingleton<Downloads>()
-            .AddSingleton<OllamaDelete>().AddSingleton<ModelUpdates>().AddSingleton<DownloadOrders>();
+            .AddSingleton<OllamaDelete>().AddSingleton<ModelUpdates>().AddSingleton<DownloadOrders>()
+            .AddSingleton<OllamaCreate>().AddSingleton<AdapterBlobs>();
 
     public static void MapOllama(this IEndpointRouteBuilder app)
     {
@@ -38,15 +40,17 @@ internal static class OllamaEndpoints
             .Produces<OllamaModelList>().Describe<OllamaError>(Tag, "Lists the loaded experts.", []);
         app.MapGet("/api/version", () => new OllamaVersion(Version)).Describe<OllamaError>(Tag, "Returns the release of Ollama whose API is served.", []);
 
-        const string add = "Pull hf.co/OWNER/REPO, or add a GGUF file with POST /mesh/experts.";
-        Refuse(app, HttpMethods.Post, "/api/create", $"creating models is not supported. {add}");
-        Refuse(app, HttpMethods.Post, "/api/blobs/{digest}", $"uploading files is not supported. {add}");
-        Refuse(app, HttpMethods.Post, "/api/copy", "copying models is not supported. Give the model an alias in the catalogue.");
-        Refuse(app, HttpMethods.Post, "/api/push", "pushing models is not supported.");
-        app.MapGet("/api/blobs/{digest}", void () => throw ApiErrors.NotFound("blob not found")).ExcludeFromDescription();
-    }
+        app.MapPost("/api/create", (HttpContext context, OllamaCreate create) => create.CreateAsync(context)).ForAdmins()
+            .Describe<OllamaCreateRequest, OllamaProgress, OllamaError>(Tag, "Makes a named model that shares the weights of another.");
+        app.MapPost("/api/copy", (HttpContext context, OllamaCreate create) => create.CopyAsync(context)).ForAdmins()
+            .Describe<OllamaCopyRequest, OllamaProgress, OllamaError>(Tag, "Gives a model, with its Modelfile, a second name.");
+        app.MapPost("/api/blobs/{digest}", (HttpContext context, string digest, AdapterBlobs blobs) => blobs.UploadAsync(context, digest))
+            .ForAdmins().ChangesTheMesh().ExcludeFromDescription();
+        app.MapGet("/api/blobs/{digest}", (string digest, AdapterBlobs blobs) =>
+            blobs.Find(digest) is null ? throw ApiErrors.NotFound("blob not found") : Results.Ok()).ExcludeFromDescription();
 
-    /// <summary>With status 400, the only one whose message all of Ollama's clients show.</summary>
-    private static void Refuse(IEndpointRouteBuilder app, string method, string path, string message) =>
-        app.MapMethods(path, [method], void () => throw ApiErrors.Invalid(null, message, ApiErrors.UnsupportedValue)).ExcludeFromDescription();
+        // With status 400, the only one whose message all of Ollama's clients show.
+        app.MapPost("/api/push", void () => throw ApiErrors.Invalid(null, "pushing models is not supported.", ApiErrors.UnsupportedValue))
+            .ExcludeFromDescription();
+    }
 }

@@ -26,7 +26,8 @@ internal sealed class OllamaModels(ModelDirectory models, Residency residency, R
             foreach (var name in model.Aliases.Prepend(model.Name).Select(Tagged).Distinct())
             {
                 var tag = ModelLookup.TagOf(model.Tags, name);
-                WriteStart(json, name, model, tag, tag?.Bytes ?? FilesOf(model).Sum(card => card.Weights?.Bytes ?? card.MemoryBytes));
+                WriteStart(json, name, model, tag,
+                    tag is { Bytes: > 0 } ? tag.Bytes : FilesOf(model).Sum(card => card.Weights?.Bytes ?? card.MemoryBytes));
                 WriteTexts(json, "capabilities"u8, Capabilities.Of(model));
                 json.WriteEndObject();
             }

@@ -78,7 +78,7 @@ internal static class ModelEndpoints
             json.WritePropertyName("consensus"u8);
             JsonSerializer.Serialize(json, consensus, JsonSerializerOptions.Web);
         }
-        if (models.MainNameOf(model) is var main && main != name)
+        if (models.MainNameOf(model) is var main && main != name && ModelLookup.TagOf(model.Tags, name) is not { IsCreated: true })
             json.WriteString("same_as"u8, main);
         if (models.ThinksByDefault(model) is { } thinks)
             json.WriteBoolean("thinks_by_default"u8, thinks);

@@ -14,6 +14,13 @@ internal static class TraceJson
             return;
         json.WriteStartObject(Names.Mesh);
         WriteTokens(json, choice);
+        if (choice.Finish != FinishReason.None)
+        {
+            json.WriteStartArray("why"u8);
+            foreach (var reason in choice.Reasons)
+                json.WriteStringValue(reason);
+            json.WriteEndArray();
+        }
         if (choice.Tokens.Count > 0 && choice.Tokens[^1].Event.Trace?.Routing is IGovernedRouting routing)
             WriteRouting(json, routing);
         json.WriteEndObject();

@@ -8,7 +8,7 @@ using SelfPrompt.Agent.Tasks.Waits;
 namespace SelfPrompt.Agent.Runs.Children;
 
 /// <param name="Children">Their run ids.</param>
-/// <param name="Advice">The causes that got no child, with their cures.</param>
+/// <param name="Advice">What went wrong, and the causes that got no child, with their cures.</param>
 public sealed record Assignment(IReadOnlyList<string> Children, string Advice)
 {
     /// <summary>The children that have no workflow yet.</summary>
@@ -29,13 +29,13 @@ internal sealed class Assignments(ChildLog children, StoppedTrials stopped, Requ
         {
             // A trial that a halt has left behind gets its machines back first.
             await stopped.ResumeAsync(cancellationToken);
-            var (known, causes) = (await children.ListAsync(cancellationToken), await CausesAsync(cancellationToken));
+            var (known, report) = (await children.ListAsync(cancellationToken), await records.WhyAsync([], cancellationToken));
+            var (causes, advice) = (CausesOf(report), report.Troubles.Select(Remedy.TextOf).ToList());
             var own = known.Where(run => run.Parent == parent.Run).Select(run => run.Id).ToList();
             if (causes.Length == 0)
-                return new(own, "");
+                return new(own, string.Join(' ', advice.Take(MaxAdvised)));
             var open = await children.InputsAsync(known.Where(run => !run.IsOver), cancellationToken);
             var proposals = await observer.OwnAsync(cancellationToken);
-            var advice = new List<string>();
             foreach (var cause in causes)
             {
                 var id = ChildLog.IdOf(parent.Run, cause.Id);
@@ -63,7 +63,7 @@ internal sealed class Assignments(ChildLog children, StoppedTrials stopped, Requ
     /// <summary>Whether a run would give a child requests that none has looked at. It does not wake the mesh.</summary>
     public async Task<bool> HasNewsAsync(CancellationToken cancellationToken)
     {
-        Remedy[] remedies = [.. (await CausesAsync(cancellationToken)).Select(Remedy.Of).OfType<Remedy>()];
+        Remedy[] remedies = [.. CausesOf(await records.WhyAsync([], cancellationToken)).Select(Remedy.Of).OfType<Remedy>()];
         if (remedies.Length == 0)
             return false;
         var (known, proposals) = (await children.ListAsync(cancellationToken), await observer.OwnAsync(cancellationToken));
@@ -75,8 +75,7 @@ internal sealed class Assignments(ChildLog children, StoppedTrials stopped, Requ
 
     private long Now => time.GetUtcNow().ToUnixTimeSeconds();
 
-    private async Task<WaitCause[]> CausesAsync(CancellationToken cancellationToken) =>
-        [.. (await records.WhyAsync([], cancellationToken)).Causes.Where(cause => !cause.Cure.Done)];
+    private static WaitCause[] CausesOf(WaitReport report) => [.. report.Causes.Where(cause => !cause.Cure.Done)];
 
     private string? WhyNot(Remedy remedy, List<ChildInput> open, IReadOnlyList<OwnProposal> proposals)
     {

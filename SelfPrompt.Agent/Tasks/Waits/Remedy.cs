@@ -32,6 +32,9 @@ public sealed partial record Remedy(Finding Finding, IReadOnlyList<string> Machi
     /// <summary>The cause and its cure for the ledger, which everybody can read for ever: without secrets or names of keys.</summary>
     internal static string TextOf(WaitCause cause) => $"{Public(cause.Text)} {Public(cause.Cure.Text)}";
 
+    /// <inheritdoc cref="TextOf(WaitCause)"/>
+    internal static string TextOf(Trouble trouble) => $"{Public(trouble.Text)} {Public(trouble.Advice)}";
+
     private static string Public(string text)
     {
         // The mark of a private key spans several words.

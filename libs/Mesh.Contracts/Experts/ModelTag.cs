@@ -1,14 +1,17 @@
 namespace Mesh.Contracts.Experts;
 
 /// <summary>
-/// A name in Ollama's folder, with what its Modelfile adds to the weights. Tags of the same weights are one expert. A tag applies to requests that name it,
-/// never to an ensemble.
+/// A name in Ollama's folder or of a <see cref="NamedModel"/>, with what its Modelfile adds to the weights.
+/// Tags of the same weights are one expert. A tag applies to requests that name it, never to an ensemble.
 /// </summary>
 /// <param name="Names">Its name, then shorter forms of it.</param>
 /// <param name="Digest">SHA-256 of its manifest, in hex.</param>
-/// <param name="Bytes">Of all its layers.</param>
+/// <param name="Bytes">Of all its layers; 0 for a created one.</param>
 public sealed record ModelTag(IReadOnlyList<string> Names, string Digest, long Bytes, DateTimeOffset Modified)
 {
+    /// <summary>It is a <see cref="NamedModel"/>, so its expert's own names do not mean it.</summary>
+    public bool IsCreated { get; init; }
+
     /// <summary>The model that it was made from.</summary>
     public string? Parent { get; init; }
 

@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace Mesh.Contracts.Records;
 
-/// <summary>What a request leaves behind. It holds no text, no token ids and no hash of either.</summary>
+/// <summary>What a request leaves behind. It holds none of its text, no token ids and no hash of either.</summary>
 /// <remarks>Its times do not overlap. A request loads first, then queues, reads and writes.</remarks>
 /// <param name="Id">The id that its answer has, such as <c>chatcmpl-...</c>, or else its <c>x-request-id</c>.</param>
 /// <param name="At">When it arrived.</param>
@@ -94,6 +94,9 @@ public sealed record RequestRecord(string Id, DateTimeOffset At, string Model)
 
     /// <summary>Those that worked on it or that it waited for, the busiest first; at most 16.</summary>
     public IReadOnlyList<ReplicaWork> Replicas { get; init => field = value ?? []; } = [];
+
+    /// <summary>Why its experts answered, in at most 8 sentences for people. Null: none wrote a token. Format 52.</summary>
+    public IReadOnlyList<string>? Why { get; init; }
 
     /// <summary>The machines that it waited for in vain, or that another took over from; at most 16. Null: none.</summary>
     public IReadOnlyList<Absence>? Absences { get; init; }

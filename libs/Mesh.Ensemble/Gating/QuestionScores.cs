@@ -34,6 +34,12 @@ public sealed class QuestionScores
     /// <summary>The expert with the best score; the reader where several answer together.</summary>
     public string Leader { get; }
 
+    /// <summary>What has made <see cref="Leader"/> the first.</summary>
+    public ChoiceBasis Basis { get; set; }
+
+    /// <summary>Of a trusted expert that leads by its examples.</summary>
+    public string? NearestExample { get; set; }
+
     /// <summary>The log-probability that it is the one to answer, in nats above the least that there is. An expert that the gate does not know has the least: 0.</summary>
     public double Of(string expert) => _scores.GetValueOrDefault(expert);
 
@@ -43,6 +49,8 @@ public sealed class QuestionScores
     /// <summary>False for an expert that the gate has neither training nor examples for.</summary>
     public bool Knows(string expert) => _scores.ContainsKey(expert);
 }
+
+public enum ChoiceBasis { General, Examples, Training, Memory }
 
 /// <summary>The last hidden state of a model after a question, with length 1.</summary>
 /// <param name="Reader">The expert that read it. States of different readers cannot be compared.</param>

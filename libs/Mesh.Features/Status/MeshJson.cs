@@ -197,7 +197,13 @@ public sealed record ExpertList(IReadOnlyList<ExpertView> Experts)
 
     [Description("False while a router that starts has not yet read which experts there are.")]
     public bool Complete { get; init; }
+
+    [Description("The models that were made with Modelfiles. Every page has all of them.")]
+    public IReadOnlyList<CreatedModelView> Created { get; init; } = [];
 }
+
+/// <param name="Expert">The id of the expert that answers for it. Null: the mesh does not have its weights now.</param>
+public sealed record CreatedModelView(string Name, string From, string? Expert);
 
 /// <param name="Status">ready, or waiting while no expert is ready or can be loaded.</param>
 /// <param name="Running">Completions being generated.</param>

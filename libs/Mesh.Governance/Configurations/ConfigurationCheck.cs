@@ -212,6 +212,9 @@ public static class ConfigurationCheck
         routing.Learning?.Check(faults);
         foreach (var spec in routing.Experts.Admitted)
             CheckExpert(faults, spec, routing.Experts.Replicas?.FirstOrDefault(count => count?.Id == spec.Id)?.Count ?? spec.Replicas);
+        foreach (var model in routing.Experts.Named ?? [])
+            faults.Unless(model is { IsWellFormed: true } && (model.Adapters ?? []).All(one => IsPath(one.Path) && SignedAct.IsHash(one.Sha256 ?? "")),
+                $"The model '{model?.Name}' is not valid, or has an adapter without an absolute path and a SHA-256.");
         foreach (var count in routing.Experts.Replicas ?? [])
             faults.Unless(count?.Count is >= 1 and <= ExpertSpec.MaxReplicas, $"The replicas of '{count?.Id}' must be 1 to {ExpertSpec.MaxReplicas}, not {count?.Count}.");
         faults.Unless(routing.Experts.Replicas is not { } counts || counts.DistinctBy(count => count?.Id).Count() == counts.Count, "An expert has two numbers of replicas.");

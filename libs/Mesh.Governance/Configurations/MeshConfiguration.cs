@@ -203,12 +203,16 @@ public sealed record ExpertSettings
     /// <summary>Voted example questions, in the order of the names. They go over all others. Null: none, as in versions from before there were examples.</summary>
     public IReadOnlyList<GivenExamples>? Examples { get; init; }
 
+    /// <summary>The models that votes have made with Modelfiles. Null: none. Format 52.</summary>
+    public IReadOnlyList<NamedModel>? Named { get; init; }
+
     /// <summary>The experts that the two treat differently.</summary>
     public IEnumerable<ExpertId> Differences(ExpertSettings other) => OnlyHere(other).Union(other.OnlyHere(this));
 
     public bool Equals(ExpertSettings? other) =>
         other is not null && Admitted.SequenceEqual(other.Admitted) && Removed.SequenceEqual(other.Removed) && Quarantined.SequenceEqual(other.Quarantined)
-        && (Replicas ?? []).SequenceEqual(other.Replicas ?? []) && (Examples ?? []).SequenceEqual(other.Examples ?? []);
+        && (Replicas ?? []).SequenceEqual(other.Replicas ?? []) && (Examples ?? []).SequenceEqual(other.Examples ?? [])
+        && (Named ?? []).SequenceEqual(other.Named ?? []);
 
     public override int GetHashCode() => HashCode.Combine(Admitted.Count, Removed.Count, Quarantined.Count);
 

@@ -55,6 +55,7 @@ public sealed record Change(Operation Operation, MeshConfiguration Before, MeshC
                 ArtifactStatement.Verify(signature!, hash, before);
                 return RoutingChanges.Apply(operation, before);
             case SetEnsemble or SetGate or QuarantineExpert or ReleaseExpert or AdmitExpert or SetReplicas or SetExamples or SetPhase:
+            case CreateModel or RemoveModel:
                 return RoutingChanges.Apply(operation, before);
             case RemoveExpert removal:
                 return TuningChanges.With(RoutingChanges.Apply(operation, before), [new(removal.Expert)]);

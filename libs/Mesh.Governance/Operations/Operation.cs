@@ -32,6 +32,8 @@ public enum Domain
 [JsonDerivedType(typeof(RemoveExpert), "remove_expert")]
 [JsonDerivedType(typeof(SetReplicas), "set_replicas")]
 [JsonDerivedType(typeof(SetExamples), "set_examples")]
+[JsonDerivedType(typeof(CreateModel), "create_model")]
+[JsonDerivedType(typeof(RemoveModel), "remove_model")]
 [JsonDerivedType(typeof(SetVoters), "set_voters")]
 [JsonDerivedType(typeof(TuneModels), "tune_models")]
 [JsonDerivedType(typeof(EndTrial), "end_trial")]
@@ -113,6 +115,12 @@ public sealed record SetExamples(ExpertId Expert, IReadOnlyList<string> Examples
 
     public override int GetHashCode() => Expert.GetHashCode();
 }
+
+/// <summary>Adds a named model, or replaces the one of its name. Format 52.</summary>
+public sealed record CreateModel(NamedModel Model) : Operation;
+
+/// <summary>Removes a named model that a vote has made. Format 52.</summary>
+public sealed record RemoveModel(string Name) : Operation;
 
 /// <summary>Makes these experts the only members of the default ensemble. An empty list leaves the choice to the routers again. Format 11.</summary>
 public sealed record SetVoters(IReadOnlyList<ExpertId> Experts) : Operation

@@ -52,6 +52,13 @@ internal static class RoutingChanges
                 Change.Require(examples is not null, "The examples must be a list.");
                 Change.Require(!before.Removed.Contains(expert), $"The expert '{expert}' is removed. Admit it again to give it examples.");
                 return before with { Examples = ExamplesWith(before, expert, examples) };
+            case CreateModel(var model):
+                Change.Require(model.IsWellFormed, $"The model has an invalid name, message, parameter or adapter. {NamedModel.NameRule}");
+                return before with { Named = [.. (before.Named ?? []).Where(other => !other.IsCalled(model.Name)), model] };
+            case RemoveModel(var name):
+                var others = (before.Named ?? []).Where(model => !model.IsCalled(name)).ToList();
+                Change.Require(others.Count < before.Named?.Count, $"No vote has created a model '{name}'.");
+                return before with { Named = others.Count > 0 ? others : null };
             case RemoveExpert(var expert):
                 Change.Require(!before.Removed.Contains(expert), $"The expert '{expert}' is already removed.");
                 return before with

@@ -72,10 +72,11 @@ public static class TierTable
     /// Whether it is promoted from its canary alone. Phase 0 is not: one expert answers alone on purpose, and gates that compare answers would refuse
     /// what people ask for to be safe.
     /// The same holds for learning less, and for going back to an earlier pool. A number of replicas changes no answer, so there is nothing to compare.
-    /// A router has one list of examples for each expert, so it cannot try another on some sessions.
+    /// A router has one list of examples for each expert, so it cannot try another on some sessions. The same holds for a name.
     /// </summary>
     public static bool NeedsCanary(Operation operation) =>
-        Of(operation).HasCanary && operation is not (SetPhase(0) or SetLearning(LearningMethod.Off) or IgnoreFeedback or SetPool(_, null) or SetReplicas or SetExamples);
+        Of(operation).HasCanary && operation is not (SetPhase(0) or SetLearning(LearningMethod.Off) or IgnoreFeedback or SetPool(_, null) or SetReplicas or SetExamples
+            or CreateModel or RemoveModel);
 
     /// <summary>
     /// Whether its canary lets it take more time a token. A phase decides whether one expert answers or several, and several are slower.
@@ -94,7 +95,7 @@ public static class TierTable
         StartRound => Round,
         ExpelFromPool => Expulsion,
         QuarantineExpert => Quarantine,
-        ReleaseExpert or AdmitExpert or RemoveExpert or SetReplicas or SetExamples => Experts,
+        ReleaseExpert or AdmitExpert or RemoveExpert or SetReplicas or SetExamples or CreateModel or RemoveModel => Experts,
         SetPhase => Phase,
         AddMember or AdmitNode or RemoveNode or AdmitFleet or AddFleetKey => Members,
         RevokeFleet or RemoveFleetKey => FleetRevocation,

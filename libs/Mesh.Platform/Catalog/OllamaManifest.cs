@@ -50,7 +50,7 @@ internal sealed partial class OllamaManifest
             // With a renderer, which is code in Ollama, the template is a placeholder.
             Template = Parse<Configuration>(Optional(_content.Config))?.Renderer is { Length: > 0 } ? null : Text("template") ?? Text("prompt"),
             License = string.Join('\n', Layers("license").Take(MaxLicenses).Select(layer => Encoding.UTF8.GetString(Optional(layer)))) is { Length: > 0 } all ? all : null,
-            Notes = ignored.Length == 0 ? [] : [$"These parameters of the Modelfile do not apply here: {string.Join(", ", ignored)}."],
+            Notes = OllamaParameters.NotesOf(ignored),
         };
     }
 

@@ -24,6 +24,9 @@ internal sealed class OllamaParameters
         return parameters;
     }
 
+    public static string[] NotesOf(string[] ignored) =>
+        ignored.Length == 0 ? [] : [$"These parameters of the Modelfile do not apply here: {string.Join(", ", ignored)}."];
+
     private static JsonElement[] ValuesOf(JsonElement value) => value.ValueKind == JsonValueKind.Array ? [.. value.EnumerateArray()] : [value];
 
     private TagParameters Read() => new()

@@ -34,7 +34,7 @@ internal static class TagTemplates
 
     private static ModelTag Noted(ModelTag tag, string note) => tag.Template is null ? tag : tag with { Notes = [.. tag.Notes, note] };
 
-    private static (string? Jinja, string? Fault) Translate(string template)
+    public static (string? Jinja, string? Fault) Translate(string template)
     {
         try
         {

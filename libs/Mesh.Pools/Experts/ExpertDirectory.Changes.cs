@@ -82,6 +82,8 @@ public sealed partial class ExpertDirectory
     {
         using var turn = await TakeTurnAsync(cancellationToken);
         RefuseFurtherReplica(spec.Id, "Choose another name.");
+        if (FindNamed(spec.Id.Value) is not null)
+            throw ApiErrors.Invalid("id", $"'{spec.Id}' is the name of a created model. Choose another name.");
         var same = RowOf(spec.Id) is { } known && known.Spec == spec ? known : null;
         // The same model keeps its examples unless others are given.
         var had = same is null ? null : _examples.GetValueOrDefault(spec.Id);
@@ -104,6 +106,7 @@ public sealed partial class ExpertDirectory
     public async Task<bool> RemoveAsync(ExpertId id, CancellationToken cancellationToken)
     {
         RefuseFurtherReplica(id, "Remove that expert, or lower its 'replicas' in the catalogue or with POST /mesh/experts.");
+        RefuseIfNamedModelsNeed(id);
         return await ChangeAsync(id, stored => stored.Without(id), cancellationToken);
     }
 
@@ -223,6 +226,7 @@ public sealed partial class ExpertDirectory
         (var before, outdated) = (_layers.Catalogue, outdated ?? []);
         (_layers, _entries, _examples) = (layers, layers.Catalogue?.Experts.ToDictionary(spec => spec.Id) ?? [], layers.Examples(_examples));
         Ensembles = [.. layers.Catalogue?.Ensembles.Select(layers.Governed.Models.Narrow) ?? []];
+        ApplyNames(layers);
         // Stamped before a worker reads them, but shown only afterwards: until then requests wait for the turn.
         var files = new ExpertFiles(_files, layers.Own.Values, layers.Catalogue, outdated);
         var wanted = layers.Wanted;
@@ -253,6 +257,7 @@ public sealed partial class ExpertDirectory
             Bundled = bundled,
             Withheld = [.. layers.Governed.Withheld, .. layers.OnTrial.Select(spec => spec.Id)],
             OnTrial = [.. layers.OnTrial.Select(spec => spec.Id)],
+            Variants = [.. _named.Where(entry => entry.Expert != entry.Model.Expert).Select(entry => entry.Expert)],
             Awaited = [.. awaited],
             Restarted = restarted,
             Outdated = outdated,

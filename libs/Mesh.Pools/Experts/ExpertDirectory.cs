@@ -93,6 +93,7 @@ public sealed partial class ExpertDirectory(ReplicaTable table, ISpecStore store
 
     /// <summary>What clients call it: the name that the catalogue, the hub or its server gives it, else <see cref="ReadableIdOf"/>.</summary>
     public string NameOf(ExpertId id) => _entries.GetValueOrDefault(id)?.GivenName
+        ?? (Now.Wanted.Variants.Contains(id) ? _namedByExpert[id].FirstOrDefault()?.Model.Name : null)
         ?? (SpecOf(id) is { } spec ? PulledNames.NameOf(spec) ?? _serverNames.NameOf(spec, Now.Groups) : null)
         ?? (OwnNameOf(id) is { } own && (ExpertOf(id) == id || IsOnlyOwn(own, id)) ? own : ReadableIdOf(id));
 
@@ -109,8 +110,10 @@ public sealed partial class ExpertDirectory(ReplicaTable table, ISpecStore store
     /// <inheritdoc cref="ServerModelNames.OnlyModelOf"/>
     public ExpertId? OnlyModelOf(ExpertId server) => _serverNames.OnlyModelOf(server);
 
-    /// <summary>Further names that the catalogue gives it.</summary>
-    public IReadOnlyList<string> AliasesOf(ExpertId id) => _entries.GetValueOrDefault(id)?.Aliases ?? [];
+    /// <summary>Further names that the catalogue gives it, and those of the models that were made of it.</summary>
+    public IReadOnlyList<string> AliasesOf(ExpertId id) => (_entries.GetValueOrDefault(id)?.Aliases ?? []) is var given && !HasNamedModels(id)
+        ? given
+        : [.. given.Union(_namedByExpert[id].Select(entry => entry.Model.Name)).Except([NameOf(id)])];
 
     /// <summary>What its entry in the catalogue says. See <see cref="ExpertSpec.ThinksUnasked"/>.</summary>
     public bool? ThinksUnasked(ExpertId id) => _entries.GetValueOrDefault(ExpertOf(id))?.ThinksUnasked;
@@ -122,9 +125,12 @@ public sealed partial class ExpertDirectory(ReplicaTable table, ISpecStore store
     public int? RaceOf(ExpertId id) => ReplicasOf(ExpertOf(id)).Prepend(ExpertOf(id))
         .Select(replica => _entries.GetValueOrDefault(SpecOf(replica)?.ListedBy ?? replica)?.Race).FirstOrDefault(race => race is not null);
 
-    /// <summary>Empty unless it is from Ollama's folder.</summary>
+    /// <summary>Those of Ollama's folder, and those of the models that were made of it.</summary>
     public IReadOnlyList<ModelTag> TagsOf(ExpertId id) =>
-        (_entries.GetValueOrDefault(ExpertOf(id)) ?? _layers.OnTrial.FirstOrDefault(spec => spec.Id == id))?.Tags ?? [];
+    [
+        .. (_entries.GetValueOrDefault(ExpertOf(id)) ?? _layers.OnTrial.FirstOrDefault(spec => spec.Id == id))?.Tags ?? [],
+        .. _namedByExpert[ExpertOf(id)].Select(entry => entry.Tag),
+    ];
 
     /// <summary>Questions of the expert's field; the same list until they change.</summary>
     /// <remarks>Only the first replica's card counts, so a machine that brings a copy cannot change them.</remarks>

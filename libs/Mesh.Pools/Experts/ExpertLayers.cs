@@ -53,11 +53,16 @@ internal sealed record ExpertLayers
             foreach (var spec in (Catalogue?.Experts ?? []).Where(spec => !deleted.Contains(spec.Id)).Concat(Stored.Specs).Concat(Governed.Admitted))
                 if (!removed.Contains(spec.Id))
                     own[spec.Id] = spec with { Replicas = Math.Clamp(ReplicasOf(spec), 1, ExpertSpec.MaxReplicas) };
+            foreach (var model in Named)
+                if (own.GetValueOrDefault(model.Expert) is { Source.RunsOnWorker: true } parent && !removed.Contains(model.Answerer))
+                    own.TryAdd(model.Answerer, VariantOf(parent, model));
             foreach (var spec in OnTrial)
                 own.TryAdd(spec.Id, spec with { Replicas = 1, Tuning = null });
             return own;
         }
     }
+
+    public IEnumerable<NamedModel> Named => Governed.Named.UnionBy(Stored.Named ?? [], model => model.Name, StringComparer.OrdinalIgnoreCase);
 
     /// <summary>The bundled models that nobody has removed or replaced. See <see cref="BundledModels.In"/>.</summary>
     public IEnumerable<ExpertId> Bundled => BundledModels.In(Catalogue).Intersect(Own.Values).Select(spec => spec.Id);
@@ -80,6 +85,15 @@ internal sealed record ExpertLayers
 
     private static ExpertSpec Further(ExpertSpec spec, ExpertId name) =>
         spec with { Id = name, ReplicaOf = spec.Id, Replicas = 1, Stages = 1, GivenName = null, Aliases = [] };
+
+    private ExpertSpec VariantOf(ExpertSpec parent, NamedModel model) => Further(parent, model.Answerer) with
+    {
+        ReplicaOf = null,
+        Replicas = Governed.Replicas.GetValueOrDefault(model.Answerer, 1),
+        Adapters = [.. parent.Adapters, .. model.Adapters ?? []],
+        ChatTemplate = model.Template is { } template ? NamedTags.Translate(template).Jinja : parent.ChatTemplate,
+        Examples = null,
+    };
 
     private int ReplicasOf(ExpertSpec spec) => Governed.Models.ReplicasOf(spec.Id) ?? Governed.Replicas.GetValueOrDefault(spec.Id, spec.Replicas);
 

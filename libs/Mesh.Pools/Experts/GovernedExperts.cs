@@ -18,6 +18,9 @@ public sealed record GovernedExperts(IReadOnlyList<ExpertSpec> Admitted, IReadOn
 
     public IReadOnlyList<GivenExamples> Examples { get; init; } = [];
 
+    /// <summary>Each takes the place of a stored one with its name.</summary>
+    public IReadOnlyList<NamedModel> Named { get; init; } = [];
+
     /// <inheritdoc cref="Mesh.Pools.Replicas.WantedReplicas.Voters"/>
     public IReadOnlyList<ExpertId> Voters { get; init; } = [];
 }

@@ -52,6 +52,8 @@ public static class ModelLookup
             return new(null, null);
         if (ById(model) is { } exact)
             return exact;
+        if (experts.FindNamed(model) is { } created)
+            return experts.Find(created.Expert) is { } answerer ? new(answerer, null, created.Tag) : null;
         var all = experts.Now.Own.Where(row => row.Spec.ListedBy is null).Select(row => row.Status).ToList();
         return FindTagged(model)
             ?? (model.IndexOf(Library, StringComparison.Ordinal) is >= 0 and var at && (at == 0 || model[at - 1] == '/') ? FindTagged(model[(at + Library.Length)..]) : null);
@@ -77,5 +79,5 @@ public static class ModelLookup
     /// <summary>An expert's id is made of the name of its first tag, and means that one.</summary>
     public static ModelTag? TagOf(IReadOnlyList<ModelTag> tags, string name) =>
         tags.FirstOrDefault(tag => tag.Names.Contains(name)) ?? tags.FirstOrDefault(tag => tag.Names.Contains(name, StringComparer.OrdinalIgnoreCase))
-        ?? tags.ElementAtOrDefault(0);
+        ?? tags.FirstOrDefault(tag => !tag.IsCreated);
 }

@@ -25,12 +25,18 @@ public sealed record StoredExperts
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<KnownModel>? Known { get; init; }
 
+    /// <summary>Null: none. Format 52.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<NamedModel>? Named { get; init; }
+
+    public List<NamedModel>? NamedWithout(string name) => Named?.Where(one => !one.IsCalled(name)).ToList() is { Count: > 0 } others ? others : null;
+
     public StoredExperts With(ExpertSpec spec) =>
         this with { Specs = [.. Specs.Where(s => s.Id != spec.Id), spec], Removed = [.. Removed.Where(r => !Brings(spec, r))], Examples = ExamplesWithout(spec.Id) };
 
     public StoredExperts With(GivenExamples examples) => this with { Examples = [.. ExamplesWithout(examples.Id) ?? [], examples] };
 
-    public StoredExperts Without(ExpertId id) => new()
+    public StoredExperts Without(ExpertId id) => this with
     {
         Specs = [.. Specs.Where(s => s.Id != id)],
         Offline = [.. Offline.Where(o => o != id)],

@@ -43,10 +43,22 @@ internal sealed class Fields(IReadOnlyList<Field> fields, ExpertId reader, GateM
         if (Leader is { Value: var leader } && (IsGeneral || trained?.Experts.Contains(leader) != true))
             (chances[leader], chances[reader.Value]) = (chances.GetValueOrDefault(leader) + chances[reader.Value], 0);
         if (together is null || chances[reader.Value] < 0.5)
-            return new(chances, new(reader.Value, state), trained?.Question!.AskedShare ?? QuestionScores.UsualShare);
+            return Explained(new(chances, new(reader.Value, state), trained?.Question!.AskedShare ?? QuestionScores.UsualShare), state);
         // A claim must not cost a machine its place among the others either.
         foreach (var expert in together.Where(expert => !placed.Exists(field => field.Examples.Expert == expert && !field.Examples.IsClaim)))
             chances[expert.Value] = chances[reader.Value];
         return new(chances, new(reader.Value, state), askedShare: null);
+    }
+
+    /// <summary>An untrusted machine's examples are never quoted.</summary>
+    private QuestionScores Explained(QuestionScores scores, float[] state)
+    {
+        var field = fields.FirstOrDefault(one => one.Region is not null && one.Examples.Expert.Value == scores.Leader);
+        scores.Basis = IsGeneral ? ChoiceBasis.Memory
+            : field?.Region!.DepthOf(state) > Near ? ChoiceBasis.Examples
+            : trained?.Experts.Contains(scores.Leader) == true ? ChoiceBasis.Training : ChoiceBasis.General;
+        if (scores.Basis == ChoiceBasis.Examples && field is { Examples.IsClaim: false })
+            scores.NearestExample = field.Examples.Questions[field.Region!.NearestTo(state)];
+        return scores;
     }
 }

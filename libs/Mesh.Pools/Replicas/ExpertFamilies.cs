@@ -41,6 +41,7 @@ public sealed class ExpertFamilies
         // An expert whose first replica is refused lives on in its others.
         foreach (var (replica, family) in _byReplica.Where(known => !_byReplica.ContainsKey(groups.ExpertOf(known.Key))).ToArray())
             _byReplica.TryAdd(groups.ExpertOf(replica), family);
+        usable.RemoveAll(row => wanted.Variants.Contains(row.Expert));
         var successors = BundledStandby.SuccessorsIn(usable, wanted, Of);
         if (successors.Count > 0)
             Unlisted = [.. wanted.Bundled.SelectMany(groups.ReplicasOf)];
@@ -57,7 +58,7 @@ public sealed class ExpertFamilies
         }
         All = [first, .. members.Select(group => group.Key).Where(family => family != first)];
         HashSet<ExpertId> online = [.. _members.GetValueOrDefault(first, Nobody).Online.Select(replica => groups.ExpertOf(replica.Name))];
-        Candidates = [.. CandidatesOf(rows, wanted, groups)];
+        Candidates = [.. CandidatesOf(rows, wanted, groups).Where(one => !wanted.Variants.Contains(one.Id))];
         Lineup = new(new(Candidates.Where(one => !wanted.OnTrial.Contains(one.Id)), wanted.Voters), online.Contains, () => new());
     }
 

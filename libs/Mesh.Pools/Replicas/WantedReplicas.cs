@@ -28,6 +28,9 @@ public sealed record WantedReplicas(IReadOnlyList<ExpertSpec> Specs)
     /// <summary>Experts that only checks ask. They have no vote, and no name but their id.</summary>
     public ImmutableHashSet<ExpertId> OnTrial { get; init; } = [];
 
+    /// <summary>The experts of created models with an adapter or a template. They answer only by name.</summary>
+    public ImmutableHashSet<ExpertId> Variants { get; init; } = [];
+
     /// <summary>The only members of the default ensemble, by a vote. Empty: the mesh chooses them.</summary>
     public IReadOnlyList<ExpertId> Voters { get; init; } = [];
 

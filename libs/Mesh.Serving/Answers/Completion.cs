@@ -36,6 +36,8 @@ public sealed class Completion
 
     internal AnswerRun Run => _run;
 
+    internal bool IsOfAdmin { get; init; }
+
     /// <summary>Unix seconds.</summary>
     public long Created { get; }
 

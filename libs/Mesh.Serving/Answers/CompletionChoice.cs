@@ -54,6 +54,12 @@ public sealed class CompletionChoice(int index, ITokenizer? tokenizer, Completio
     /// <summary>Those that have begun; empty for an answer that is written in one piece.</summary>
     public IReadOnlyList<WrittenPart> Parts => _parts?.Written ?? [];
 
+    /// <summary>Why its expert answered, or that of each part, in sentences for people.</summary>
+    public IEnumerable<string> Reasons => Parts.Select(part => part.Reason).DefaultIfEmpty(Reason).Select(one => one?.Text).OfType<string>().Distinct();
+
+    /// <summary>Of an answer that is written in one piece.</summary>
+    internal ChoiceReason? Reason { get; set; }
+
     /// <summary>The family that writes the newest of <see cref="Parts"/>; null without any.</summary>
     public string? PartFamily { get; private set; }
 

@@ -19,6 +19,7 @@ internal sealed class ChoiceWriter(
 
     public async Task WriteWholeAsync(AnswerRun run, CancellationToken cancellationToken)
     {
+        choice.Reason = new(run, completion.IsOfAdmin);
         if (run.Plan.Settings.Echo)
         {
             using (run.Model.Meter.Measure(RequestPhase.Read))
@@ -28,17 +29,17 @@ internal sealed class ChoiceWriter(
             await SendAsync(new(choice), cancellationToken);
         }
         if (choice.Finish == FinishReason.None)
-            await WriteAsync(run, Observe(run.Observers), run.Plan.MaxTokens, isLast: true, cancellationToken);
+            await WriteAsync(run, [.. Observe(run.Observers), choice.Reason], run.Plan.MaxTokens, isLast: true, cancellationToken);
     }
 
     /// <returns>The part's text.</returns>
     public async Task<string> WritePartAsync(AnswerRun run, string question, IChoiceObserver[] observers, int maxTokens, bool isLast, CancellationToken cancellationToken)
     {
-        var part = new WrittenPart(question);
+        var part = new WrittenPart(question) { Reason = new(run, completion.IsOfAdmin) };
         choice.BeginPart(part, run);
         await SendAsync(new(choice), cancellationToken);
         if (choice.Finish == FinishReason.None)
-            await WriteAsync(run, [.. observers, part], maxTokens, isLast, cancellationToken);
+            await WriteAsync(run, [.. observers, part.Reason], maxTokens, isLast, cancellationToken);
         return choice.PartText;
     }
 

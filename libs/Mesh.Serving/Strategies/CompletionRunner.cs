@@ -26,7 +26,7 @@ internal sealed class CompletionRunner(IAnswerSource source, MemoryPlanner memor
         var (run, sink, cancellationToken) = (context.Run, context.Sink, context.Cancellation);
         if (run.Plan.Request.Begun is { } begun)
             Continuations.CheckRouted(run, begun.Origin);
-        var completion = new Completion(run, prompts ?? run.Plan.Prompts, time);
+        var completion = new Completion(run, prompts ?? run.Plan.Prompts, time) { IsOfAdmin = context.Origin is { Identity.IsAdmin: true } };
         CompletionSpan.Begin(run.Plan);
         var isBackground = run.Plan.Settings.Kind is RequestKind.Background or RequestKind.ReadAhead;
         var slot = await run.Model.EnterAsync(completion.Choices.Count, isBackground, cancellationToken,

@@ -33,6 +33,7 @@ public sealed class ExampleField
 
     private readonly Standardiser _scale;
     private readonly float[] _weights;
+    private readonly float[][] _examples;
     private readonly double _bias, _typical;
 
     /// <summary>The score of each other question when it is left out, as a share of what an example scores.</summary>
@@ -45,6 +46,7 @@ public sealed class ExampleField
         _scale = new([.. examples, .. others]);
         var rows = examples.Concat(others).Select(state => Direction(state)).ToArray();
         var inverse = InverseFactor(rows);
+        _examples = rows[..examples.Count];
         // With the inverse factor M, the inverse of the kernel is M' M, and the wanted scores are 1 for the examples and 0 for the rest.
         var (solution, diagonal, leftOut) = (new double[rows.Length], new double[rows.Length], new double[rows.Length]);
         foreach (var row in inverse)
@@ -88,6 +90,13 @@ public sealed class ExampleField
     /// <summary>How deep in the field a question lies: 1 at the border, up to about 2 for one like the examples, about 0 for others.</summary>
     /// <exception cref="ArgumentException">The state is of another model.</exception>
     public double DepthOf(ReadOnlySpan<float> state) => (TensorPrimitives.Dot<float>(Direction(state), _weights) + _bias) / (_border * _typical);
+
+    /// <summary>The index of the example that is most like a question.</summary>
+    public int NearestTo(ReadOnlySpan<float> state)
+    {
+        var direction = Direction(state);
+        return _examples.Index().MaxBy(example => TensorPrimitives.Dot<float>(example.Item, direction)).Index;
+    }
 
     /// <summary>The probability that a question of this <see cref="DepthOf"/> is of the field.</summary>
     public static double ChanceOf(double depth) => 1 / (1 + Math.Exp(Steepness * (1 - depth)));

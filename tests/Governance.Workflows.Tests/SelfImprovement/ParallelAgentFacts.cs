@@ -108,6 +108,17 @@ public abstract class ParallelAgentFacts<TLab>(TLab lab) : IClassFixture<TLab> w
     }
 
     [SkippableFact]
+    public async Task Failures_are_reported_although_nothing_can_be_proposed()
+    {
+        Reset();
+        lab.Fleet.With(day => day.Model("broken", "pc31").AskOften("broken", record =>
+            record with { Outcome = RequestOutcome.Failed, Error = "server_error" }));
+        var line = await lab.EndAsync(await lab.BeginAsync());
+        Assert.Equal(("advice", null), (line.Outcome, line.Proposal));
+        Assert.Matches("12 requests for 'broken' failed.*mesh doctor", line.Summary);
+    }
+
+    [SkippableFact]
     public async Task A_refusal_is_news_for_one_task_until_that_has_run()
     {
         Reset();

@@ -1,6 +1,4 @@
 using Mesh.Platform.Catalog;
-using Mesh.Platform.Files;
-using Mesh.Platform.Paths;
 using Mesh.Testing;
 using Mesh.Tool.Tests.Governance;
 using Router.Api.Tests.Features.Governance;
@@ -199,17 +197,5 @@ public sealed class EverydayCommandTests : PullingTest
         var copy = Path.Combine(Directory.CreateDirectory(Path.Combine(Folder.Path, folder)).FullName, "model.gguf");
         File.Copy(Checkout.Model(model), copy);
         return copy;
-    }
-
-    /// <summary>The data folder looks as a host leaves it.</summary>
-    private async Task<Ran> RunAsync(int code, params string[] arguments)
-    {
-        await using var held = FileLock.TryTake(DataLock.In(Folder.Path));
-        RouterAddress.Write(Folder.Path, Address.ToString());
-        using var streams = new ScriptedStreams();
-        var command = new CommandLine(Address.ToString(), Folder.Path) { Variables = { ["HF_HOME"] = Folder.Path, ["HF_ENDPOINT"] = Hub.Url }, Streams = streams };
-        var ran = await command.RunAsync(arguments);
-        Assert.True(ran.Code == code, $"{ran}");
-        return ran;
     }
 }

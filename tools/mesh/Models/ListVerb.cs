@@ -26,7 +26,7 @@ internal static class ListVerb
             if (mesh.IsJson(arguments))
                 terminal.Print(list.GetRawText());
             else if (experts.GetArrayLength() > 0)
-                Print(experts, terminal.Print);
+                Print(list, terminal.Print);
             else
                 terminal.Say($"The mesh has no models. `mesh run` suggests some.");
             return ExitCode.Ok;
@@ -34,8 +34,15 @@ internal static class ListVerb
         return verb;
     }
 
-    public static void Print(JsonElement experts, Action<string> print)
+    /// <param name="list">The answer of <c>GET /mesh/experts</c>.</param>
+    public static (string Name, string From, string? Expert)[] CreatedIn(JsonElement list) =>
+        Field(list, "created") is { ValueKind: JsonValueKind.Array } all
+            ? [.. all.EnumerateArray().Select(one => (Text(one, "name") ?? "-", Text(one, "from") ?? "-", Text(one, "expert")))]
+            : [];
+
+    public static void Print(JsonElement list, Action<string> print)
     {
+        var experts = list.GetProperty("experts");
         List<string[]> rows = [["NAME", "SIZE", "STATE", "SOURCE", "", ""]];
         foreach (var expert in experts.EnumerateArray())
         {
@@ -52,6 +59,12 @@ internal static class ListVerb
                 rows[0][^1] = "IN MESH";
             rows.Add([Text(expert, "name") ?? Text(expert, "id") ?? "-", size, Text(expert, "state") ?? "-", Text(expert, "source") ?? "-", images, role]);
         }
+        foreach (var (name, from, id) in CreatedIn(list))
+            if (rows.Find(row => row[0] == name) is { } own)
+                own[3] = $"made from {from}";
+            else
+                rows.Add([name, "-", id is null ? "missing" : Text(experts.EnumerateArray().FirstOrDefault(one => Text(one, "id") == id), "state")
+                    ?? "unloaded", $"made from {from}", "", ""]);
         Columns.Print(rows, print);
         foreach (var tuned in experts.EnumerateArray().Where(expert => Text(expert, "voted") is not null))
             print(Plain.Of($"Voted for {Text(tuned, "name")}: {Text(tuned, "voted")}."));

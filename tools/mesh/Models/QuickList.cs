@@ -33,7 +33,7 @@ internal static class QuickList
             var experts = list.GetProperty("experts");
             if (!list.GetProperty("complete").GetBoolean() || experts.GetArrayLength() == 0)
                 return false;
-            ListVerb.Print(experts, output.WriteLine);
+            ListVerb.Print(list, output.WriteLine);
             return true;
         }
         catch (Exception fault) when (fault is SocketException or IOException or UnauthorizedAccessException or JsonException or KeyNotFoundException or InvalidOperationException

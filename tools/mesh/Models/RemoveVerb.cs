@@ -26,7 +26,9 @@ internal static class RemoveVerb
             using var models = await new MeshAccess(mesh, arguments, terminal).FindAsync(cancellationToken);
             using var local = models is null ? null : await models.OpenLocalAsync(cancellationToken);
             foreach (var model in given)
-                if (local is not null && await local.FindAsync(model, cancellationToken) is { } own)
+                if (models is not null && await RemoveCreatedAsync(models, model.Word, cancellationToken))
+                    terminal.Print(Plain.Of($"Removed {model.Word}. The model that it was made from stays."));
+                else if (local is not null && await local.FindAsync(model, cancellationToken) is { } own)
                 {
                     terminal.Print(Plain.Of(await RemoveAsync(local, own, terminal, cancellationToken)));
                     await WaitForHomeAsync(models!, own, terminal.Clock, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -38,6 +40,17 @@ internal static class RemoveVerb
             return ExitCode.Ok;
         }));
         return verb;
+    }
+
+    /// <returns>False: no created model has that name.</returns>
+    private static async Task<bool> RemoveCreatedAsync(MeshModels models, string name, CancellationToken cancellationToken)
+    {
+        if (!ListVerb.CreatedIn(await models.ListAsync("&limit=1", cancellationToken))
+            .Any(created => created.Name.Equals(NamedModel.Plain(name), StringComparison.OrdinalIgnoreCase)))
+            return false;
+        await models.WaitForLeaseAsync(cancellationToken);
+        await models.Router.RemoveAsync($"mesh/experts/{Uri.EscapeDataString(name)}", cancellationToken);
+        return true;
     }
 
     /// <summary>The home hears of it a moment later, and the next <c>mesh list</c> should not show it.</summary>

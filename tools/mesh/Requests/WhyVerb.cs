@@ -13,7 +13,7 @@ internal static class WhyVerb
     {
         var id = new Argument<string?>("id") { Description = "A number from `mesh requests`, or an answer's id.", Arity = ArgumentArity.ZeroOrOne };
         var since = Since("The period to explain, such as 2h or 7d. Default: 24h, or the last 1,000 requests.");
-        var command = new Verb("why", "Say why requests were slow, and what would help.", "mesh why --since 2h") { id, since };
+        var command = new Verb("why", "Say why requests were slow and what would help, or why an expert answered one.", "mesh why --since 2h") { id, since };
         var mesh = new MeshOptions(command, terminal);
         command.Does(terminal, async (arguments, cancellationToken) =>
         {
@@ -79,5 +79,7 @@ internal static class WhyVerb
               reading  {Time(phases.Read)} for {Count(record.PromptTokens, "token")}, {Number(record.CachedTokens)} of them cached
               writing  {Time(phases.Write)} for {Count(record.CompletionTokens, "token")}{thoughts}{tools}
             """);
+        foreach (var reason in record.Why ?? [])
+            terminal.Print(Plain.Of(reason));
     }
 }

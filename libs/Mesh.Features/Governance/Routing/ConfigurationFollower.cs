@@ -114,6 +114,7 @@ public sealed partial class ConfigurationFollower(
                 Admitted = [.. control.Admitted, .. brought],
                 Removed = [.. control.Removed.Where(r => brought.All(b => b.Id != r))],
                 Replicas = control.Replicas,
+                Named = control.Named,
                 Examples = [.. control.Examples ?? [], .. configuration.Canary?.Routing.Experts.Examples?.Where(e => brought.Exists(b => b.Id == e.Id)) ?? []],
             },
             node.Configuration?.Machines, configuration.Settings);
@@ -134,6 +135,7 @@ public sealed partial class ConfigurationFollower(
             Voters = configuration.Voters,
             Replicas = (control.Replicas ?? []).ToDictionary(count => count.Id, count => count.Count),
             Examples = next.Experts.Examples!,
+            Named = control.Named ?? [],
         }, cancellationToken);
         _given = next;
     }

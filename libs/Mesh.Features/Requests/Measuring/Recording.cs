@@ -21,6 +21,8 @@ public sealed class Recording(
     RequestRecord blank, bool showsId, Action<StoredRequest> keep, ExpertDirectory experts, Residency residency, PromptHistory history,
     TimeProvider time) : IRequestMeter, IAnswerObserver
 {
+    private const int MaxReasons = 8;
+
     private readonly Lock _gate = new();
     private readonly ReplicaNotes _replicas = new(experts, residency);
     private readonly Dictionary<CompletionChoice, ChoiceTally> _choices = [];
@@ -206,6 +208,7 @@ public sealed class Recording(
             CompletionTokens = answer.Usage.Completion,
             ReasoningTokens = answer.Usage.Thought,
             CacheMiss = MissOf(answer),
+            Why = answer.Best.SelectMany(choice => choice.Reasons).Distinct().Take(MaxReasons).ToArray() is [_, ..] reasons ? reasons : null,
         };
 
     private RequestOutcome OutcomeOf(ApiException? error, bool hasLeft) => error switch

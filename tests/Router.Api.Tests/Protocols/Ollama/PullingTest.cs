@@ -1,11 +1,15 @@
 using Mesh.Governance.Http;
+using Mesh.Platform.Files;
+using Mesh.Platform.Paths;
 using Mesh.Pools.Experts;
 using Mesh.Testing;
 using Mesh.Testing.Governance;
 using Mesh.Testing.Hub;
+using Mesh.Tool.Tests.Governance;
 using Mesh.Workers.Actors;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
+using Router.Api.Tests.Commands;
 using Router.Api.Tests.Workers;
 
 namespace Router.Api.Tests.Protocols.Ollama;
@@ -55,6 +59,18 @@ public abstract class PullingTest : IAsyncLifetime
     {
         await StopRouterAsync();
         await StartRouterAsync(models);
+    }
+
+    /// <summary>The data folder looks as a host leaves it.</summary>
+    private protected async Task<Ran> RunAsync(int code, params string[] arguments)
+    {
+        await using var held = FileLock.TryTake(DataLock.In(Folder.Path));
+        RouterAddress.Write(Folder.Path, Address.ToString());
+        using var streams = new ScriptedStreams();
+        var command = new CommandLine(Address.ToString(), Folder.Path) { Variables = { ["HF_HOME"] = Folder.Path, ["HF_ENDPOINT"] = Hub.Url }, Streams = streams };
+        var ran = await command.RunAsync(arguments);
+        Assert.True(ran.Code == code, $"{ran}");
+        return ran;
     }
 
     private async Task StartRouterAsync(string models)

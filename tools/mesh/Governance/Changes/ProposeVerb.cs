@@ -2,6 +2,7 @@ using System.CommandLine;
 using Mesh.Governance.Operations;
 using Mesh.Tool.Governance.Proposals;
 using Mesh.Tool.Governance.Status;
+using Mesh.Tool.Models;
 
 namespace Mesh.Tool.Governance.Changes;
 
@@ -14,6 +15,7 @@ internal static class ProposeVerb
         ProposeRouting.Ensemble(terminal), ProposeRouting.Gate(terminal), ProposeRouting.Evaluate(terminal), PhaseVerb.Propose(terminal), ProposeLearning.Learning(terminal),
         ProposeExperts.Quarantine(terminal), ProposeExperts.Release(terminal), ProposeExperts.Admit(terminal), ProposeExperts.Remove(terminal), ProposeExperts.Replicas(terminal),
         ProposeExperts.Examples(terminal), ProposeVoters.Create(terminal), ProposeModel.Create(terminal), ProposePolicy.Alone(terminal),
+        new CreateVerb(terminal).Propose(), CreateVerb.ProposeRemoval(terminal),
         ProposeSecurity.Revoke(terminal), ProposeSecurity.Restore(terminal), ProposeSecurity.RateLimit(terminal), PromoteValueVerb.Create(terminal), ProposePolicy.Policy(terminal), ProposeNodes.Create(terminal), Lift(terminal), Suggest(terminal),
     };
 
