@@ -96,6 +96,7 @@ internal static class Routes
 
         var mesh = Group(Access.Users);
         mesh.MapMachines();
+        mesh.MapSearch();
         MapEndpoint.Map(mesh);
         MeshDemand.Map(mesh);
         mesh.MapAudits();

@@ -24,10 +24,18 @@ internal sealed class MachineOffice(GovernanceLedger ledger, IConfiguration conf
         }
     }
 
+    /// <summary>No rule of the ledger, which may have such a machine already.</summary>
+    public static void CheckNewName(string machine)
+    {
+        if (machine == "mesh")
+            throw new ActRefusedException(ActCode.Conflict, $"'{machine}' is the default model's name. Choose another name.");
+    }
+
     /// <exception cref="ActRefusedException">The rules refuse it.</exception>
     public async Task<Invitation> InviteAsync(string note, CancellationToken cancellationToken)
     {
         var signed = SignedAct.Parse<Invitation>(note);
+        CheckNewName(signed.Act.Machine);
         await ledger.AppendAsync(EntryTypes.Invitation, EntryIds.Invitation(signed.Hash), new(note), GovernanceJson.Default.NoteBody, cancellationToken);
         return signed.Act;
     }

@@ -62,6 +62,7 @@ internal sealed class PairingOffice(
     /// <summary>A taken name counts against the limits too, so that nobody can try out names quickly.</summary>
     private KnockAnswer Begin(Knock knock, MeshConfiguration configuration)
     {
+        MachineOffice.CheckNewName(knock.Machine);
         var nonce = knocks.Begin(knock);
         var isOfMachine = configuration.FindMachine(knock.Machine) is not null && !resignations.HasLeft(knock.Machine);
         if (!isOfMachine && configuration.Nodes.All(node => node.Name != knock.Machine))

@@ -69,6 +69,8 @@ internal static class StatusEndpoints
     {
         var group = app.MapGroup("/governance").WithTags("Governance");
         group.MapGet("status", StatusAsync).WithSummary("Returns the lease, quorum, nodes, halts and work in progress.").Refuses();
+        group.MapGet("read-only", (GovernanceLedger ledger) => TypedResults.Ok(ledger.State.Locked.Keys.ToArray()))
+            .WithSummary("Lists the domains that a rejection has made read-only.");
         group.MapGet("configuration", ConfigurationAsync).WithSummary("Returns the latest configuration, with the joined machines unless machines=false.").Refuses();
         group.MapGet("configuration/{version:long}", VersionAsync).WithSummary("Returns one version of the configuration.").Refuses();
         group.MapGet("members", (GovernanceLedger ledger) => TypedResults.Ok(ledger.State.Configuration!.Members.Select(m => new MemberView(m.Name, m.Key, m.Roles))))

@@ -41,6 +41,8 @@ internal static class ExpertEndpoints
         group.MapPost("{id}/online", (string id, ExpertDirectory experts, ExpertViews views, CancellationToken ct) => SetOfflineAsync(id, false, experts, views, ct))
             .Produces<ExpertView>().Describe(tag, "Brings an expert back online.", StatusCodes.Status404NotFound).ForAdmins().ChangesTheMesh();
         group.MapExamples(tag);
+        app.MapGet("/mesh/read-only", async (HttpRequest request) =>
+            TypedResults.Text(await ChangeGuard.WhyReadOnlyAsync(request.HttpContext) ?? "")).ExcludeFromDescription();
     }
 
     private static JsonHttpResult<ExpertList> List([AsParameters] ExpertQuery query, HttpContext context, ExpertDirectory experts, ExpertViews views) =>

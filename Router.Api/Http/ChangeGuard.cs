@@ -1,4 +1,6 @@
 using Mesh.Contracts.Requests;
+using Mesh.Features.Apps;
+using Mesh.Governance.Acts;
 using Mesh.Governance.Http;
 
 namespace Router.Api.Http;
@@ -12,18 +14,27 @@ internal static class ChangeGuard
     /// <summary>The same; and where experts are registered by proposal, not here at all.</summary>
     /// <param name="command">What to do instead, from the route's values.</param>
     public static RouteHandlerBuilder RegistersExperts(this RouteHandlerBuilder endpoint, Func<HttpContext, string> command) =>
-        endpoint.Guard((context, node) => CheckRegistrationAsync(node, () => command(context), context.RequestAborted));
+        endpoint.Guard((context, _) => CheckRegistrationAsync(context, command(context)));
 
     /// <summary>For a change that another service makes and refuses itself.</summary>
     public static RouteHandlerBuilder WaitsForTheLease(this RouteHandlerBuilder endpoint) => endpoint.Guard(static (context, node) => node.WaitForLeaseAsync(context.RequestAborted));
 
     /// <exception cref="ApiException">Nobody is registered here now; it says why.</exception>
-    public static async Task CheckRegistrationAsync(IMeshNode node, Func<string> command, CancellationToken cancellationToken)
+    public static async Task CheckRegistrationAsync(HttpContext context, string command)
     {
-        await CheckAsync(node, cancellationToken);
-        if (RegistersByVote(node))
-            throw HttpErrors.ProposalRequired(command());
+        await CheckAsync(context.RequestServices.GetRequiredService<IMeshNode>(), context.RequestAborted);
+        if (await WhyReadOnlyAsync(context) is { } why)
+            throw new HttpException(StatusCodes.Status409Conflict, $"Nothing was changed. {why}", ActCode.DomainReadOnly);
+        if (RegistersByVote(context))
+            throw HttpErrors.ProposalRequired(command);
     }
+
+    /// <returns>Null unless a rejection has locked the domain of experts.</returns>
+    public static async Task<string?> WhyReadOnlyAsync(HttpContext context) => context.RequestServices is var services
+        && services.GetRequiredService<IMeshNode>().IsGoverned
+        && (await services.GetRequiredService<ReadOnlyDomains>().ListAsync(context.RequestAborted)).Contains("experts")
+        ? "The models are read-only, because a proposal to change them was rejected. To lift that by a vote: mesh propose lift experts"
+        : null;
 
     /// <summary>Whether a registration would pass now.</summary>
     public static bool MayRegister(HttpContext context) => context.RequestServices.GetRequiredService<IMeshNode>() is { MayChange: true } node && !RegistersByVote(node);
@@ -31,10 +42,6 @@ internal static class ChangeGuard
     public static bool RegistersByVote(HttpContext context) => RegistersByVote(context.RequestServices.GetRequiredService<IMeshNode>());
 
     private static bool RegistersByVote(IMeshNode node) => node is { IsGoverned: true, Configuration.Policy.GovernedRegistration: true };
-
-    /// <inheritdoc cref="CheckRegistrationAsync(IMeshNode, Func{string}, CancellationToken)"/>
-    public static Task CheckRegistrationAsync(HttpContext context, string command) =>
-        CheckRegistrationAsync(context.RequestServices.GetRequiredService<IMeshNode>(), () => command, context.RequestAborted);
 
     /// <exception cref="ApiException">Nothing is changed here now; it says why.</exception>
     public static async Task CheckAsync(IMeshNode node, CancellationToken cancellationToken)

@@ -51,10 +51,13 @@ public abstract class GovernanceWalk<TFixture>(TFixture mesh) where TFixture : M
         await Eventually.AnswersAsync(async () => await people.StatusAsync(hash) == "rejected", "the proposal is rejected", Limit);
         Assert.Equal((HttpStatusCode.Conflict, "domain_read_only"), await people.TryProposeAsync("ada", new RemoveExpert(ExpertId.Parse("code"))));
         Assert.Equal(version, (await people.ConfigurationAsync()).Version);
+        using var removal = await mesh.Router.DeleteAsync("/mesh/experts/code");
+        Assert.Contains("domain_read_only", await removal.Content.ReadAsStringAsync());
 
         var lift = await people.ProposeAsync("ada", new LiftDomain(Domain.Experts));
         await people.ApproveAsync(lift, "ben", "cleo");
         await Eventually.AnswersAsync(async () => await people.StatusAsync(lift) == "promoted", "the domain is lifted", Limit);
+        Assert.Empty(await mesh.Router.GetStringAsync("/mesh/read-only"));
         Assert.Equal(HttpStatusCode.Accepted, (await people.TryProposeAsync("ada", new RemoveExpert(ExpertId.Parse("code")))).Status);
         await people.VerifyLedgerAsync();
     }

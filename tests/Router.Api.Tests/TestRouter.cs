@@ -1,3 +1,4 @@
+using Mesh.Features.Apps;
 using Mesh.Governance.Http;
 using Mesh.Platform.Network;
 using Mesh.Pools.Experts;
@@ -44,6 +45,7 @@ internal static class TestRouter
         if (!SharedDatabase.IsSet(builder.Configuration))
             services.AddSingleton<Database>(_ => builder.Configuration["Mesh:Data"] is { Length: > 0 } data ? new TestStore(data) : new TestStore());
         services.AddSingleton(ClockOf(builder.Configuration)).AddSingleton<IStartupFilter, RouterSignals>();
+        services.AddSingleton<TestDomains>().AddSingleton<ReadOnlyDomains>(provider => provider.GetRequiredService<TestDomains>());
         first(builder);
         builder.AddExperts();
         builder.AddRouterApi();

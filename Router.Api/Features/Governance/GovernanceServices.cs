@@ -36,6 +36,7 @@ internal static class GovernanceServices
         services.TryAddSingleton(MeshApps.At(new(builder.Configuration)));
         services.AddSingleton<NodeCertificate>().AddSingleton(provider => CertificateOrders.By(provider.GetRequiredService<MeshApps>(), provider.GetRequiredService<TimeProvider>()));
         services.AddSingleton<AppForwarder>();
+        services.TryAddSingleton<ReadOnlyDomains>();
         services.AddSingleton<NodeCalls>();
         services.AddSingleton<MeshHalt>();
         services.AddHostedService<HaltRelay>();

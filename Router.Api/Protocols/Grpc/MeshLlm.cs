@@ -33,7 +33,8 @@ internal sealed class MeshLlm(ExpertDirectory experts, IMeshNode node, MeshHalt 
             throw Invalid("capacity_tokens_per_sec: expected 0 or more.");
         try
         {
-            await ChangeGuard.CheckRegistrationAsync(node, () => $"mesh propose admit-expert {id} --model {request.ModelName}", context.CancellationToken);
+            await ChangeGuard.CheckRegistrationAsync(
+                context.GetHttpContext(), $"mesh propose admit-expert {id} --model {request.ModelName}");
             var status = await experts.RegisterAsync(new() { Id = id, ModelPath = models.PathOf(request.ModelName) }, context.CancellationToken);
             return new() { Success = status.State != ExpertState.Refused, Message = status.Reason ?? $"{id} is {status.State.ToString().ToLowerInvariant()}." };
         }

@@ -22,8 +22,9 @@ internal sealed class OllamaModels(ModelDirectory models, Residency residency, R
 
     public Task ListAsync(HttpContext context) => SendListAsync(context, json =>
     {
+        var listed = new HashSet<string>();
         foreach (var model in ModelAccess.Filter(context, models.List()))
-            foreach (var name in model.Aliases.Prepend(model.Name).Select(Tagged).Distinct())
+            foreach (var name in model.Aliases.Prepend(model.Name).Select(Tagged).Where(listed.Add))
             {
                 var tag = ModelLookup.TagOf(model.Tags, name);
                 WriteStart(json, name, model, tag,

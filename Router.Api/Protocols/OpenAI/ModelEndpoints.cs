@@ -28,8 +28,8 @@ internal static class ModelEndpoints
     {
         (string Name, ServedModel Model)[] listed = [.. ModelAccess.Filter(context, models.List())
             .Where(model => !(OtherMeshes.Sent(context.Request) && (model.Consensus is not null || models.PoolOf(model).Tokenizers is null)))
-                .SelectMany(model =>
-            model.Aliases.Prepend(model.Name).DistinctBy(name => name.Contains(':') ? name : $"{name}:latest").Select(name => (name, model)))];
+            .SelectMany(model => model.Aliases.Prepend(model.Name).Select(name => (name, model)))
+            .DistinctBy(one => one.name.Contains(':') ? one.name : $"{one.name}:latest")];
         json.WriteStartObject();
         json.WriteString(Names.Object, Names.List);
         json.WriteStartArray(Names.Data);

@@ -271,6 +271,7 @@ public sealed record CanaryView(string Proposal, double Share, bool Tried, Canar
 [JsonSourceGenerationOptions(IgnoreReadOnlyProperties = true, PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower)]
 [JsonSerializable(typeof(ExamplesView))]
 [JsonSerializable(typeof(ExpertList))]
+[JsonSerializable(typeof(Hub.FoundModel[]))]
 [JsonSerializable(typeof(MachineList))]
 [JsonSerializable(typeof(MeshMap))]
 [JsonSerializable(typeof(MeshStatus))]

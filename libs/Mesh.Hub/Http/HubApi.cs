@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using Mesh.Contracts.Timing;
 using Mesh.Hub.Cache;
 using Mesh.Hub.Names;
 using Mesh.Hub.Progress;
@@ -15,33 +16,58 @@ internal sealed record Listing(string Commit, IReadOnlyList<string> Files);
 /// <param name="Sha256">Null: the hub does not say.</param>
 internal sealed record RemoteFile(string Path, string Address, string ETag, long Bytes, string? Sha256);
 
+internal sealed record RepositoryInfo(string? Id, string? Sha, Sibling[]? Siblings, GgufInfo? Gguf, string?[]? Tags, JsonElement? Gated);
+
+internal sealed record Sibling(string? Rfilename, long? Size);
+
+internal sealed record GgufInfo(string? Architecture, long? ContextLength);
+
 /// <summary>What the hub says of its repositories and files.</summary>
 internal sealed partial class HubApi(HubHttp http, HubSettings settings, TimeProvider time)
 {
     private const int MostListingBytes = 32 << 20;
-    private const long MostFileBytes = 1L << 41;
-    private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web);
+    public const long MostFileBytes = 1L << 41;
+    private static readonly JsonSerializerOptions Json = new() { PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower };
 
     /// <exception cref="HubException">It does not exist, may not be read or cannot be asked for.</exception>
     public Task<Listing> ListAsync(HubName name, Retries retries, CancellationToken cancellationToken) => TryAsync(retries, async patience =>
     {
         var (repository, revision) = (name.Repository, Uri.EscapeDataString(name.Revision ?? RepositoryFolder.Main));
         var asked = name.Revision is null ? repository : $"{repository}@{revision}";
-        using var response = await SendAsync(HttpMethod.Get, $"api/models/{repository}/revision/{revision}", repository, asked, patience);
+        var answer = await ReadAsync<RepositoryInfo>($"api/models/{repository}/revision/{revision}", repository, asked, patience);
+        return answer.Sha is { } commit && RepositoryFolder.IsCommit(commit)
+            ? new Listing(commit, [.. (answer.Siblings ?? []).Select(s => s.Rfilename).OfType<string>().Where(HubName.IsFile)])
+            : throw NoHub();
+    }, cancellationToken);
+
+    /// <summary>A person waits for it, so it is not tried again.</summary>
+    public async Task<T> ReadOnceAsync<T>(string path, string asked, Deadline deadline)
+    {
+        using var patience = new Patience(time, deadline.Token);
+        try
+        {
+            return await ReadAsync<T>(path, asked, asked, patience);
+        }
+        catch (Exception fault) when (fault is PassingException || deadline.HasPassed)
+        {
+            throw new HubException(HubFault.CutOff, "The hub gave no answer in time, or is busy. Try again later.", fault);
+        }
+    }
+
+    private async Task<T> ReadAsync<T>(string path, string repository, string asked, Patience patience)
+    {
+        using var response = await SendAsync(HttpMethod.Get, path, repository, asked, patience);
         using var body = new MemoryStream();
         await CopyAsync(response, body, patience);
         try
         {
-            var answer = JsonSerializer.Deserialize<Answer>(body.ToArray(), Json);
-            if (answer?.Sha is { } commit && RepositoryFolder.IsCommit(commit))
-                return new Listing(commit, [.. (answer.Siblings ?? []).Select(s => s.Rfilename).OfType<string>().Where(HubName.IsFile)]);
+            return JsonSerializer.Deserialize<T>(body.ToArray(), Json) ?? throw NoHub();
         }
         catch (JsonException)
         {
-            // Said below.
+            throw NoHub();
         }
-        throw NoHub();
-    }, cancellationToken);
+    }
 
     /// <exception cref="HubException">As above.</exception>
     public Task<RemoteFile> DescribeAsync(string repository, string commit, string file, Retries retries, CancellationToken cancellationToken) =>
@@ -116,10 +142,6 @@ internal sealed partial class HubApi(HubHttp http, HubSettings settings, TimePro
         response.Headers.TryGetValues(name, out var values) ? values.First() : null;
 
     private static string Bare(string? tag) => (tag ?? "").Replace("W/", "", StringComparison.Ordinal).Trim('"');
-
-    private sealed record Answer(string? Sha, IReadOnlyList<Sibling>? Siblings);
-
-    private sealed record Sibling(string? Rfilename);
 
     // A name of a file in the cache.
     [GeneratedRegex(@"^[0-9A-Za-z][0-9A-Za-z-]{0,127}\z")]

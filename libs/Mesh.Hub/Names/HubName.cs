@@ -84,6 +84,9 @@ public sealed partial record HubName
     /// <summary>Whether a path that somebody else gives is that of a GGUF file, and can be one in the cache.</summary>
     internal static bool IsFile(string path) => Form().Match($"{ModelName.Hub}owner/repository/{path}") is { Success: true } match && match.Groups["file"].Success;
 
+    internal static bool IsRepository(string text) =>
+        Form().Match(ModelName.Hub + text).Groups["repository"].Value is [_, ..] it && it == text;
+
     public override string ToString() => $"{ModelName.Hub}{Repository}{At}{(Quantisation is null ? "" : $":{Quantisation}")}{((File ?? Folder) is { } path ? $"/{path}" : "")}";
 
     private static string? Value(Match match, string group) => match.Groups[group] is { Success: true } found ? found.Value : null;

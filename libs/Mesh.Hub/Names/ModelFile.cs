@@ -68,6 +68,11 @@ internal sealed partial record ModelFile(IReadOnlyList<string> Parts)
     public HubName NameIn(string repository, IReadOnlyList<ModelFile> models) =>
         Quantisation is { } quant && new HubName(repository, quant) is var name && Choose(name, models)?.Path == Path ? name : new(repository, file: Path);
 
+    /// <summary>The largest first, but unquantized ones last. What may be only a head counts only where there is nothing else.</summary>
+    public static IEnumerable<(ModelFile File, long Bytes)> Quantizations(IReadOnlyList<ModelFile> models, Func<ModelFile, long> sizeOf) =>
+        Whole(models).GroupBy(m => Doubtful().IsMatch(m.Path)).Take(1).SelectMany(alike => alike).Select(m => (File: m, Bytes: sizeOf(m)))
+            .OrderBy(m => m.File.Quantisation is null or "BF16" or "F16" or "FP16" or "F32" or "FP32").ThenByDescending(m => m.Bytes);
+
     /// <summary>What people can choose from, for a message.</summary>
     public static string Choices(IReadOnlyList<ModelFile> models)
     {

@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 namespace Mesh.Inference.Native;
 
 /// <summary>The model architectures that the loaded build knows. llama.h has no function for them, so one of its C++ functions is asked.</summary>
-internal static unsafe class Architectures
+public static unsafe class Architectures
 {
     /// <summary>llm_arch_name, as the compilers of Linux and macOS name it, and as Microsoft's does.</summary>
     internal static readonly string[] Exports = ["_Z13llm_arch_name8llm_arch", "?llm_arch_name@@YAPEBDW4llm_arch@@@Z"];

@@ -13,7 +13,7 @@ public sealed record SuggestedModel(string Name, string Source, long Bytes, stri
     /// <summary>Ends the name of a file that also has the model's draft head. It is suggested in place of the file without one.</summary>
     private const string WithHead = "-mtp";
 
-    /// <summary>The smallest first.</summary>
+    /// <summary>Those that chat, the smallest first, and then the one that embeds.</summary>
     public static IReadOnlyList<SuggestedModel> All { get; } =
     [
         new("qwen3.5:0.8b", "hf:unsloth/Qwen3.5-0.8B-GGUF/Qwen3.5-0.8B-Q4_K_M.gguf", 532_517_120, "For a first try"),
@@ -26,14 +26,13 @@ public sealed record SuggestedModel(string Name, string Source, long Bytes, stri
         new("gpt-oss:20b", "hf:ggml-org/gpt-oss-20b-GGUF/gpt-oss-20b-MXFP4.gguf", 12_109_566_624, "Reasoning and tools; fast for its size"),
         new("qwen3.6:35b", "hf:unsloth/Qwen3.6-35B-A3B-GGUF/Qwen3.6-35B-A3B-UD-Q4_K_M.gguf", 22_134_528_992, "Code and agents; fast for its size"),
         new("qwen3.6:35b-mtp", "hf:unsloth/Qwen3.6-35B-A3B-MTP-GGUF/Qwen3.6-35B-A3B-UD-Q4_K_M.gguf", 22_663_387_424, "Code and agents; fast for its size"),
+        new("embeddinggemma:300m", "hf:ggml-org/embeddinggemma-300M-GGUF/embeddinggemma-300M-Q8_0.gguf", 333_590_944,
+            "Embeddings for documents and memories; it does not chat"),
     ];
 
     /// <summary>The id that a catalogue gives its file. So a model that is both pulled and named at the start is one expert.</summary>
     /// <remarks>A file with a head has the same name as that without, so its id gets an ending.</remarks>
     public ExpertId Id => ExpertId.Parse($"{ModelCatalog.FromFile(Source).Id}{(Name.EndsWith(WithHead, StringComparison.Ordinal) ? WithHead : "")}");
-
-    /// <summary>An estimate.</summary>
-    private long MemoryBytes => Bytes + Bytes / 10 + WorkingBytes;
 
     /// <returns>Null: it is no short name.</returns>
     public static SuggestedModel? Named(string name) => All.FirstOrDefault(model => model.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
@@ -42,9 +41,14 @@ public sealed record SuggestedModel(string Name, string Source, long Bytes, stri
     public static IEnumerable<Suggestion> Fitting(IReadOnlyList<MachineMemory> machines) =>
         from model in All
         where Named(model.Name + WithHead) is null
-        let best = machines.Where(machine => machine.BudgetBytes >= model.MemoryBytes).MaxBy(machine => machine.GpuBytes)
-        where best is not null
-        select new Suggestion(model.Name, model.Source, model.Bytes, best.GpuBytes >= model.MemoryBytes ? "GPU" : best.GpuBytes > 0 ? "GPU and CPU" : "CPU", model.About);
+        let processor = Place(model.Bytes, machines)?.Processor
+        where processor is not null
+        select new Suggestion(model.Name, model.Source, model.Bytes, processor, model.About);
+
+    /// <summary>Where a model would run best, estimated from the size of its files. Null: it fits none of these machines.</summary>
+    public static (string Machine, string Processor)? Place(long bytes, IReadOnlyList<MachineMemory> machines) =>
+        bytes + bytes / 10 + WorkingBytes is var needed && machines.Where(m => m.BudgetBytes >= needed).MaxBy(m => m.GpuBytes) is { } best
+            ? (best.Machine, best.GpuBytes >= needed ? "GPU" : best.GpuBytes > 0 ? "GPU and CPU" : "CPU") : null;
 }
 
 /// <summary>A model that fits.</summary>

@@ -44,6 +44,13 @@ public sealed class InvitationTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task No_machine_is_invited_under_the_name_of_the_default_model()
+    {
+        Assert.Contains("default model", (await Assert.ThrowsAsync<ActRefusedException>(() => _lab.InviteAsync("mesh"))).Message);
+        Assert.Empty(Invited);
+    }
+
+    [Fact]
     public async Task The_other_invitations_of_a_machine_that_has_joined_are_not_open()
     {
         await _lab.InviteAsync("sam");

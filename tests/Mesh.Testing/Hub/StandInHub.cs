@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
+using System.Text.Json.Nodes;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
@@ -35,6 +36,15 @@ public sealed class StandInHub : IAsyncDisposable
     /// <summary>For the next requests to the hub itself, one each.</summary>
     public ConcurrentQueue<Trouble> Troubles { get; } = new();
 
+    /// <summary>A repository's <c>gguf</c>, <c>tags</c>, <c>gated</c> and <c>downloads</c>, as JSON.</summary>
+    public ConcurrentDictionary<string, string> Facts { get; } = new();
+
+    /// <summary>Sizes that are told in place of the true ones, by the file's path, so that no test needs gigabytes.</summary>
+    public ConcurrentDictionary<string, long> ToldSizes { get; } = new();
+
+    /// <summary>Each answer about a repository waits for this. It gets the repository's name.</summary>
+    public Func<string, CancellationToken, Task> BeforeListing { get; set; } = (_, _) => Task.CompletedTask;
+
     public FileStore Store => _store;
 
     /// <summary>It sends every file itself.</summary>
@@ -44,7 +54,8 @@ public sealed class StandInHub : IAsyncDisposable
     {
         var app = Build();
         var hub = new StandInHub(app, await FileStore.StartAsync());
-        app.MapGet("/api/models/{owner}/{name}/revision/{revision}", hub.List);
+        app.MapGet("/api/models", hub.Search);
+        app.MapGet("/api/models/{owner}/{name}/revision/{revision}", hub.ListAsync);
         app.MapMethods("/{owner}/{name}/resolve/{commit}/{**file}", ["GET", "HEAD"], hub.Resolve);
         app.MapMethods("/api/resolve-cache/{owner}/{name}/{**file}", ["GET", "HEAD"], hub.SendSmall);
         await app.StartAsync();
@@ -92,8 +103,19 @@ public sealed class StandInHub : IAsyncDisposable
     internal static SeenRequest See(HttpRequest request) =>
         new(request.Method, request.Path, request.Headers.Authorization.FirstOrDefault(), request.Headers.Range.FirstOrDefault());
 
-    private IResult List(HttpContext context, string owner, string name, string revision)
+    private JsonObject FactsOf(string repository) => JsonNode.Parse(Facts.GetValueOrDefault(repository, "{}"))!.AsObject();
+
+    /// <summary>Like the public hub's list, it tells no sizes.</summary>
+    private IResult Search(HttpContext context, string search, string? filter, string? sort, int limit = 1000) =>
+        Refuse(context) ?? Results.Json(_repositories.Where(one => !one.Key.Contains('@'))
+            .Where(one => search.Split(' ').All(word => one.Key.Contains(word, StringComparison.OrdinalIgnoreCase)))
+            .Where(one => filter is null || one.Value.Keys.Any(file => file.EndsWith($".{filter}", StringComparison.Ordinal)))
+            .Select(one => new { id = one.Key, downloads = (long?)FactsOf(one.Key)["downloads"] ?? 0 })
+            .OrderByDescending(one => sort == "downloads" ? one.downloads : 0).ThenBy(one => one.id, StringComparer.Ordinal).Take(limit));
+
+    private async Task<IResult> ListAsync(HttpContext context, string owner, string name, string revision, bool blobs = false)
     {
+        await BeforeListing($"{owner}/{name}", context.RequestAborted);
         if (Refuse(context) is { } refused)
             return refused;
         // Whether it is private or does not exist, strangers do not learn.
@@ -103,8 +125,13 @@ public sealed class StandInHub : IAsyncDisposable
         if (sha is null)
             return Error(context, 404, "RevisionNotFound");
         files = _repositories.GetValueOrDefault($"{owner}/{name}@{sha}", files);
-        var siblings = files.Keys.Order().Select(f => new { rfilename = f });
-        return Results.Json(new { id = $"{owner}/{name}", sha, gated = Token is null ? (object)false : "manual", siblings });
+        var answer = FactsOf($"{owner}/{name}");
+        (answer["id"], answer["sha"]) = ($"{owner}/{name}", sha);
+        answer["gated"] ??= Token is null ? false : (JsonNode)"manual";
+        answer["siblings"] = new JsonArray([.. files.Keys.Order().Select(file => blobs
+            ? new JsonObject { ["rfilename"] = file, ["size"] = ToldSizes.GetValueOrDefault(file, files[file].Length) }
+            : new JsonObject { ["rfilename"] = file })]);
+        return Results.Json(answer);
     }
 
     private IResult Resolve(HttpContext context, string owner, string name, string commit, string file)

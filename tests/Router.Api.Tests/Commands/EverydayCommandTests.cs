@@ -27,6 +27,45 @@ public sealed class EverydayCommandTests : PullingTest
     }
 
     [Fact]
+    public async Task A_search_of_the_mesh_prints_a_name_that_a_pull_takes()
+    {
+        Hub.Facts["ada/Unix-GGUF"] = """{"gguf":{"architecture":"llama","context_length":4096},"tags":["license:mit\u001b[2J"]}""";
+        var found = (await RunAsync(ExitCode.Ok, "search", "ada", "unix")).Output;
+        Assert.Matches(@"4,096 tokens\.\s+Architecture: llama, known", found);
+        Assert.Contains($"MB, on the CPU of {Environment.MachineName}", found);
+        Assert.DoesNotContain('\e', found);
+        await RunAsync(ExitCode.Ok, "pull", found.Split('\n')[0].Trim());
+        Assert.Equal(Unix, Assert.Single(Store.Stored.Specs).ModelPath);
+        Assert.Contains("No GGUF model", (await RunAsync(ExitCode.Ok, "search", "nothing&limit=1")).Error);
+    }
+
+    [Fact]
+    public async Task A_search_without_a_mesh_measures_this_machine()
+    {
+        using var empty = new TemporaryFolder();
+        Hub.Facts["ada/junk"] = """{"gguf":{"architecture":"heron9"},"gated":"auto"}""";
+        var command = new CommandLine("", empty.Path) { Variables = { ["HF_HOME"] = empty.Path, ["HF_ENDPOINT"] = Hub.Url } };
+        command.Variables.Remove("MESH_URL");
+        var ran = await command.RunAsync("search", "junk", "--data", empty.Path);
+        Assert.Matches(@"heron9, unknown to this llama.cpp\.\s+5.0 kB, on the CPU of this machine\.\s+It is gated", ran.Output);
+        command.Variables["HF_HUB_OFFLINE"] = "1";
+        Assert.Equal(ExitCode.Unreachable, (await command.RunAsync("search", "junk", "--data", empty.Path)).Code);
+    }
+
+    [Fact]
+    public async Task In_a_read_only_domain_nothing_is_pulled_or_removed()
+    {
+        Node.Configuration = Configurations.Of(1);
+        Domains.Locked = ["experts"];
+        Assert.Contains("mesh propose lift experts", (await RunAsync(ExitCode.Refused, "pull", Unix)).Error);
+        Assert.Contains("read-only", (await RunAsync(ExitCode.Refused, "pull", CopyOf("unix", "a"))).Error);
+        Assert.Contains("read-only", (await RunAsync(ExitCode.Refused, "rm", "code")).Error);
+        Assert.Empty(Store.Stored.Specs);
+        Domains.Locked = ["phase"];
+        await RunAsync(ExitCode.Ok, "pull", Unix);
+    }
+
+    [Fact]
     public async Task A_short_name_is_downloaded_and_stays_the_models_name()
     {
         var small = AddToHub(SuggestedModel.All[0]);

@@ -54,15 +54,16 @@ public sealed class ModelPageTests(Browser browser) : GovernanceTest(browser)
         Router.Experts.Workers = [new("a", "worker-1", Hardware.CpuOnly, new("here", BudgetBytes: 8_000_000_000, GpuBytes: 3_000_000_000))];
         var page = await OpenModelsAsync();
         var offers = page.Locator("#suggested li");
-        await Expect(offers).ToContainTextAsync(["qwen3.5:0.8b", "GB, on the GPU.", "GB, on the GPU and CPU.", "qwen3.5:9b"]);
-        await Expect(offers).ToHaveCountAsync(4);
+        await Expect(offers).ToContainTextAsync(
+            ["qwen3.5:0.8b", "GB, on the GPU.", "GB, on the GPU and CPU.", "qwen3.5:9b", "embeddinggemma:300m"]);
+        await Expect(offers).ToHaveCountAsync(5);
         await CheckAsync(page, "suggestions");
 
         await Button(page, "Download qwen3.5:2b").ClickAsync();
         await Expect(Row(page, SuggestedModel.Named("qwen3.5:2b")!.Id.Value).Locator(".name")).ToHaveTextAsync("qwen3.5:2b");
-        await Expect(offers).ToHaveCountAsync(3);
+        await Expect(offers).ToHaveCountAsync(4);
         await Expect(page.Locator("#suggested")).Not.ToContainTextAsync(new Regex("toys|qwen3.5:2b"), new() { UseInnerText = true });
-        var large = SuggestedModel.All[^1];
+        var large = SuggestedModel.Named("qwen3.6:35b-mtp")!;
         Assert.Equal((ModelCatalog.FromFile(large.Source).Id.Value, large.Source), await AddAsync(page, large.Name));
     }
 
@@ -160,7 +161,7 @@ public sealed class ModelPageTests(Browser browser) : GovernanceTest(browser)
 
         await text.FillAsync("a\nb");
         await Button(page, "Save examples").ClickAsync();
-        await Expect(page.Locator("#models-told .bad")).ToContainTextAsync("has 2 questions");
+        await Expect(page.Locator("#models-told .bad")).ToContainTextAsync("The list has 2 questions");
         await text.FillAsync("a\nb\nc\nd\ne\nf");
         await Button(page, "Save examples").ClickAsync();
         await Button(page, "Examples (6) of heron").ClickAsync();

@@ -161,14 +161,14 @@ public sealed class OwnModelTests
     }
 
     [Fact]
-    public void Every_short_name_has_its_maker_s_advice_and_so_has_its_file() => Assert.All(SuggestedModel.All, model =>
+    public void Every_chat_model_has_its_maker_s_advice_and_so_has_its_file() => Assert.All(SuggestedModel.All.SkipLast(1), model =>
         Assert.Same(Assert.IsType<MakerAdvice>(MakerAdvice.For(model.Name)), MakerAdvice.For(FileStem.Of(model.Source))));
 
     [Fact]
     public void A_file_with_a_head_is_suggested_in_place_of_that_without_and_both_can_be_pulled()
     {
         var suggested = SuggestedModel.Fitting([new("laptop", 5_000_000_000)]);
-        Assert.Equal(["qwen3.5:0.8b", "qwen3.5:2b", "qwen3.5:4b-mtp"], suggested.Select(model => model.Name));
+        Assert.Equal(["qwen3.5:0.8b", "qwen3.5:2b", "qwen3.5:4b-mtp", "embeddinggemma:300m"], suggested.Select(model => model.Name));
         Assert.Distinct(SuggestedModel.All.Select(model => model.Id));
     }
 

@@ -171,6 +171,7 @@ internal sealed record ExpertsAnswer(IReadOnlyList<ExpertAnswer> Experts);
 [JsonSerializable(typeof(PullAnswer))]
 [JsonSerializable(typeof(ShowAnswer))]
 [JsonSerializable(typeof(SuggestionsAnswer))]
+[JsonSerializable(typeof(Hub.FoundModel[]))]
 [JsonSerializable(typeof(MachinesAnswer))]
 [JsonSerializable(typeof(MachinePageAnswer))]
 [JsonSerializable(typeof(InvitationAnswer))]

@@ -53,7 +53,7 @@ internal static class RunVerb
         }
         Columns.Print(
             [["NAME", "SIZE", "RUNS ON", "ABOUT"], .. fitting.Select(model => new[] { model.Name, Sizes.Of(model.Bytes), model.Processor, model.About })], terminal.Print);
-        terminal.Say($"These models fit. To download one and chat: mesh run NAME");
+        terminal.Say($"These models fit. To download one and chat: mesh run NAME. To find others: mesh search WORDS");
         return ExitCode.Ok;
     }
 }

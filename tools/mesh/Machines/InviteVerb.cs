@@ -36,10 +36,8 @@ internal static class InviteVerb
                 throw new ToolException(ExitCode.Refused,
                     "This mesh has no gateway for machines to join. Start it with --lan, or with Mesh__Gateway__Address set to an address that the other machine can reach."
                     + " If you have just done so, try again in a few seconds.");
-            // A machine replaces nobody's expert, so it would join and never be asked.
-            var experts = (await client.GetAsync($"mesh/experts?only={Uri.EscapeDataString(machine)}", AnswerJson.Default.ExpertsAnswer, cancellationToken)).Experts;
-            if (known.Machines.All(m => m.Name != machine) && experts.Any(e => e.IsCalled(machine)))
-                throw new ToolException(ExitCode.Refused, $"The mesh already has an expert '{machine}'. Give the machine another name.");
+            if (known.Machines.All(m => m.Name != machine))
+                await PairVerb.CheckNameAsync(client, machine, "Give the machine another name.", cancellationToken);
             var until = terminal.Now + (long)(arguments.GetValue(expires) ?? DefaultValidity).TotalSeconds;
             var invitation = new Invitation(configuration.Mesh, key.Name, machine, KeyOf(machine, seed), terminal.Now, until, arguments.GetValue(own));
             var signed = SignedAct.Sign(invitation with { MayAsk = arguments.GetValue(mayAsk) && !invitation.Own }, key);

@@ -11,6 +11,7 @@ namespace Mesh.Tool.Machines;
 /// <summary><c>mesh pair</c>: lists the machines that knock, and invites or refuses the one that shows some digits.</summary>
 internal static class PairVerb
 {
+    private const string Rename = "On that machine, choose another name with `mesh join --name NAME`.";
     private const int InvitationSeconds = 3600;
 
     public static Command Create(Terminal terminal)
@@ -44,7 +45,7 @@ internal static class PairVerb
             else
             {
                 if (!knock.Replaces)
-                    await CheckNameAsync(client, knock.Machine, cancellationToken);
+                    await CheckNameAsync(client, knock.Machine, Rename, cancellationToken);
                 if (!asks && arguments.GetResult(own) is not { Implicit: false } && mesh.IsInteractive(arguments))
                 {
                     (isOwn, asks) = await AskWhoseAsync(terminal, knock, cancellationToken);
@@ -119,10 +120,12 @@ internal static class PairVerb
     };
 
     /// <summary>A machine replaces nobody's expert, so it would join and never be asked.</summary>
-    private static async Task CheckNameAsync(GovernanceClient client, string machine, CancellationToken cancellationToken)
+    public static async Task CheckNameAsync(GovernanceClient client, string machine, string advice, CancellationToken cancellationToken)
     {
         var experts = (await client.GetAsync($"mesh/experts?only={Uri.EscapeDataString(machine)}", AnswerJson.Default.ExpertsAnswer, cancellationToken)).Experts;
         if (experts.Any(expert => expert.IsCalled(machine)))
-            throw new ToolException(ExitCode.Refused, $"The mesh already has an expert '{machine}'. On that machine, choose another name with `mesh join --name NAME`.");
+            throw new ToolException(ExitCode.Refused, $"The mesh already has an expert '{machine}'. {advice}");
+        if (await Chat.ChatModel.ListedAsync(client, machine, cancellationToken) is not null)
+            throw new ToolException(ExitCode.Refused, $"The mesh already has a model '{machine}'. {advice}");
     }
 }

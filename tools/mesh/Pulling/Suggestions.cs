@@ -20,13 +20,18 @@ internal static class Suggestions
         if (mesh is not null && (await mesh.Router.GetAsync("mesh/suggestions", AnswerJson.Default.SuggestionsAnswer, cancellationToken)).Models is var told
             && (told.Count > 0 || mesh.Data is null))
             return told;
+        return [.. SuggestedModel.Fitting([await ThisMachineAsync(terminal, cancellationToken)])];
+    }
+
+    public static async Task<MachineMemory> ThisMachineAsync(Terminal terminal, CancellationToken cancellationToken)
+    {
         var settings = new ConfigurationBuilder()
             .AddInMemoryCollection(terminal.VariableNames().DistinctBy(name => name.Replace("__", ":"), StringComparer.OrdinalIgnoreCase)
                 .Select(name => KeyValuePair.Create(name.Replace("__", ":"), terminal.Variable(name)))).Build();
         try
         {
             var budget = new MemoryBudget(MachineChecks.Bytes(settings, "Mesh:Worker:MemoryBudget"));
-            return [.. SuggestedModel.Fitting([budget.With(await HardwareAsync(settings, terminal.Clock, cancellationToken))])];
+            return budget.With(await HardwareAsync(settings, terminal.Clock, cancellationToken)) with { Machine = "this machine" };
         }
         catch (Exception fault) when (fault is SettingException or FormatException)
         {

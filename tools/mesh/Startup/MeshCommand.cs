@@ -41,7 +41,8 @@ internal static class MeshCommand
         [
             RunVerb.Create(terminal), PullVerb.Create(terminal), ListVerb.Create(terminal), PsVerb.Create(terminal),
             StopVerb.Create(terminal), RemoveVerb.Create(terminal), ServeVerb.Create(terminal), DownVerb.Create(terminal),
-            new CreateVerb(terminal).Create(), LeaveVerb.Create(terminal), LaunchVerb.Create(terminal),
+            new CreateVerb(terminal).Create(),
+            SearchVerb.Create(terminal), LeaveVerb.Create(terminal), LaunchVerb.Create(terminal),
             ChatVerb.Create(terminal), RememberVerb.Create(terminal), Documents.DocsVerb.Create(terminal), DoctorVerb.Create(terminal),
             OpenVerb.Create(terminal), RequestsVerb.Create(terminal), WhyVerb.Create(terminal), Batches.BatchVerb.Create(terminal),
             InitVerb.Create(terminal), KeysVerb.Create(terminal), SignVerb.Create(terminal), MemberVerb.Create(terminal),

@@ -1,6 +1,6 @@
 // The form that invites a machine, and the token that comes of it: made here, shown once, kept nowhere.
 
-import { askExperts } from "../experts/experts.js";
+import { askExperts, modelOf } from "../experts/experts.js";
 import { attempt } from "../governance/act.js";
 import { idOf, invitationText } from "../governance/acts.js";
 import { send, words } from "../governance/api.js";
@@ -19,10 +19,12 @@ const lengths = {
 };
 const usual = "1h";   // as `mesh invite` has it
 let known = null;
+let invited = {};   // whose token is shown, and whether governance has listed its invitation yet
 
 export function startInvite(look) {
   $("invite-expires").replaceChildren(...Object.entries(lengths).map(([length, [label]]) => new Option(label, length, length === usual, length === usual)));
   $("invite").addEventListener("input", draw);
+  $("invite").addEventListener("input", () => $("invite-failure").replaceChildren());
   $("invite").addEventListener("submit", event => {
     event.preventDefault();
     if (has("admin")) attempt($("invite-now"), $("invite-failure"), invite, look);
@@ -32,6 +34,9 @@ export function startInvite(look) {
 /** What governance says of machines, or null before it said anything. */
 export function showGateways(machines) {
   known = machines;
+  // A token that was used or withdrawn, or has expired, lets nobody in.
+  if (known?.invitations.some(({ machine, used }) => machine === invited.machine && !used)) invited.isListed = true;
+  else if (invited.isListed) $("invited").replaceChildren();
   const gateways = known?.gateways.map(({ address }) => address);
   fill($("gateways"), gateways, () => !gateways ? []
     : gateways.length === 0 ? ["This mesh does not accept other machines. Open it to this network above, or start it with ", setting("=ADDRESS"), "."]
@@ -58,11 +63,16 @@ function draw() {
     " From a terminal: ", typed(line)]);
 }
 
+/** A machine's model is called as the machine is, so it would share its name with an expert or an ensemble. */
+export async function checkName(machine, advice) {
+  const [same] = (await askExperts({ only: machine })).experts;
+  if (same ? same.machine !== machine : modelOf(machine))
+    throw new Error(`The mesh already has ${same ? "an expert" : "a model"} named '${machine}'. ${advice}`);
+}
+
 async function invite() {
   const { machine, length, own, mayAsk } = asked();
-  // A machine replaces nobody's expert, so it would join and never be asked.
-  const [same] = (await askExperts({ only: machine })).experts;
-  if (same && same.machine !== machine) throw new Error(`The mesh already has an expert named '${machine}'. Choose another name.`);
+  await checkName(machine, "Choose another name.");
   const { mesh } = state.configuration;
   const { key, seed } = await createSeed(machine);
   const text = invitationText(mesh, member().name, machine, key.text, lengths[length][1], own, mayAsk);
@@ -83,6 +93,7 @@ async function invite() {
 const copied = (textContent, label, text) => element("p", { className: "command" }, element("code", { textContent }), copyButton(label, () => text));
 
 function showToken(machine, token, late) {
+  invited = { machine, isListed: false };
   const hide = () => {
     $("invited").replaceChildren();
     $("invite-name").focus();
@@ -96,4 +107,5 @@ function showToken(machine, token, late) {
     element("p", { textContent: "On the other machine, with its models:" }),
     copied("mesh join TOKEN --models model.gguf", "Copy the command with the token", command("join", token, "--models", "model.gguf")),
     element("div", {}, element("button", { type: "button", className: "small", textContent: "Hide the token", onclick: hide })));
+  $("invited").scrollIntoView({ block: "nearest" });
 }

@@ -1,6 +1,5 @@
 // The switch for the local network, and the machines that knock. One click signs the invitation for a knock's key.
 
-import { askExperts } from "../experts/experts.js";
 import { attempt } from "../governance/act.js";
 import { invitationText, lanText, refusalText, revocationText } from "../governance/acts.js";
 import { send } from "../governance/api.js";
@@ -8,17 +7,23 @@ import { command, typed } from "../governance/commands.js";
 import { fill, keep } from "../governance/render.js";
 import { has, member, signed, state } from "../governance/state.js";
 import { $, element, set } from "../page/dom.js";
+import { checkName } from "./invite.js";
 
 const invitationSeconds = 3600;
 let shown = null, look = null, owner = null;
 
 export function startPairing(lookAgain) {
   look = lookAgain;
+  addEventListener("hashchange", () => set($("pairing-told"), ""));
   $("lan").addEventListener("click", () => attempt($("lan"), $("pairing-failure"), toggle, look));
 }
 
 /** `pairing` is the answer of /governance/pairing. `ownerName` is the admin as whom the router signs for this browser, or null. */
 export function showPairing(pairing, hasGateway, ownerName) {
+  // What was said is about the knocks that were there.
+  const isNew = pairing.lan !== shown?.lan || pairing.knocks.some(({ id }) => !shown.knocks.some(knock => knock.id === id));
+  if (isNew || pairing.knocks.length < shown.knocks.length) set($("pairing-failure"), "");
+  if (isNew) set($("pairing-told"), "");
   shown = pairing;
   owner = has("admin") ? null : ownerName;
   const isAllowed = has("admin") || Boolean(owner);
@@ -49,8 +54,9 @@ const partsOf = (knock, isAllowed) => [
 ];
 
 function button(knock, textContent, run) {
+  const told = async () => $("pairing-told").textContent = await run();
   // The second click of a double click may land on the next knock, which has moved up.
-  const onclick = event => event.detail > 1 || attempt(made, $("pairing-failure"), run, look);
+  const onclick = event => event.detail > 1 || attempt(made, $("pairing-failure"), told, look);
   const made = element("button", { type: "button", className: "small", textContent, ariaLabel: `${textContent}: ${knock.machine}, ${knock.digits}`, onclick });
   return made;
 }
@@ -68,9 +74,7 @@ async function toggle() {
 
 async function confirm({ id, machine, key, digits, replaces }, own, mayAsk) {
   if (shown.knocks.some(other => other.id !== id && other.digits === digits)) throw new Error("Several machines have these digits. Run “mesh join” again on yours.");
-  // A machine replaces nobody's expert, so it would join and never be asked.
-  const [same] = (await askExperts({ only: machine })).experts;
-  if (same && same.machine !== machine) throw new Error(`The mesh already has an expert named '${machine}'. On that machine, run “mesh join --name NAME” with another name.`);
+  await checkName(machine, "On that machine, run “mesh join --name NAME” with another name.");
   if (replaces)
     await submit("machines/revocations", revocationText(state.configuration.mesh, admin(), machine, "The machine has left the mesh."));
   await submit("machines/invitations", invitationText(state.configuration.mesh, admin(), machine, key, invitationSeconds, own, mayAsk));

@@ -3,8 +3,8 @@
 import { command } from "../governance/commands.js";
 import { linesOf } from "../governance/forms.js";
 import { call, get } from "../page/client.js";
-import { $, set } from "../page/dom.js";
-import { change } from "./change.js";
+import { $, announce, set } from "../page/dom.js";
+import { change, endMessage } from "./change.js";
 
 let edited = null;   // the expert's id, and the button that opened the form
 
@@ -19,10 +19,12 @@ export function startExamples() {
     change($("save-examples"), $("models-told"), () => save(linesOf($("examples-text").value)));
   });
   $("clear-examples").addEventListener("click", () => change($("clear-examples"), $("models-told"), () => save([])));
+  $("edit-examples").addEventListener("input", () => endMessage($("models-told")));
   $("close-examples").addEventListener("click", close);
 }
 
-export const editExamples = (id, name, button) => change(button, $("models-told"), async () => {
+export const editExamples = (id, name, button, told) => change(button, told, async () => {
+  endMessage($("models-told"));
   const { examples } = await get(pathOf(id));
   edited = { id, name, button };
   set($("examples-label"), `Example questions of ${name}`);
@@ -33,6 +35,7 @@ export const editExamples = (id, name, button) => change(button, $("models-told"
 });
 
 function close() {
+  endMessage($("models-told"));
   $("edit-examples").hidden = true;
   (edited.button.isConnected ? edited.button : $("models-title")).focus();
 }
@@ -49,6 +52,7 @@ async function save(examples) {
       command: command("propose", "examples", id, ...examples.length ? ["--examples", examplesFile] : ["--none"], "--reason", reason),
     };
   }
-  if (edited.id === id) close();
-  return examples.length ? `Saved ${examples.length} examples for ${name}.` : `${name} has no examples now.`;
+  if (edited.id === id) close();   // the row's button gets the focus, and shows their number
+  announce(examples.length ? `Saved ${examples.length} examples for ${name}.` : `${name} has no examples now.`);
+  return "";
 }

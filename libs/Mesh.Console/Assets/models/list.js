@@ -2,9 +2,10 @@
 
 import { chatWith } from "../chat/picker.js";
 import { layersOf, paused, stageFacts } from "../experts/chain.js";
-import { gpuLayers, isAvailable, meshStatus, replicated, served } from "../experts/experts.js";
+import { askExperts, gpuLayers, isAvailable, meshStatus, replicated, served } from "../experts/experts.js";
 import { keep } from "../governance/render.js";
 import { hostOf } from "../map/hosts.js";
+import { post } from "../page/client.js";
 import { $, element, set } from "../page/dom.js";
 import { bytes, count, speed } from "../page/format.js";
 import { change } from "./change.js";
@@ -36,13 +37,16 @@ export function showModels(experts) {
 function rowOf({ id }) {
   const small = className => element("div", { className: `hint ${className}` });
   const chat = element("button", { type: "button", className: "small chat", textContent: "Chat", onclick: () => chatWith(nameOf(id)) });
-  const examples = element("button", { type: "button", className: "small examples", onclick: () => editExamples(id, nameOf(id), examples) });
-  const remove = element("button", { type: "button", className: "small remove", textContent: "Remove", onclick: () => change(remove, $("models-told"), () => drop(id)) });
+  const told = element("div", { className: "told", role: "status" });
+  const examples = element("button", { type: "button", className: "small examples changes" });
+  examples.onclick = () => editExamples(id, nameOf(id), examples, told);
+  const act = (textContent, className, run) => element("button",
+    { type: "button", className: `small ${className}`, textContent, onclick: event => change(event.target, told, () => run(id)) });
   return element("tr", {},
     element("th", { scope: "row" }, element("div", { className: "name" }), small("source"), small("role"), small("chain"), element("a", { className: "hint replicas" })),
-    element("td", { className: "condition" }, element("span", { className: "state" }), element("progress", { max: 1 }), small("why")),
+    element("td", { className: "condition" }, element("span", { className: "state" }), element("progress", { max: 1 }), small("why"), told),
     ...Object.entries(facts).map(([className, label]) => element("td", { className, "data-label": label }, element("div"), small("more"))),
-    element("td", { className: "acts" }, chat, examples, remove));
+    element("td", { className: "acts" }, chat, act("Unload", "unload", unload), examples, act("Remove", "remove changes", drop)));
 }
 
 function update(row, expert) {
@@ -69,6 +73,7 @@ function update(row, expert) {
   set(part(".examples"), examples);
   const hasNoField = Boolean(expert.replica_of || expert.server) || state === "refused" || model?.embeddings_only === true;
   Object.assign(part(".examples"), { hidden: hasNoField, ariaLabel: `${examples} of ${name}` });
+  Object.assign(part(".unload"), { hidden: !expert.loaded || Boolean(expert.replica_of || expert.server), ariaLabel: `Unload ${name}` });
   Object.assign(part(".remove"), { hidden: !isRemovable(expert), ariaLabel: `Remove ${name}` });
 }
 
@@ -92,3 +97,9 @@ const parameters = number => `${number < 1e9 ? `${+(number / 1e6).toFixed(1)}\u0
 const nameOf = id => shown.find(expert => expert.id === id)?.name ?? id;
 
 const drop = id => removeModel(shown.find(expert => expert.id === id));
+
+/** As `mesh stop` does. The row's state tells when it is done. */
+async function unload(id) {
+  await post("/api/generate", { model: id, keep_alive: 0 });
+  return async () => (await askExperts({ only: id })).experts[0]?.loaded ? "It is unloaded as soon as it answers nothing." : "";
+}

@@ -9,11 +9,16 @@ const isServer = text => /^server:/i.test(text);
 
 /**
  * `path` is for the router; `name` is the same as hf:OWNER/REPO..., as the router will show it; `isFile` tells whether it means one file or one server.
- * @throws {Error} It names no repository.
+ * `isLocal`: it is a full path on the mesh's computer.
+ * @throws {Error} It names no repository, or is a relative path.
  */
 export function readName(typed) {
   const text = shortNames.get(typed.trim().toLowerCase()) ?? typed.trim();
   if (isServer(text)) return { path: text, name: text, isFile: true };
+  if (/^(\/|\\\\|[a-z]:[\\/])/i.test(text)) return { path: text, name: text.replaceAll("\\", "/"), isFile: true, isLocal: true };
+  // A file of the hub has an owner and a repository before its name.
+  if (/^[.~]|\\/.test(text) || /^([^/:]*\/)?[^/:]*\.gguf$/i.test(text))
+    throw new Error(`“${text}” is a relative path. Give the file's full path on the mesh's computer.`);
   const isAddress = /^https?:\/\//i.test(text) || publicHub.test(text.split("/")[0]);
   const name = isAddress ? nameOfAddress(text) : text.replace(/^(hf|huggingface):(\/\/)?/i, "");
   const hint = /:\d+(\/|$)/.test(text) ? ` For a running server, write server:${text}` : "";

@@ -6,7 +6,7 @@ import { refresh, state } from "../governance/state.js";
 import { confirmed } from "../owner/confirm.js";
 import { isOwner } from "../owner/session.js";
 import { call } from "../page/client.js";
-import { $ } from "../page/dom.js";
+import { announce } from "../page/dom.js";
 
 const hasWorked = ({ state, model }) => state !== "refused" && (Boolean(model) || state === "offline");
 
@@ -17,7 +17,7 @@ export async function removeModel(expert) {
   const { id } = expert, name = expert.name ?? id, reason = `Remove ${id}`;
   if (isOwner()) await refresh();
   const isVoted = isOwner() && state.configuration?.routing?.experts?.admitted?.some(spec => spec.id === id);
-  const deletesFiles = hasWorked(expert) && !isVoted && expert.source?.startsWith("hf:");
+  const deletesFiles = !isVoted && expert.source?.startsWith("hf:");
   const warning = `The mesh stops using it. ${deletesFiles ? "If the mesh downloaded it, the download is deleted." : "Its files stay."}`;
   if (hasWorked(expert) && !await confirmed(`Remove ${name}?`, warning, "Remove")) return "";
   if (isVoted) return `${await apply({ kind: "remove_expert", expert: id }, reason)} The Governance page shows how the removal goes.`;
@@ -31,6 +31,6 @@ export async function removeModel(expert) {
       command: command("propose", "remove-expert", id, "--reason", reason),
     };
   }
-  $("models-title").focus();   // its row is about to go, and the button with it
-  return `Removed ${name}.`;
+  announce(`Removed ${name}.`);   // others see its row go
+  return "";
 }

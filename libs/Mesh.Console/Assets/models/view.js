@@ -1,13 +1,15 @@
 // The page of models at #models: what the mesh has, and adding more.
 
-import { askExperts, firstExperts, pageSize } from "../experts/experts.js";
-import { words } from "../governance/api.js";
+import { askExperts, firstExperts, meshStatus, pageSize } from "../experts/experts.js";
+import { getText, words } from "../governance/api.js";
 import { $, set } from "../page/dom.js";
 import { onSearch, pager } from "../page/pager.js";
 import { onWanted, page } from "../page/pages.js";
-import { addModel, startAdd } from "./add.js";
+import { startAdd } from "./add.js";
+import { startChanges } from "./change.js";
 import { startExamples } from "./examples.js";
 import { showModels } from "./list.js";
+import { startSearch } from "./search.js";
 import { suggest } from "./suggest.js";
 
 let pages = null;
@@ -20,7 +22,9 @@ export function startModels() {
     draw();
   });
   onWanted("models", $("model-search"));
+  startChanges();
   startAdd(find);
+  startSearch(find);
   startExamples();
   document.addEventListener("experts", draw);
   document.addEventListener("owner", draw);
@@ -43,7 +47,10 @@ async function draw() {
     if (!pages.show(answer.total)) return draw();
     showModels(answer.experts);
     set($("no-models"), answer.total > 0 ? "" : search ? "No model matches." : "None yet.");
-    if (firstExperts()) await suggest(firstExperts(), (button, name) => addModel(button, name, find));
+    if (firstExperts()) await suggest(firstExperts(), find);
+    // What was last known stays while governance is away. The router refuses each change then.
+    const notice = meshStatus()?.governance?.lease === "held" ? await getText("/mesh/read-only").catch(() => null) : null;
+    if (notice !== null) set($("read-only"), notice);
   } catch (error) {
     set($("no-models"), words(error));
   }

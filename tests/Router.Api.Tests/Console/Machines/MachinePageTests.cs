@@ -166,7 +166,23 @@ public sealed class MachinePageTests : GovernanceTest
         await page.GetByLabel("Machine name").FillAsync("poet");
         await Button(page, "Invite").ClickAsync();
         await Expect(page.Locator("#invite-failure")).ToHaveTextAsync("The mesh already has an expert named 'poet'. Choose another name.");
+        await page.GetByLabel("Machine name").FillAsync("mesh");
+        await Expect(page.Locator("#invite-failure")).ToBeEmptyAsync();
+        await Button(page, "Invite").ClickAsync();
+        await Expect(page.Locator("#invite-failure")).ToHaveTextAsync("The mesh already has a model named 'mesh'. Choose another name.");
         Assert.Empty(_machines.Invitations);
+    }
+
+    [SkippableFact]
+    public async Task A_token_is_shown_until_its_machine_has_joined()
+    {
+        var page = await ShowAsync(await VisitAsync("ada", Role.Admin));
+        await page.GetByLabel("Machine name").FillAsync("sam");
+        await Button(page, "Invite").ClickAsync();
+        await Expect(Button(page, "Hide the token")).ToBeInViewportAsync();
+        await Expect(page.Locator("#invitations")).ToContainTextAsync("sam");
+        _machines.Joined = [new("sam", false, ["sam"], "worker-1")];
+        await Expect(page.Locator("#invited")).ToBeEmptyAsync();
     }
 
     [SkippableFact]

@@ -40,8 +40,11 @@ public sealed class PairingPageTests : GovernanceTest
         Assert.Equal(
             [(knocks[0].Key, true, false), (knocks[1].Key, false, false), (knocks[2].Key, false, true)],
             _machines.Invitations.Select(signed => (signed.Act.Key, signed.Act.Own, signed.Act.MayAsk)));
+        await Expect(page.Locator("#pairing-told")).ToHaveTextAsync("eve is refused.");
+        await Screenshots.TakeAsync(page, "machines-pairing");
         await Button(page, "Close to this network").ClickAsync();
         await Expect(page.Locator("#lan-state")).ToContainTextAsync("not announced");
+        await Expect(page.Locator("#pairing-told")).ToBeEmptyAsync();
     }
 
     [SkippableFact]

@@ -128,7 +128,7 @@ public sealed class OwnerPageTests(Browser browser, ServedMesh mesh) : ConsoleTe
         Assert.NotEmpty(Downloads());
         await row.Locator(".remove").ClickAsync();
         await Button(page, "Remove").ClickAsync();
-        await Expect(page.Locator("#models-told")).ToContainTextAsync("Removed");
+        await Expect(page.Locator("#announce")).ToContainTextAsync("Removed");
         await Expect(row).ToHaveCountAsync(0);
         Assert.Empty(Downloads());
 

@@ -24,14 +24,14 @@ public sealed class RoutePolicyTests : IDisposable
         "/v1/*", "/api/*", "/completion", "/completions", "/infill", "/embedding", "/embeddings", "/tokenize", "/detokenize", "/apply-template", "/props", "/slots",
         "/openapi/*", "/metrics", "/mesh/answers/*", "/mesh/status", "/mesh/pool", "/mesh/experts", "/mesh/suggestions", "/mesh/select", "/mesh/aggregate",
         "/mesh/labels", "/mesh/me", "/mesh/me/key", "POST /governance/halt", "GET /mesh/owner", "POST /mesh/owner/session", "/worldcompute.*",
-        "/mesh/documents/extract",
+        "/mesh/documents/extract", "/mesh/read-only",
     ];
 
     private static readonly string[] OfAdmins =
     [
         "POST /mesh/experts", "/mesh/experts/*", "/api/delete", "/mesh/users*", "/mesh/observations", "/mesh/learning/evaluation", "/mesh/requests/running",
         "/mesh/requests/x/cancel", "/selfprompt/questions/*", "POST /selfprompt/*", "PUT /selfprompt/*", "DELETE /selfprompt/*", "/governance/notifications/*",
-        "*/RegisterExpert", "*/SubmitSelfTask",
+        "*/RegisterExpert", "*/SubmitSelfTask", "/mesh/search",
     ];
 
     private static readonly string[] OfOwnersBrowser = ["/mesh/owner/keys*", "/mesh/owner/signatures", "DELETE /mesh/owner/session"];

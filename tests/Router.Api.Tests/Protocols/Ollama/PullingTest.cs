@@ -34,6 +34,8 @@ public abstract class PullingTest : IAsyncLifetime
 
     protected Uri Address => _router.OpenPort();
 
+    private protected TestDomains Domains => _router.Services.GetRequiredService<TestDomains>();
+
     protected virtual string[] WorkerSettings => [];
 
     public async Task InitializeAsync()
@@ -76,7 +78,8 @@ public abstract class PullingTest : IAsyncLifetime
     private async Task StartRouterAsync(string models)
     {
         _router = await TestRouter.StartAsync(
-            [$"--Mesh:Models={models}", $"--Mesh:Data={Folder.Path}", RunningClock.Setting],
+            [$"--Mesh:Models={models}", $"--Mesh:Data={Folder.Path}", RunningClock.Setting,
+                $"--HF_HOME={Folder.Path}", $"--HF_ENDPOINT={Hub.Url}"],
             builder => builder.Services.AddSingleton<IActorCalls>(new LocalSidecar(_worker)).AddSingleton<ISpecStore>(Store),
             builder => builder.Services.AddSingleton<IMeshNode>(Node));
         Client = _router.CreateClient();
