@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Governance.Workflows.Errors;
 using Governance.Workflows.Ledger;
+using Governance.Workflows.Proposals;
 using Mesh.Contracts.Texts;
 using Mesh.Governance;
 using Mesh.Governance.Acts;
@@ -15,7 +16,8 @@ namespace Governance.Workflows.DryRuns;
 public sealed record DryRunRequest(JsonElement Operation);
 
 /// <param name="Refused">Why it could not be proposed now; null: it could.</param>
-public sealed record DryRun(Tier Tier, Domain Domain, bool HasCanary, MeshConfiguration? Before, MeshConfiguration? After, IReadOnlyList<FieldChange> Diff, BlastRadius? BlastRadius, string? Refused);
+public sealed record DryRun(Tier Tier, Domain Domain, bool HasCanary, MeshConfiguration? Before, MeshConfiguration? After, IReadOnlyList<FieldChange> Diff, BlastRadius? BlastRadius, string? Refused,
+    string? Warning = null);
 
 /// <summary><c>POST /governance/dry-run</c>: what an operation would change, with nothing signed and nothing written.</summary>
 internal static class DryRunEndpoint
@@ -25,7 +27,7 @@ internal static class DryRunEndpoint
             .WithSummary("Shows what an operation would change, with the joined machines unless machines=false.").Refuses();
 
     private static async Task<Ok<DryRun>> RunAsync(
-        DryRunRequest request, GovernanceLedger ledger, bool? machines, CancellationToken cancellationToken)
+        DryRunRequest request, GovernanceLedger ledger, ProposalScreening screening, bool? machines, CancellationToken cancellationToken)
     {
         var operation = Read(request.Operation);
         var row = TierTable.Of(operation);
@@ -37,8 +39,9 @@ internal static class DryRunEndpoint
             if (state.Locked.TryGetValue(row.Domain, out var rejected))
                 throw new ActRefusedException(ActCode.DomainReadOnly, $"The domain is read-only because the proposal {rejected} was rejected.");
             var change = state.ChangeOf(operation);
+            var warning = await screening.ScreenAsync(change, cancellationToken);
             var (before, after) = (Shown(change.Before), Shown(change.After));
-            return TypedResults.Ok(new DryRun(row.Tier, row.Domain, TierTable.NeedsCanary(change.Operation), before, after, change.Diff, change.BlastRadius, null));
+            return TypedResults.Ok(new DryRun(row.Tier, row.Domain, TierTable.NeedsCanary(change.Operation), before, after, change.Diff, change.BlastRadius, null, warning));
         }
         catch (ActRefusedException refused)
         {

@@ -84,7 +84,7 @@ internal static class GovernanceServices
         services.AddSingleton<RouterKey>().AddSingleton<MeshNodes>().AddSingleton<DevelopmentGenesis>().AddSingleton<GovernanceMeter>().AddSingleton<Announcements>().AddSingleton<WorkflowStarter>();
         services.AddSingleton<Trials>().AddSingleton<Probing>().AddSingleton<RoutingEvaluation>().AddSingleton<Revisions>().AddSingleton<ProposalViews>().AddSingleton<Decider>().AddSingleton<ProposalOffice>().AddSingleton<HaltOffice>().AddSingleton<SelfRecorder>().AddSingleton<OverrideOffice>();
         services.AddSingleton<AuditRecorder>().AddSingleton<RulingRecorder>().AddSingleton<Gateways>().AddSingleton<MachineOffice>().AddSingleton<ProposalWorkflows>();
-        services.AddSingleton<CheckRuns>().AddSingleton<CheckClient>();
+        services.AddSingleton<CheckRuns>().AddSingleton<CheckClient>().AddSingleton<ProposalScreening>();
         services.AddSingleton<FleetSeeds>().AddSingleton<FleetAudits>();
         services.AddSingleton(new LanSwitch(builder.Configuration)).AddSingleton<Knocks>().AddSingleton<PairingOffice>();
         services.AddSingleton<Resignations>().AddHostedService<LanRecorder>();

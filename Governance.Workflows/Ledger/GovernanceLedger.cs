@@ -30,11 +30,13 @@ internal sealed record Recorded(long Index, bool IsNew);
 /// <summary>What the ledger's entries amount to, which nodes were witnesses from which entry on, and what is still to be reported.</summary>
 /// <param name="Witnesses">Oldest first: who commits what comes after an entry.</param>
 /// <param name="Versions">Of the configuration, with the entries that made them; the newest <see cref="MostVersions"/>.</param>
-internal sealed record LedgerView(GovernanceState State, ImmutableList<WitnessSet> Witnesses, ImmutableList<VersionPlace> Versions, FollowUps FollowUps, Milestones Milestones)
+/// <param name="Acts">The newest that the history shows and that are no milestones.</param>
+internal sealed record LedgerView(GovernanceState State, ImmutableList<WitnessSet> Witnesses, ImmutableList<VersionPlace> Versions, FollowUps FollowUps, Milestones Milestones,
+    ImmutableList<(long Index, LedgerEntry Entry)> Acts)
 {
-    public static LedgerView Empty { get; } = new(GovernanceState.Empty, [], [], FollowUps.None, Milestones.None);
+    public static LedgerView Empty { get; } = new(GovernanceState.Empty, [], [], FollowUps.None, Milestones.None, []);
 
-    private const int MostVersions = 1024;
+    private const int MostVersions = 1024, MaxActs = 200;
 
     /// <exception cref="EntryRefusedException">The entry breaks a rule.</exception>
     public static LedgerView Reduce(LedgerView view, LedgerEntry entry)
@@ -42,9 +44,12 @@ internal sealed record LedgerView(GovernanceState State, ImmutableList<WitnessSe
         var next = view.State.Reduce(entry);
         var configuration = next.Configuration!;
         var versions = configuration.Version == view.State.Configuration?.Version ? view.Versions : view.Versions.Add(VersionPlace.Of(configuration, view.State.Size));
+        var acts = entry.Type is EntryTypes.Invitation or EntryTypes.Machine or EntryTypes.Ruling or EntryTypes.Override
+            ? view.Acts.Add((view.State.Size, entry)) : view.Acts;
         return new(
             next, view.Witnesses is [.., var last] && last.IsOf(configuration) ? view.Witnesses : view.Witnesses.Add(new(view.State.Size, configuration.Nodes, configuration.Witnesses, configuration.Version)),
-            versions.Count > MostVersions ? versions.RemoveAt(0) : versions, view.FollowUps.After(entry), view.Milestones.After(entry, view.State, next));
+            versions.Count > MostVersions ? versions.RemoveAt(0) : versions, view.FollowUps.After(entry), view.Milestones.After(entry, view.State, next),
+            acts.Count > MaxActs ? acts.RemoveAt(0) : acts);
     }
 
     /// <summary>Who commits when the first <paramref name="committed"/> entries are: the change of witnesses itself is committed by those before it, as its receipt is verified.</summary>

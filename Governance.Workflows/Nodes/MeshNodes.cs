@@ -3,6 +3,7 @@ using System.Text.Json;
 using Governance.Workflows.Ledger;
 using Governance.Workflows.Settings;
 using Mesh.Contracts;
+using Mesh.Contracts.Timing;
 using Mesh.Governance.Canaries;
 using Mesh.Governance.Http;
 using Mesh.Governance.Http.Client;
@@ -11,6 +12,7 @@ using Mesh.Governance.Http.Hosting;
 using Mesh.Governance.Http.Machines;
 using Mesh.Governance.Http.Nodes;
 using Mesh.Governance.Members;
+using Mesh.Governance.Operations;
 using Mesh.Ledger.Clocks;
 using Mesh.Ledger.Witnesses;
 using Microsoft.Extensions.Options;
@@ -88,6 +90,16 @@ internal sealed partial class MeshNodes(
     /// <summary>The experts that a test of the pool's mixture asks; null: no router has that pool.</summary>
     public async Task<string[]?> SampleOfAsync(string family, CancellationToken cancellationToken) =>
         (await AskRoutersAsync(status => PoolIn(status, family)?.GetProperty("sample").Deserialize<string[]>(), cancellationToken)).FirstOrDefault(s => s is { Length: > 0 });
+
+    /// <returns>Each router's answer at <see cref="NamedThing.Path"/>; null: it gave none.</returns>
+    public Task<string?[]> FindMissingAsync(string note, CancellationToken cancellationToken) =>
+        Task.WhenAll(RouterNames.Select(name => TryAsync(name, async (_, url) =>
+        {
+            using var deadline = new Deadline(options.Value.NodeTimeout, time, cancellationToken);
+            using var content = new StringContent(note);
+            using var answer = await clients.CreateClient(Client).PostAsync(new Uri(url, NamedThing.Path), content, deadline.Token);
+            return await answer.EnsureSuccessStatusCode().Content.ReadAsStringAsync(deadline.Token);
+        }, cancellationToken)));
 
     /// <returns>Null: it did not answer.</returns>
     public Task<WitnessAnswer?> AddCheckpointAsync(string name, AddCheckpoint ask, CancellationToken cancellationToken) =>

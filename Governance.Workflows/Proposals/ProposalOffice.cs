@@ -23,7 +23,7 @@ public sealed record ProposalReceipt(string Hash, Tier Tier, long Deadline, long
 /// </summary>
 internal sealed class ProposalOffice(
     GovernanceLedger ledger, IMeshNode node, Decider decider, ProposalWorkflows next, WorkflowStarter starter, DaprWorkflowClient workflows, ProposalViews views,
-    CheckRuns checks, ArtifactStore artifacts, GovernanceMeter meter, TimeProvider time)
+    CheckRuns checks, ProposalScreening screening, ArtifactStore artifacts, GovernanceMeter meter, TimeProvider time)
 {
     public async Task<ProposalReceipt> ProposeAsync(string note, CancellationToken cancellationToken)
     {
@@ -31,6 +31,9 @@ internal sealed class ProposalOffice(
         RequireRunning();
         GrantChanges.RequireServerId(act.Act.Operation);
         await CheckEndpoints.RequireUploadedAsync(act.Act.Operation, artifacts, cancellationToken);
+        // Governance's own proposals follow from evidence, and one that is handed in again was screened before.
+        if (act.Act.Proposer != node.Name && (await ledger.RefreshAsync(cancellationToken)).Proposals.GetValueOrDefault(act.Hash) is null)
+            await screening.ScreenAsync(ledger.State.ChangeOf(act.Act.Operation), cancellationToken);
         var tier = TierTable.Of(act.Act);
         var recorded = await ledger.AppendAsync(
             EntryTypes.Proposal, EntryIds.Proposal(act.Hash), new(note, act.Hash, tier), GovernanceJson.Default.ProposalBody, cancellationToken);

@@ -11,7 +11,11 @@ using Mesh.Governance.Tiers;
 namespace Governance.Workflows.Proposals;
 
 /// <param name="Choice">approve or reject.</param>
-public sealed record VoteView(string Voter, VoteChoice Choice, string? Reason);
+public sealed record VoteView(string Voter, VoteChoice Choice, string? Reason)
+{
+    internal static VoteView[] AllOf(ProposalState proposal) =>
+        [.. proposal.Votes.OrderBy(v => v.Key, StringComparer.Ordinal).Select(v => new VoteView(v.Key, v.Value.Choice, v.Value.Reason))];
+}
 
 /// <summary>A change that a share of the sessions tries.</summary>
 /// <param name="Sessions">Needed on either side.</param>
@@ -74,7 +78,7 @@ internal sealed class ProposalViews(Trials trials, CheckRuns runs, Revisions rev
             proposal.Hash, revisions.Of(proposal.Hash, mark), proposal.Status, proposal.Tier, TierTable.Of(act.Operation).Domain, act.Proposer, act.Operation, act.Reason,
             act.Created, act.Deadline, proposal.ReviewEnds / 1000, proposal.Index, state.Tally(proposal).Needed,
             [.. state.Configuration!.Members.Where(m => Approvals.MayVote(m, proposal.Parties)).Select(m => m.Name)],
-            [.. proposal.Votes.OrderBy(v => v.Key, StringComparer.Ordinal).Select(v => new VoteView(v.Key, v.Value.Choice, v.Value.Reason))],
+            VoteView.AllOf(proposal),
             proposal.Reason, proposal.Effect, deployment, change?.Diff ?? [], change?.BlastRadius, act.Label, act.Trial, act.AcceptsLoss, checks);
     }
 

@@ -15,12 +15,14 @@ namespace Governance.Workflows.Status;
 /// <param name="Time">Unix ms.</param>
 public sealed record VersionView(
     string Id, long Index, long Version, Stage Stage, long Time, string? Proposal, string? Halt, string? Proposer, string? Reason,
-    IReadOnlyList<VoteView>? Votes, MeshConfiguration Before, MeshConfiguration After)
+    IReadOnlyList<VoteView>? Votes, MeshConfiguration Before, MeshConfiguration After, Operation? Operation, string? Outcome)
 {
     public IReadOnlyList<FieldChange> Diff => FieldChange.Between(Before, After);
+
+    public string? Affects => Stage == Stage.Promoted && Operation is { } done ? new Change(done, Before, After).BlastRadius.Text : null;
 }
 
-public sealed record HistoryView(IReadOnlyList<VersionView> History);
+public sealed record HistoryView(IReadOnlyList<VersionView> History, IReadOnlyList<EventView> Events);
 
 /// <summary><c>GET /governance/history</c>.</summary>
 internal static class HistoryEndpoint
@@ -30,7 +32,8 @@ internal static class HistoryEndpoint
     public static async Task<Ok<HistoryView>> GetAsync(GovernanceLedger ledger, int? limit, CancellationToken cancellationToken)
     {
         var state = await ledger.RefreshAsync(cancellationToken);
-        var shown = ledger.View.Versions.TakeLast(Math.Clamp(limit ?? Usual, 1, Most) + 1).ToArray();
+        var count = Math.Clamp(limit ?? Usual, 1, Most);
+        var shown = ledger.View.Versions.TakeLast(count + 1).ToArray();
         var history = new List<VersionView>();
         MeshConfiguration? before = null;
         foreach (var (_, index, machines) in shown)
@@ -41,7 +44,7 @@ internal static class HistoryEndpoint
             before = StatusEndpoints.Read(entry) with { Machines = machines };
         }
         history.Reverse();
-        return TypedResults.Ok(new HistoryView(history));
+        return TypedResults.Ok(new HistoryView(history, HistoryEvents.Of(ledger.View, count)));
     }
 
     private static VersionView View(GovernanceState state, Mesh.Ledger.Entries.LedgerEntry entry, long index, MeshConfiguration before, IReadOnlyList<Machine>? machines)
@@ -53,7 +56,7 @@ internal static class HistoryEndpoint
             before = before with { Machines = machines };
         return new(
             entry.Id, index, body.Configuration.Version, body.Stage, entry.Time, body.Proposal, body.Halt, proposal?.Act.Proposer, proposal?.Act.Reason,
-            proposal?.Votes.OrderBy(v => v.Key, StringComparer.Ordinal).Select(v => new VoteView(v.Key, v.Value.Choice, v.Value.Reason)).ToArray(),
-            before, body.Configuration with { Machines = machines });
+            proposal is null ? null : VoteView.AllOf(proposal), before, body.Configuration with { Machines = machines },
+            proposal?.Act.Operation, body.Stage == Stage.Undone ? proposal?.Reason : null);
     }
 }

@@ -22,7 +22,18 @@ internal static class CheckEndpoint
 
     private static readonly TimeSpan ReportInterval = TimeSpan.FromSeconds(1);
 
-    public static void MapChecks(this IEndpointRouteBuilder app) => app.MapPost($"/{CheckRequest.Path}", AnswerAsync).ExcludeFromDescription();
+    public static void MapChecks(this IEndpointRouteBuilder app)
+    {
+        app.MapPost($"/{CheckRequest.Path}", AnswerAsync).ExcludeFromDescription();
+        app.MapPost($"/{NamedThing.Path}", FindMissingAsync).ExcludeFromDescription();
+    }
+
+    private static async Task<string> FindMissingAsync(HttpContext context, IMeshNode node, TimeProvider time)
+    {
+        var asked = Verify(await ForwardingEndpoints.ReadNoteAsync(context), node.Configuration, time.GetUtcNow().ToUnixTimeSeconds());
+        return await ActivatorUtilities.CreateInstance<NameCheck>(context.RequestServices)
+            .FindMissingAsync(asked.Operation, node.Configuration!, context.RequestAborted);
+    }
 
     private static async Task AnswerAsync(
         HttpContext context, ChangeCheck checks, PoolGovernance governance, IMeshNode node, NodeSleep sleep, TimeProvider time)

@@ -34,16 +34,18 @@ public sealed record BlastRadius(IReadOnlyList<string> Experts, double SessionsS
             _ => [],
         };
         var pool = (change.Operation as PoolOperation)?.Pool;
-        var share = change.Before.Routing == change.After.Routing && (pool is null || !change.IsDeployed) && MemoryChanges.HashesOf(change.Operation) is null ? 0 : 1.0;
-        var all = pool is null ? "Every mixture" : $"The pool {PoolSettings.Short(pool)} only";
+        var share = change.Before.Routing == change.After.Routing && (pool is null || !change.IsDeployed)
+            && MemoryChanges.HashesOf(change.Operation) is null && change.Operation is not SetRateLimit { Key: null } ? 0 : 1.0;
+        var all = pool is null ? "Everybody's answers" : $"The pool {PoolSettings.Short(pool)} only";
         var nodes = change.IsDeployed ? change.After.Nodes.Count : 0;
         var tried = TierTable.NeedsCanary(change.Operation) ? FormattableString.Invariant($"first {change.Before.Policy.CanaryShare:P1} of the sessions, then all") : "all sessions at once";
         return new(experts, share, nodes,
-            !change.IsDeployed ? "No effect on answers."
+            !change.IsDeployed ? "Nobody's answers."
             : (SecurityChanges.ReachOf(change.Operation) ?? LabelChanges.ReachOf(change.Operation) ?? MemoryChanges.ReachOf(change.Operation)) is { } reached
                 ? $"{reached}, at all routers at once; {nodes} nodes."
-            : share == 0 ? $"No sessions; {nodes} nodes apply the new members or rules."
-            : $"{(experts.Length == 0 ? all : $"Mixtures with {string.Join(", ", experts)}")}: {tried}; {nodes} nodes.");
+            : change.Operation is SetAlone ? $"Users of own machines that cannot reach the home; {nodes} nodes."
+            : share == 0 ? $"Nobody's answers; {nodes} nodes apply the new members or rules."
+            : $"{(experts.Length == 0 ? all : $"Everybody whose answers use {string.Join(", ", experts)}")}: {tried}; {nodes} nodes.");
     }
 
     private static BlastRadius OfSettings(Change change)

@@ -8,6 +8,7 @@ namespace Mesh.Governance.Operations;
 /// <param name="After">One version later; the same as <paramref name="Before"/> for an operation that changes no configuration.</param>
 public sealed record Change(Operation Operation, MeshConfiguration Before, MeshConfiguration After)
 {
+    public const string Nothing = "It changes nothing: the configuration already has these values.";
     private const int MostText = 20_000;
 
     /// <summary>Whether there is a version of the configuration to be made.</summary>
@@ -30,7 +31,7 @@ public sealed record Change(Operation Operation, MeshConfiguration Before, MeshC
     {
         var after = LegacyForm.Apply(before, apply, isReplay);
         if (IsDeployable(operation) && operation is not LiftDomain && after == before)
-            throw new ActRefusedException(ActCode.Invalid, "It changes nothing: the configuration already has these values.");
+            throw new ActRefusedException(ActCode.Invalid, Nothing);
         if (ConfigurationCheck.Faults(after) is { Count: > 0 } faults)
             throw new ActRefusedException(ActCode.Invalid, string.Join(' ', faults));
         return new(operation, before, IsDeployable(operation) ? after with { Version = before.Version + 1 } : before);

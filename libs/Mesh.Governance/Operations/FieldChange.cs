@@ -10,6 +10,9 @@ namespace Mesh.Governance.Operations;
 /// <param name="After">Null where there is none any more.</param>
 public sealed record FieldChange(string Path, JsonElement? Before, JsonElement? After)
 {
+    /// <summary>The same for people. There are several where a whole section comes or goes.</summary>
+    public IReadOnlyList<string> Sentences => [.. ChangeSentences.Of(this)];
+
     /// <summary>Every field of two configurations that differs, but the version and the machines, which no vote changes.</summary>
     public static IReadOnlyList<FieldChange> Between(MeshConfiguration before, MeshConfiguration after)
     {
@@ -40,6 +43,11 @@ public sealed record FieldChange(string Path, JsonElement? Before, JsonElement? 
         static MeshConfiguration Plain(MeshConfiguration stored) =>
             ToolGrants.With(stored, []) with { Voted = null, Labels = LabelSettings.Of(stored.Promotions) };
     }
+
+    /// <summary>The fields of what comes or goes as a whole, without the name that its path has; null for anything else.</summary>
+    internal List<FieldChange>? Parts() => (Before is null) == (After is null) ? null : Fields(Before ?? After)?
+        .Where(field => field.Key is not ("id" or "name") || (Before ?? After)?.ValueKind == JsonValueKind.Array)
+        .Select(one => new FieldChange($"{Path}.{one.Key}", Before is null ? null : one.Value, After is null ? null : one.Value)).ToList();
 
     private static JsonElement Json(MeshConfiguration configuration, MeshConfiguration other)
     {

@@ -42,7 +42,7 @@ internal static class SecurityChanges
         RevokeApiKey(var key, _) => $"Callers with the API key '{key}'",
         RestoreApiKey(var key) => $"Callers with the API key '{key}'",
         SetRateLimit(_, { } key) => $"Callers with the API key '{key}'",
-        SetRateLimit => "Every caller without a rate limit of its own",
+        SetRateLimit => "Everybody who has no rate limit of their own",
         _ => null,
     };
 }

@@ -31,7 +31,7 @@ public sealed class FleetVerbTests : ServedTests
         var key = (await Cli.RunAsync("fleet", "key", "gpus", "--out", KeyFile)).Line;
         var ran = await Cli.RunAsync("fleet", "add", "worker", key, "--as", "ada", "--reason", "x");
         Assert.True(ran.Code == 0, ran.Error);
-        Assert.Contains("fleets.gpus", ran.Error);
+        Assert.Contains("The fleet gpus is admitted", ran.Error);
         var fleet = Assert.IsType<AdmitFleet>(Mesh.State.Find(ran.Line).Act.Operation).Fleet;
         Assert.Equal(("gpus", NodeKind.Worker, key), (fleet.Name, fleet.Role, fleet.Keys.Single()));
     }

@@ -47,7 +47,7 @@ public sealed class MemberVerbTests : ServedTests
         var file = Path.Combine(Mesh.Data, "new.key");
         var dry = await Cli.RunAsync("member", "rotate", "bob", "--new-key", file, "--dry-run");
         Assert.True(dry.Code == 0, dry.Error);
-        Assert.Contains("members.bob.key", dry.Output);
+        Assert.Contains("The key of bob is replaced", dry.Output);
         Assert.False(File.Exists(file));
     }
 

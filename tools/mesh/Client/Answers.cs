@@ -24,7 +24,8 @@ internal sealed record ProposalAnswer(
     string Hash, JsonElement Revision, string Status, string Tier, string Proposer, JsonElement Operation, string Reason, long Created, long Deadline, int Needed, IReadOnlyList<VoteAnswer> Votes,
     IReadOnlyList<string>? Voters = null, string? Domain = null, long? Effective = null, string? Outcome = null, string? Effect = null,
     CanaryAnswer? Deployment = null,
-    bool Trial = false, bool AcceptsLoss = false, CheckReport? Checks = null, IReadOnlyList<ChangeAnswer>? Diff = null)
+    bool Trial = false, bool AcceptsLoss = false, CheckReport? Checks = null, IReadOnlyList<ChangeAnswer>? Diff = null,
+    BlastAnswer? BlastRadius = null)
 {
     public string Kind => Operation.ValueKind == JsonValueKind.Object && Operation.TryGetProperty("kind", out var kind) ? kind.GetString() ?? "?" : "?";
 
@@ -61,7 +62,8 @@ internal sealed record ChangeAnswer(string Path, JsonElement? Before = null, Jso
     public FieldChange Field => new(Path, Before, After);
 }
 
-internal sealed record DryRunAnswer(string Tier, string Domain, IReadOnlyList<ChangeAnswer> Diff, BlastAnswer? BlastRadius = null, string? Refused = null);
+internal sealed record DryRunAnswer(string Tier, string Domain, IReadOnlyList<ChangeAnswer> Diff, BlastAnswer? BlastRadius = null,
+    string? Refused = null, string? Warning = null);
 
 internal sealed record ProposedAnswer(string Hash, string Tier, long Deadline, long Index, bool Committed);
 

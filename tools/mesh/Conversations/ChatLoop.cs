@@ -1,4 +1,5 @@
 using System.Text;
+using Mesh.Contracts.Texts;
 using Mesh.Platform.Files;
 using Mesh.Tool.Chat;
 using Mesh.Tool.Texts;

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Mesh.Contracts.Texts;
 using Mesh.Tool.Chat;
 using Mesh.Tool.Texts;
 

@@ -11,7 +11,7 @@ import { command } from "./commands.js";
 import { showDeployment } from "./deployment.js";
 import { learnGrantees } from "./grants.js";
 import { showMemories } from "./memories.js";
-import { inWords } from "./operations.js";
+import { inWords, isLive, voteInWords } from "./operations.js";
 import { original } from "./original.js";
 import { awaitsOwner, decide } from "./owner.js";
 import { showEnded, showPlan } from "./plan.js";
@@ -47,13 +47,14 @@ export function update(card, proposal) {
     ...(status === "open" ? [" · ", countdown(deadline), ...(effective > now() ? [" · review: ", countdown(effective)] : [])] : []),
   ]);
   fill(part(card, "reason"), [reason, outcome, effect, said?.operation, trial], () => [
+    operation.text && element("blockquote", { textContent: operation.text }),
     element("p", { textContent: reason || "No reason was given." }), ...[outcome, effect].filter(Boolean).map(textContent => element("p", { className: "hint", textContent })),
     trial && element("p", { textContent: `This is a trial: ${proposer} may undo it without a vote, for 14 days after it takes effect.` }),
     said && element("details", {}, element("summary", { textContent: "Signed text" }), element("p", {}, element("code", { textContent: canonical(said.operation) }))),
   ]);
   showMemories(part(card, "offered"), status === "open" ? operation : null);
   fill(part(card, "votes"), [status, votes, voters, needed], () => votesOf(proposal));
-  if (["open", "approved", "deploying"].includes(status)) showPlan(part(card, "plan"), operation, `Dry run of ${inWords(operation)}`);
+  if (isLive(proposal)) showPlan(part(card, "plan"), operation, `Dry run of ${inWords(operation)}`);
   else showEnded(part(card, "plan"), proposal, `Changes of ${inWords(operation)}`);
   showChecks(part(card, "checks"), proposal, acceptsLoss);
   showDeployment(part(card, "deployment"), proposal.deployment);
@@ -72,8 +73,7 @@ function votesOf({ status, votes = [], voters = [], needed }) {
   return [
     element("progress", { max: needed, value: Math.min(needed, approvals), ariaLabel: "Approvals" }),
     element("p", {}, `${approvals} of ${needed} approvals`, status === "open" && still.length ? ` · may still vote: ${still.join(", ")}` : ""),
-    votes.length ? element("ul", {}, ...votes.map(({ voter, choice, reason }) =>
-      element("li", { className: choice, textContent: `${voter} ${choice === "approve" ? "approved" : "rejected"}${reason ? `: ${reason}` : ""}` }))) : null,
+    votes.length ? element("ul", {}, ...votes.map(vote => element("li", { className: vote.choice }, voteInWords(vote)))) : null,
   ];
 }
 

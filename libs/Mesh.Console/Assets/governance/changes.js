@@ -1,4 +1,4 @@
-// Before and after, path by path.
+// What a change does: in sentences, and with its exact values for who asks.
 
 import { element } from "../page/dom.js";
 import { canonical } from "./canonical.js";
@@ -25,7 +25,17 @@ function cells({ before, after }) {
   return [gone.length ? `removed: ${shown(gone)}` : "–", come.length ? `added: ${shown(come)}` : "–"];
 }
 
-export function changeTable(changes, caption) {
+/** `diff` has governance's sentences, and `exact` the fields behind them. */
+export function showChanges(diff, caption, exact = diff) {
+  const sentences = diff.flatMap(change => change.sentences ?? []);
+  return element("div", {},
+    element("ul", { className: "sentences" }, ...sentences.map(textContent => element("li", { textContent }))),
+    element("details", {}, element("summary", { textContent: "Exact values" }), changeTable(exact, caption)));
+}
+
+export const affects = text => text && element("p", { className: "affects" }, element("strong", {}, "Affects: "), text);
+
+function changeTable(changes, caption) {
   const heads = ["Setting", "Before", "After"];
   return element("div", { className: "scroll", tabIndex: 0, role: "group", ariaLabel: caption },
     element("table", { className: "changes" },

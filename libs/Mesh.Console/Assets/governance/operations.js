@@ -22,7 +22,7 @@ function tuning({ expert, keep_alive_seconds: seconds, context_length: context, 
 }
 
 const sayings = {
-  suggest_text: () => "Suggest a text",
+  suggest_text: () => "A suggestion",
   evaluate_routing: () => "Evaluate settings in a sandbox",
   set_ensemble: ({ ensemble }) => `Set ${Object.entries(ensemble ?? {}).map(([id, value]) => `${labels.get(id) ?? id} to ${value}`).join(", ")}`,
   set_gate: ({ hash }) => hash ? `Use the gate file ${String(hash).slice(0, 12)}` : "Go back to the routers' own gate",
@@ -59,7 +59,7 @@ const sayings = {
   set_policy: () => "Change the approval policy",
   revoke_api_key: ({ key }) => `Revoke the API key ${key}`,
   restore_api_key: ({ key }) => `Restore the API key ${key}`,
-  set_rate_limit: ({ key, per_minute: limit }) => limit ? `Limit ${caller(key)} to ${limit} requests per minute` : `Remove the rate limit of ${caller(key)}`,
+  set_rate_limit: ({ key, per_minute: limit }) => limit ? `Limit ${caller(key)} to ${count(limit, "request")} per minute` : `Remove the rate limit of ${caller(key)}`,
   promote_value: ({ hash, purpose }) => `Promote the text ${String(hash).slice(0, 12)} for ${purpose}`,
   share_memories: ({ hashes }) => `Share ${memories(hashes)} with everybody`,
   unshare_memories: ({ hashes }) => `Stop sharing ${memories(hashes)}`,
@@ -72,3 +72,10 @@ const sayings = {
 
 export const inWords = operation =>
   (sayings[operation?.kind]?.(operation) ?? String(operation?.kind ?? "Unknown")) + (operation?.pool ? ` in the pool ${poolInWords(operation.pool)}` : "");
+
+export const voteInWords = ({ voter, choice, reason }) =>
+  `${voter} ${choice === "approve" ? "approved" : "rejected"}${reason ? `: ${reason}` : ""}`;
+
+/** A text or an evaluation ends with its approval, and a training round with its report. */
+export const isLive = ({ status, operation: { kind }, outcome }) => ["open", "deploying"].includes(status)
+  || status === "approved" && !["suggest_text", "evaluate_routing"].includes(kind) && !(kind === "start_round" && outcome);

@@ -5,13 +5,12 @@ import { $, announce } from "../page/dom.js";
 import { wanted } from "../page/pages.js";
 import { now } from "./api.js";
 import { cardOf, update } from "./card.js";
-import { inWords } from "./operations.js";
+import { inWords, isLive } from "./operations.js";
 import { awaitsOwner } from "./owner.js";
 import { keep } from "./render.js";
 import { has, member, state } from "./state.js";
 import { follow, isRunning } from "./deployment.js";
 
-const live = ["open", "approved", "deploying"];
 const ended = 10;   // that are listed
 const cards = new Map();
 let revealed = "";   // by the address, once: whoever scrolls on is not called back
@@ -38,10 +37,10 @@ function tellOfStopped() {
 
 function draw() {
   tellOfStopped();
-  const [waiting, open] = [state.proposals.filter(isWaiting), state.proposals.filter(each => live.includes(each.status) && !isWaiting(each))];
+  const [waiting, open] = [state.proposals.filter(isWaiting), state.proposals.filter(each => isLive(each) && !isWaiting(each))];
   list("waiting", waiting);
   list("open", open);
-  const over = state.proposals.filter(each => !live.includes(each.status));
+  const over = state.proposals.filter(each => !isLive(each));
   list("ended", over.filter((each, i) => i < ended || each.hash === wanted()));
   $("ended-part").hidden = $("ended").children.length === 0;
   for (const proposal of state.proposals.filter(isRunning)) follow(proposal);

@@ -109,12 +109,13 @@ function operation() {
 function forgetPlan() {
   checked = null;
   $("sign-proposal").disabled = !isOwner();
+  $("propose-failure").textContent = "";
   fill($("plan"), null, () => []);
 }
 
 async function check() {
   const asked = operation();
-  const plan = await showPlan($("plan"), asked, "Dry run of the proposal");
+  const plan = await showPlan($("plan"), asked, "Dry run of the proposal", true);
   if (canonical(operation()) !== canonical(asked)) return forgetPlan();
   checked = plan.failure || plan.refused ? null : asked;
   $("sign-proposal").disabled = !checked && !isOwner();
@@ -128,19 +129,7 @@ async function propose() {
   return `Proposed${hash ? ` as ${hash.slice(0, 12)}` : ""}.`;
 }
 
-/** Governance does not know the catalogue, so it would accept a misspelt name and change nothing. */
-async function checkNames({ expert, machines = [] }) {
-  const { experts } = await get(`/mesh/experts?only=${encodeURIComponent(expert)}`);
-  if (!experts.some(one => one.id === expert && !one.replica_of)) throw new Error(`No model has the id '${expert}'.`);
-  for (const name of machines) {
-    const found = await get(`/mesh/machines?limit=200&search=${encodeURIComponent(name)}`);
-    if (!found.machines.some(one => one.name === name && (one.kind === "worker" || one.trust === "own")))
-      throw new Error(`'${name}' is not a worker or own machine.`);
-  }
-}
-
 const submit = () => attempt($("sign-proposal"), $("propose-failure"), async () => {
-  if ($("kind").value === "tune_models") await checkNames(operation().models[0]);
   const outcome = await (isOwner() ? apply(operation(), $("propose-reason").value, acceptsLoss()) : propose());
   $("propose").reset();
   showFields();

@@ -34,6 +34,9 @@ export const has = (...roles) => roles.some(role => member()?.roles?.includes(ro
 
 export const find = hash => state.proposals.find(proposal => proposal.hash === hash);
 
+/** Another one after each entry of the ledger. */
+export const ledgerMark = status => `${status?.version} ${status?.quorum?.size}`;
+
 let running = null;
 
 /** Asks for everything anew; who asks while it runs gets the next answer, which knows of what they just did. */
@@ -52,10 +55,10 @@ async function ask() {
   try {
     const parts = ["status", "proposals", "labels", "audits", "checks"].map(part => get(`/governance/${part}`));
     const [status, { proposals }, labels, audits, checks] = await Promise.all(parts.concat(readPools()));
-    if (state.configuration?.version !== status.version || state.history.length === 0) {
-      askOwner();   // the members may have changed
-      const [configuration, { history }] = await Promise.all([get("/governance/configuration?machines=false"), get("/governance/history")]);
-      Object.assign(state, { configuration, history });
+    if (state.configuration?.version !== status.version) askOwner();   // the members may have changed
+    if (ledgerMark(state.status) !== ledgerMark(status)) {
+      const [configuration, past] = await Promise.all([get("/governance/configuration?machines=false"), get("/governance/history")]);
+      Object.assign(state, { configuration, history: [...past.history, ...past.events ?? []].sort((a, b) => b.index - a.index) });
     }
     Object.assign(state, { status, proposals, labels, audits, checks, failure: "" });
   } catch (error) {

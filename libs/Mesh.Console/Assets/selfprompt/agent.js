@@ -1,7 +1,7 @@
 // How the agent stands, and the button that begins a run.
 
 import { attempt } from "../governance/act.js";
-import { post } from "../governance/api.js";
+import { get, post } from "../governance/api.js";
 import { fill } from "../governance/render.js";
 import { length } from "../governance/time.js";
 import { $, element } from "../page/dom.js";
@@ -31,7 +31,10 @@ export function startBegin(look) {
 
 async function begin() {
   $("begun").textContent = "";
-  const { run, preview } = await post("/selfprompt/runs", { kind: $("run-kind").value || undefined });
+  const kind = $("run-kind").value || undefined;
+  const same = (await get("/selfprompt/runs")).runs.find(each => !each.is_over && each.kind === kind);
+  if (same) return $("begun").textContent = `This job is already in progress as the run ${short(same.run)}, so it was not started again.`;
+  const { run, preview } = await post("/selfprompt/runs", { kind });
   $("begun").textContent = `${short(run)}: ${preview}`;
   return "Started.";
 }

@@ -25,7 +25,9 @@ async function look() {
     const [status, { runs }] = await Promise.all([get("/selfprompt/status"), get("/selfprompt/runs")]);
     isOpen = runs.some(run => !run.is_over);
     showAgent(status);
-    showRuns(runs);
+    // Without governance, a run still links to its proposal.
+    const { proposals = [] } = runs.some(run => run.proposal) ? await get("/governance/proposals").catch(() => ({})) : {};
+    showRuns(runs, proposals);
     await report(runs);
   } catch (error) {
     failure = `The agent is unavailable: ${words(error)}`;

@@ -40,6 +40,12 @@ public sealed class MemoryTable(MemorySearch search, IMeshNode node)
 
     public StoredMemory? Find(Caller caller, string id) => Find(id) is { } memory && MayRead(caller, memory, Shared().Contains(id)) ? memory : null;
 
+    public IEnumerable<string> Hashes()
+    {
+        lock (_gate)
+            return _offeredByHash.Keys.ToArray().Concat(_byId.Values.ToArray().Select(memory => memory.Hash));
+    }
+
     public StoredMemory? FindOffer(Caller caller, string hash)
     {
         lock (_gate)

@@ -17,7 +17,7 @@ public sealed class ProposeVerbTests : ServedTests
         var proposal = Mesh.State.Proposals[ran.Line];
         Assert.Equal(("eve", "faster", 2 * 86_400L), (proposal.Act.Proposer, proposal.Act.Reason, proposal.Act.Deadline - proposal.Act.Created));
         Assert.Equal(new SetEnsemble(new EnsembleSettings { ["k"] = 3, ["evidence_decay"] = 0.9, ["mix"] = "geometric" }), proposal.Act.Operation);
-        Assert.Contains("routing.ensemble.k", ran.Error);
+        Assert.Contains("Experts per token (K)", ran.Error);
         Assert.Contains($"mesh show {ran.Line[..12]} --wait", ran.Error);
     }
 
@@ -122,9 +122,9 @@ public sealed class ProposeVerbTests : ServedTests
         Cli.Variables["MESH_KEYS"] = Path.Combine(Mesh.Data, "nowhere");
         var ran = await Cli.RunAsync("propose", "ensemble", "--k", "3", "--dry-run");
         Assert.True(ran.Code == 0, ran.Error);
-        Assert.Contains("routing.ensemble.k", ran.Output);
+        Assert.Contains("Experts per token (K)", ran.Output);
         Assert.Contains("deploy_minor", ran.Output);
-        Assert.Contains("Every mixture", ran.Output);
+        Assert.Contains("Affects: Everybody's answers", ran.Output);
         var json = await Cli.RunAsync("propose", "ensemble", "--k", "3", "--dry-run", "--json");
         Assert.Equal("deploy_minor", System.Text.Json.JsonElement.Parse(json.Output).GetProperty("tier").GetString());
         Assert.Equal(ExitCode.Refused, (await Cli.RunAsync("propose", "ensemble", "--k", "300", "--dry-run")).Code);

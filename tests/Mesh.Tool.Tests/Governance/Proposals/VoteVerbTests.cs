@@ -13,7 +13,7 @@ public sealed class VoteVerbTests : ServedTests
         var ran = await Cli.RunAsync("approve", hash[..8], "--as", "ada", "--reason", "tried it");
         Assert.True(ran.Code == 0, ran.Error);
         Assert.Equal($"{hash} open", ran.Line);
-        foreach (var shown in new[] { "faster", "set_ensemble", "routing.ensemble.k", "deploy_minor", "Every mixture" })
+        foreach (var shown in new[] { "faster", "set ensemble", "Experts per token (K)", "deploy_minor", "Everybody's answers" })
             Assert.Contains(shown, ran.Error);
         var vote = Assert.Single(Mesh.State.Proposals[hash].Votes);
         Assert.Equal(("ada", VoteChoice.Approve, "tried it"), (vote.Key, vote.Value.Choice, vote.Value.Reason));

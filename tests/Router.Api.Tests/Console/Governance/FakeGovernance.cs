@@ -63,7 +63,7 @@ internal sealed class FakeGovernance
     public Func<JsonElement, object> DryRun { get; set; } = operation => new
     {
         tier = "deploy_minor", domain = "routing", before = new { }, after = new { },
-        diff = new[] { new { path = "routing.ensemble.k", before = (int?)null, after = (int?)2 } },
+        diff = new[] { new { path = "routing.ensemble.k", before = (int?)null, after = (int?)2, sentences = new[] { "K is set to 2." } } },
         blast_radius = new { experts = Array.Empty<string>(), sessions_share = 1.0, nodes = 3, text = "All sessions." },
     };
 

@@ -74,10 +74,10 @@ public sealed class PageTests(Browser browser) : GovernanceTest(browser)
         Governance.Propose("alice", new { kind = "set_ensemble", ensemble = new { k = 2 } }, "Less work a token.");
         Governance.Propose("alice", new { kind = "remove_expert", expert = "gamma" }, "It failed.", status: "undone");
         Governance.Halt("olga", "It insults people.");
-        await Expect(page.Locator("#waiting .changes")).ToBeVisibleAsync();
+        await Expect(page.Locator("#waiting .sentences")).ToBeVisibleAsync();
         await Expect(page.Locator("#open .gates")).ToBeVisibleAsync();
         await Expect(page.Locator("#resume")).ToBeVisibleAsync();
-        await page.GetByText("Before and after").ClickAsync();
+        await page.Locator("#history").GetByText("Exact values").ClickAsync();
         await page.GetByText("Recently closed").ClickAsync();
         await page.Locator("#history").GetByRole(AriaRole.Button).ClickAsync();
         await Expect(page.Locator("#history .result")).ToContainTextAsync("Verified here");

@@ -132,8 +132,8 @@ public sealed class ProposalTests(Browser browser) : GovernanceTest(browser)
         await page.Locator("#propose").GetByLabel("Experts per token (K)").FillAsync("2");
         await page.Locator("#propose-reason").FillAsync("Less work a token.");
         await Button(page, "Dry run").ClickAsync();
-        await Expect(page.Locator("#plan")).ToContainTextAsync("routing.ensemble.k");
-        await Expect(page.Locator("#plan")).ToContainTextAsync("Affects 3 nodes, 100% of the sessions. All sessions.");
+        await Expect(page.Locator("#plan")).ToContainTextAsync("K is set to 2.");
+        await Expect(page.Locator("#plan")).ToContainTextAsync("Affects: All sessions.");
         await page.Locator("#propose").GetByLabel("Experts per token (K)").FillAsync("3");
         await Expect(sign).ToBeDisabledAsync();
         await Button(page, "Dry run").ClickAsync();
@@ -189,7 +189,7 @@ public sealed class ProposalTests(Browser browser) : GovernanceTest(browser)
         await page.Locator("#fields").GetByLabel("Why").FillAsync("It repeats itself.");
         await page.Locator("#propose-reason").FillAsync("It repeats itself.");
         await Button(page, "Dry run").ClickAsync();
-        await Expect(page.Locator("#plan")).ToContainTextAsync("Dry run: gamma is no expert here.");
+        await Expect(page.Locator("#plan")).ToContainTextAsync("gamma is no expert here.");
         await Expect(Button(page, "Sign and propose")).ToBeDisabledAsync();
 
         Governance.DryRun = _ => new { diff = Array.Empty<object>() };
@@ -232,7 +232,7 @@ public sealed class ProposalTests(Browser browser) : GovernanceTest(browser)
     public async Task Hostile_names_and_texts_stay_text()
     {
         const string Hostile = "<img src=x onerror=alert(1)><script>document.title='run'</script>";
-        Governance.DryRun = _ => new { diff = new[] { new { path = Hostile, before = Hostile, after = Hostile } }, blast_radius = new { experts = 1, sessions_share = 1, nodes = 1, text = Hostile } };
+        Governance.DryRun = _ => new { diff = new[] { new { sentences = new[] { Hostile }, path = Hostile, before = Hostile, after = Hostile } }, blast_radius = new { experts = 1, sessions_share = 1, nodes = 1, text = Hostile } };
         var proposal = Governance.Propose(Hostile, new { kind = "quarantine_expert", expert = Hostile, why = Hostile }, Hostile);
         foreach (var field in new[] { "tier", "domain", "outcome" })
             proposal[field] = Hostile;

@@ -1,4 +1,5 @@
 using Mesh.Platform.Files;
+using Mesh.Platform.Keys;
 using Mesh.Testing;
 using Microsoft.Playwright;
 using static Microsoft.Playwright.Assertions;
@@ -51,6 +52,8 @@ public sealed class OwnerPageTests(Browser browser, ServedMesh mesh) : ConsoleTe
     [SkippableFact]
     public async Task The_owner_applies_approves_rejects_halts_and_resumes_as_the_development_members()
     {
+        foreach (var name in (string[])["Approve", "Reject"])
+            new ApiKeyFile(mesh.Variables["Mesh__ApiKeysFile"]).Add(name);
         var page = await SignInAsync("governance");
         await page.Locator("#unfold-propose").ClickAsync();
         await page.Locator("#kind").SelectOptionAsync("set_voters");
@@ -58,7 +61,7 @@ public sealed class OwnerPageTests(Browser browser, ServedMesh mesh) : ConsoleTe
         await page.GetByLabel("Accept a loss").CheckAsync();
         await Button(page, "Apply").ClickAsync();
         await Expect(page.Locator("#sent")).ToContainTextAsync("it has taken effect", new() { Timeout = (float)ServedMesh.Limit.TotalMilliseconds });
-        await Expect(page.Locator("#history")).ToContainTextAsync("proposed by ada · ben: approve · cleo: approve");
+        await Expect(page.Locator("#history")).ToContainTextAsync("proposed by ada · ben approved · cleo approved");
         await Expect(page.Locator("#ended .card").First).ToContainTextAsync("This proposal accepts a loss");
         await Expect(page.Locator("#ended .checks table").First).ToContainTextAsync("Right answers");
         await page.Locator("#kind").SelectOptionAsync("tune_models");
@@ -72,7 +75,7 @@ public sealed class OwnerPageTests(Browser browser, ServedMesh mesh) : ConsoleTe
         await page.Locator("#fields [name=keep_alive_seconds]").FillAsync("-1");
         await CheckAsync(page, "the form of a model");
         await Button(page, "Apply").ClickAsync();
-        await Expect(page.Locator("#history")).ToContainTextAsync("models.generalist.keep_alive_seconds");
+        await Expect(page.Locator("#history")).ToContainTextAsync("The keep-alive of generalist is set to no limit.");
         foreach (var (button, outcome) in ((string, string)[])[("Approve", "promoted"), ("Reject", "rejected")])
         {
             await mesh.RunAsync("propose", "revoke-api-key", button, "--why", "Lost",

@@ -54,6 +54,30 @@ public sealed class SelfPromptPageTests(Browser browser) : ConsoleTest(browser)
     }
 
     [SkippableFact]
+    public async Task A_second_start_does_not_run_the_same_job_again()
+    {
+        var page = await VisitAsync();
+        await Button(page, "Start").ClickAsync();
+        await Expect(page.Locator("#runs .card")).ToHaveCountAsync(1);
+        await Button(page, "Start").ClickAsync();
+        await Expect(page.Locator("#begun")).ToContainTextAsync("already in progress");
+        Assert.Single(_agent.Asked);
+    }
+
+    [SkippableFact]
+    public async Task A_suggestion_shows_its_text_and_ends_with_its_approval()
+    {
+        var proposal = _governance.Propose("self", new { kind = "suggest_text", text = "Name a second admin." }, "A gap.", status: "approved");
+        _agent.Step(_agent.Begin(), "review", "Proposed.", proposal["hash"]!.GetValue<string>());
+        var page = await VisitAsync();
+        await Expect(page.Locator("#runs blockquote")).ToHaveTextAsync("Name a second admin.");
+        await Expect(page.Locator("#runs .state")).ToHaveTextAsync("approved");
+        await page.GetByRole(AriaRole.Link, new() { Name = "Its proposal: A suggestion" }).ClickAsync();
+        await Expect(page.Locator("#ended blockquote")).ToHaveTextAsync("Name a second admin.");
+        await Expect(page.Locator("#open .card")).ToHaveCountAsync(0);
+    }
+
+    [SkippableFact]
     public async Task A_proposal_is_a_link_to_its_card()
     {
         var hash = _governance.Propose("self", new { kind = "set_ensemble", ensemble = new { k = 4 } }, "Better.", status: "promoted")["hash"]!.GetValue<string>();
@@ -61,7 +85,7 @@ public sealed class SelfPromptPageTests(Browser browser) : ConsoleTest(browser)
             _governance.Propose("alice", new { kind = "set_phase", phase = other % 4 }, $"Other {other}.", status: "withdrawn");
         _agent.Step(_agent.Begin(), "review", "Proposed, people decide.", hash);
         var page = await VisitAsync();
-        await page.GetByRole(AriaRole.Link, new() { Name = $"Its proposal {hash[..12]}" }).ClickAsync();
+        await page.GetByRole(AriaRole.Link, new() { Name = "Its proposal: Set Experts per token (K) to 4" }).ClickAsync();
         var title = page.Locator("#ended .card h4", new() { HasText = "Set Experts per token (K) to 4" });
         await Expect(title).ToBeFocusedAsync();
         await Expect(title).ToBeInViewportAsync();

@@ -110,7 +110,8 @@ internal sealed class ProposalFlow
             _terminal.Say($"Pool: {pool}");
         if (await Grantees.DescribeAsync(client, operation, cancellationToken) is { } grant)
             _terminal.Say($"{grant}");
-        Show(change, operation, isResult: isDryRun && !Mesh.IsJson(arguments));
+        if (change.Refused is null)
+            Show(change, operation, isResult: isDryRun && !Mesh.IsJson(arguments));
         if (isDryRun && Mesh.IsJson(arguments))
             _terminal.Print(raw.GetRawText());
         if (change.Refused is { } refused)
@@ -153,7 +154,9 @@ internal sealed class ProposalFlow
         console.Write(ProposalView.Diff([.. change.Diff.Select(d => d.Field)]));
         console.MarkupLine(Plain.Markup($"Tier {change.Tier}: {Next(change.Tier, operation)}."));
         if (change.BlastRadius is { } blast)
-            console.MarkupLine(Plain.Markup($"Blast radius: {blast.Text}"));
+            console.MarkupLine(Plain.Markup($"Affects: {blast.Text}"));
+        if (change.Warning is { } warning)
+            _terminal.Say($"{warning}");
     }
 
     /// <summary>What has to happen, by the tier.</summary>

@@ -4,7 +4,6 @@ using Mesh.Governance;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Canaries;
 using Mesh.Governance.Operations;
-using Mesh.Ledger.Entries;
 using Mesh.Tool.Client;
 using Mesh.Tool.Texts;
 using Spectre.Console;
@@ -56,7 +55,7 @@ internal static class ProposalView
         if (proposal.Effect is { Length: > 0 } effect)
             Tables.Row(grid, "effect", effect);
         Tables.Row(grid, "tier", proposal.Tier + (proposal.Domain is { } domain ? $", domain {domain}" : ""));
-        Tables.Row(grid, "operation", Text(proposal.Operation));
+        Tables.Row(grid, "operation", ChangeSentences.OfOperation(proposal.Operation));
         if (proposal.Trial)
             Tables.Row(grid, "trial", TrialOf(proposal.Proposer));
         if (proposal.AcceptsLoss)
@@ -74,36 +73,20 @@ internal static class ProposalView
         List<IRenderable> parts = [grid];
         if (proposal.Diff is [_, ..] changes)
             parts.Add(Diff([.. changes.Select(change => change.Field)]));
+        if (proposal.BlastRadius is { } blast)
+            parts.Add(new Text(Plain.Of($"Affects: {blast.Text}")));
         parts.AddRange(CheckView.Of(proposal.Checks));
         if (proposal.Deployment is { } canary && proposal.Status == "deploying")
             parts.Add(Canary(canary, now));
         return new Rows(parts);
     }
 
-    public static IRenderable Diff(IReadOnlyList<FieldChange> changes)
-    {
-        if (changes.Count == 0)
-            return new Text("No configuration change.\n");
-        var table = Tables.Table("field", "before", "after");
-        foreach (var change in changes)
-            table.AddRow(Tables.Cells(change.Path, Text(change.Before), Text(change.After)));
-        return table;
-    }
+    public static IRenderable Diff(IReadOnlyList<FieldChange> changes) => new Text(string.Concat(
+        changes.SelectMany(change => change.Sentences).DefaultIfEmpty("No configuration change.").Select(line => $"{Plain.Of(line)}\n")));
 
-    /// <summary>What is signed, as people read it: no escapes but those of <see cref="Plain"/>.</summary>
-    public static string Text(Operation operation) => Text(JsonSerializer.SerializeToElement(operation, GovernanceJson.Default.Operation));
-
-    private static string Text(JsonElement? json)
-    {
-        try
-        {
-            return json is { } value ? CanonicalJson.Of(value) : "-";
-        }
-        catch (FormatException)
-        {
-            return json!.Value.GetRawText();   // half a character, which has no other form
-        }
-    }
+    /// <summary>All that is signed, as people read it: no escapes but those of <see cref="Plain"/>.</summary>
+    public static string Text(Operation operation) =>
+        ChangeSentences.OfOperation(JsonSerializer.SerializeToElement(operation, GovernanceJson.Default.Operation));
 
     private static IRenderable Canary(CanaryAnswer canary, long now)
     {

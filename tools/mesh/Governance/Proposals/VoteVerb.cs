@@ -137,7 +137,7 @@ internal static class VoteVerb
         {
             var change = Change.Of(operation, await client.ConfigurationAsync(cancellationToken));
             terminal.Error.Write(ProposalView.Diff(change.Diff));
-            terminal.Say($"Tier {tier}. Blast radius: {change.BlastRadius.Text}");
+            terminal.Say($"Tier {tier}. Affects: {change.BlastRadius.Text}");
             if (CheckRules.AreNeeded(change)
                 && await client.GetAsync($"governance/proposals/{proposal.Hash}", AnswerJson.Default.ProposalAnswer, cancellationToken) is { Checks: { } checks })
             {

@@ -1,7 +1,7 @@
-namespace Mesh.Tool.Texts;
+namespace Mesh.Contracts.Texts;
 
-/// <summary>Finds what a mistyped option or command stands for.</summary>
-internal static class Spelling
+/// <summary>Finds what a mistyped name stands for.</summary>
+public static class Spelling
 {
     /// <summary>The known name that differs least from a word, in at most a third of its letters; null if there is none.</summary>
     public static string? Nearest(IEnumerable<string> known, string word)
@@ -9,6 +9,9 @@ internal static class Spelling
         var (name, distance) = known.Select(n => (n, Distance(n, word))).Append(("", int.MaxValue)).MinBy(n => n.Item2);
         return distance <= Math.Max(1, word.TrimStart('-').Length / 3) ? name : null;
     }
+
+    /// <summary>A question to append to a refusal, or nothing.</summary>
+    public static string Hint(IEnumerable<string> known, string word) => Nearest(known, word) is { } name ? $" Did you mean '{name}'?" : "";
 
     /// <summary>How many letters have to be typed, left out or changed (Levenshtein).</summary>
     private static int Distance(string a, string b)
