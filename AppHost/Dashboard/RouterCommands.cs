@@ -22,8 +22,8 @@ internal static class RouterCommands
     public static void WithHaltAndResume(this IResourceBuilder<ProjectResource> router) => router
         .WithCommand("halt", "Halt the mesh", context => RunAsync(context, Reason, HaltAsync), new CommandOptions
         {
-            Description = "Stops all answers, and rolls back the last three changes.",
-            ConfirmationMessage = "Halt the mesh? This stops all answers, and rolls back the last three changes.",
+            Description = "Stops all answers, and undoes the last three changes to answers.",
+            ConfirmationMessage = "Halt the mesh? This stops all answers, and undoes the last three changes to answers.",
             IconName = "HandRight",
             Arguments = [Text(Reason, "Reason", "The ledger records it")],
             UpdateState = EnabledIf(state => state is not (MeshState.Halted or MeshState.Ungoverned)),

@@ -35,7 +35,7 @@ internal static class DryRunEndpoint
         try
         {
             if (state.IsHalted)
-                throw new ActRefusedException(ActCode.Halted, "The mesh is halted.");
+                throw new ActRefusedException(ActCode.Halted, $"The mesh is halted: {state.Halts.Values.First().Act.Reason}");
             if (state.Locked.TryGetValue(row.Domain, out var rejected))
                 throw new ActRefusedException(ActCode.DomainReadOnly, $"The domain is read-only because the proposal {rejected} was rejected.");
             var change = state.ChangeOf(operation);

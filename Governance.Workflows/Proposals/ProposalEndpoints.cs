@@ -1,5 +1,7 @@
 using Governance.Workflows.Errors;
 using Governance.Workflows.Ledger;
+using Mesh.Governance.Operations;
+using Mesh.Governance.State;
 using Microsoft.AspNetCore.Http.HttpResults;
 
 namespace Governance.Workflows.Proposals;
@@ -15,6 +17,8 @@ internal static class ProposalEndpoints
         group.MapPost("", ProposeAsync).AcceptsNote().WithSummary("Proposes a change. Returns once it is committed.").Refuses();
         group.MapGet("", ListAsync).WithSummary("Lists proposals, newest first. Can filter by status, or by the member whose vote is awaited.");
         group.MapGet("{hash}", GetAsync).WithSummary("Returns a proposal. With wait and after, waits for its next change.").Refuses();
+        group.MapGet("{hash}/rollback", Operation (string hash, GovernanceLedger ledger) => RollbackEntries.Of(ledger.State, hash))
+            .WithSummary("Returns the operation that undoes this change.").Refuses();
         group.MapPost("{hash}/votes", VoteAsync).AcceptsNote().WithSummary("Records a signed vote.").Refuses();
         group.MapPost("{hash}/withdrawal", WithdrawAsync).AcceptsNote().WithSummary("Withdraws a proposal. Must be signed by its proposer.").Refuses();
     }

@@ -87,7 +87,7 @@ internal sealed class ProposalOffice(
     private void RequireRunning()
     {
         if (node.IsHalted)
-            throw new ActRefusedException(ActCode.Halted, "The mesh is halted: nothing can be proposed until two other members resume it.");
+            throw new ActRefusedException(ActCode.Halted, $"Nothing can be proposed while the mesh is halted.{node.HaltReasons}");
     }
 
     /// <summary>A vote that does not count is written down the first time, so that an attempt leaves a trace; all are counted.</summary>

@@ -53,7 +53,7 @@ public sealed record LockView(Domain Domain, string Proposal);
 public sealed record GovernanceStatus(
     string Mesh, string Log, long Version, LeaseState Lease, long LeaseRemainingMs, QuorumView Quorum, PhaseView? Phase, bool Halted, IReadOnlyList<HaltView> Halts, int OpenProposals,
     string? Canary, IReadOnlyList<LockView> Locked, IReadOnlyList<NodeView> Nodes, IReadOnlyList<Fleet>? Fleets = null,
-    IReadOnlyList<ReplicaView>? Replicas = null);
+    IReadOnlyList<ReplicaView>? Replicas = null, IReadOnlyList<string>? HaltEffect = null);
 
 public sealed record MemberView(string Name, string Key, IReadOnlyList<Role> Roles);
 
@@ -94,7 +94,8 @@ internal static class StatusEndpoints
             [.. state.Locked.Select(l => new LockView(l.Key, l.Value))],
             [.. configuration.Nodes.Select(n => NodeView.Of(n, seen[n.Name], committed))], configuration.Fleets,
             configuration.Fleets?.SelectMany(f => replicas.Of(f.Name)
-                .Select(r => new ReplicaView(f.Name, r.Replica, r.Runs, r.Halted, DataFormat.Current))).ToArray()));
+                .Select(r => new ReplicaView(f.Name, r.Replica, r.Runs, r.Halted, DataFormat.Current))).ToArray(),
+            HaltView.EffectOf(state)));
     }
 
     private static async Task<PhaseView?> PhaseAsync(MeshConfiguration configuration, MeshNodes nodes, CancellationToken cancellationToken)

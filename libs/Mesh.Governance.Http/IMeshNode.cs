@@ -1,3 +1,4 @@
+using Mesh.Governance.Acts;
 using Mesh.Governance.Configurations;
 using Mesh.Governance.Http.Configurations;
 using Mesh.Governance.Http.Genesis;
@@ -38,6 +39,9 @@ public interface IMeshNode
 
     /// <summary>The ids of the halts in force.</summary>
     IReadOnlyList<string> Halts { get; }
+
+    /// <summary>Who halted the mesh and why, to be added to a refusal. Empty while this node has no order to halt.</summary>
+    string HaltReasons => string.Concat(Acts.Halts.Select(SignedAct.Parse<HaltOrder>).Select(h => $" {h.Act.Requester}: “{h.Act.Reason}”"));
 
     LeaseState Lease { get; }
 

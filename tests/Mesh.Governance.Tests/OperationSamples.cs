@@ -27,6 +27,7 @@ public static class OperationSamples
         ["set_voters"] = new SetVoters([Unix]),
         ["tune_models"] = new TuneModels([new(Unix) { KeepAliveSeconds = -1, ContextLength = 512, CacheType = "q8_0", Machines = ["pc"] }]),
         ["end_trial"] = new EndTrial(new string('f', 64)),
+        ["rollback"] = new Rollback(new string('f', 64), new SetRateLimit(60), Tier.DeployMinor, Restores: false),
         ["set_replicas"] = new SetReplicas(Unix, 2),
         ["set_examples"] = new SetExamples(Unix, ["a", "b", "c", "d", "e"]),
         ["set_phase"] = new SetPhase(2),

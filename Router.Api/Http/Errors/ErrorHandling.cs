@@ -40,8 +40,8 @@ internal sealed partial class ErrorHandling(RequestDelegate next, IMeshNode node
         if (node.Refusal is { } refusal && (e is OperationCanceledException || known?.Code is ApiErrors.NoneReady or ApiErrors.MeshHalted))
             return Refused(refusal);
         // A halted mesh connects no experts, so after a restart none is known: that is not the reason.
-        if (!node.MaySpeak && (e is OperationCanceledException || known?.Code == ApiErrors.NoneReady))
-            return ApiErrors.Halted();
+        if (!node.MaySpeak && (e is OperationCanceledException || known?.Code is ApiErrors.NoneReady or ApiErrors.MeshHalted))
+            return ApiErrors.Halted(node.HaltReasons);
         return e is StateStoreException
             ? new(ErrorKind.Unavailable, $"{e.Message} Please try again later.", code: "state_unavailable") { RetryAfter = TimeSpan.FromSeconds(5) }
             : known;

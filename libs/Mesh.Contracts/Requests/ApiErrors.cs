@@ -61,9 +61,9 @@ public static class ApiErrors
     public static ApiException Stopping() =>
         new(ErrorKind.Unavailable, "The router is shutting down. Please try again in a moment.", code: ShuttingDown) { RetryAfter = TimeSpan.FromSeconds(5) };
 
-    public static ApiException Halted() =>
-        new(ErrorKind.Unavailable, "The mesh is halted: a member halted it, or this router has lost its lease. "
-            + "Nothing is generated or changed until it resumes. See GET /mesh/status.", code: MeshHalted);
+    public static ApiException Halted(string reasons = "") =>
+        new(ErrorKind.Unavailable, "The mesh is halted. Nothing is generated or changed until it resumes."
+            + (reasons.Length > 0 ? reasons : " A member halted it, or this router has lost its lease."), code: MeshHalted);
 
     public static ApiException NoLease() =>
         new(ErrorKind.Unavailable, "Nothing was changed. This router has no lease: it cannot reach a majority of the nodes.", code: "no_lease")

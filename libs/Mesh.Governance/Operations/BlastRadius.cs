@@ -13,6 +13,8 @@ public sealed record BlastRadius(IReadOnlyList<string> Experts, double SessionsS
 {
     internal static BlastRadius Of(Change change)
     {
+        if (change.Operation is Rollback { Original: var original })
+            return Of(change with { Operation = original }) with { Text = "Whoever the original change affected, all at once." };
         if (change.Operation is SetVoters voters)
             return new([.. voters.Experts.Select(id => id.Value)], 1, change.After.Nodes.Count,
                 $"The model {voters.Ensemble ?? "mesh"}: all sessions at once; {change.After.Nodes.Count} nodes.");

@@ -62,8 +62,8 @@ public sealed record Change(Operation Operation, MeshConfiguration Before, MeshC
                 return TuningChanges.With(RoutingChanges.Apply(operation, before), [new(removal.Expert)]);
             case TuneModels tuning:
                 return TuningChanges.Apply(tuning, before);
-            case EndTrial:
-                throw new ActRefusedException(ActCode.Invalid, "Only the ledger knows what the end of a trial changes.");
+            case EndTrial or Rollback:
+                throw new ActRefusedException(ActCode.Invalid, "Only the ledger knows what undoing a change does.");
             case SetVoters voters:
                 return VoterChanges.Apply(voters, before);
             case StartRound:

@@ -13,6 +13,7 @@ internal static class MemberChanges
         RevokeMember(var name) => name,
         SetRoles(var name, _) => name,
         RotateKey(var name, _) => name,
+        Rollback { Original: var original } => (original as AddMember)?.Member.Name ?? SubjectOf(original),
         _ => null,
     };
 
@@ -54,7 +55,7 @@ internal static class MemberChanges
     private static MeshConfiguration Changed(MeshConfiguration before, Member member) =>
         before with { Members = [.. before.Members.Select(m => m.Name == member.Name ? member : m)] };
 
-    private static MeshConfiguration Governable(MeshConfiguration after)
+    public static MeshConfiguration Governable(MeshConfiguration after)
     {
         var gaps = Governability.Gaps(after.Members);
         Change.Require(gaps.Count == 0, string.Join(' ', gaps));

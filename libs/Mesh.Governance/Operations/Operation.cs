@@ -37,6 +37,7 @@ public enum Domain
 [JsonDerivedType(typeof(SetVoters), "set_voters")]
 [JsonDerivedType(typeof(TuneModels), "tune_models")]
 [JsonDerivedType(typeof(EndTrial), "end_trial")]
+[JsonDerivedType(typeof(Rollback), "rollback")]
 [JsonDerivedType(typeof(SetPhase), "set_phase")]
 [JsonDerivedType(typeof(SetLearning), "set_learning")]
 [JsonDerivedType(typeof(IgnoreFeedback), "ignore_feedback")]
@@ -151,6 +152,13 @@ public sealed record EndTrial(string Proposal) : Operation
     /// <summary>Counted from when the trial took effect.</summary>
     public const int MaxDays = 14;
 }
+
+/// <summary>Undoes one change by a vote. It repeats what the ledger says of that change, since its own tier follows. Format 52.</summary>
+/// <param name="Proposal">The hash of the change.</param>
+/// <param name="Original">That change's operation. Where that is a rollback itself, the operation that the first one undid.</param>
+/// <param name="Tier">The one that the change needed.</param>
+/// <param name="Restores">It undoes a rollback or the end of a trial, and so brings <paramref name="Original"/> back.</param>
+public sealed record Rollback(string Proposal, Operation Original, Tier Tier, bool Restores) : Operation;
 
 public sealed record SetPhase(int Phase) : PoolOperation;
 

@@ -60,7 +60,11 @@ internal static class ConfigurationEntries
                 if (proposal.Act.Operation is ReleaseExpert released)
                     state = state with { Breaches = state.Breaches.Remove(released.Expert.Value) };
                 if (proposal.Act.Operation is EndTrial end)
-                    state = TrialEntries.Ended(state, end, id);
+                    state = state.WithUndone(end.Proposal, id, $"Its proposer ended the trial with {id[..12]}.");
+                if (proposal.Act.Operation is Rollback rollback)
+                    state = state.WithUndone(rollback.Proposal, id, $"Rolled back by {id[..8]}.");
+                if (proposal.Act.Operation is Rollback { Original: QuarantineExpert quarantine, Restores: false })
+                    state = state with { Breaches = state.Breaches.Remove(quarantine.Expert.Value) };
                 var history = state.History.Add(new(id, proposal.Act.Operation, state.Size, entry.Time, before with { Canary = null }, after));
                 return (state with { History = history.Count > GovernanceState.MostHistory ? history.RemoveAt(0) : history }).With(proposal with { Status = ProposalStatus.Promoted });
         }
@@ -113,8 +117,12 @@ internal static class ConfigurationEntries
     /// <summary>
     /// A halt takes back what changed the answers. It leaves members and policy, or one member could bring a revoked key back by halting, and quarantines, which make the mesh safer.
     /// </summary>
-    public static bool IsUndoable(AppliedChange change) =>
-        change.UndoneBy is null && (TierTable.Of(change.Operation).HasCanary || change.Operation is ShareMemories or GrantTools or SetVoters or TuneModels);
+    private static bool IsUndoable(Operation operation) => operation is Rollback back ? back.Restores && IsUndoable(back.Original)
+        : TierTable.Of(operation).HasCanary || operation is ShareMemories or GrantTools or SetVoters or TuneModels;
+
+    /// <inheritdoc cref="GovernanceState.UndoneByHalt"/>
+    public static string[] Undoable(GovernanceState state, MeshConfiguration? running) =>
+        [.. Last(state).Select(at => state.History[at].Proposal).Prepend(running?.Canary?.Proposal).OfType<string>()];
 
     /// <summary>
     /// The changes that are still in effect are a stack: each was made on top of the one before. Taken back newest first, a field that several of them changed ends as the oldest one found it,
@@ -125,11 +133,12 @@ internal static class ConfigurationEntries
         var now = state.Governed;
         Require(state.Halts.ContainsKey(halt), ActCode.NotFound, $"There is no active halt {halt}.");
         Require(state.IsUndoPending, ActCode.Conflict, "Nothing is left for this halt to undo.");
-        var routing = Last(state) is [.., var oldest] ? LearningChanges.KeepExpelled(state.History[oldest].Before.Routing, now.Routing) : now.Routing;
+        var found = Last(state) is [.., var oldest] ? RollbackEntries.FoundBy(state, oldest) : null;
+        var routing = found is not null ? LearningChanges.KeepExpelled(found.Routing, now.Routing) : now.Routing;
         var quarantined = routing.Experts.Quarantined.Union(now.Routing.Experts.Quarantined).ToArray();
-        var pools = Last(state) is [.., var first] ? state.History[first].Before.Pools : now.Pools;
+        var pools = (found ?? now).Pools;
         // The form stays as it is, so that stored undos verify.
-        if (Last(state) is [.., var earliest] && state.History[earliest].Before is var found)
+        if (found is not null)
             now = now.WithoutModels().WithVoters(found.Voters).WithModels(found.Tunings, found.EnsembleVoters);
         // What was unshared since then stays so.
         now = now.WithSharedMemories((now.SharedMemories ?? []).Except(Last(state).SelectMany(at => MemoryChanges.Added(state.History[at].Before, state.History[at].After))));
@@ -141,15 +150,16 @@ internal static class ConfigurationEntries
 
     private static GovernanceState AfterUndo(GovernanceState state, MeshConfiguration before, string halt)
     {
-        var undone = Last(state);
-        state = state with { IsUndone = true, History = undone.Aggregate(state.History, (history, at) => history.SetItem(at, history[at] with { UndoneBy = halt })) };
-        return undone.Select(at => state.History[at].Proposal).Append(before.Canary?.Proposal).OfType<string>()
+        var (undone, proposals) = (Last(state), Undoable(state, before));
+        state = state with { Undid = proposals, History = undone.Aggregate(state.History, (history, at) => history.SetItem(at, history[at] with { UndoneBy = halt })) };
+        return proposals
             .Where(state.Proposals.ContainsKey).Aggregate(state, (s, hash) => s.With(s.Find(hash) with { Status = ProposalStatus.Undone, Reason = $"Undone by the halt {halt[..12]}." }));
     }
 
     /// <summary>Where in the history they are, newest first.</summary>
     private static int[] Last(GovernanceState state) =>
-        [.. Enumerable.Range(1, state.History.Count).Select(back => state.History.Count - back).Where(at => IsUndoable(state.History[at])).Take(Undone)];
+        [.. Enumerable.Range(0, state.History.Count).Reverse()
+            .Where(at => state.History[at].UndoneBy is null && IsUndoable(state.History[at].Operation)).Take(Undone)];
 
     /// <summary>Versions follow from the newest one and from what was decided; an entry only repeats that.</summary>
     public static void RequireSame(MeshConfiguration given, MeshConfiguration after)

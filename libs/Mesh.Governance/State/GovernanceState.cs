@@ -104,10 +104,13 @@ public sealed record GovernanceState
     public bool IsHalted => !Halts.IsEmpty;
 
     /// <summary>Whether the mesh is halted and what the halt undoes is not undone yet.</summary>
-    public bool IsUndoPending => IsHalted && !IsUndone && (Configuration!.Canary is not null || History.Any(ConfigurationEntries.IsUndoable));
+    public bool IsUndoPending => IsHalted && Undid is null && UndoneByHalt.Count > 0;
 
-    /// <summary>Whether one of the halts that go on has undone the last changes; another then undoes no more.</summary>
-    internal bool IsUndone { get; init; }
+    /// <summary>The proposals that a halt would undo now, newest first. After it has, those that it undid.</summary>
+    public IReadOnlyList<string> UndoneByHalt => Undid ?? ConfigurationEntries.Undoable(this, Configuration);
+
+    /// <summary>What one of the halts that go on has undone; another then undoes no more. Null: none has yet.</summary>
+    internal IReadOnlyList<string>? Undid { get; init; }
 
     /// <summary>Every public key (hex) that a member has or had, and whose it was: nobody gets it under another name.</summary>
     internal ImmutableDictionary<string, string> Keys { get; init; } = ImmutableDictionary<string, string>.Empty;
@@ -136,7 +139,8 @@ public sealed record GovernanceState
     public Change ChangeOf(Operation operation, bool isReplay = false)
     {
         CheckEntries.RequirePossible(this, operation);
-        return operation is EndTrial end ? TrialEntries.ChangeOf(this, end, isReplay) : Change.Of(operation, Governed, isReplay);
+        return operation is Rollback rollback ? RollbackEntries.ChangeOf(this, rollback)
+            : operation is EndTrial end ? TrialEntries.ChangeOf(this, end, isReplay) : Change.Of(operation, Governed, isReplay);
     }
 
     /// <summary>How a proposal's votes stand.</summary>
@@ -269,6 +273,11 @@ public sealed record GovernanceState
         var open = Unfinished.Select(hash => Proposals[hash]).Where(p => p.Status == ProposalStatus.Open && time < p.Deadline);
         return state with { Proposals = state.Proposals.SetItems(open.Select(p => KeyValuePair.Create(p.Hash, p with { InTime = state.Tally(p).Standing }))) };
     }
+
+    /// <param name="by">The proposal that takes the change back.</param>
+    internal GovernanceState WithUndone(string hash, string by, string reason) =>
+        (this with { History = History.ConvertAll(change => change.Proposal == hash ? change with { UndoneBy = by } : change) })
+            .With(Find(hash) with { Status = ProposalStatus.Undone, Reason = reason });
 
     /// <summary>With a proposal as it is now. A closed one drops its note, and the oldest closed one is forgotten.</summary>
     internal GovernanceState With(ProposalState proposal)

@@ -26,6 +26,6 @@ internal static class HaltEntries
         signed.Verify([.. signed.Act.Halts.Select(id => state.Halts[id].Act.Requester)], state.Governed);
         Require(!state.IsUndoPending, ActCode.TooEarly, "The last changes have not been undone yet.");
         var halts = state.Halts.RemoveRange(signed.Act.Halts);
-        return state with { Halts = halts, EndedHalts = state.EndedHalts.Union(signed.Act.Halts), IsUndone = state.IsUndone && !halts.IsEmpty };
+        return state with { Halts = halts, EndedHalts = state.EndedHalts.Union(signed.Act.Halts), Undid = halts.IsEmpty ? null : state.Undid };
     }
 }

@@ -18,7 +18,7 @@ public enum ProposalStatus
     Deploying,
     Promoted,
 
-    /// <summary>Its canary, or its promotion, was taken back. A halt or the end of a trial does the latter.</summary>
+    /// <summary>Its canary, or its promotion, was taken back. A halt, a rollback or the end of a trial does the latter.</summary>
     Undone,
 
     /// <summary>It was approved and could not be done.</summary>
@@ -70,7 +70,7 @@ public sealed record ProposalState(string Hash, Proposal Act, Tier Tier, Parties
 
 /// <summary>A promoted change.</summary>
 /// <param name="Index">Of its entry.</param>
-/// <param name="UndoneBy">The halt that took it back, or the proposal that ended it as a trial.</param>
+/// <param name="UndoneBy">The halt that took it back, its rollback, or the proposal that ended it as a trial.</param>
 public sealed record AppliedChange(string Proposal, Operation Operation, long Index, long Time, MeshConfiguration Before, MeshConfiguration After, string? UndoneBy = null);
 
 /// <summary>A halt that goes on.</summary>

@@ -30,14 +30,6 @@ internal static class TrialEntries
         return Change.Checked(end, now, configuration => TrialSetting.Repeat(configuration, trial.After, trial.Before), isReplay);
     }
 
-    /// <param name="by">The proposal that ends it.</param>
-    public static GovernanceState Ended(GovernanceState state, EndTrial end, string by)
-    {
-        var trial = InForce(state, end);
-        return (state with { History = state.History.Replace(trial, trial with { UndoneBy = by }) })
-            .With(state.Find(end.Proposal) with { Status = ProposalStatus.Undone, Reason = $"Its proposer ended the trial with {by[..12]}." });
-    }
-
     /// <summary>A halt goes back to what the change at <paramref name="earliest"/> found. Trials that have ended since stay ended.</summary>
     public static MeshConfiguration KeepEnded(GovernanceState state, int earliest, MeshConfiguration restored)
     {

@@ -107,6 +107,19 @@ public static class TierTable
         GrantTools => Grant,
         RevokeTools => GrantRevocation,
         LiftDomain => Lift,
+        // No canary: it goes back to values that were in force.
+        Rollback { Original: var original, Tier: var needed } when StricterOf(original) is var row =>
+            row with { Tier = needed > row.Tier ? needed : row.Tier, HasCanary = false },
         _ => null,
+    };
+
+    /// <summary>The row of an operation, or of its reverse where that is stricter: undoing a restriction loosens something.</summary>
+    private static TierRow StricterOf(Operation operation) => operation switch
+    {
+        QuarantineExpert => Experts,
+        ExpelFromPool => Routing,
+        RevokeMember or RevokeFleet or RemoveFleetKey => Members,
+        RevokeTools => Grant,
+        _ => Of(operation),
     };
 }

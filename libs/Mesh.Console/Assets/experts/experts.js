@@ -1,7 +1,7 @@
 // The experts: who there is, in which state, how fast, how much they count. Lines are changed in place, so a refresh takes no click and no focus away.
 
 import { keep } from "../governance/render.js";
-import { showGoverned } from "../governed/banner.js";
+import { showDown, showGoverned } from "../governed/banner.js";
 import { hostOf } from "../map/hosts.js";
 import { get, post } from "../page/client.js";
 import { hue } from "../page/colours.js";
@@ -113,6 +113,7 @@ function say(text, detail, state) {
   set($("status-text"), text);
   $("status-detail").textContent = detail;
   $("status").dataset.state = state;
+  showDown(state === "away" && text !== status?.storage_fault);
 }
 
 /** Replicas have no line of their own here: they are on the page of models. */

@@ -2,7 +2,7 @@
 
 import { isOwner } from "../owner/session.js";
 import { address } from "../page/address.js";
-import { $, announce } from "../page/dom.js";
+import { $, announce, element } from "../page/dom.js";
 import { haltText } from "./acts.js";
 import { send, words } from "./api.js";
 import { command, typed } from "./commands.js";
@@ -18,6 +18,7 @@ export function startHalt() {
     $("halt-failure").textContent = "";
     draw();
     dialog.showModal();
+    refresh();
   });
   $("halt-not").addEventListener("click", () => dialog.close());
   $("halt-form").addEventListener("input", draw);
@@ -35,6 +36,8 @@ function draw() {
   // After halts by two of the three development members, nobody could resume.
   const isDone = isOwner() && state.status?.halts?.length > 0;
   $("halt").hidden = isDone;
+  const effect = state.failure ? ["Governance cannot say which changes a halt undoes."] : state.status?.halt_effect ?? [];
+  for (const id of ["halt-plan", "halt-effect"]) fill($(id), effect, () => effect.map(textContent => element("li", { textContent })));
   $("halt-reason").placeholder = isOwner() ? "Optional" : "";
   $("halt-now").disabled = isDone || !isAllowed() || !(isOwner() || isMeant() && $("halt-reason").value.trim());
   $("halt-now").hidden = !isAllowed();

@@ -9,6 +9,7 @@ import { affects, differences, showChanges } from "./changes.js";
 import { inWords, voteInWords } from "./operations.js";
 import { check } from "./proof.js";
 import { fill, keep } from "./render.js";
+import { showRollback } from "./rollback.js";
 import { state } from "./state.js";
 import { date } from "./time.js";
 
@@ -37,6 +38,7 @@ function make(entry) {
 }
 
 function update(item, entry) {
+  if (item.dataset.proposal) showRollback(item, entry.proposal);
   // What a halt undid has the halt's author and reason.
   const { by, proposer = by, reason } = state.history.find(each => entry.halt && each.title && each.halt === entry.halt) ?? entry;
   const { title = stages[entry.stage], operation, time, votes = [], outcome, version, diff = [] } = entry;

@@ -33,6 +33,7 @@ const sayings = {
     : ensemble ? `Let all experts of ${ensemble} answer again` : "Let the mesh choose its voters",
   tune_models: ({ models }) => models?.map(tuning).join(". "),
   end_trial: ({ proposal }) => `Undo the trial ${String(proposal).slice(0, 12)}`,
+  rollback: ({ proposal, original, restores }) => `${restores ? "Restore" : "Undo"} “${inWords(original)}” (${`${proposal}`.slice(0, 8)})`,
   set_replicas: ({ expert, replicas }) => `Set the replicas of ${expert} to ${replicas}`,
   set_examples: ({ expert, examples }) => examples?.length ? `Give ${expert} ${examples.length} example questions` : `Clear the examples of ${expert}`,
   remove_expert: ({ expert }) => `Remove ${expert}`,

@@ -122,15 +122,15 @@ async function check() {
   announce(checked ? "The dry run is shown. It can be signed now." : "The dry run failed.");
 }
 
-async function propose() {
-  const text = proposalText(state.status.mesh, member().name, checked, $("propose-reason").value, Number($("propose-hours").value), acceptsLoss());
+export async function submitProposal(asked, reason, isLossAccepted = false) {
+  const text = proposalText(state.status.mesh, member().name, asked, reason, Number($("propose-hours").value), isLossAccepted);
   const { hash } = await send("/governance/proposals", await signed(text));
   track(hash);
   return `Proposed${hash ? ` as ${hash.slice(0, 12)}` : ""}.`;
 }
 
 const submit = () => attempt($("sign-proposal"), $("propose-failure"), async () => {
-  const outcome = await (isOwner() ? apply(operation(), $("propose-reason").value, acceptsLoss()) : propose());
+  const outcome = await (isOwner() ? apply : submitProposal)(checked ?? operation(), $("propose-reason").value, acceptsLoss());
   $("propose").reset();
   showFields();
   $("propose-reason").focus();

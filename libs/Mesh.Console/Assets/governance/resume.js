@@ -20,13 +20,16 @@ export function startResume() {
   button.addEventListener("click", () => attempt(button, $("resume-failure"), resume));
   $("resume-steps").before(button);
   document.addEventListener("governance", draw);
-  $("resume-start").addEventListener("click", () => attempt($("resume-start"), $("resume-failure"), start));
-  $("resume-sign").addEventListener("click", () => attempt($("resume-sign"), $("resume-failure"), join));
+  $("resume-start").addEventListener("click", () => step($("resume-start"), start));
+  $("resume-sign").addEventListener("click", () => step($("resume-sign"), join));
 }
+
+const step = (button, run) => attempt(button, $("resume-failure"), async () => $("resume-told").textContent = await run());
 
 function draw() {
   const halts = haltsOf();
   const mayResume = isOwner() || has("approver", "oncall", "admin") && !halts.some(halt => halt.requester === member().name);
+  if (halts.length === 0 && !$("resume").hidden) for (const id of ["halt-told", "resume-told", "resume-failure"]) $(id).textContent = "";
   $("resume").hidden = halts.length === 0;
   $("resume-steps").hidden = !mayResume || isOwner();
   fill($("resume-instead"), [mayResume, Boolean(member()), halts.map(halt => halt.id)], () => mayResume ? [] : [

@@ -1,6 +1,16 @@
 // What people decided about this mesh, in a word before the status: halted, without the lease, too few experts for its phase.
 
+import { unreachable } from "../chat/follow.js";
 import { $ } from "../page/dom.js";
+
+/** While the router is away, no page shows anything as well. When it is back, no message says that it is away. */
+export function showDown(isDown) {
+  if (!isDown && document.body.hasAttribute("data-down"))
+    for (const line of document.querySelectorAll("#failure p, .bad, #announce, [role=alert]:not(:has(*))"))
+      if (line.textContent.includes(unreachable))   // the chat's message stays, for its button
+        line.textContent = line.closest("#failure") ? line.textContent.replace(unreachable, "The router was away, and is back.") : "";
+  document.body.toggleAttribute("data-down", isDown);
+}
 
 export function showGoverned({ halted, lease, phase, fault }) {
   const words = [];

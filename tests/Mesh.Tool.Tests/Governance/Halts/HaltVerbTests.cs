@@ -26,6 +26,25 @@ public sealed class HaltVerbTests : ServedTests
         Assert.Equal(ExitCode.Refused, (await Cli.RunAsync("resume", "--as", "ada", "--as", "eve", "--reason", "x")).Code);
     }
 
+    [Fact]
+    public async Task The_question_follows_what_a_halt_will_undo()
+    {
+        Server.Instead = request => request is { Method: "GET", Path.Value: "/governance/halt" }
+            ? Results.Json(new { halt_effect = (string[])["Will undo 1a2b3c4d: [x] is added."] }) : null;
+        Cli.Clock = new TestClock();
+        var ran = await Cli.RunAsync(["n"], ["halt", "--reason", "it insults people", "--as", "bob"]);
+        Assert.Matches(@"Will undo 1a2b3c4d: \[x\] is added.\s+Halt the mesh", ran.Error);
+        Assert.False(Mesh.State.IsHalted);
+    }
+
+    [Fact]
+    public async Task A_halt_goes_out_although_governance_does_not_say_what_it_will_undo()
+    {
+        Server.Instead = request => request is { Method: "GET", Path.Value: "/governance/halt" } ? Results.StatusCode(503) : null;
+        var ran = await Cli.RunAsync(["y"], ["halt", "--reason", "it insults people", "--as", "bob"]);
+        Assert.True(Mesh.State.IsHalted, ran.Error);
+    }
+
     /// <summary>Windows' shell, an editor and a chat each change a text that passes through them.</summary>
     [Theory]
     [InlineData("utf-16", "\r\n", "\r\n")]

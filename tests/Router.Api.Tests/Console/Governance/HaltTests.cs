@@ -87,7 +87,8 @@ public sealed class HaltTests(Browser browser) : GovernanceTest(browser)
 
         // One's own signature twice, and that of who halted, are no second.
         await Button(page, "Add my signature").ClickAsync();
-        await Expect(page.Locator("#announce")).ToHaveTextAsync("Signed by anna: one more is needed.");
+        await Expect(page.Locator("#resume-told")).ToHaveTextAsync("Signed by anna: one more is needed.");
+        await Expect(page.Locator("#resume-told")).ToBeVisibleAsync();
         await page.Locator("#resume-note").FillAsync(SignedNote.Sign(first.Text, olga).ToString());
         await Button(page, "Add my signature").ClickAsync();
         await Expect(page.Locator("#resume-failure")).ToHaveTextAsync("No member of this mesh has signed this note.");
@@ -99,6 +100,20 @@ public sealed class HaltTests(Browser browser) : GovernanceTest(browser)
         await Expect(page.Locator("#halted")).ToBeHiddenAsync();
         Assert.Equal(["anna", "bob"], Taken("/resume").Signers.Order());
         Assert.Equal("Gate file replaced.", Taken("/resume").Act.GetProperty("reason").GetString());
+    }
+
+    [SkippableFact]
+    public async Task The_word_that_the_mesh_is_halted_ends_with_the_resume()
+    {
+        var page = await VisitAsync("olga", Role.Oncall);
+        await Button(page, "Halt…").ClickAsync();
+        await page.Locator("#halt-reason").FillAsync("Now.");
+        await page.Locator("#halt-word").FillAsync("halt");
+        await Button(page, "Halt now").ClickAsync();
+        await Expect(page.Locator("#resume")).ToBeVisibleAsync();
+        await Expect(page.Locator("#halt-told")).ToContainTextAsync("Halted.");
+        Governance.Halts.Clear();
+        await Expect(page.Locator("#halt-told")).ToBeEmptyAsync();
     }
 
     [SkippableFact]
@@ -144,6 +159,7 @@ public sealed class HaltTests(Browser browser) : GovernanceTest(browser)
         await Button(page, "Halt…").ClickAsync();
         await page.Locator("#halt-reason").FillAsync("Now.");
         await page.Locator("#halt-word").FillAsync("halt");
+        await Expect(page.Locator("#halt-plan")).ToContainTextAsync("Governance cannot say which changes a halt undoes.");
         await Button(page, "Halt now").ClickAsync();
         await Expect(page.Locator("#halt-told")).ToContainTextAsync("Halted.");
         Assert.Equal("olga", Taken("/halt").Act.GetProperty("requester").GetString());

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Mesh.Governance;
 using Mesh.Governance.Operations;
 using Mesh.Tool.Governance.Proposals;
 using Mesh.Tool.Governance.Status;
@@ -16,8 +17,23 @@ internal static class ProposeVerb
         ProposeExperts.Quarantine(terminal), ProposeExperts.Release(terminal), ProposeExperts.Admit(terminal), ProposeExperts.Remove(terminal), ProposeExperts.Replicas(terminal),
         ProposeExperts.Examples(terminal), ProposeVoters.Create(terminal), ProposeModel.Create(terminal), ProposePolicy.Alone(terminal),
         new CreateVerb(terminal).Propose(), CreateVerb.ProposeRemoval(terminal),
-        ProposeSecurity.Revoke(terminal), ProposeSecurity.Restore(terminal), ProposeSecurity.RateLimit(terminal), PromoteValueVerb.Create(terminal), ProposePolicy.Policy(terminal), ProposeNodes.Create(terminal), Lift(terminal), Suggest(terminal),
+        ProposeSecurity.Revoke(terminal), ProposeSecurity.Restore(terminal), ProposeSecurity.RateLimit(terminal), PromoteValueVerb.Create(terminal), ProposePolicy.Policy(terminal), ProposeNodes.Create(terminal), Lift(terminal), Suggest(terminal), Rollback(terminal),
     };
+
+    private static Command Rollback(Terminal terminal)
+    {
+        var id = new Argument<string>("id") { Description = "Hash of the change's proposal, or its first 8 digits." };
+        var command = new Verb("rollback", "Undo one change, and keep later ones.", "mesh propose rollback 1a2b3c4d --reason slow") { id };
+        ProposalFlow.Attach(command, terminal, async context =>
+        {
+            var (client, token) = (context.Client, context.Cancellation);
+            var hash = await SignedProposals.ResolveAsync(client, context.Arguments.GetValue(id)!, token);
+            var operation = await client.GetAsync($"governance/proposals/{hash}/rollback", GovernanceJson.Default.Operation, token);
+            return (operation as Rollback)?.Proposal == hash ? operation
+                : throw ToolException.Unverified($"The mesh returned something other than the rollback of {hash}. Nothing was signed.");
+        });
+        return command;
+    }
 
     private static Command Lift(Terminal terminal)
     {

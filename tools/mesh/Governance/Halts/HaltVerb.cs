@@ -13,7 +13,7 @@ namespace Mesh.Tool.Governance.Halts;
 /// <summary><c>mesh halt</c>: one member on call stops the mesh.</summary>
 internal static class HaltVerb
 {
-    private static readonly TimeSpan DefaultPatience = TimeSpan.FromSeconds(5), OwnerTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan DefaultPatience = TimeSpan.FromSeconds(5), QuestionTimeout = TimeSpan.FromSeconds(2);
 
     public static Command Create(Terminal terminal)
     {
@@ -24,7 +24,7 @@ internal static class HaltVerb
         var print = new Option<bool>("--print") { Description = "Print the signed note; send nothing." };
         var name = new Option<string?>("--mesh") { Description = "Mesh name. Default: from the genesis or router." };
         var timeout = new Option<TimeSpan?>("--timeout") { Description = "Timeout for --direct. Default: 5s.", CustomParser = Durations.Parse, HelpName = "time" };
-        var command = new Verb("halt", "Stop all answers and roll back the last three changes.",
+        var command = new Verb("halt", "Stop all answers, and undo the last three changes to answers. Restrictions and members stay.",
             "mesh halt --yes --reason 'it insults people'\nmesh halt --yes --reason 'it insults people' --direct http://10.0.0.1:8080 http://10.0.0.2:8090")
         {
             reason, yes, direct, print, name, timeout,
@@ -46,14 +46,17 @@ internal static class HaltVerb
                 terminal.Out.Profile.Out.Writer.Write(note);
                 return ExitCode.Ok;
             }
-            if (mesh.IsInteractive(arguments) && !arguments.GetValue(yes) && !await terminal.ConfirmAsync($"Halt the mesh {of} as {key.Name}?", cancellationToken))
+            var confirms = mesh.IsInteractive(arguments) && !arguments.GetValue(yes);
+            using var client = isDirect ? null : mesh.Open(arguments);
+            if (confirms && client is not null)
+                Reach.SayEffect(terminal, await AskAsync(terminal, t => client.GetAsync("governance/halt", t), default, cancellationToken));
+            if (confirms && !await terminal.ConfirmAsync($"Halt the mesh {of} as {key.Name}?", cancellationToken))
                 throw new ToolException(ExitCode.Refused, "The mesh was not halted.");
-            if (isDirect)
+            if (client is null)
             {
                 var halt = new DirectHalt(terminal);
                 return halt.Report(await halt.SendAsync(urls, note, arguments.GetValue(timeout) ?? DefaultPatience, cancellationToken), mesh.IsJson(arguments));
             }
-            using var client = mesh.Open(arguments);
             // Whoever halts must learn at once that --direct is needed.
             client.WaitsForMajority = false;
             return Report(terminal, await SendAsync(client, note, cancellationToken), order.Hash, mesh.IsJson(arguments), owner is not null);
@@ -68,14 +71,20 @@ internal static class HaltVerb
     {
         if (keys.OwnerOf(arguments, mesh.Genesis(arguments, null)?.Configuration) is not { } local)
             return await keys.OwnerAsync(arguments, cancellationToken);
-        using var deadline = new Deadline(OwnerTimeout, terminal.Clock, cancellationToken);
+        return asks ? await AskAsync(terminal, token => keys.OwnerAsync(arguments, token), local, cancellationToken) : local;
+    }
+
+    private static async Task<T> AskAsync<T>(
+        Terminal terminal, Func<CancellationToken, Task<T>> ask, T otherwise, CancellationToken cancellationToken)
+    {
+        using var deadline = new Deadline(QuestionTimeout, terminal.Clock, cancellationToken);
         try
         {
-            return asks ? await keys.OwnerAsync(arguments, deadline.Token) : local;
+            return await ask(deadline.Token);
         }
         catch (Exception fault) when (fault is ToolException or OperationCanceledException && !cancellationToken.IsCancellationRequested)
         {
-            return local;
+            return otherwise;
         }
     }
 
@@ -97,6 +106,7 @@ internal static class HaltVerb
         var reach = Reach.Of(answer);
         terminal.Print(isJson ? answer.GetRawText() : id);
         reach.SayReached(terminal, "Halted", isOwner ? " `mesh resume --reason TEXT` ends the halt." : " Two other members must sign `mesh resume`.");
+        Reach.SayEffect(terminal, answer);
         if (answer.TryGetProperty("committed", out var committed) && committed.ValueKind == JsonValueKind.False)
         {
             var state = answer.TryGetProperty("index", out var index) ? $"Ledger entry {index} is waiting for a majority of witnesses" : "It is not in the ledger yet";

@@ -7,6 +7,9 @@ internal sealed record Reach(IReadOnlyList<string> Reached, IReadOnlyList<string
 {
     public static Reach Of(JsonElement answer) => new(Names(answer, "reached"), Names(answer, "unreached"));
 
+    /// <summary>What a halt undoes and keeps. A router that answers in governance's place does not know.</summary>
+    public static void SayEffect(Terminal terminal, JsonElement of) => Array.ForEach(Names(of, "halt_effect"), s => terminal.Say($"{s}"));
+
     /// <param name="next">A sentence behind those who were reached.</param>
     public void SayReached(Terminal terminal, string done, string next = "") =>
         terminal.Say($"{done}: {(Reached.Count > 0 ? string.Join(", ", Reached) : "yes")}.{next}");

@@ -30,12 +30,14 @@ internal static class ResumeVerb
             var owner = await keys.OwnerAsync(arguments, cancellationToken);
             var named = owner is null ? keys.LoadAll(arguments) : [];
             using var client = mesh.Open(arguments);
-            var status = await client.GetAsync("governance/status", AnswerJson.Default.StatusAnswer, cancellationToken);
+            var raw = await client.GetAsync("governance/status", cancellationToken);
+            var status = client.Read(raw, AnswerJson.Default.StatusAnswer);
             var act = arguments.GetValue(file) is { } path ? SignedAct.Parse<ResumeOrder>(Files.ReadNote(path)) : SignedAct.Sign(new ResumeOrder(
                 status.Mesh, Ids(arguments.GetValue(halts) ?? [], status.Halts), arguments.GetValue(reason)
                     ?? throw ToolException.Usage("A reason is required: --reason TEXT."), terminal.Now,
                 RandomNumberGenerator.GetHexString(32, lowercase: true)));
             Show(terminal, act.Act, status);
+            Reach.SayEffect(terminal, raw);
             var question = $"Sign as {(owner is null ? string.Join(" and ", named.Select(s => s.Name)) : "the owner")}?";
             if (mesh.IsInteractive(arguments) && !arguments.GetValue(yes) && !await terminal.ConfirmAsync(question, cancellationToken))
                 throw new ToolException(ExitCode.Refused, "Nothing was signed.");

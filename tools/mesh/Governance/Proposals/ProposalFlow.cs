@@ -166,7 +166,7 @@ internal sealed class ProposalFlow
         "sandbox_test" when operation is AddChecks => "it takes effect at once",
         "sandbox_test" => "it runs at once, without live traffic",
         "deploy_minor" when operation is SetVoters or TuneModels => "approvers vote, then it takes effect unless answers get worse",
-        "deploy_minor" when operation is ShareMemories or UnshareMemories or FleetOperation or GrantOperation => "approvers vote, then it takes effect",
+        "deploy_minor" when operation is ShareMemories or UnshareMemories or FleetOperation or GrantOperation or Rollback => "approvers vote, then it takes effect",
         "deploy_minor" => "approvers vote, then it is deployed, and rolled back automatically if results get worse",
         _ => "all other approvers must approve and the review period must pass; one rejection ends it",
     };

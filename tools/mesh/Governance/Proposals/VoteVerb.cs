@@ -145,6 +145,11 @@ internal static class VoteVerb
                 terminal.Error.Write(new Rows(CheckView.Of(checks)));
             }
         }
+        catch (ActRefusedException) when (operation is Rollback)
+        {
+            var it = await client.GetAsync($"governance/proposals/{proposal.Hash}", AnswerJson.Default.ProposalAnswer, cancellationToken);
+            terminal.Error.Write(ProposalView.Diff([.. (it.Diff ?? []).Select(change => change.Field)]));
+        }
         catch (ActRefusedException refused)
         {
             terminal.Say($"Tier {tier}. It cannot be applied to the current configuration: {refused.Message}");
