@@ -33,6 +33,8 @@ internal sealed class UserLimits(RequestDelegate next, UserResolver users, RateL
         var (now, left) = (time.GetUtcNow(), budgets.LeftOf(user, limit));
         if (left is not null)
             LimitHeaders.Set(context, "tokens", limit, left.Value, TimeSpan.FromDays(1) - now.UtcDateTime.TimeOfDay, now);
+        if (budgets.WaitingOf(user) is > 0 and var waiting)
+            context.Response.Headers["x-mesh-budget-waiting"] = $"{waiting}";
         return Task.CompletedTask;
     }
 }

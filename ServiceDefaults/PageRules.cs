@@ -28,7 +28,7 @@ public sealed partial class PageRules(string server, IReadOnlyList<string> origi
         .SetIsOriginAllowed(_allowed.Contains).AllowAnyHeader().AllowAnyMethod()
         .WithExposedHeaders("x-request-id", "request-id", "Retry-After", "x-mesh-label", "x-mesh-override", "x-mesh-value", "x-mesh-learned", "x-mesh-lease")
         .WithExposedHeaders("x-mesh-memory", "x-mesh-memories", "x-mesh-fallback", "x-mesh-suggested-embedder", "x-mesh-alone", "x-mesh-warning")
-        .WithExposedHeaders("x-mesh-dropped-messages", "x-mesh-truncated-inputs")
+        .WithExposedHeaders("x-mesh-dropped-messages", "x-mesh-truncated-inputs", "x-mesh-budget-waiting")
         .WithExposedHeaders([.. from unit in (string[])["requests", "tokens"]
                                 from part in (string[])["limit", "remaining", "reset"]
                                 from name in (string[])[$"x-ratelimit-{part}-{unit}", $"anthropic-ratelimit-{unit}-{part}"]

@@ -49,6 +49,7 @@ internal static class KeyEndpoints
         var (name, role, limits, user) = await RequestBody.ReadAsync(context, body => (
             body.RequiredText("name", 64), body.OneOf("role", ("user", ApiKeyRole.User), ("admin", ApiKeyRole.Admin)) ?? ApiKeyRole.User,
             ReadLimits(body, time), body.Text("user", 256)));
+        name = ApiKeyFile.ChosenName(name);
         if (IsRevoked(node, name))
             throw Conflict("revoked_name", $"A vote has revoked the name '{name}', so its key would not work. Choose another name.");
         var store = StoreOf(context);
@@ -86,7 +87,7 @@ internal static class KeyEndpoints
             throw NoSuchKey();
         // The store knows nothing of joins, and a smaller budget of a joined user would still hold.
         var all = (await store.ListAsync(context.RequestAborted)).ConvertAll(one => one.Key);
-        if (all.Find(key => key.Name == name) is { IsAdmin: false } changed)
+        if (all.Find(key => key.IsNamed(name ?? "")) is { IsAdmin: false } changed)
             foreach (var key in all.Where(key => key.UserId != changed.UserId && users.PresentId(key.UserId) == users.PresentId(changed.UserId)))
                 if (key.WithBudget(limits.TokensPerDay).Limits is var shared && shared.TokensPerDay != key.Limits.TokensPerDay)
                     await store.SetLimitsAsync(key.Name, shared, context.RequestAborted);
@@ -96,7 +97,7 @@ internal static class KeyEndpoints
     private static async Task<IResult> RevokeAsync(HttpContext context, ApiKeys keys, string? name)
     {
         var store = StoreOf(context);
-        if (keys.Required && (await store.ListAsync(context.RequestAborted)).TrueForAll(one => one.Key.Name == name))
+        if (keys.Required && (await store.ListAsync(context.RequestAborted)).TrueForAll(one => one.Key.IsNamed(name ?? "")))
             throw Conflict("last_key", "The mesh cannot start without any key. Create another one first.");
         return await store.RevokeAsync(name ?? "", context.RequestAborted) ? Results.NoContent() : throw NoSuchKey();
     }

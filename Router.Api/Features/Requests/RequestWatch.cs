@@ -1,9 +1,12 @@
+using Mesh.Accounts.Users;
 using Mesh.Contracts.Observations;
 using Mesh.Contracts.Requests;
+using Mesh.Features.Requests;
 using Mesh.Features.Requests.Observing;
 using Mesh.Platform.Keys;
 using Router.Api.Http;
 using Router.Api.Http.Errors;
+using Router.Api.Http.Origin;
 using Router.Api.Http.Security;
 
 namespace Router.Api.Features.Requests;
@@ -21,6 +24,9 @@ internal sealed class RequestWatch(RequestDelegate next, RecentAccess access)
             access.OnKey(key, context.Response.StatusCode, source, BackgroundRequests.IsMarked(context) || ReadsRecords(context));
         if (ErrorBody.SentTo(context) is { } error && KindOf(error) is { } kind)
             access.OnRefused(kind, key, source, context.Request.Path.Value ?? "");
+        // It is refused while its body is read, before any recording has begun. A GET only asks about the model.
+        if (ErrorBody.SentTo(context) is ForbiddenModelException refusal && HttpMethods.IsPost(context.Request.Method))
+            context.RequestServices.GetRequiredService<RequestRecorder>().Begin(context.Origin, refusal.Model, null).End(refusal, hasLeft: false);
     }
 
     private static bool ReadsRecords(HttpContext context) =>

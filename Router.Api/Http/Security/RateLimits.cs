@@ -22,7 +22,7 @@ internal sealed class RateLimits(IOptions<RouterOptions> options, IMeshNode node
         LimitHeaders.Set(context, "requests", limit, left, reset, time.GetUtcNow());
         return refusal is not { } wait ? null : ApiErrors.Busy(
             $"Rate limit reached: {limit} requests per minute ({(Voted(context) is null ? "Mesh__Router__RequestsPerMinute" : "set by a vote")}). "
-            + $"Please try again in {GoDuration.Of(wait)}.", wait);
+            + $"Please try again in {Math.Ceiling(wait.TotalSeconds)}s.", wait);
     }
 
     /// <summary>Moves a request that turns out to read ahead to a count of its own, so that it leaves the user's questions their limit.</summary>

@@ -33,7 +33,7 @@ public static class KeyChanges
                 case "add":
                     var role = RoleOf(ValueOf("--role")!);
                     var owner = ValueOf("--user") is { } user ? KeyOwner.Find(keys.List(), user) : null;
-                    var key = keys.Add(name, role, Limit(owner?.LimitsFor(role) ?? KeyLimits.None), owner?.Id);
+                    var key = keys.Add(ApiKeyFile.ChosenName(name), role, Limit(owner?.LimitsFor(role) ?? KeyLimits.None), owner?.Id);
                     error.WriteLine($"Created the key '{name}'. It is shown only once; its hash is in {keys.FilePath}. "
                         + $"To require a key from everybody, start the router with Mesh__ApiKeysFile={keys.FilePath}");
                     return Show(key);
@@ -57,7 +57,7 @@ public static class KeyChanges
                     if (!keys.Revoke(name))
                         return Missing();
                     error.WriteLine($"Revoked the key '{name}'.");
-                    if (before.Any(one => one.Name == name && one.Role == ApiKeyRole.Invitation))
+                    if (before.Any(one => one.IsNamed(name) && one.Role == ApiKeyRole.Invitation))
                         error.WriteLine($"Those who have accepted this invitation keep their own keys, whose names start with '{name}-'.");
                     foreach (var id in before.Where(one => one.Role != ApiKeyRole.Invitation).Select(one => one.UserId)
                         .Except([UserIds.Local, .. keys.List().Select(one => one.UserId)]))

@@ -11,7 +11,7 @@ public sealed record KeyOwner(string Id, KeyLimits Limits)
     public static KeyOwner Find(IReadOnlyList<ApiKey> keys, string given)
     {
         string[] named = UserIds.IsId(given) ? [given]
-            : [.. keys.Where(key => key.Name == given).Select(key => key.UserId).Union(given == UserIds.LocalName ? [UserIds.Local] : [])];
+            : [.. keys.Where(key => key.IsNamed(given)).Select(key => key.UserId).Union(given == UserIds.LocalName ? [UserIds.Local] : [])];
         return named is [var id] ? new(id, LimitsOf([.. keys.Where(key => key.UserId == id)], id, given))
             : throw new ArgumentException($"{(named is [] ? "No key has" : "Several users have")} the name of that user. "
                 + $"Give the name of one of their keys, '{UserIds.LocalName}', or an id from `mesh users list`.");
@@ -23,7 +23,7 @@ public sealed record KeyOwner(string Id, KeyLimits Limits)
     /// <summary>The key that was named counts first. Else the user's access ends with their last key, and the owner's never.</summary>
     private static KeyLimits LimitsOf(List<ApiKey> theirs, string id, string given)
     {
-        var named = theirs.Find(key => key.Name == given);
+        var named = theirs.Find(key => key.IsNamed(given));
         var lasting = named ?? (id == UserIds.Local ? null : theirs.MaxBy(key => key.Limits.Expires ?? DateTimeOffset.MaxValue));
         return new(
             named?.Limits.Models ?? theirs.Select(key => key.Limits.Models).FirstOrDefault(models => models is not null),

@@ -61,7 +61,7 @@ public sealed class SharedKeyStore(ApiKeyFile file, SharedKeys shared) : IKeySto
     {
         var (key, line) = ApiKeyFile.Create(name, role, limits, user);
         await shared.ChangeAsync(stored => stored.Lines.Contains(line) ? null
-            : All(stored).Exists(one => one.Key.Name == name) ? throw ApiKeyFile.NameTaken(name)
+            : All(stored).Exists(one => one.Key.IsNamed(name)) ? throw ApiKeyFile.NameTaken(name)
             : stored with { Lines = [.. stored.Lines, line] }, cancellationToken);
         return key;
     }
@@ -71,7 +71,7 @@ public sealed class SharedKeyStore(ApiKeyFile file, SharedKeys shared) : IKeySto
         var isFound = false;
         await shared.ChangeAsync(stored =>
         {
-            if (InFile(stored).Any(key => key.Name == name))
+            if (InFile(stored).Any(key => key.IsNamed(name)))
                 throw new HttpException(StatusCodes.Status409Conflict,
                     "This key is in the routers' file. Change it with `mesh api-keys limit`, and give the file to all routers.", "key_in_file");
             if (stored.Lines.Select(line => Named(line, name)).FirstOrDefault(key => key is not null) is not { } old)
@@ -80,7 +80,8 @@ public sealed class SharedKeyStore(ApiKeyFile file, SharedKeys shared) : IKeySto
             var changed = old with { Limits = limits };
             return stored with { Lines = [.. stored.Lines.Select(LineFor)] };
 
-            string LineFor(string line) => StoredKeys.Read(line) is not { } key ? line : (key.Name == name ? changed : key.WithBudgetOf(changed)).ToLine();
+            string LineFor(string line) =>
+                StoredKeys.Read(line) is not { } key ? line : (key.IsNamed(name) ? changed : key.WithBudgetOf(changed)).ToLine();
         }, cancellationToken);
         return isFound;
     }
@@ -90,7 +91,7 @@ public sealed class SharedKeyStore(ApiKeyFile file, SharedKeys shared) : IKeySto
         var isFound = false;
         await shared.ChangeAsync(stored =>
         {
-            if (!All(stored).Exists(one => one.Key.Name == name))
+            if (!All(stored).Exists(one => one.Key.IsNamed(name)))
                 return null;
             isFound = true;
             return Without(stored, name);
@@ -103,7 +104,7 @@ public sealed class SharedKeyStore(ApiKeyFile file, SharedKeys shared) : IKeySto
         var (secret, isFound) = (ApiKeyFile.NewSecret(), false);
         await shared.ChangeAsync(stored =>
         {
-            if (All(stored).FindAll(one => one.Key.Name == name) is not [var (key, _)])
+            if (All(stored).FindAll(one => one.Key.IsNamed(name)) is not [var (key, _)])
                 return null;
             isFound = true;
             var rest = Without(stored, name);
@@ -114,13 +115,13 @@ public sealed class SharedKeyStore(ApiKeyFile file, SharedKeys shared) : IKeySto
 
     private StoredKeys Without(StoredKeys stored, string name)
     {
-        string[] revoked = [.. stored.Revoked, .. InFile(stored).Where(key => key.Name == name).Select(key => key.Hash)];
+        string[] revoked = [.. stored.Revoked, .. InFile(stored).Where(key => key.IsNamed(name)).Select(key => key.Hash)];
         return revoked.Length <= MaxRevoked ? new([.. stored.Lines.Where(line => Named(line, name) is null)], revoked)
             : throw new HttpException(StatusCodes.Status409Conflict,
                 $"{MaxRevoked} keys of the routers' file are revoked already. Take this one out of the file.", "too_many_keys");
     }
 
-    private static ApiKey? Named(string line, string name) => StoredKeys.Read(line) is { } key && key.Name == name ? key : null;
+    private static ApiKey? Named(string line, string name) => StoredKeys.Read(line) is { } key && key.IsNamed(name) ? key : null;
 
     private IEnumerable<ApiKey> InFile(StoredKeys stored) => file.List().Where(key => !stored.Revoked.Contains(key.Hash));
 

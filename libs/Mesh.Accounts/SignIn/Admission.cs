@@ -83,5 +83,7 @@ public sealed class Admission(OidcOptions options, IMeshNode node)
         : $"the claim '{options.Claim}' has no value that admits a user. Ask the mesh's operator.";
 
     /// <summary>A vote can name only what a key could be called. Such a name is also safe in a log, and cannot pass for a machine's.</summary>
-    private static string KeyNameOf(string text) => string.Concat(text.Take(MaxName).Select(letter => ApiKeyFile.IsName($"{letter}") ? letter : '-'));
+    /// <remarks>It stays ASCII, because stored votes name people that way.</remarks>
+    private static string KeyNameOf(string text) =>
+        string.Concat(text.Take(MaxName).Select(letter => char.IsAscii(letter) && ApiKeyFile.IsName($"{letter}") ? letter : '-'));
 }

@@ -1,4 +1,3 @@
-using Mesh.Accounts.Limits;
 using Mesh.Accounts.Usage.Storage;
 using Mesh.Contracts.Requests;
 using Mesh.Contracts.Timing;
@@ -43,6 +42,9 @@ public sealed class Budgets(Database database, TimeProvider time, ILogger<Budget
         }
     }
 
+    /// <summary>As <see cref="Waiting"/>, of one user.</summary>
+    public int WaitingOf(string user) => CountWaiting(user, 0);
+
     protected override bool FlushesAtStop => true;
 
     protected override bool MayRest
@@ -81,7 +83,7 @@ public sealed class Budgets(Database database, TimeProvider time, ILogger<Budget
             throw new StateStoreException($"This router cannot read how much of its budget the API key '{key}' has used.");
         if (_usage.SpentBy(user) is var spent && spent >= limit)
             throw new ApiException(ErrorKind.Busy, $"The API key '{key}' has used {spent} of its {limit} tokens per day. "
-                + $"The budget resets at 00:00 UTC, in {GoDuration.Of(UntilReset)}.", code: HttpErrors.QuotaSpent)
+                + "The budget resets at 00:00 UTC.", code: HttpErrors.QuotaSpent)
             {
                 RetryAfter = UntilReset,
             };

@@ -43,7 +43,7 @@ public sealed class ModelAccess
     public ModelTarget Check(string? model, string field = "model")
     {
         var target = _models.Find(model ??= ModelDirectory.Mixture);
-        return _allowed.Contains(IdentityOf(target)) ? target : throw Refusal($"may not use the model '{model}'", field);
+        return _allowed.Contains(IdentityOf(target)) ? target : throw Refusal($"may not use the model '{model}'", field, model);
     }
 
     /// <summary>Checks every model that a request names.</summary>
@@ -59,13 +59,21 @@ public sealed class ModelAccess
             Check(name, $"mesh.experts[{i}]");
         var choosing = own.GateHash is not null ? "gate_hash" : Array.Find(ChoosingSettings, name => own.Settings[name] is not null);
         if (choosing is not null && target.Expert is null && own.Experts is null && !(target.Ensemble?.Experts ?? _experts.Experts).All(Allows))
-            throw Refusal($"may not set 'mesh.{choosing}', because it may not use every member of '{settings.Model}'", $"mesh.{choosing}");
+            throw Refusal($"may not set 'mesh.{choosing}', because it may not use every member of '{settings.Model}'",
+                $"mesh.{choosing}", settings.Model);
     }
 
     private (ExpertId?, string?) IdentityOf(ModelTarget target) =>
         target.Expert is { } expert ? (_experts.ExpertOf(expert.Id), null) : (null, target.Ensemble?.Name ?? ModelDirectory.Mixture);
 
-    private ApiException Refusal(string what, string field) => ApiErrors.NotFound(
+    private ForbiddenModelException Refusal(string what, string field, string model) => new(
         $"The API key '{_key}' {what}. It is limited to: {string.Join(", ", _names.Take(MaxShown))}{(_names.Count > MaxShown ? " and more" : "")}.",
-        field, "model_not_found");
+        field, model);
+}
+
+/// <summary>The model exists, and the key may not use it. OpenAI's clients know this as a model that is not found.</summary>
+public sealed class ForbiddenModelException(string message, string field, string model)
+    : ApiException(ErrorKind.NotFound, message, field, "model_not_found")
+{
+    public string Model { get; } = model;
 }

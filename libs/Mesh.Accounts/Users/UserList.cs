@@ -3,6 +3,7 @@ using Mesh.Accounts.Keys;
 using Mesh.Contracts.Requests;
 using Mesh.Governance.Http;
 using Mesh.Platform.Keys;
+using Mesh.Platform.Texts;
 
 namespace Mesh.Accounts.Users;
 
@@ -35,9 +36,11 @@ public sealed class UserList(UserDirectory directory, UserResolver budgets, ApiK
     /// <exception cref="ApiException">404: there is no such user. 409: the name means several.</exception>
     public static UserView Find(List<UserView> users, string given, string parameter)
     {
+        var name = Nfc.Of(given);
         // Ids go first, because a provider's user can choose any name.
         var found = UserIds.IsId(given) ? users.FindAll(user => user.Ids.Contains(given))
-            : users.FindAll(user => user.Name == given || user.Name == Caller.NameOfMachine(given) || user.Credentials.Any(one => one.Name == given));
+            : users.FindAll(user => Nfc.Of(user.Name) == name || user.Name == Caller.NameOfMachine(name)
+                || user.Credentials.Any(one => Nfc.Of(one.Name) == name));
         return found switch
         {
             [var only] => only,

@@ -3,6 +3,7 @@
 import { startReadingAhead } from "./chat/ahead.js";
 import { startAlone } from "./chat/alone.js";
 import { startAttachments } from "./chat/attachments.js";
+import { startBudget } from "./chat/budget.js";
 import { startComposer } from "./chat/composer.js";
 import { startFailure } from "./chat/failure.js";
 import { startList } from "./chat/list.js";
@@ -51,6 +52,7 @@ startComposer();
 startFailure();
 startAttachments();
 startMeter();
+startBudget();
 startReadingAhead();
 startPicker();
 startThinking();

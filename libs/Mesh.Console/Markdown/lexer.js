@@ -7,6 +7,11 @@ const maxDepth = 24;
 const hiddenBar = "\uffff";
 const openings = new RegExp(opening, "gm");
 
+/** Asterisks that multiply, as in 2*3*4, a*b*c, (a+b)*c or 2**8. Between two words they stay emphasis, and so does *n*th. */
+const operators = new RegExp([
+  /(?<=[\d)\]]|(?<!\p{L}|(?:^|[\s*(])\*)[A-Za-z])\*(?=[A-Za-z\d(]|-\d)/u, /(?<=[A-Za-z])\*(?=\d)/, /(?<=[\d)]|\b[A-Za-z])\*\*(?=\d)/,
+].map(({ source }) => source).join("|"), "gu");
+
 const tokenOf = formula => formula && { type: "formula", ...formula };
 const leavesDollarsOpen = text => text.split("$$").length % 2 === 0;
 
@@ -47,6 +52,11 @@ class Rules extends Tokenizer {
 
   tag() {}
 
+  /** The mask hides operators only from the search for a closing mark. */
+  emStrong(text, masked, before) {
+    if (text[0] !== "*" || masked.at(-text.length) === "*") return super.emStrong(text, masked, before);
+  }
+
   /** On one line only, so that later text cannot turn finished blocks into one. A footnote stays visible. */
   def(text) {
     if (/^ *\[[^^]/.test(text)) return super.def(text.split("\n", 1)[0]);
@@ -72,7 +82,8 @@ class BoundedLexer extends Lexer {
   left = [];   // for each block, the length of the text from its start on
 
   constructor() {
-    const emStrongMask = masked => mask(this.source, masked, raw => `[${"a".repeat(raw.length - 2)}]`);
+    const emStrongMask = masked => mask(this.source, masked, raw => `[${"a".repeat(raw.length - 2)}]`)
+      .replace(operators, found => "+".repeat(found.length));
     super({ ...defaults, hooks: { emStrongMask }, tokenizer: new Rules() });
   }
 

@@ -48,9 +48,11 @@ internal static class QueueCause
             ? $"Mesh__Router__MaxConcurrent allows only {Count(layout.Limits.MaxConcurrent, "request")} at once, whatever the replicas. Raise or remove it."
             : idle.Count > 0 ? $"Run a replica on {Quoted(idle[0].Name)}, if that machine is fast enough."
             : "Join another machine for a replica, or send fewer requests at once.";
-        return new(
-            CauseKind.Queue, waits.Key, losses,
-            seen => $"Requests for {Quoted(waits.Key)} queue up{beside}. {Count(seen.Count, "request")} waited for others.", advice)
+        // Requests that share a batch lose time too, but their records show no queue.
+        string Describe(List<Loss> seen) => seen.Sum(loss => loss.Record.SlotSeconds) * 2 < seen.Sum(loss => loss.Seconds)
+            ? $"Requests for {Quoted(waits.Key)} slow each other down{beside}. {Count(seen.Count, "request")} ran beside others."
+            : $"Requests for {Quoted(waits.Key)} queue up{beside}. {Count(seen.Count, "request")} waited for others.";
+        return new(CauseKind.Queue, waits.Key, losses, Describe, advice)
         {
             UsualShare = idle.Count > 0 ? CrowdShare : WaitShare,
             Candidates = taken => model is { IsMovable: true } ? Replicas(layout, model, idle.FindAll(one => !taken.Contains(one.Name))) : [],

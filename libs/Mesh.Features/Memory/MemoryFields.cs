@@ -37,7 +37,7 @@ public sealed class MemoryFields(IKnownLabels labels)
     /// <summary>Some state stores refuse the character NUL.</summary>
     public static string Text(in JsonFields body, string name, int maxLength) => body.RequiredText(name, maxLength).Trim() is { Length: > 0 } text && !text.Contains('\0')
         ? text
-        : throw ApiErrors.Invalid(body.Path(name), $"Invalid '{body.Path(name)}': expected a text that is not blank and has no NUL character.");
+        : throw ApiErrors.Invalid(body.Path(name), $"Invalid '{body.Path(name)}': it is blank, or has a character that cannot be stored.");
 
     /// <summary>A misspelt label must not make a trusted memory.</summary>
     private static void RefuseOthers(in JsonFields body, params string[] known)

@@ -1,3 +1,5 @@
+using Mesh.Platform.Texts;
+
 namespace Mesh.Platform.Keys;
 
 /// <summary>A key that opens the API: its name, and the SHA-256 of what the caller shows, in lower-case hex. Keys are random and long, so a plain hash suffices.</summary>
@@ -15,6 +17,9 @@ public sealed record ApiKey(string Name, string Hash, ApiKeyRole? Role)
 
     /// <summary>Whose key it is, unless an admin has joined that user to another.</summary>
     public string UserId => User ?? UserIds.Of(Name, Hash);
+
+    /// <summary>Keyboards write an accent as part of its letter or after it, and a file that was written by hand may have either.</summary>
+    public bool IsNamed(string name) => Nfc.Of(Name) == Nfc.Of(name);
 
     /// <summary>Reads <c>name hash role limits user=ID</c>. A key with a list of models or a budget is a user's, whatever the line says.</summary>
     /// <returns>Null for a line without a key.</returns>

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using Mesh.Platform.Files;
+using Mesh.Platform.Texts;
 
 namespace Mesh.Platform.Keys;
 
@@ -14,7 +15,6 @@ public sealed class ApiKeyFile(string path)
     private const string Prefix = "sk-mesh-";
     private const int RandomCharacters = 43;   // 256 bits
     private const string Alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
-    private const int MostNameCharacters = 64;
 
     public string FilePath { get; } = Path.GetFullPath(path);
 
@@ -27,7 +27,13 @@ public sealed class ApiKeyFile(string path)
     public static bool IsKey(string text) => text.StartsWith(Prefix, StringComparison.Ordinal);
 
     /// <summary>Whether a key that is made here can have this name: 1 to 64 of letters, digits, '.', '_', '-' and '@'.</summary>
-    public static bool IsName(string name) => name.Length is > 0 and <= MostNameCharacters && name.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-' or '@');
+    public static bool IsName(string name) => KeyNames.IsValid(name);
+
+    /// <summary>The name as it is stored, for a key that a person creates. The mesh makes its services' keys itself.</summary>
+    /// <exception cref="ArgumentException">It is reserved.</exception>
+    public static string ChosenName(string name) => KeyNames.IsReserved(name)
+        ? throw new ArgumentException($"The mesh uses the name '{name}' itself. Choose another name.")
+        : Nfc.Of(name);
 
     /// <summary>Every key, in order of the file; none when there is no file.</summary>
     /// <exception cref="InvalidDataException">A line is malformed.</exception>
@@ -44,7 +50,7 @@ public sealed class ApiKeyFile(string path)
         RefuseKey(name);
         var (key, line) = Create(name, role, limits ?? KeyLimits.None, user);
         using var turn = Lock();
-        if (List().Any(k => k.Name == name))
+        if (List().Any(k => k.IsNamed(name)))
             throw NameTaken(name);
         Write([.. Lines(), line]);
         return key;
@@ -56,10 +62,10 @@ public sealed class ApiKeyFile(string path)
     public void Set(string name, string key)
     {
         var given = new ApiKey(name, HashOf(key), ApiKeyRole.User);
-        if (List().Where(k => k.Name == name).Select(k => k.Hash).SequenceEqual([given.Hash]))
+        if (List().Where(k => k.IsNamed(name)).Select(k => k.Hash).SequenceEqual([given.Hash]))
             return;
         using var turn = Lock();
-        Write([.. Lines().Where((line, i) => Parse(line, i)?.Name != name), given.ToLine()]);
+        Write([.. Lines().Where((line, i) => Parse(line, i)?.IsNamed(name) != true), given.ToLine()]);
     }
 
     /// <summary>Makes a key and its line, and stores nothing.</summary>
@@ -69,7 +75,8 @@ public sealed class ApiKeyFile(string path)
         if (Secrets.AreIn(name))
             throw new ArgumentException("This is an API key, not the name of one.");
         if (!IsName(name))
-            throw new ArgumentException($"'{name}' is not a valid key name: use 1 to {MostNameCharacters} of letters, digits, '.', '_', '-' and '@'.");
+            throw new ArgumentException(
+                $"'{name}' is not a valid key name: use 1 to 64 letters of one alphabet, digits, '.', '_', '-' and '@'.");
         var key = NewSecret();
         return (key, new ApiKey(name, HashOf(key), role) { Limits = limits, User = user }.ToLine());
     }
@@ -83,7 +90,7 @@ public sealed class ApiKeyFile(string path)
     {
         var secret = NewSecret();
         // In a file that was written by hand, keys of several users can have one name.
-        if (List().Count(key => key.Name == name) > 1)
+        if (List().Count(key => key.IsNamed(name)) > 1)
             throw new ArgumentException($"Several keys have the name '{name}'. Give each its own name in {FilePath}.");
         return Change(name, key => key.WithSecret(secret)) ? secret : null;
     }
@@ -99,7 +106,7 @@ public sealed class ApiKeyFile(string path)
         RefuseKey(name);
         using var turn = Lock();
         var lines = Lines();
-        var left = lines.Where((line, i) => Parse(line, i)?.Name != name).ToArray();
+        var left = lines.Where((line, i) => Parse(line, i)?.IsNamed(name) != true).ToArray();
         if (left.Length == lines.Length)
             return false;
         Write(left);
@@ -138,11 +145,11 @@ public sealed class ApiKeyFile(string path)
         using var turn = Lock();
         var lines = Lines();
         ApiKey? changed = null;
-        Rewrite(key => key.Name == name ? changed = change(key) : null);
+        Rewrite(key => key.IsNamed(name) ? changed = change(key) : null);
         if (changed is null)
             return false;
         if (sharesBudget)
-            Rewrite(key => key.Name != name && key.WithBudgetOf(changed) is var next && next != key ? next : null);
+            Rewrite(key => !key.IsNamed(name) && key.WithBudgetOf(changed) is var next && next != key ? next : null);
         Write(lines);
         return true;
 

@@ -79,6 +79,10 @@ public sealed class CauseTests
         Only(Desk().Machine("spare", isWorker: isWorker).Model("chat", "desk").Crowd("chat"), CauseKind.Queue, command).Text);
 
     [Fact]
+    public void Requests_that_share_a_batch_are_not_said_to_queue() => Assert.StartsWith("Requests for 'chat' slow each other down",
+        Only(Desk().Machine("spare", isWorker: true).Model("chat", "desk").Crowd("chat"), CauseKind.Queue, "replicas chat 2").Text);
+
+    [Fact]
     public void Full_batches_beside_busy_or_small_machines_are_no_fault() => Assert.Empty(
         Desk().Machine("busy").Machine("small", 2).Model("chat", "desk").Model("code", "busy").Crowd("chat").Crowd("code").Explain().Causes);
 
@@ -89,6 +93,7 @@ public sealed class CauseTests
         day.Limits = day.Limits with { MaxConcurrent = 1, ConcurrentGrows = false };
         for (var i = 0; i < 8; i++)
             day.Ask("chat", 0, record => record with { QueueSeconds = 5 * i });
+        Assert.StartsWith("Requests for 'chat' queue up", Only(day, CauseKind.Queue, null).Text);
         Assert.StartsWith("Mesh__Router__MaxConcurrent allows only 1 request", Only(day, CauseKind.Queue, null).Cure.Text);
     }
 

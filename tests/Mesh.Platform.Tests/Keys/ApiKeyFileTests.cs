@@ -57,11 +57,31 @@ public sealed class ApiKeyFileTests : IDisposable
     }
 
     [Theory, InlineData(""), InlineData("two words"), InlineData("# no"), InlineData("ann")]
+    [InlineData("\u0430nn"), InlineData("ann\u200b"), InlineData("ann\u3164"), InlineData("\uff41nn"), InlineData("\u0301ann"), InlineData("bob\n")]
     public void A_bad_or_taken_name_is_refused(string name)
     {
         Keys.Add("ann");
         Assert.Throws<ArgumentException>(() => Keys.Add(name));
         Assert.Single(Keys.List());
+    }
+
+    [Theory, InlineData("Jos\u00e9"), InlineData("Иван-laptop"), InlineData("美咲"), InlineData("प्रिया")]
+    public void A_name_may_be_in_any_alphabet(string name)
+    {
+        Keys.Add(name);
+        Assert.Equal(name, Assert.Single(Keys.List()).Name);
+    }
+
+    [Fact]
+    public void Both_forms_of_an_accent_are_one_name_and_stored_names_stay_as_they_are()
+    {
+        Keys.Add("mesh-governance");
+        File.AppendAllText(Keys.FilePath, $"local {new string('a', 64)} user\nJose\u0301 {new string('b', 64)} user\n");
+        Assert.Equal(["mesh-governance", "local", "Jose\u0301"], Keys.List().Select(key => key.Name));
+        Assert.Contains("already exists", Assert.Throws<ArgumentException>(() => Keys.Add("Jos\u00e9")).Message);
+        Assert.NotNull(Keys.Replace("local"));
+        Assert.True(Keys.Revoke("Jos\u00e9"));
+        Assert.Equal(2, Keys.List().Count);
     }
 
     [Fact]

@@ -22,7 +22,7 @@ public sealed class AloneTests(Browser browser) : ConsoleTest(browser)
         await Expect(page.Locator("#failure")).ToBeEmptyAsync();
         await CheckAsync(page, "alone");
         await Button(page, "Good answer").ClickAsync();
-        await Expect(page.Locator("#failure")).ToContainTextAsync("out of reach");
+        await Expect(page.Locator(".tools .outcome")).ToContainTextAsync("out of reach");
         _isAlone = false;
         await Expect(page.Locator("#alone")).ToBeHiddenAsync();
     }

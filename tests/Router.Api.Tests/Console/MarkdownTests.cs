@@ -36,6 +36,16 @@ public sealed class MarkdownTests(Browser browser) : ConsoleTest(browser)
         ```
         """;
 
+    [SkippableFact]
+    public async Task Asterisks_that_multiply_stay_and_those_that_stress_do_not()
+    {
+        string[] sums = ["2*3*4", "a*b*c and d*e*f", "2**3**2", "(a+b)*c*(d+e)", "2*pi*r", "1.5*-2*x", "width*2 + height*2", "2 * 3 * 4"];
+        const string Stressed = "*one* **two** un*believ*able *n*th *5* **2*3*4** *so 2*3 is 6* 这是**重点**内容 (*a*)";
+        var answer = await AnswerAsync(string.Join("\n\n", [.. sums, Stressed]));
+        await Expect(answer.Locator("p")).ToHaveTextAsync([.. sums, "one two unbelievable nth 5 2*3*4 so 2*3 is 6 这是重点内容 (a)"]);
+        await Expect(answer.Locator("em, strong")).ToHaveTextAsync(["one", "two", "believ", "n", "5", "2*3*4", "so 2*3 is 6", "重点", "a"]);
+    }
+
     private async Task<ILocator> AnswerAsync(string text, IPage? page = null)
     {
         Loop.Answer = text;

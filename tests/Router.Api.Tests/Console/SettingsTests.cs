@@ -45,13 +45,38 @@ public sealed class SettingsTests(Browser browser) : ConsoleTest(browser)
     }
 
     [SkippableFact]
-    public async Task A_value_that_is_not_valid_is_not_sent()
+    public async Task A_number_that_is_not_valid_goes_back_to_the_one_that_is_sent_and_the_page_says_so()
     {
         var page = await OpenAsync();
+        await SetAsync(page, "Temperature", "0.5");
         await Button(page, "Settings").ClickAsync();
-        await page.GetByLabel("Temperature").FillAsync("5");
+        await page.GetByLabel("Temperature").FillAsync("2");
+        await page.GetByLabel("Temperature").FillAsync("25");
+        await page.GetByLabel("Tools, as JSON").FillAsync("{}");
         await page.Keyboard.PressAsync("Escape");
-        Assert.False((await AskAsync(page, "Hi")).TryGetProperty("temperature", out _));
+        await Expect(page.Locator("#outcome:visible")).ToContainTextAsync("Temperature was not changed.");
+        await Expect(page.Locator("#outcome")).ToContainTextAsync("Tools will not be used.");
+        await Expect(page.GetByLabel("Temperature")).ToHaveValueAsync("0.5");
+        await page.ReloadAsync();
+        await Expect(page.GetByLabel("Tools, as JSON")).ToHaveValueAsync("{}");
+        Assert.Equal(0.5, (await AskAsync(page, "Hi")).GetProperty("temperature").GetDouble());
+    }
+
+    [SkippableFact]
+    public async Task Settings_and_their_reset_reach_another_tab_which_keeps_its_model()
+    {
+        var page = await OpenAsync();
+        var other = await OpenTabAsync(page);
+        await AskAsync(other, "Hi");
+        await page.Locator("#model").SelectOptionAsync("alpha");
+        await SetAsync(page, "System prompt", "Be brief.");
+        await Expect(other.GetByLabel("System prompt")).ToHaveValueAsync("Be brief.");
+        var request = await AskAsync(other, "Again");
+        Assert.Contains("Be brief.", request.GetRawText());
+        Assert.Equal("mesh", request.GetProperty("model").GetString());
+        await Button(page, "Settings").ClickAsync();
+        await Button(page, "Reset to defaults").ClickAsync();
+        await Expect(other.GetByLabel("System prompt")).ToBeEmptyAsync();
     }
 
     /// <summary>A browser that is set to English drops the comma as it is typed.</summary>

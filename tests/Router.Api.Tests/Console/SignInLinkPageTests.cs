@@ -52,6 +52,26 @@ public sealed class SignInLinkPageTests(Browser browser, OwnedRouter owned) : Co
     }
 
     [SkippableFact]
+    public async Task A_link_of_mesh_open_can_be_pasted_once()
+    {
+        Forget("Failed to load resource");
+        var link = $" {owned.Router.Address}#owner={owned.NewLink()} ";
+        IPage[] pages = [await OpenAsync(address: owned.Router.Address), await OpenAsync(address: owned.Router.Address)];
+        await PasteAsync(pages[0]);
+        await IsAsync(pages[0], "Owner");
+        await Expect(Question(pages[0])).ToBeVisibleAsync();
+        Assert.DoesNotContain("owner=", pages[0].Url);
+        await PasteAsync(pages[1]);
+        await Expect(pages[1].Locator("#owner-notice:visible")).ToContainTextAsync("mesh open");
+
+        async Task PasteAsync(IPage page)
+        {
+            await page.GetByLabel("Key or sign-in link").FillAsync(link);
+            await Button(page, "Sign in").ClickAsync();
+        }
+    }
+
+    [SkippableFact]
     public async Task The_link_of_a_replaced_key_is_refused_and_the_browser_keeps_its_key()
     {
         Forget("401");

@@ -21,6 +21,19 @@ public sealed class TokenTests(Browser browser) : ConsoleTest(browser)
         await Expect(page.Locator(".ending")).ToHaveTextAsync("end");
     }
 
+    [SkippableTheory, InlineData(1400), InlineData(390)]
+    public async Task A_long_name_keeps_the_table_of_votes_in_its_panel(int width)
+    {
+        var page = await OpenAsync(width: width);
+        await Button(page, "Instruments").ClickAsync();
+        await page.EvaluateAsync("""
+            async expert => (await import("/console/tokens/panel.js")).showTokens([
+              { text: "Hi", id: 5, logprob: -1, votes: [{ expert, replica: expert, weight: 1, logprob: -1, milliseconds: 12, bytes: 4096 }] }])
+            """, "huggingfacetb_smollm2_135m_instruct_gguf_q8_0_of_a_long_name");
+        await Expect(page.Locator("#token table")).ToBeInViewportAsync(new() { Ratio = 1 });
+        await Screenshots.TakeAsync(page, $"votes-{width}");
+    }
+
     [SkippableFact]
     public async Task On_a_phone_a_tap_opens_the_panel()
     {

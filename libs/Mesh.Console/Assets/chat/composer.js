@@ -2,7 +2,8 @@
 
 import { unpickLost } from "../documents/picker.js";
 import { allExperts, expertOf } from "../experts/experts.js";
-import { $, announce, isComposing } from "../page/dom.js";
+import { $, isComposing } from "../page/dom.js";
+import { outcomeAt } from "../page/outcome.js";
 import { openPicker } from "../tools/picker.js";
 import { attaching, hasAttachments, takeAttachments } from "./attachments.js";
 import { startDrafts } from "./drafts.js";
@@ -17,7 +18,9 @@ export function startComposer() {
   $("question").addEventListener("keydown", event => {
     if (event.key === "Enter" && !event.shiftKey && !isComposing(event)) { event.preventDefault(); submit(); }
   });
-  $("stop").addEventListener("click", () => { stop(); $("question").focus(); });
+  // Send and Stop take each other's place, so the second click of a double click meets the other one.
+  $("send").addEventListener("click", event => { if (event.detail > 1) event.preventDefault(); });
+  $("stop").addEventListener("click", event => { if (event.detail < 2) stop(); $("question").focus(); });
   for (const button of document.querySelectorAll(".new-chat"))
     button.addEventListener("click", () => { startNew(); $("question").focus(); });
   for (const example of document.querySelectorAll("#welcome .examples button"))
@@ -25,6 +28,7 @@ export function startComposer() {
   document.addEventListener("experts", showExamples);
   document.addEventListener("keydown", event => {
     if (event.key !== "Escape" || isComposing(event) || event.defaultPrevented || document.querySelector("dialog[open], :popover-open")) return;
+    if ($("chat").hidden || event.target.matches("#chat-search")) return;
     if (isRunning()) stop();
     $("question").focus();
   });
@@ -73,7 +77,7 @@ async function submit() {
   if (opening()) return opening().then(submit);
   const content = $("question").value.trim();
   if (!content && !hasAttachments()) return;
-  if (isRunning()) return announce("An answer is running. Escape stops it.");
+  if (isRunning()) return outcomeAt($("stop")).fail("An answer is running. Wait for it, or stop it.");
   $("question").value = "";
   $("question").dispatchEvent(new Event("input"));
   ask({ content, ...takeAttachments() });

@@ -1,11 +1,13 @@
 // A correction that the mesh remembers, and the memories that an answer used.
 
-import { call, post } from "../page/client.js";
+import { call, get, post } from "../page/client.js";
 import { announce, element, isComposing } from "../page/dom.js";
+import { isAdmin } from "../page/pages.js";
 import { keepTyped, typedIn } from "./typed.js";
 
 export const memoriesOf = ({ memories }) => Array.isArray(memories)
-  ? memories.map(memory => lineOf(`Used ${memory.shared ? "a shared" : "your"} memory: ${memory.correction}`, memory.shared ? null : memory.id)) : [];
+  ? memories.map(memory => lineOf(`Used ${memory.shared ? "a shared" : "your"} memory: ${memory.correction}`, memory.shared ? {} : memory))
+  : [];
 
 /** The button opens a form in `notes`. The question can be changed there, since one such as "And in winter?" means nothing alone. */
 export function correctButton(message, question, notes) {
@@ -34,9 +36,10 @@ export function correctButton(message, question, notes) {
       submit.disabled = true;
       try {
         const response = await post("/mesh/feedback", { completion_id: message.id, model: message.model, prompt: asked.value.trim(), correction: right.value.trim() });
-        notes.append(lineOf(`Remembered: ${right.value.trim()}`, response.headers.get("x-mesh-memory")));
+        const memory = { id: response.headers.get("x-mesh-memory"), question: asked.value.trim() };
+        notes.append(lineOf(`Remembered: ${right.value.trim()}`, memory));
         const embedder = response.headers.get("x-mesh-suggested-embedder");
-        if (embedder) notes.append(offerOf(embedder));
+        if (embedder && isAdmin()) notes.append(offerOf(embedder));
         announce("Remembered.");
         close();
       } catch (error) {
@@ -76,15 +79,27 @@ function offerOf(model) {
 }
 
 /** With an id, the line can delete its memory. */
-function lineOf(text, id) {
+function lineOf(text, { id, question }) {
   const said = element("span", { textContent: text });
   const button = id && element("button", { type: "button", className: "small", textContent: "Delete memory", onclick: remove });
   return element("p", { className: "memory" }, said, " ", button);
 
   async function remove() {
     const failure = await call(`/mesh/memories/${encodeURIComponent(id)}`, { method: "DELETE" }).then(() => null, error => error);
+    if (failure?.code === "memory_not_found") return offerSuccessor();
     said.textContent = failure ? `Failed to delete the memory: ${failure.message}` : "The memory is deleted.";
     button.hidden = !failure;
+    announce(said.textContent);
+  }
+
+  /** An edit makes a new memory. Its text is shown before it can be deleted here. */
+  async function offerSuccessor() {
+    const query = new URLSearchParams({ query: String(question).slice(0, 100).toWellFormed() });
+    const { data = [] } = await get(`/mesh/memories?${query}`).catch(() => ({}));
+    const next = data.find(memory => memory.own && memory.question === question);
+    [id, button.hidden] = [next?.id, !next];
+    said.replaceChildren(...next ? [`This memory was changed, and now says: ${next.correction}`]
+      : ["This memory was deleted or changed. ", element("a", { href: "#memories", textContent: "Show your memories" })]);
     announce(said.textContent);
   }
 }

@@ -3,17 +3,19 @@
 import { allExperts, allModels, defaultPool, expertOf, pageSize } from "../experts/experts.js";
 import { $ } from "../page/dom.js";
 import { percent } from "../page/format.js";
+import { waitsForBudget } from "./budget.js";
 import { on, startNew } from "./session.js";
 
 let waiting = null;   // the model whose answer has not begun
-let reading = "", racing = "";
+let reading = "", racing = "", hasBegun = false;
+const reserved = "Waiting for your other answers to end: they have reserved the rest of today's tokens.";
 const delay = 1000;   // ms of reading before its progress is shown
 
 export function startPicker() {
   document.addEventListener("experts", () => { list(); tell(); });
   $("model").addEventListener("input", tell);
   on("started", ({ request }) => {
-    waiting = request.model;
+    [waiting, hasBegun] = [request.model, false];
     racing = request.mesh?.race ? "If machines race, the reasoning appears when the first has ended it." : "";
     tell();
   });
@@ -21,6 +23,7 @@ export function startPicker() {
     if (waiting && (content || thought || calls || rounds?.length > kept)) arrived();
   });
   on("read", ({ total, processed, time_ms }) => {
+    hasBegun = true;
     reading = time_ms >= delay && processed < total ? `Reading the prompt… ${percent(processed / total)}` : "";
     tell();
   });
@@ -42,12 +45,13 @@ function choose(name) {
 }
 
 function list() {
-  const chosen = $("model").value;
   // In a large mesh some model always comes or goes, and the list would close each time.
   if (document.activeElement === $("model") && $("model").length > pageSize) return;
   const encoders = new Set(allExperts().filter(({ model }) => model?.embeddings_only).flatMap(({ id, name, aliases }) => [id, name, ...aliases]));
   const listed = new Set(allModels().map(({ id }) => id));
   const names = allModels().filter(({ id, same_as }) => !encoders.has(id) && !listed.has(same_as)).map(({ id }) => id);
+  // Only a key with limits lacks "mesh", on which every page starts.
+  const chosen = $("model").value === "mesh" && !listed.has("mesh") ? names[0] ?? "mesh" : $("model").value;
   // Earlier releases kept an expert's id. A choice that is gone stays: another model must not get the question unnoticed.
   const kept = names.includes(chosen) ? chosen : expertOf(chosen)?.name ?? chosen;
   const labels = new Map([...names, kept].map(name => [name, name === "mesh" ? "mesh (automatic)" : name]));
@@ -69,7 +73,7 @@ function arrived() {
 }
 
 function tell() {
-  const text = reading || noteOf(waiting ?? $("model").value) || racing;
+  const text = reading || (waiting && !hasBegun && waitsForBudget() && reserved) || noteOf(waiting ?? $("model").value) || racing;
   if ($("loading").textContent !== text) $("loading").textContent = text;   // else a reader would tell it again
 }
 

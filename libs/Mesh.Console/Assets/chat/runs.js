@@ -166,6 +166,7 @@ class Run {
     // A router that has died has stored less than it had sent.
     if (shown !== message && (finish === "error" || finish === "stopped")) this.message = shown;
     Object.assign(this.message, { finish, seconds: (performance.now() - this.#since) / 1000 });
+    if (failure) this.message.failure = failure.message;
     delete this.message.response;
     conversation.merge([this.message]);
     const saving = save(conversation);

@@ -74,17 +74,16 @@ function update(live, stored) {
 }
 
 function show(other, key) {
-  const isHidden = key !== undefined && !other.messages.some(message => message.key === key);
-  if (isHidden) stop(other.id);
-  if (isHidden) other.show(key);
+  if (key !== undefined && !other.messages.some(message => message.key === key)) other.show(key);
   [current, loading] = [other, null];
   writeOwn("open", current.id, "sessionStorage");
   resume();
+  resume(current.all);   // an answer goes on in a version that is out of view
   tell("opened", key);
 }
 
-function resume() {
-  const unfinished = current.messages.findLast(isFollowable);
+function resume(messages = current.messages) {
+  const unfinished = messages.findLast(isFollowable);
   if (unfinished && !isRunning()) followRun(current, unfinished, tellOfRun);
 }
 
@@ -168,7 +167,6 @@ export function goOn(message, results, decisions) {
 }
 
 export function showVersion(message) {
-  stop();
   current.show(message.key);
   changed();
 }

@@ -41,8 +41,8 @@ export function answerTurn(message, question) {
   const text = element("div", { className: "text" });
   const end = element("span", { className: "ending" });
   const answer = element("div", { className: "answer", role: "group" }, text, end);
-  const tools = element("div", { className: "tools" });
   const [title, versions] = [element("h3"), element("span", { className: "versions" })];
+  const tools = element("div", { className: "tools" }, versions);
   const thought = element("p", {}, new Text());
   const thoughts = element("details", { className: "thoughts", hidden: true }, element("summary", { textContent: "Reasoning" }), thought);
   const calls = callsOf(message);
@@ -79,7 +79,7 @@ export function answerTurn(message, question) {
     parts.replaceChildren(...(parts.hidden ? [] : message.parts).map(part =>
       element("li", {}, element("b", { textContent: part.expert ?? "nobody" }), ` answered “${part.question}”`)));
     answer.hidden = (message.finish === "tool_calls" || Boolean(message.rounds)) && message.content === "";
-    notes.replaceChildren(...passageList(message, turn), ...sourceList(message), ...warningsOf(message),
+    notes.replaceChildren(...failureOf(message), ...passageList(message, turn), ...sourceList(message), ...warningsOf(message),
       ...fallbackOf(message), ...consensusOf(message), ...raceOf(message), ...memoriesOf(message));
     tools.replaceChildren(versions,
       ...(canContinue(message) ? [continueButton(message)] : []),
@@ -141,6 +141,8 @@ const droppedOf = ({ dropped }) =>
 
 const warningsOf = message =>
   [...message.warnings ?? [], untoldOf(message)].filter(Boolean).map(textContent => element("p", { className: "warning", textContent }));
+
+const failureOf = ({ failure }) => failure ? [element("p", { className: "failed", textContent: failure })] : [];
 
 const fallbackOf = ({ fallback }) =>
   fallback ? [element("p", { className: "hint fallback", textContent: `${fallback.leader} was not available, so ${fallback.model} answered.` })] : [];

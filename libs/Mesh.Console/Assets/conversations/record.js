@@ -28,7 +28,7 @@ const fields = Object.entries({
   role: value => value === "user" || value === "assistant",
   key: name, parent: name, continues: name, order: number,
   content: text, thought: text, model: text, by: text, id: text, finish: text, stop: text, label: text, reason: text, response: text,
-  seconds: number, speed: number, limit: number, hasRoom: flag,
+  failure: text, seconds: number, speed: number, limit: number, hasRoom: flag,
   images: listOf(isImage),
   documents: listOf(shape({ name: text, text, pages: maybe(number), warning: maybe(text) })),
   calls: listOf(shape({ id: text, name: text, arguments: text, result: maybe(text) })),

@@ -1,6 +1,7 @@
 // A button that signs something and sends it. Where this browser cannot sign, the command to type stands in its place.
 
-import { announce, element } from "../page/dom.js";
+import { element } from "../page/dom.js";
+import { outcomeAt } from "../page/outcome.js";
 import { words } from "./api.js";
 import { typed } from "./commands.js";
 import { member, refresh } from "./state.js";
@@ -17,11 +18,12 @@ export function act(label, className, commandText, told, run) {
 export async function attempt(button, told, run, after = refresh) {
   if (button.ariaDisabled === "true") return;
   button.ariaDisabled = "true";   // kept in reach: a disabled button would lose the focus
+  const outcome = outcomeAt(button);
   told.textContent = "";
   try {
-    announce(await run() ?? "Done.");
+    outcome.succeed(await run() ?? "Done.");
   } catch (error) {
-    told.textContent = words(error);
+    outcome.fail(words(error), told);
   } finally {
     button.ariaDisabled = null;
   }

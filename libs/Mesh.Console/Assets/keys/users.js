@@ -104,7 +104,7 @@ function joinForm(user, name, address) {
 }
 
 async function save(name, address) {
-  const download = `${name.replace(/[^\w.@-]+/g, "-")}.json`;
+  const download = `${name.replace(/[^\p{L}\p{M}\w.@-]+/gu, "-")}.json`;
   saveAs(await (await call(`${address}/export`)).blob(), download);
   return `Downloaded as ${download}.`;
 }

@@ -62,6 +62,13 @@ function drop() {
   secret = "";
 }
 
+/** Signs in with a link of `mesh open` that was pasted, as if it had been opened. False: it is none. */
+export function followLink(text) {
+  if (isDoor || !text.includes(mark)) return false;
+  location.replace(text.slice(text.indexOf(mark)).trim());
+  return true;
+}
+
 async function takeLink() {
   if (!location.hash.startsWith(mark)) return;
   const link = location.hash.slice(mark.length);

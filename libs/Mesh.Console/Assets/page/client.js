@@ -3,11 +3,13 @@
 import { onResponse, ownerHeaders } from "../owner/session.js";
 import { urlOf } from "./address.js";
 import { acceptedKey, onRefused } from "./user.js";
+import { plain } from "./words.js";
 
 export class ApiError extends Error {
   constructor(status, body) {
     // OpenAI's error, Ollama's, or governance's problem.
-    super(body?.error?.message ?? (typeof body?.error === "string" ? body.error : null) ?? body?.detail ?? body?.title ?? `The router answered with status ${status}.`);
+    const message = body?.error?.message ?? (typeof body?.error === "string" ? body.error : null) ?? body?.detail ?? body?.title;
+    super(plain(String(message ?? `The router answered with status ${status}.`)));
     this.status = status;
     this.code = body?.error?.code ?? body?.code;
     this.param = body?.error?.param;

@@ -1,6 +1,7 @@
 // Copying, also where the page came over plain HTTP and the browser has no clipboard for it.
 
 import { announce, element, icon } from "./dom.js";
+import { outcomeAt } from "./outcome.js";
 
 async function put(text) {
   if (navigator.clipboard)
@@ -22,7 +23,7 @@ export function copyButton(label, text, className = "quiet") {
       button.replaceChildren(icon("check"));
       announce("Copied.");
     } catch (error) {
-      announce(`Not copied: ${error.message}`);
+      outcomeAt(button).fail(`Not copied: ${error.message}`);
     }
     button.focus();
     setTimeout(() => button.replaceChildren(icon("copy")), 1500);

@@ -1,6 +1,6 @@
 // Each user has databases and a folder of the browser's storage, so the next person at this browser is shown nothing of theirs.
 
-import { forget, names, read, write } from "./store.js";
+import { forget, names, read, watch, write } from "./store.js";
 import { user } from "./user.js";
 
 const isDoor = "door" in document.body.dataset;
@@ -36,6 +36,9 @@ export function writeOwn(name, value, storage) {
   else if (value === undefined) forget(folder + name, storage);
   else write(folder + name, value, storage);
 }
+
+/** As `watch`, in the user's folder. */
+export const watchOwn = (name, changed) => ownFolder.then(folder => watch(folder + name, changed));
 
 /** Moves a user's choices. Where both folders have one, the target's counts. */
 function handOver(from, to) {

@@ -25,7 +25,16 @@ const misses = {
   other_machine: "cache on another machine", off: "cache off", no_cache: "no cache",
 };
 
-const endOf = record => record.error === "request_cancelled" ? ["cancelled by an admin"] : [outcomes[record.outcome], record.error];
+const errors = {
+  insufficient_quota: "the day's tokens were used up", rate_limit_exceeded: "too many requests",
+  model_not_found: "the key may not use this model", invalid_request_error: "invalid request",
+  context_length_exceeded: "too long for the model", no_experts: "no model was ready", mesh_halted: "the mesh was halted",
+  quarantined_value: "blocked text", unsupported_value: "the model cannot do that", state_unavailable: "the database was unavailable",
+  no_lease: "too few nodes could be reached", no_room: "no spare memory",
+};
+
+const endOf = ({ outcome, error }) => error === "request_cancelled" ? ["cancelled by an admin"]
+  : [outcomes[outcome], errors[error] ?? error?.replaceAll("_", " ")];
 
 function absenceOf({ machine, host_name, planned, taken_over_by }) {
   const name = host_name ?? (machine || "the home");

@@ -2,7 +2,8 @@
 
 import { notice } from "../markdown/blocks.js";
 import { $ } from "../page/dom.js";
-import { ownFolder, readOwn, writeOwn } from "../page/spaces.js";
+import { outcomeAt } from "../page/outcome.js";
+import { ownFolder, readOwn, watchOwn, writeOwn } from "../page/spaces.js";
 import { useTheme } from "../page/theme.js";
 import { thinkingOf } from "./thinking.js";
 import { readTools } from "./tools.js";
@@ -18,6 +19,7 @@ const fields = () => [...$("settings-form").elements, $("model")].filter(field =
 const valueOf = field => field.type === "checkbox" ? field.checked : field.value;
 
 let beforeReset = null;   // the settings that Undo brings back
+let atOpening = {};   // the settings when the dialog was opened
 
 export function startSettings() {
   ownFolder.then(() => queueMicrotask(() => show(readSettings())));   // behind what was typed meanwhile
@@ -29,11 +31,30 @@ export function startSettings() {
     offerUndo(null);
     $("defaults").focus();
   });
-  $("open-settings").addEventListener("click", () => $("settings").showModal());
+  $("open-settings").addEventListener("click", () => { atOpening = readSettings(); $("settings").showModal(); });
+  $("settings").addEventListener("close", rejectInvalid);
+  // Each tab keeps its model: another one must not get the next question unnoticed.
+  watchOwn("settings", () => {
+    $("settings-form").reset();
+    show({ ...readSettings(), model: undefined });
+  });
   $("notice").textContent = notice;
   $("markdown").disabled = notice !== "";
   useTheme($("theme"));
   check();
+}
+
+/** Escape closes the dialog whatever its fields hold. A number goes back to what it was. A longer text stays, to be mended. */
+function rejectInvalid() {
+  const faults = fields().filter(field => !field.validity.valid).map(field => {
+    const name = field.labels[0].firstChild.data.split(",")[0].trim(), reason = field.validationMessage;
+    if (field.type !== "number") return `${name} will not be used. ${reason}`;
+    field.value = atOpening[field.name] ?? "";
+    if (!field.validity.valid) field.value = "";
+    keep({ target: field });
+    return `${name} was not changed. ${reason}`;
+  });
+  if (faults.length > 0) outcomeAt($("open-settings")).fail(faults.join(" "));
 }
 
 /** A second click must not take the place of what the first one cleared. */

@@ -2,7 +2,7 @@
 
 import { modelOf } from "../experts/experts.js";
 import { $ } from "../page/dom.js";
-import { readOwn, writeOwn } from "../page/spaces.js";
+import { readOwn, watchOwn, writeOwn } from "../page/spaces.js";
 
 const chosen = new Map();   // by model; also where storage is turned off
 
@@ -17,6 +17,7 @@ export function startThinking() {
     chosen.set($("model").value, $("think").checked);
     writeOwn(`think.${$("model").value}`, $("think").checked);
   });
+  watchOwn("think.", () => { chosen.clear(); show(); });
   for (const event of ["experts", "settings"]) document.addEventListener(event, show);
 }
 

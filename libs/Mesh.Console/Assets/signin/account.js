@@ -8,6 +8,7 @@ import { endSession } from "./company.js";
 
 export function startAccount() {
   $("sign-out").addEventListener("click", leave);
+  $("settings").addEventListener("close", () => set($("sign-out-failure"), ""));
   for (const event of ["user", "owner"]) document.addEventListener(event, draw);
   draw();
 }

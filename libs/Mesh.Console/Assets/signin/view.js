@@ -1,5 +1,6 @@
 // The sign-in page. It takes the place of the whole console while the router accepts no credential of this browser.
 
+import { followLink } from "../owner/session.js";
 import { $, set } from "../page/dom.js";
 import { isKey, keyIn, setKey } from "../page/key.js";
 import { check, currentUser, onSignedIn, signedOut } from "../page/user.js";
@@ -11,7 +12,9 @@ let told = "";
 export function startSignIn() {
   $("sign-in-form").addEventListener("submit", event => {
     event.preventDefault();
-    signIn(keyIn($("sign-in-key").value), $("sign-in-remember").checked);
+    if (!followLink($("sign-in-key").value)) return signIn(keyIn($("sign-in-key").value), $("sign-in-remember").checked);
+    $("sign-in-key").value = "";
+    fail("");
   });
   $("sign-in-local").hidden = !["localhost", "127.0.0.1", "[::1]"].includes(location.hostname);
   startCompany(signIn, fail);

@@ -73,10 +73,57 @@ public sealed class KeyPageTests(Browser browser, OwnedRouter owned) : ConsoleTe
         Assert.Contains("Sam is.", await File.ReadAllTextAsync(await download.PathAsync()));
         await Button(page, $"Delete data of dora{width}").ClickAsync();
         await Button(page, "Delete").ClickAsync();
-        await Expect(page.Locator("#announce")).ToContainTextAsync("Deleted the data");
+        await Expect(page.Locator("#outcome:visible")).ToContainTextAsync("Deleted the data");
+        await Screenshots.TakeAsync(page, $"outcome-{width}");
         Assert.DoesNotContain("Sam is.", await MemoriesAsync(first));
 
         async Task<string> MemoriesAsync(string key) => $"{(await owned.SendAsync("GET /mesh/memories", null, $"x-api-key: {key}")).Body}";
+    }
+
+    [SkippableTheory, InlineData(1400), InlineData(390)]
+    public async Task A_failure_far_down_a_list_shows_at_its_button_and_ends_with_the_page(int width)
+    {
+        for (var i = 0; i < 18; i++)
+            await AddAsync(new { name = $"many{width}-{i}" });
+        var page = await SignInAsync(width: width);
+        var revoke = Button(page, $"Revoke the key many{width}-17");
+        await page.RouteAsync("**/mesh/owner/keys?name=*", route => route.AbortAsync());
+        await revoke.ClickAsync();
+        await Button(page, "Revoke").ClickAsync();
+        var note = page.Locator("#outcome:visible");
+        await Expect(note).ToHaveTextAsync("The router cannot be reached.");
+        await Expect(note).ToBeInViewportAsync(new() { Ratio = 1 });
+        Assert.InRange((await revoke.BoundingBoxAsync())!.Y - (await note.BoundingBoxAsync())!.Y, -80, 80);
+        await Screenshots.TakeAsync(page, $"outcome-failed-{width}");
+        await page.EvaluateAsync("location.hash = 'chat'");
+        await Expect(note).ToHaveCountAsync(0);
+        await Expect(page.Locator("#keys")).Not.ToContainTextAsync("cannot be reached");
+    }
+
+    [SkippableFact]
+    public async Task A_name_may_have_accents_but_may_not_be_taken_in_another_form_or_reserved()
+    {
+        var page = await SignInAsync();
+        await CreateAsync("Jose\u0301");
+        await Expect(Row(page, "Jos\u00e9")).ToBeVisibleAsync();
+        var link = await page.Locator("#new-key samp").InnerTextAsync();
+        foreach (var (name, told) in new[] { ("Jos\u00e9", "already exists"), ("local", "'local' itself"), ("mesh-governance", "ance' itself") })
+        {
+            await CreateAsync(name);
+            await Expect(page.Locator(".key-form [role=alert]")).ToContainTextAsync(told);
+        }
+        var theirs = await OpenAsync(address: new(link));
+        await Expect(theirs.Locator("#account-name")).ToHaveTextAsync("Jos\u00e9");
+        await AskAsync(theirs, "Hola");
+        await Expect(Answers(theirs)).ToHaveTextAsync("Hello there, dear friend.");
+        var export = await page.RunAndWaitForDownloadAsync(() => Button(page, "Export the data of Jos\u00e9").ClickAsync());
+        Assert.Contains("requests", await File.ReadAllTextAsync(await export.PathAsync()));
+
+        async Task CreateAsync(string name)
+        {
+            await page.GetByLabel("Key name").FillAsync(name);
+            await Button(page, "Create key").ClickAsync();
+        }
     }
 
     [SkippableFact]
@@ -129,16 +176,19 @@ public sealed class KeyPageTests(Browser browser, OwnedRouter owned) : ConsoleTe
     }
 
     [SkippableFact]
-    public async Task The_chat_names_a_forbidden_model_a_spent_budget_and_an_expired_key()
+    public async Task The_chat_starts_on_an_allowed_model_and_names_a_spent_budget_and_an_expired_key()
     {
         var key = await AddAsync(new { name = "dan", models = new List<string> { "alpha" }, tokens_per_day = 1 });
         var page = await VisitAsync($"key={key}", "chat");
+        await Expect(page.Locator("#model option")).ToHaveTextAsync(["alpha"]);
         await AskAsync(page, "Hi");
-        await Expect(page.Locator("#failure")).ToContainTextAsync("may not use the model 'mesh'. It is limited to: alpha.");
-        await UseAsync(key);
-        await page.Locator("#model").SelectOptionAsync("alpha");
-        await Button(page, "Try again").ClickAsync();
-        await Expect(page.Locator("#failure")).ToContainTextAsync("The budget resets at 00:00 UTC");
+        await Expect(Answers(page)).ToHaveTextAsync("Hello there, dear friend.");
+        await AskAsync(page, "Again");
+        await Expect(page.Locator("#failure p")).ToHaveTextAsync(new Regex(@"The budget resets at 00:00 UTC\.$"));
+        Assert.Equal(404, await owned.StatusAsync("POST /v1/completions", new { model = "beta", prompt = "Hi" }, $"x-api-key: {key}"));
+        await page.GetByRole(AriaRole.Link, new() { Name = "Requests", Exact = true }).ClickAsync();
+        await Expect(page.Locator("#request-list summary")).ToContainTextAsync(
+            ["refused · the key may not use this model", "refused · the day's tokens were used up"]);
         var owner = await SignInAsync();
         await Expect(Row(owner, "dan")).ToContainTextAsync("budget spent");
 

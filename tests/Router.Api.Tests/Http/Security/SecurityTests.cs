@@ -123,6 +123,7 @@ public sealed class SecurityTests : IDisposable
     [InlineData(1, "keys", "add", "ann", "--role", "king"), InlineData(2, "keys", "add", "ann", "--role"), InlineData(1, "keys", "role", "nobody", "user", "--file", "no-such-file")]
     [InlineData(2, "keys"), InlineData(2, "keys", "add"), InlineData(2, "keys", "shout"), InlineData(2, "keys", "list", "--file")]
     [InlineData(1, "keys", "revoke", "nobody", "--file", "no-such-file"), InlineData(1, "keys", "add", "two words", "--file", "no-such-file")]
+    [InlineData(1, "keys", "add", "local", "--file", "no-such-file"), InlineData(1, "keys", "add", "mesh-governance", "--file", "no-such-file")]
     public void A_command_that_cannot_be_done_says_why(int code, params string[] command)
     {
         using var error = new StringWriter();

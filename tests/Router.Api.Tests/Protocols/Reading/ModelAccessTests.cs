@@ -1,3 +1,4 @@
+using Mesh.Testing;
 using Router.Api.Tests.Features.Usage;
 using static Router.Api.Tests.Features.Usage.KeyCalls;
 
@@ -32,6 +33,17 @@ public sealed class ModelAccessTests(LimitedRouter router) : IClassFixture<Limit
     [InlineData("/api/generate", "'model': 'beta', 'keep_alive': 0"), InlineData("/api/pull", "'model': 'beta', 'stream': false")]
     public async Task The_default_model_and_requests_without_a_prompt_are_refused_too(string path, string? fields) =>
         Assert.Contains("may not use the model", (await router.Host.CallAsync(router.Add(new(["alpha"])), path, fields)).Text);
+
+    [Theory, InlineData(Chat, Hi), InlineData("/api/chat", Hi), InlineData("/v1/embeddings", "'input': 'Hi'")]
+    public async Task A_refusal_leaves_one_record(string path, string fields)
+    {
+        var key = router.Add(new(["alpha"]));
+        Assert.Equal(404, (await router.Host.CallAsync(key, "/v1/models/beta")).Status);
+        Assert.Equal(404, (await router.Host.CallAsync(key, path, $"'model': 'second', {fields}")).Status);
+        await Eventually.AnswersAsync(async () => (await router.Host.CallAsync(key, "/mesh/requests")).Text.Contains("beta"), "it is recorded");
+        var record = Assert.Single((await router.Host.CallAsync(key, "/mesh/requests")).Json.GetProperty("requests").EnumerateArray());
+        Assert.Equal(("refused", "model_not_found"), (record.GetProperty("outcome").GetString(), record.GetProperty("error").GetString()));
+    }
 
     [Theory]
     [InlineData("mesh", "", 200), InlineData("panel", "", 200), InlineData("mesh", "'consensus': 2", 200), InlineData("mesh", "'experts': ['gamma']", 200)]
