@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Mesh.Contracts.Experts;
 using Mesh.Contracts.Labels;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Configurations;
@@ -21,6 +22,7 @@ namespace Mesh.Governance;
         typeof(SnakeCaseEnum<RulingVerdict>), typeof(SnakeCaseEnum<LearningMethod>)])]
 [JsonSerializable(typeof(MeshConfiguration))]
 [JsonSerializable(typeof(Operation))]
+[JsonSerializable(typeof(NamedModel))]
 [JsonSerializable(typeof(Member))]
 [JsonSerializable(typeof(Proposal))]
 [JsonSerializable(typeof(Vote))]

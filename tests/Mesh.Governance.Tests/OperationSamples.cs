@@ -29,6 +29,8 @@ public static class OperationSamples
         ["end_trial"] = new EndTrial(new string('f', 64)),
         ["rollback"] = new Rollback(new string('f', 64), new SetRateLimit(60), Tier.DeployMinor, Restores: false),
         ["set_replicas"] = new SetReplicas(Unix, 2),
+        ["create_model"] = new CreateModel(new("pirate", Unix, 1) { System = "Say arr.", Parameters = [new("top_k", "3")] }),
+        ["remove_model"] = new RemoveModel("pirate"),
         ["set_examples"] = new SetExamples(Unix, ["a", "b", "c", "d", "e"]),
         ["set_phase"] = new SetPhase(2),
         ["set_learning"] = new SetLearning(LearningMethod.SwarmMemories),

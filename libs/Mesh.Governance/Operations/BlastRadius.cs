@@ -25,6 +25,8 @@ public sealed record BlastRadius(IReadOnlyList<string> Experts, double SessionsS
                 $"{FleetChanges.ReachOf(fleet)}; {change.After.Nodes.Count} nodes.{FleetChanges.WarningOf(change)}");
         if (change.Operation is GrantOperation grant)
             return new([], 0, change.After.Nodes.Count, $"{GrantChanges.EffectOf(grant, change.After)}; {change.After.Nodes.Count} nodes.");
+        if (change.Operation is CreateModel or RemoveModel)
+            return new([], 0, change.After.Nodes.Count, $"Only those who ask for this model by its name; {change.After.Nodes.Count} nodes.");
         string[] experts = change.Operation switch
         {
             QuarantineExpert o => [o.Expert.Value],

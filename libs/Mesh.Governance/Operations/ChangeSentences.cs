@@ -18,6 +18,8 @@ public static class ChangeSentences
         // A canary is a step on the way, and the change that it tries has its own differences.
         if (path is ["canary", ..])
             return [];
+        if (path is ["created_models", ..])
+            return OfModel(Join(path[1..]), change);
         if (Whole(path, change) is { } whole)
             return [whole];
         if (change.Parts() is { Count: > 0 } parts)
@@ -26,6 +28,18 @@ public static class ChangeSentences
             ? Of(change with { Path = Join(["routing", .. rest]) }).Select(sentence => $"In the pool {pool}: {sentence}")
             : Single(path, change) is { } single ? [single] : [];
     }
+
+    private static IEnumerable<string> OfModel(string name, FieldChange change) =>
+        change.After?.Deserialize(GovernanceJson.Default.NamedModel) is not { } model ? [$"The created model {name} is removed."] :
+        [
+            $"The model {name} is {(change.Before is null ? "created" : "replaced")}, with the weights of {model.Expert}.",
+            model.System is null ? "It has no system prompt." : $"Its system prompt is: {model.System}",
+            .. (model.Parameters ?? []).Select(one => $"Its parameter {one.Name} is {JsonElement.Parse(one.Value)}."),
+            .. (model.Messages ?? []).Select(one => $"Its conversations begin with this message of the {one.Role}: {one.Content}"),
+            .. (model.Adapters ?? []).Select(one => $"It has the adapter {one.Path}, whose SHA-256 begins with {Short(one.Sha256 ?? "")}."),
+            .. model.Template is null ? [] : (string[])[$"Its chat template is: {model.Template}"],
+            .. model.License is null ? [] : (string[])[$"Its licence is: {model.License}"],
+        ];
 
     /// <summary>Of what comes or goes as one thing, or is a list that counts as a whole.</summary>
     private static string? Whole(string[] path, FieldChange change) => (path, change.After ?? change.Before) switch

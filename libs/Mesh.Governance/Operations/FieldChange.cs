@@ -32,7 +32,15 @@ public sealed record FieldChange(string Path, JsonElement? Before, JsonElement? 
             Compare(changes, $"ensembles.{name}.voters", Voters(before, name), Voters(after, name), splitsLists: false);
         foreach (var id in before.Tunings.Concat(after.Tunings).Select(tuning => tuning.Expert).Distinct())
             Compare(changes, $"models.{id}", Tuning(before, id), Tuning(after, id), splitsLists: false);
+        foreach (var name in NamedIn(before).Concat(NamedIn(after)).Select(model => model.Name).Distinct())
+            if (Named(before, name) is var old && Named(after, name) is var now && $"{old}" != $"{now}")
+                changes.Add(new($"created_models.{name}", old, now));
         return changes;
+
+        static IEnumerable<NamedModel> NamedIn(MeshConfiguration stored) => stored.Routing.Experts.Named ?? [];
+
+        static JsonElement? Named(MeshConfiguration stored, string name) => NamedIn(stored).FirstOrDefault(one => one.Name == name) is { } model
+            ? JsonSerializer.SerializeToElement(model, GovernanceJson.Default.NamedModel) : null;
 
         static JsonElement? Voters(MeshConfiguration stored, string name) => stored.EnsembleVoters.TryGetValue(name, out var voters)
             ? JsonSerializer.SerializeToElement(voters, GovernanceJson.Default.IReadOnlyListExpertId) : null;
@@ -41,7 +49,12 @@ public sealed record FieldChange(string Path, JsonElement? Before, JsonElement? 
             JsonSerializer.SerializeToElement(TuningChanges.Of(stored, id), GovernanceJson.Default.ModelTuning);
 
         static MeshConfiguration Plain(MeshConfiguration stored) =>
-            ToolGrants.With(stored, []) with { Voted = null, Labels = LabelSettings.Of(stored.Promotions) };
+            ToolGrants.With(stored, []) with
+            {
+                Voted = null,
+                Labels = LabelSettings.Of(stored.Promotions),
+                Routing = stored.Routing with { Experts = stored.Routing.Experts with { Named = null } },
+            };
     }
 
     /// <summary>The fields of what comes or goes as a whole, without the name that its path has; null for anything else.</summary>

@@ -21,6 +21,7 @@ public sealed record NamedThing(ThingKind Kind, string Name)
         RemoveExpert o => Models([o.Expert], now),
         SetReplicas o => Models([o.Expert], now),
         SetExamples o => Models([o.Expert], now),
+        CreateModel o => Models([o.Model.Expert], now),
         SetVoters { Experts.Count: > 0 } o => [.. Of(ThingKind.Ensemble, [o.Ensemble]), .. Models(o.Experts, now)],
         TuneModels o =>
         [

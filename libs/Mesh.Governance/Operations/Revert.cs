@@ -55,7 +55,7 @@ internal sealed class Revert
             : new JsonObject(parts.OrderBy(part => part.Key, StringComparer.Ordinal));
         // These are left out when they say nothing, so that one configuration has one form.
         return IsEmpty(merged) && path is ["security" or "labels" or "pools"] or ["pools", _] or ["extensions", _, _]
-            or [.., "learning" or "ignored" or "expelled" or "replicas" or "examples"] ? null : merged;
+            or [.., "learning" or "ignored" or "expelled" or "replicas" or "examples" or "named"] ? null : merged;
     }
 
     private static bool IsEmpty(JsonNode? node) => node is JsonObject o ? o.All(p => IsEmpty(p.Value)) : node is JsonArray { Count: 0 };

@@ -22,6 +22,7 @@ public sealed class RollbackTests
     private static readonly Dictionary<string, string[]> Earlier = new()
     {
         ["release_expert"] = ["quarantine_expert"],
+        ["remove_model"] = ["create_model"],
         ["count_feedback"] = ["ignore_feedback"],
         ["readmit_to_pool"] = ["expel_from_pool"],
         ["revoke_fleet"] = ["admit_fleet"],

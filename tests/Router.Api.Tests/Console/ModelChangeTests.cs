@@ -1,3 +1,4 @@
+using Mesh.Contracts.Experts;
 using Mesh.Testing;
 using Mesh.Testing.Hub;
 using Microsoft.Playwright;
@@ -115,6 +116,50 @@ public sealed class ModelChangeTests(Browser browser) : ConsoleTest(browser)
         await Expect(Button(page, "Add")).ToBeVisibleAsync();
     }
 
+    [SkippableTheory, InlineData(1400), InlineData(390)]
+    public async Task A_model_is_made_from_another_chatted_with_and_removed(int width)
+    {
+        Forget("400");
+        var page = await OpenModelsAsync(width);
+        await page.GetByText("Give a model a system prompt").ClickAsync();
+        await page.GetByLabel("New name").FillAsync("pirate");
+        await page.GetByLabel("Made from").FillAsync("code");
+        await page.GetByLabel("Its system prompt").FillAsync("Say <b>arr</b>.");
+        await page.GetByLabel("Parameters, one per line").FillAsync("temprature 0.3");
+        await Button(page, "Create").ClickAsync();
+        await Expect(page.Locator("#create-told")).ToContainTextAsync("The parameter 'temprature' is unknown");
+        await Screenshots.TakeAsync(page, $"models-create-refused-{width}");
+
+        await page.GetByLabel("Parameters, one per line").FillAsync("num_predict 2\nstop \"§\"");
+        await Button(page, "Create").ClickAsync();
+        await Expect(page.Locator("#create-told")).ToHaveTextAsync("Created pirate.");
+        await Expect(page.Locator("#create-told")).ToBeInViewportAsync();
+        Assert.Equal("Say <b>arr</b>.", Assert.Single(_mesh.Created).System);
+        await CheckAsync(page, "a created model");
+        await Screenshots.TakeAsync(page, $"models-create-{width}");
+        await Button(page, "Chat with pirate").ClickAsync();
+        Assert.Equal("pirate", (await AskAsync(page, "Hi")).GetProperty("model").GetString());
+
+        await page.EvaluateAsync("location.hash = 'models'");
+        await Button(page, "Remove pirate").ClickAsync();
+        await page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Remove" }).ClickAsync();
+        await Expect(page.Locator("#created-told")).ToHaveTextAsync("Removed pirate.");
+        await Expect(Row(page, "code")).ToBeVisibleAsync();
+    }
+
+    [SkippableFact]
+    public async Task An_adapter_is_uploaded_with_the_model()
+    {
+        var page = await OpenModelsAsync();
+        await page.GetByText("Give a model a system prompt").ClickAsync();
+        await page.GetByLabel("New name").FillAsync("sums");
+        await page.GetByLabel("Made from").FillAsync("code");
+        await page.GetByLabel("LoRA adapter").SetInputFilesAsync(Path.Combine(Checkout.Root, "models", "smollm2", "arithmetic.gguf"));
+        await Button(page, "Create").ClickAsync();
+        await Expect(page.Locator("#create-told")).ToHaveTextAsync("Created sums.");
+        Assert.True(File.Exists(Assert.Single(Assert.Single(_mesh.Created).Adapters!).Path));
+    }
+
     private static ILocator Row(IPage page, string id) => page.Locator($"#model-rows [data-id='{id}']");
 
     private static async Task<ILocator> AddAsync(IPage page, string name)
@@ -142,10 +187,13 @@ public sealed class ModelChangeTests(Browser browser) : ConsoleTest(browser)
 
         public IEnumerable<string> Stored => Store.Stored.Specs.Select(spec => spec.ModelPath);
 
+        public IEnumerable<NamedModel> Created => Store.Stored.Named ?? [];
+
         public IEnumerable<FileInfo> Downloads => new DirectoryInfo(Path.Combine(Folder.Path, "hub"))
             .EnumerateFiles("*", SearchOption.AllDirectories).Where(file => file.Length == 5000);
 
-        protected override string[] WorkerSettings => [$"--Mesh:ModelRoots={Files};{Path.GetDirectoryName(Checkout.Model("code"))}"];
+        protected override string[] WorkerSettings =>
+            [$"--Mesh:ModelRoots={Files};{Path.GetDirectoryName(Checkout.Model("code"))};{Path.Combine(Folder.Path, "models")}"];
 
         public void Lock(params string[] domains) => (Domains.Locked, Node.Configuration) = (domains, Configurations.Of(1));
     }

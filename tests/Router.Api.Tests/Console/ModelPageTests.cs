@@ -148,6 +148,31 @@ public sealed class ModelPageTests(Browser browser) : GovernanceTest(browser)
     }
 
     [SkippableFact]
+    public async Task Where_creating_takes_a_vote_the_page_leads_to_the_proposal()
+    {
+        Forget("403");
+        await Router.GovernAsync(Configurations.Of(1) with { Policy = new() { GovernedRegistration = true } });
+        var page = await OpenModelsAsync();
+        await Link(page, "Governance").ClickAsync();
+        await EnrollAsync(page, "ada", Role.Deployer);
+        await Link(page, "Models").ClickAsync();
+        await page.GetByText("Give a model a system prompt").ClickAsync();
+        await page.GetByLabel("New name").FillAsync("pirate");
+        await page.GetByLabel("Made from").FillAsync("alpha");
+        await page.GetByLabel("Its system prompt").FillAsync("Say “arr”.\nAlways.");
+        await Button(page, "Create").ClickAsync();
+        await Button(page, "Review the proposal").ClickAsync();
+        await Button(page, "Sign and propose").ClickAsync();
+        await Card(page, "Create the model pirate from alpha").WaitForAsync();
+
+        var signed = Taken("proposals").Act.GetProperty("operation");
+        var operation = signed.Deserialize(GovernanceJson.Default.Operation);
+        Assert.Equal("Say “arr”.\nAlways.", Assert.IsType<CreateModel>(operation).Model.System);
+        Assert.Equal(CanonicalJson.Of(JsonSerializer.Serialize(operation, GovernanceJson.Default.Operation)), signed.GetRawText());
+        Assert.Empty(Router.Directory.NamedModels);
+    }
+
+    [SkippableFact]
     public async Task Examples_come_with_a_model_and_are_changed_and_cleared()
     {
         Forget("400");

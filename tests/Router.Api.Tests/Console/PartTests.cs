@@ -21,6 +21,13 @@ public sealed class PartTests(Browser browser) : ConsoleTest(browser)
         await Expect(page.Locator(".parts li")).ToHaveTextAsync(parts);
         await page.ReloadAsync();
         await Expect(page.Locator(".parts li")).ToHaveTextAsync(parts);
+        await Expect(page.Locator("p.reason")).ToContainTextAsync(
+            ["beta answered, because the question is like its examples. The nearest is “Garden soil", "gamma answered, because"]);
+        foreach (var width in (int[])[390, 1400])
+        {
+            await page.SetViewportSizeAsync(width, 800);
+            await Screenshots.TakeAsync(page, $"chat-why-{width}");
+        }
         await page.Context.CloseAsync();
     }
 }

@@ -39,6 +39,7 @@ export function take(message, chunk, request) {
   if (chunk.usage) measure(message, chunk.usage, state);
   if (chunk.mesh?.label) Object.assign(message, { label: chunk.mesh.label, override: chunk.mesh.override });
   if (chunk.mesh?.parts) message.parts = chunk.mesh.parts.map(({ question, expert }) => ({ question, expert }));
+  if (chunk.mesh?.why) message.why = chunk.mesh.why;
   if (chunk.mesh?.fallback) message.fallback = chunk.mesh.fallback;
   if (chunk.mesh?.consensus) message.consensus = chunk.mesh.consensus;
   if (chunk.mesh?.race) message.race = chunk.mesh.race;

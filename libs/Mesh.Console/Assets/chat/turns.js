@@ -1,6 +1,7 @@
 // One question or one answer in the log.
 
 import { openCitations, passageList } from "../documents/sources.js";
+import { allExperts, expertOf } from "../experts/experts.js";
 import { thumbnails } from "../images/thumbnails.js";
 import { show } from "../markdown/view.js";
 import { copyButton } from "../page/clipboard.js";
@@ -80,7 +81,7 @@ export function answerTurn(message, question) {
       element("li", {}, element("b", { textContent: part.expert ?? "nobody" }), ` answered “${part.question}”`)));
     answer.hidden = (message.finish === "tool_calls" || Boolean(message.rounds)) && message.content === "";
     notes.replaceChildren(...failureOf(message), ...passageList(message, turn), ...sourceList(message), ...warningsOf(message),
-      ...fallbackOf(message), ...consensusOf(message), ...raceOf(message), ...memoriesOf(message));
+      ...fallbackOf(message), ...whyOf(message), ...consensusOf(message), ...raceOf(message), ...memoriesOf(message));
     tools.replaceChildren(versions,
       ...(canContinue(message) ? [continueButton(message)] : []),
       ...(message.content ? [copyButton("Copy the answer", () => message.content)] : []),
@@ -143,6 +144,10 @@ const warningsOf = message =>
   [...message.warnings ?? [], untoldOf(message)].filter(Boolean).map(textContent => element("p", { className: "warning", textContent }));
 
 const failureOf = ({ failure }) => failure ? [element("p", { className: "failed", textContent: failure })] : [];
+
+/** A chosen model, or the only one, needs no reason. A fallback and a consensus have given theirs. */
+const whyOf = ({ why = [], model, fallback, consensus }) => fallback || consensus || expertOf(model) || allExperts().length === 1 ? []
+  : why.map(textContent => element("p", { className: "hint reason", textContent }));
 
 const fallbackOf = ({ fallback }) =>
   fallback ? [element("p", { className: "hint fallback", textContent: `${fallback.leader} was not available, so ${fallback.model} answered.` })] : [];

@@ -36,7 +36,7 @@ const fields = Object.entries({
   picked: isChoice, warnings: listOf(text), context: number, dropped: number, searched: listOf(text),
   usage: shape({ prompt_tokens: number, completion_tokens: number, total_tokens: maybe(number) }),
   override: shape({ member: text, reason: text }),
-  fallback: shape({ leader: text, model: text }),
+  fallback: shape({ leader: text, model: text }), why: listOf(text),
   parts: listOf(shape({ question: text, expert: maybe(text) })),
   memories: listOf(shape({ id: maybe(name), correction: text })),
   consensus: shape({ model: maybe(text), agreement: maybe(number), members: listOf(member), escalation: maybe(member) }),

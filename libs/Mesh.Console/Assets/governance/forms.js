@@ -80,6 +80,17 @@ export const forms = {
     make: values => ({ kind: "set_replicas", ...values }),
   },
   remove_expert: { label: "Remove an expert", fields: [{ id: "expert", ...name }], make: values => ({ kind: "remove_expert", ...values }) },
+  create_model: {
+    label: "Create a model",
+    isOffered: true,   // only the Models page can fill it in
+    fields: [{ id: "model", label: "", type: "hidden" }],
+    make: ({ model }) => ({ kind: "create_model", model: JSON.parse(model) }),
+  },
+  remove_model: {
+    label: "Remove a created model",
+    fields: [{ id: "name", label: "Model", required: true }],
+    make: values => ({ kind: "remove_model", ...values }),
+  },
   set_phase: {
     label: "Change the phase",
     isChecked: true,

@@ -37,6 +37,8 @@ const sayings = {
   set_replicas: ({ expert, replicas }) => `Set the replicas of ${expert} to ${replicas}`,
   set_examples: ({ expert, examples }) => examples?.length ? `Give ${expert} ${examples.length} example questions` : `Clear the examples of ${expert}`,
   remove_expert: ({ expert }) => `Remove ${expert}`,
+  create_model: ({ model }) => `Create the model ${model?.name} from ${model?.expert}`,
+  remove_model: ({ name }) => `Remove the created model ${name}`,
   set_phase: ({ phase }) => `Go to phase ${phase}`,
   set_learning: ({ method }) => method === "off" ? "Stop learning from feedback" : `Learn from feedback by ${method ? `the method ${method}` : "the routers' own method"}`,
   ignore_feedback: period => `Ignore the feedback ${during(period)}`,

@@ -19,7 +19,8 @@ import { member, signed, state } from "./state.js";
 let checked = null;   // the operation whose dry run is shown
 
 export function startPropose() {
-  $("kind").replaceChildren(...Object.entries(forms).map(([kind, form]) => new Option(form.label, kind)));
+  $("kind").replaceChildren(...Object.entries(forms).map(([kind, form]) =>
+    element("option", { textContent: form.label, value: kind, hidden: Boolean(form.isOffered) })));
   $("kind").addEventListener("input", showFields);
   $("propose").addEventListener("input", event => { if (event.target.closest("#kind, #fields")) forgetPlan(); });
   $("fields").addEventListener("input", offerLoss);

@@ -7,6 +7,7 @@ import { onSearch, pager } from "../page/pager.js";
 import { onWanted, page } from "../page/pages.js";
 import { startAdd } from "./add.js";
 import { startChanges } from "./change.js";
+import { startCreate } from "./create.js";
 import { startExamples } from "./examples.js";
 import { showModels } from "./list.js";
 import { startSearch } from "./search.js";
@@ -25,6 +26,7 @@ export function startModels() {
   startChanges();
   startAdd(find);
   startSearch(find);
+  startCreate();
   startExamples();
   document.addEventListener("experts", draw);
   document.addEventListener("owner", draw);

@@ -25,5 +25,5 @@ export function rowOf(record) {
     facts({
       ...Object.fromEntries(parts.map(({ name, seconds }) => [name, time(seconds)])),
       "Cached tokens": number(record.cached_tokens), "Thinking tokens": number(record.reasoning_tokens), Id: record.id,
-    }), causes));
+    }), ...(record.why ?? []).map(reason => hint(reason)), causes));
 }

@@ -1,5 +1,6 @@
 using System.Net.Http.Json;
 using System.Text.RegularExpressions;
+using Mesh.Testing;
 using Microsoft.Playwright;
 using static Microsoft.Playwright.Assertions;
 
@@ -57,6 +58,20 @@ public sealed class UndoTests(Browser browser, ServedMesh mesh) : ConsoleTest(br
         using var refused = await client.PostAsJsonAsync("v1/completions", new { prompt = "Hello" });
         Assert.Contains("It insults people.", await refused.Content.ReadAsStringAsync());
         Assert.Contains($"Undid {tuned}\nKept {limit}", await mesh.RunAsync("resume", "--yes", "--reason", "Mended"));
+    }
+
+    [SkippableFact]
+    public async Task A_model_that_a_vote_has_created_is_told_in_sentences_and_rolled_back()
+    {
+        var page = await SignInAsync();
+        var file = Path.Combine(Data, "Modelfile");
+        await File.WriteAllTextAsync(file, "FROM code\nSYSTEM Say arr.\nPARAMETER top_k 3");
+        var created = await PassAsync("create", "pirate", "-f", file);
+        await Expect(Row(page, created)).ToContainTextAsync("Its system prompt is: Say arr.");
+        await Eventually.HoldsAsync(async () => (await mesh.RunAsync("list")).Contains("pirate"), "the mesh lists the model");
+
+        await PassAsync("rollback", created[..8]);
+        await Eventually.HoldsAsync(async () => !(await mesh.RunAsync("list")).Contains("pirate"), "the model has gone");
     }
 
     private static ILocator Row(IPage page, string hash) => page.Locator($"#history [data-proposal='{hash}']");
