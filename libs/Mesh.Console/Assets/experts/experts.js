@@ -81,7 +81,8 @@ export async function refresh() {
   try {
     const [now, answer] = await Promise.all([get(`/mesh/status${quietly("?")}`), askExperts()]);
     const isWhole = answer.total <= pageSize;
-    const outline = JSON.stringify([now.experts_known, now.experts_ready, answer.experts.map(({ id, state, model }) => [id, state, model?.context_length])]);
+    const outline = JSON.stringify([now.experts_known, now.experts_ready, answer.created,
+      answer.experts.map(({ id, state, model }) => [id, state, model?.context_length])]);
     const isListed = outline === listedFor || (!isWhole && performance.now() - listedAt < everyList);
     const [listed, others] = await Promise.all([isListed ? null : get("/v1/models"), isWhole ? [] : askOthers(answer.experts)]);
     if (look < shown) return;   // it would undo what a click has changed since
