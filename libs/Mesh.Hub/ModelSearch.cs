@@ -52,8 +52,11 @@ public sealed class ModelSearch(IReadOnlySet<string> architectures, MachineMemor
         var all = ModelFile.In(sizes.Select(file => file.Key));
         var files = ModelFile.Quantizations(all, file => file.Parts.Sum(part => sizes[part].First())).Select(one => new
         {
-            Name = $"{one.File.NameIn(repository, all)}", one.File.Path, Size = Sizes.Of(one.Bytes),
-            AtWorker = SuggestedModel.Place(one.Bytes, workers), AtJoined = SuggestedModel.Place(one.Bytes, joined),
+            Name = $"{one.File.NameIn(repository, all)}",
+            one.File.Path,
+            Size = Sizes.Of(one.Bytes),
+            AtWorker = SuggestedModel.Place(one.Bytes, workers),
+            AtJoined = SuggestedModel.Place(one.Bytes, joined),
         }).ToList();
         var own = files.Find(file => file.AtWorker is not null);
         var larger = files.Find(file => (file.AtWorker ?? file.AtJoined) is not null);

@@ -11,10 +11,11 @@ namespace Mesh.Governance.Operations;
 /// <param name="Text">The same in a sentence.</param>
 public sealed record BlastRadius(IReadOnlyList<string> Experts, double SessionsShare, int Nodes, string Text)
 {
-    internal static BlastRadius Of(Change change)
+    internal static BlastRadius Of(Change change, bool isRollback = false)
     {
-        if (change.Operation is Rollback { Original: var original })
-            return Of(change with { Operation = original }) with { Text = "Whoever the original change affected, all at once." };
+        // The texts of grants and fleets tell a direction, which a rollback may reverse.
+        if (change.Operation is Rollback { Original: var original } && Of(change with { Operation = original }, isRollback: true) is var same)
+            return original is GrantOperation or FleetOperation ? same with { Text = "The users or the fleet named above, at once." } : same;
         if (change.Operation is SetVoters voters)
             return new([.. voters.Experts.Select(id => id.Value)], 1, change.After.Nodes.Count,
                 $"The model {voters.Ensemble ?? "mesh"}: all sessions at once; {change.After.Nodes.Count} nodes.");
@@ -42,7 +43,8 @@ public sealed record BlastRadius(IReadOnlyList<string> Experts, double SessionsS
             && MemoryChanges.HashesOf(change.Operation) is null && change.Operation is not SetRateLimit { Key: null } ? 0 : 1.0;
         var all = pool is null ? "Everybody's answers" : $"The pool {PoolSettings.Short(pool)} only";
         var nodes = change.IsDeployed ? change.After.Nodes.Count : 0;
-        var tried = TierTable.NeedsCanary(change.Operation) ? FormattableString.Invariant($"first {change.Before.Policy.CanaryShare:P1} of the sessions, then all") : "all sessions at once";
+        var tried = !isRollback && TierTable.NeedsCanary(change.Operation)
+            ? FormattableString.Invariant($"first {change.Before.Policy.CanaryShare:P1} of the sessions, then all") : "all sessions at once";
         return new(experts, share, nodes,
             !change.IsDeployed ? "Nobody's answers."
             : (SecurityChanges.ReachOf(change.Operation) ?? LabelChanges.ReachOf(change.Operation) ?? MemoryChanges.ReachOf(change.Operation)) is { } reached
