@@ -123,6 +123,7 @@ internal sealed class FakeGovernance
         {
             id, index = Ledger.Entries.Count - 1, version = after.Version, stage = "promoted", time = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), proposer, reason = "Less work a token.",
             votes = new[] { new { voter = "bob", choice = "approve" } }, before = Document(before), after = Document(after),
+            operation = new { kind = "set_ensemble", ensemble = new { k = 2 } },
         });
         History.Insert(0, change);
         return change;

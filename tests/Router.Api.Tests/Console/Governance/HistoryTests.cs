@@ -33,7 +33,7 @@ public sealed class HistoryTests(Browser browser) : GovernanceTest(browser)
         Apply(2, "alice");
         var page = await VisitAsync();
         var item = page.Locator("#history .card").First;
-        await Expect(item).ToContainTextAsync("Applied");
+        await Expect(item).ToContainTextAsync("Applied: Set Experts per token (K) to 2");
         await Expect(item).ToContainTextAsync("proposed by alice · bob approved");
         await item.GetByText("Exact values").ClickAsync();
         await Expect(item.Locator("tbody tr")).ToHaveTextAsync("routing.ensemble.k42");

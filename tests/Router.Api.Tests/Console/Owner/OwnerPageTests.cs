@@ -65,6 +65,7 @@ public sealed class OwnerPageTests(Browser browser, ServedMesh mesh) : ConsoleTe
         await Expect(page.Locator("#ended .card").First).ToContainTextAsync("This proposal accepts a loss");
         await Expect(page.Locator("#ended .checks table").First).ToContainTextAsync("Right answers");
         await page.Locator("#kind").SelectOptionAsync("tune_models");
+        await page.Locator("#fields [name=keep_alive_seconds]").FillAsync("-1");
         foreach (var (field, right) in ((string, string)[])[("expert", "generalist"), ("machines", "worker-1")])
         {
             await page.Locator($"#fields [name={field}]").FillAsync($"{right}x");
@@ -72,7 +73,6 @@ public sealed class OwnerPageTests(Browser browser, ServedMesh mesh) : ConsoleTe
             await Expect(page.Locator("#propose-failure")).ToContainTextAsync($"'{right}x'");
             await page.Locator($"#fields [name={field}]").FillAsync(right);
         }
-        await page.Locator("#fields [name=keep_alive_seconds]").FillAsync("-1");
         await CheckAsync(page, "the form of a model");
         await Button(page, "Apply").ClickAsync();
         await Expect(page.Locator("#history")).ToContainTextAsync("The keep-alive of generalist is set to no limit.");
