@@ -18,7 +18,7 @@ internal static class CheckEndpoints
     /// <exception cref="ActRefusedException">The operation adds checks whose file is missing or is not what it says.</exception>
     public static async Task RequireUploadedAsync(Operation operation, ArtifactStore artifacts, CancellationToken cancellationToken)
     {
-        if (operation is SetGate ({ } gate, _) && ArtifactStore.IsName(gate) && await artifacts.GetAsync(gate, cancellationToken) is null)
+        if (operation is SetGate({ } gate, _) && ArtifactStore.IsName(gate) && await artifacts.GetAsync(gate, cancellationToken) is null)
             throw new ActRefusedException(ActCode.NotFound, $"There is no gate file {gate}. Upload it first.");
         if (operation is not AddChecks add || !ArtifactStore.IsName(add.Hash))
             return;

@@ -19,8 +19,13 @@ internal static class HaltVerb
     {
         var reason = new Option<string>("--reason") { Description = "Reason for the halt.", Required = true };
         var yes = new Option<bool>("--yes") { Description = "Do not ask for confirmation." };
-        var direct = new Option<string[]?>("--direct") { Description = "Contact these nodes directly; without addresses, those of the genesis.", Arity = ArgumentArity.ZeroOrMore,
-            AllowMultipleArgumentsPerToken = true, HelpName = "url" };
+        var direct = new Option<string[]?>("--direct")
+        {
+            Description = "Contact these nodes directly; without addresses, those of the genesis.",
+            Arity = ArgumentArity.ZeroOrMore,
+            AllowMultipleArgumentsPerToken = true,
+            HelpName = "url"
+        };
         var print = new Option<bool>("--print") { Description = "Print the signed note; send nothing." };
         var name = new Option<string?>("--mesh") { Description = "Mesh name. Default: from the genesis or router." };
         var timeout = new Option<TimeSpan?>("--timeout") { Description = "Timeout for --direct. Default: 5s.", CustomParser = Durations.Parse, HelpName = "time" };
