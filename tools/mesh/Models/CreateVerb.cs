@@ -7,12 +7,11 @@ using Mesh.Governance.Operations;
 using Mesh.Platform.Catalog;
 using Mesh.Platform.Files;
 using Mesh.Tool.Client;
-using Mesh.Tool.Governance.Proposals;
 using Mesh.Tool.Pulling;
 
 namespace Mesh.Tool.Models;
 
-/// <summary><c>mesh create</c>, and the proposals that take its place where models need a vote.</summary>
+/// <summary><c>mesh create</c>. The router drafts the model, so a proposal gets the same one.</summary>
 internal sealed class CreateVerb(Terminal terminal)
 {
     private static readonly TimeSpan UploadTimeout = TimeSpan.FromMinutes(30), HeaderTimeout = TimeSpan.FromMinutes(2);
@@ -47,28 +46,18 @@ internal sealed class CreateVerb(Terminal terminal)
         return verb;
     }
 
-    public Command Propose()
+    /// <summary>Gives a proposal's command the same arguments.</summary>
+    /// <returns>What makes its operation of them.</returns>
+    public Func<ParseResult, GovernanceClient, CancellationToken, Task<Operation>> AttachDraft(Verb verb)
     {
-        var verb = new Verb("create", "Make a model from one that the mesh has, with a Modelfile.",
-            "mesh propose create pirate -f Modelfile --reason 'for the games night'")
-        { _name, _file };
-        ProposalFlow.Attach(verb, terminal, context =>
+        verb.Add(_name);
+        verb.Add(_file);
+        return (arguments, router, cancellationToken) =>
         {
-            var (file, parent, adapters) = Read(context.Arguments);
+            var (file, parent, adapters) = Read(arguments);
             var from = parent.Files is { } files ? files.GivenName ?? Path.GetFileName(files.ModelPath) : parent.Word;
-            return DraftAsync(context.Client, file.Body, from, adapters, context.Cancellation);
-        });
-        return verb;
-    }
-
-    public static Command ProposeRemoval(Terminal terminal)
-    {
-        var name = new Argument<string>("name") { Description = "Name of the created model." };
-        var verb = new Verb("remove-model", "Remove a model that a vote has created. Its weights stay.",
-            "mesh propose remove-model pirate --reason 'no longer needed'")
-        { name };
-        ProposalFlow.Attach(verb, terminal, arguments => new RemoveModel(arguments.GetValue(name)!));
-        return verb;
+            return DraftAsync(router, file.Body, from, adapters, cancellationToken);
+        };
     }
 
     /// <summary>Paths in a Modelfile begin at its folder.</summary>

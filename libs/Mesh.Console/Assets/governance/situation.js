@@ -14,7 +14,7 @@ export function startSituation() {
   });
 }
 
-function describe({ mesh, version, lease, lease_remaining_ms: remaining, halts = [], quorum, phase, nodes = [] }) {
+function describe({ mesh, version, lease, lease_remaining_ms: remaining, halts = [], quorum, phase, nodes = [], locked = [] }) {
   return [
     facts({
       Mesh: mesh,
@@ -23,6 +23,7 @@ function describe({ mesh, version, lease, lease_remaining_ms: remaining, halts =
       Phase: phase ? phaseOf(phase) : "not in use",
       Halted: halts.length ? "yes" : "no",
     }),
+    ...locked.map(({ domain }) => element("p", { className: "bad" }, `The domain “${domain}” is read-only until a vote lifts that.`)),
     phase?.degraded && element("p", { className: "bad", textContent: phase.degraded }),
     quorum && element("h4", { textContent: `Witnesses, ${quorum.needed} needed` }),
     quorum && element("p", { className: "hint", textContent: `${quorum.committed} of ${quorum.size} entries are committed.` }),

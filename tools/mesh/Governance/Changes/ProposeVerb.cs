@@ -3,7 +3,6 @@ using Mesh.Governance;
 using Mesh.Governance.Operations;
 using Mesh.Tool.Governance.Proposals;
 using Mesh.Tool.Governance.Status;
-using Mesh.Tool.Models;
 
 namespace Mesh.Tool.Governance.Changes;
 
@@ -16,7 +15,7 @@ internal static class ProposeVerb
         ProposeRouting.Ensemble(terminal), ProposeRouting.Gate(terminal), ProposeRouting.Evaluate(terminal), PhaseVerb.Propose(terminal), ProposeLearning.Learning(terminal),
         ProposeExperts.Quarantine(terminal), ProposeExperts.Release(terminal), ProposeExperts.Admit(terminal), ProposeExperts.Remove(terminal), ProposeExperts.Replicas(terminal),
         ProposeExperts.Examples(terminal), ProposeVoters.Create(terminal), ProposeModel.Create(terminal), ProposePolicy.Alone(terminal),
-        new CreateVerb(terminal).Propose(), CreateVerb.ProposeRemoval(terminal),
+        ProposeCreation.Create(terminal), ProposeCreation.Remove(terminal),
         ProposeSecurity.Revoke(terminal), ProposeSecurity.Restore(terminal), ProposeSecurity.RateLimit(terminal), PromoteValueVerb.Create(terminal), ProposePolicy.Policy(terminal), ProposeNodes.Create(terminal), Lift(terminal), Suggest(terminal), Rollback(terminal),
     };
 
