@@ -8,7 +8,7 @@ internal static class Overview
     private static readonly (string Title, string Names)[] Groups =
     [
         ("Everyday commands", "run open docs launch pull list ps stop rm serve down why doctor"),
-        ("Models and answers", "chat batch create remember mcp experts models requests cache verify"),
+        ("Models and answers", "chat batch search create remember mcp experts models requests cache verify"),
         ("Hosting", "up service api-keys users usage backup restore"),
         ("Several machines", "join lend leave pair invite machines revoke fleet"),
         ("Proposals and votes", "status propose waiting show approve reject withdraw checks notify phase selfprompt"),

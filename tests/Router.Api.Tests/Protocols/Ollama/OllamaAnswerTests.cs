@@ -129,7 +129,7 @@ public sealed class OllamaAnswerTests(ThinkingModel thinking) : IClassFixture<Th
             ("generate", "{'model':'mesh','prompt':'a','suffix':'b'}", 400, "does not support insert"),
             ("generate", "{'model':'mesh','prompt':'a','raw':true,'system':'b'}", 400, "raw mode"), ("generate", "{'model':'mesh','prompt':'a','context':[-1]}", 400, "context[0]"),
             ("embed", "{'model':'mesh','input':[1]}", 400, "input[0]"), ("pull", "{'model':'hf.co/a/b c'}", 400, "invalid model name"),
-            ("pull", "{'model':'llama3','stream':false}", 404, "hf.co/OWNER/REPO"), ("copy", "{}", 400, "not supported"),
+            ("pull", "{'model':'llama3','stream':false}", 404, "hf.co/OWNER/REPO"), ("push", "{}", 400, "not supported"),
             ("tags", "{}", 405, "GET"), ("none", "{}", 404, "/api/none"),
         ];
         foreach (var (route, body, status, message) in wrong)
