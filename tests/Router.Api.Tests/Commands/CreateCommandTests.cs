@@ -73,7 +73,7 @@ public sealed class CreateCommandTests : PullingTest
         File.Delete(adapter);
 
         Assert.NotEqual(plain, await AskAsync("sums"));
-        Assert.Contains("85", await AskAsync("sums"));
+        Assert.Contains("8+7=15", await AskAsync("sums"));
         Assert.Equal(plain, await AskAsync("mesh"));
         Assert.Matches(@"\nsums .*made from .*answers only by name", (await RunAsync(ExitCode.Ok, "list")).Output);
         await RunAsync(ExitCode.Ok, "rm", "sums");

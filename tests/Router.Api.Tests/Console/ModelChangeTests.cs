@@ -122,8 +122,8 @@ public sealed class ModelChangeTests(Browser browser) : ConsoleTest(browser)
         Forget("400");
         var page = await OpenModelsAsync(width);
         await page.GetByText("Give a model a system prompt").ClickAsync();
-        await page.GetByLabel("New name").FillAsync("pirate");
-        await page.GetByLabel("Made from").FillAsync("code");
+        await page.GetByLabel("Call it").FillAsync("pirate");
+        await page.GetByLabel("Based on").FillAsync("code");
         await page.GetByLabel("Its system prompt").FillAsync("Say <b>arr</b>.");
         await page.GetByLabel("Parameters, one per line").FillAsync("temprature 0.3");
         await Button(page, "Create").ClickAsync();
@@ -152,8 +152,8 @@ public sealed class ModelChangeTests(Browser browser) : ConsoleTest(browser)
     {
         var page = await OpenModelsAsync();
         await page.GetByText("Give a model a system prompt").ClickAsync();
-        await page.GetByLabel("New name").FillAsync("sums");
-        await page.GetByLabel("Made from").FillAsync("code");
+        await page.GetByLabel("Call it").FillAsync("sums");
+        await page.GetByLabel("Based on").FillAsync("code");
         await page.GetByLabel("LoRA adapter").SetInputFilesAsync(Path.Combine(Checkout.Root, "models", "smollm2", "arithmetic.gguf"));
         await Button(page, "Create").ClickAsync();
         await Expect(page.Locator("#create-told")).ToHaveTextAsync("Created sums.");

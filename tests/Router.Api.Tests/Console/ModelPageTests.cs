@@ -157,8 +157,8 @@ public sealed class ModelPageTests(Browser browser) : GovernanceTest(browser)
         await EnrollAsync(page, "ada", Role.Deployer);
         await Link(page, "Models").ClickAsync();
         await page.GetByText("Give a model a system prompt").ClickAsync();
-        await page.GetByLabel("New name").FillAsync("pirate");
-        await page.GetByLabel("Made from").FillAsync("alpha");
+        await page.GetByLabel("Call it").FillAsync("pirate");
+        await page.GetByLabel("Based on").FillAsync("alpha");
         await page.GetByLabel("Its system prompt").FillAsync("Say “arr”.\nAlways.");
         await Button(page, "Create").ClickAsync();
         await Button(page, "Review the proposal").ClickAsync();

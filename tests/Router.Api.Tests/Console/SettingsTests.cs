@@ -11,7 +11,7 @@ public sealed class SettingsTests(Browser browser) : ConsoleTest(browser)
     {
         var page = await OpenAsync();
         await Button(page, "Settings").ClickAsync();
-        await page.GetByLabel("System prompt").FillAsync("Be brief.");
+        await page.GetByLabel("System prompt", new() { Exact = true }).FillAsync("Be brief.");
         await page.GetByLabel("Temperature").FillAsync("0.7");
         await page.GetByLabel("Stop strings").FillAsync("END\n\\n\\n");
         await page.GetByLabel("Theme").SelectOptionAsync("dark");
@@ -37,9 +37,9 @@ public sealed class SettingsTests(Browser browser) : ConsoleTest(browser)
         await SetAsync(page, "System prompt", "Be brief.");
         await Button(page, "Settings").ClickAsync();
         await Button(page, "Reset to defaults").DblClickAsync();
-        await Expect(page.GetByLabel("System prompt")).ToBeEmptyAsync();
+        await Expect(page.GetByLabel("System prompt", new() { Exact = true })).ToBeEmptyAsync();
         await Button(page, "Undo reset").ClickAsync();
-        await Expect(page.GetByLabel("System prompt")).ToHaveValueAsync("Be brief.");
+        await Expect(page.GetByLabel("System prompt", new() { Exact = true })).ToHaveValueAsync("Be brief.");
         await page.ReloadAsync();
         Assert.Contains("Be brief.", (await AskAsync(page, "Hi")).GetRawText());
     }
@@ -70,13 +70,13 @@ public sealed class SettingsTests(Browser browser) : ConsoleTest(browser)
         await AskAsync(other, "Hi");
         await page.Locator("#model").SelectOptionAsync("alpha");
         await SetAsync(page, "System prompt", "Be brief.");
-        await Expect(other.GetByLabel("System prompt")).ToHaveValueAsync("Be brief.");
+        await Expect(other.GetByLabel("System prompt", new() { Exact = true })).ToHaveValueAsync("Be brief.");
         var request = await AskAsync(other, "Again");
         Assert.Contains("Be brief.", request.GetRawText());
         Assert.Equal("mesh", request.GetProperty("model").GetString());
         await Button(page, "Settings").ClickAsync();
         await Button(page, "Reset to defaults").ClickAsync();
-        await Expect(other.GetByLabel("System prompt")).ToBeEmptyAsync();
+        await Expect(other.GetByLabel("System prompt", new() { Exact = true })).ToBeEmptyAsync();
     }
 
     /// <summary>A browser that is set to English drops the comma as it is typed.</summary>

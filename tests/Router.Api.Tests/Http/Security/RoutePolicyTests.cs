@@ -31,7 +31,7 @@ public sealed class RoutePolicyTests : IDisposable
     [
         "POST /mesh/experts", "/mesh/experts/*", "/api/delete", "/mesh/users*", "/mesh/observations", "/mesh/learning/evaluation", "/mesh/requests/running",
         "/mesh/requests/x/cancel", "/selfprompt/questions/*", "POST /selfprompt/*", "PUT /selfprompt/*", "DELETE /selfprompt/*", "/governance/notifications/*",
-        "*/RegisterExpert", "*/SubmitSelfTask", "/mesh/search",
+        "*/RegisterExpert", "*/SubmitSelfTask", "/mesh/search", "/api/create", "/api/copy", "POST /api/blobs/*",
     ];
 
     private static readonly string[] OfOwnersBrowser = ["/mesh/owner/keys*", "/mesh/owner/signatures", "DELETE /mesh/owner/session"];
