@@ -66,6 +66,7 @@ public sealed class UndoTests(Browser browser, ServedMesh mesh) : ConsoleTest(br
         var page = await SignInAsync();
         var file = Path.Combine(Data, "Modelfile");
         await File.WriteAllTextAsync(file, "FROM code\nSYSTEM Say arr.\nPARAMETER top_k 3");
+        await mesh.RunAsync("api-keys", "role", "terminal", "admin");
         var created = await PassAsync("create", "pirate", "-f", file);
         await Expect(Row(page, created)).ToContainTextAsync("Its system prompt is: Say arr.");
         await Eventually.HoldsAsync(async () => (await mesh.RunAsync("list")).Contains("pirate"), "the mesh lists the model");
