@@ -16,7 +16,9 @@ namespace Governance.Workflows.DryRuns;
 public sealed record DryRunRequest(JsonElement Operation);
 
 /// <param name="Refused">Why it could not be proposed now; null: it could.</param>
-public sealed record DryRun(Tier Tier, Domain Domain, bool HasCanary, MeshConfiguration? Before, MeshConfiguration? After, IReadOnlyList<FieldChange> Diff, BlastRadius? BlastRadius, string? Refused,
+public sealed record DryRun(
+    Tier Tier, Domain Domain, bool HasCanary, MeshConfiguration? Before, MeshConfiguration? After,
+    IReadOnlyList<FieldChange> Diff, BlastRadius? BlastRadius, string? Refused,
     string? Warning = null);
 
 /// <summary><c>POST /governance/dry-run</c>: what an operation would change, with nothing signed and nothing written.</summary>

@@ -13,7 +13,9 @@ namespace Governance.Workflows.Halting;
 /// <param name="Reached">Nodes that have it on disk and in force.</param>
 /// <param name="Unreached">Nodes that did not answer; heads, the broker and the lease reach them later.</param>
 /// <param name="Index">Of its entry; null while the ledger is away, which delays nothing.</param>
-public sealed record HaltAnswer(string Halt, bool Halted, IReadOnlyList<string> Reached, IReadOnlyList<string> Unreached, IReadOnlyList<Acknowledgement> Acknowledged, long? Index, bool Committed,
+public sealed record HaltAnswer(
+    string Halt, bool Halted, IReadOnlyList<string> Reached, IReadOnlyList<string> Unreached,
+    IReadOnlyList<Acknowledgement> Acknowledged, long? Index, bool Committed,
     IReadOnlyList<string>? HaltEffect = null);
 
 /// <summary>Takes halts and resumes. A halt goes to every node before anything is written: neither ledger nor broker nor workflow engine can be in its way.</summary>
@@ -68,7 +70,8 @@ internal sealed partial class HaltOffice(IMeshNode node, MeshNodes nodes, Govern
         }
         Acknowledgement[] acknowledged = [.. told.Acknowledged.Append(own).OfType<Acknowledgement>().Where(a => a.Halts.Contains(id)).DistinctBy(a => a.Node)];
         string[] reached = [.. acknowledged.Select(a => a.Node)];
-        var answer = new HaltAnswer(id, true, reached, [.. told.Unreached.Concat(told.Acknowledged.Select(a => a.Node)).Append(node.Name).Distinct().Except(reached)], acknowledged, recorded?.Index, isCommitted,
+        string[] unreached = [.. told.Unreached.Concat(told.Acknowledged.Select(a => a.Node)).Append(node.Name).Distinct().Except(reached)];
+        var answer = new HaltAnswer(id, true, reached, unreached, acknowledged, recorded?.Index, isCommitted,
             recorded is null ? null : HaltView.EffectOf(ledger.State));
         _told[id] = answer;
         return trouble is null ? answer : throw new NodeRefusedException(

@@ -46,8 +46,7 @@ internal sealed class DoorMachine(
     /// <summary>The home knows no Modelfile, ensemble or further name of this machine's own models.</summary>
     public bool IsOnlyHere(string name)
     {
-        const string Latest = ":latest";
-        var plain = name.EndsWith(Latest, StringComparison.OrdinalIgnoreCase) ? name[..^Latest.Length] : name;
+        var plain = NamedModel.Plain(name);
         if (!models.HasOwn || plain == "mesh"
             || models.Membership.Ensembles.Any(one => one.Aliases.Append(one.Name).Contains(plain, StringComparer.OrdinalIgnoreCase)))
             return false;

@@ -13,7 +13,7 @@ public static class ModelLookup
     public const string Mixture = "mesh";
 
     /// <summary>Ollama's clients add this tag to a name that has none, and its users leave it out.</summary>
-    private const string Latest = ":latest";
+    private const string Latest = NamedModel.Latest;
 
     /// <summary>Ollama's default namespace, which its lists leave out.</summary>
     private const string Library = "library/";
@@ -42,7 +42,7 @@ public static class ModelLookup
 
     /// <inheritdoc cref="FileNames.Find"/>
     internal static IReadOnlyList<ExpertId> WithFile(this ExpertDirectory experts, string model) =>
-        FileNames.Find(model.EndsWith(Latest, StringComparison.OrdinalIgnoreCase) ? model[..^Latest.Length] : model, experts.Now);
+        FileNames.Find(NamedModel.Plain(model), experts.Now);
 
     private static ModelTarget? TargetOf(this ExpertDirectory experts, ExpertId? id) => id is { } name && experts.Find(name) is { } expert ? new(expert, null) : null;
 

@@ -17,7 +17,8 @@ internal sealed class ChoiceReason(AnswerRun run, bool quotes) : IChoiceObserver
     public ExpertId? Expert => _weights.Count == 0 ? null : _weights.MaxBy(weight => weight.Value).Key;
 
     /// <summary>A sentence for people; null before the first token.</summary>
-    public string? Text => Expert is { } expert ? $"{run.Model.NameOf(expert)} answered, because {CauseOf(expert)}" : null;
+    public string? Text => Expert is not { } expert ? null
+        : $"{run.Model.Tag?.Names[0] ?? run.Model.NameOf(expert)} answered, because {CauseOf(expert)}";
 
     void IGenerationObserver.OnVote(ExpertId expert, float weight, TimeSpan? answered, int tokens) =>
         _weights[expert] = _weights.GetValueOrDefault(expert) + weight * tokens;

@@ -232,7 +232,11 @@ public sealed class ProposalTests(Browser browser) : GovernanceTest(browser)
     public async Task Hostile_names_and_texts_stay_text()
     {
         const string Hostile = "<img src=x onerror=alert(1)><script>document.title='run'</script>";
-        Governance.DryRun = _ => new { diff = new[] { new { sentences = new[] { Hostile }, path = Hostile, before = Hostile, after = Hostile } }, blast_radius = new { experts = 1, sessions_share = 1, nodes = 1, text = Hostile } };
+        Governance.DryRun = _ => new
+        {
+            diff = new[] { new { sentences = new[] { Hostile }, path = Hostile, before = Hostile, after = Hostile } },
+            blast_radius = new { experts = 1, sessions_share = 1, nodes = 1, text = Hostile },
+        };
         var proposal = Governance.Propose(Hostile, new { kind = "quarantine_expert", expert = Hostile, why = Hostile }, Hostile);
         foreach (var field in new[] { "tier", "domain", "outcome" })
             proposal[field] = Hostile;

@@ -28,6 +28,7 @@ public sealed class OllamaCreateTests : PullingTest
         Assert.Equal("2", (await Client.OneAsync("generate", "{'model':'pirate','prompt':'Hi','stream':false}")).Text("eval_count"));
         Assert.Equal(["mesh:latest", "code:latest", "pirate:latest", "crew/Mate:v2"], await Client.NamesAsync("tags"));
         Assert.Equal(["pirate:latest"], await Client.NamesAsync("ps"));
+        Assert.Contains("pirate answered, because the request named it.", await Client.GetStringAsync("/mesh/requests"));
     }
 
     [Fact]

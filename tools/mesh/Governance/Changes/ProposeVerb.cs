@@ -16,7 +16,9 @@ internal static class ProposeVerb
         ProposeExperts.Quarantine(terminal), ProposeExperts.Release(terminal), ProposeExperts.Admit(terminal), ProposeExperts.Remove(terminal), ProposeExperts.Replicas(terminal),
         ProposeExperts.Examples(terminal), ProposeVoters.Create(terminal), ProposeModel.Create(terminal), ProposePolicy.Alone(terminal),
         ProposeCreation.Create(terminal), ProposeCreation.Remove(terminal),
-        ProposeSecurity.Revoke(terminal), ProposeSecurity.Restore(terminal), ProposeSecurity.RateLimit(terminal), PromoteValueVerb.Create(terminal), ProposePolicy.Policy(terminal), ProposeNodes.Create(terminal), Lift(terminal), Suggest(terminal), Rollback(terminal),
+        ProposeSecurity.Revoke(terminal), ProposeSecurity.Restore(terminal), ProposeSecurity.RateLimit(terminal),
+        PromoteValueVerb.Create(terminal), ProposePolicy.Policy(terminal), ProposeNodes.Create(terminal),
+        Lift(terminal), Suggest(terminal), Rollback(terminal),
     };
 
     private static Command Rollback(Terminal terminal)
